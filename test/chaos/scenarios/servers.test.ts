@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Entry } from '../../../src/domain/events.ts';
 import { verifyLedger } from '../../../src/index.ts';
+import { withValues } from '../../../src/wire/codec.ts';
 import { recordLedger } from '../../support/ledger-record.ts';
 import { withCluster } from '../../support/nats-cluster.ts';
 import { moveLeaderFrom, servers, untilWhole } from './copies.ts';
@@ -41,7 +42,7 @@ test('all servers are killed at once and started again: every entry is where it 
   await work.goesOn();
   const record = await recordLedger(cluster().urls, scene.fleet);
   await work.goesOn();
-  const delivered = [...record.entries];
+  const delivered = record.entries.map((entry) => ({ ...entry, events: entry.events.map(withValues) }));
   expect(delivered.length).toBeGreaterThan(20);
   await Promise.all(servers.map((name) => cluster().kill(name)));
   await Promise.all(servers.map((name) => cluster().restart(name)));
