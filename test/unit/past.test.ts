@@ -97,6 +97,15 @@ describe('the fleet after an entry', () => {
     }
   });
 
+  it('shares no collection with its copy, so that what is paused later was not paused before', () => {
+    const { state } = revived();
+    const copy = copyOf(state);
+    const shared = (Object.keys(state) as (keyof FleetState)[]).filter(
+      (name) => 'size' in Object(state[name]) && state[name] === copy[name],
+    );
+    expect(shared).toEqual([]);
+  });
+
   it('leaves states behind on the way, to go on from', async () => {
     const milestones = new Milestones(20);
     const stills = new Stills({ source: paperLedger(busy(20).entries), fleet: 'test', milestones });

@@ -26,6 +26,7 @@ export function copyOf(state: FleetState): FleetState {
     removed: new Map(state.removed),
     tasks: mapped(state.tasks, (task) => (isEnded(task) ? task : copyOfTask(task))),
     proposals: mapped(state.proposals, (each) => (each.decidedAt === null ? copyOfProposal(each) : each)),
+    pauses: new Map(state.pauses),
     requests: new Map(state.requests),
     keys: new Map(state.keys),
     ended: new Set(state.ended),
