@@ -120,7 +120,13 @@ export type SlotOutcome =
   | { readonly kind: 'absent' }
   /** The sequence is below the stream's first. */
   | { readonly kind: 'compacted' }
-  | { readonly kind: 'unavailable'; readonly reason: string };
+  | Unavailable;
+
+/** The broker gave no answer that can be used. */
+export interface Unavailable {
+  readonly kind: 'unavailable';
+  readonly reason: string;
+}
 
 export type BoundsOutcome =
   | {
@@ -140,7 +146,7 @@ export type PurgeOutcome =
   /** It would have removed the last entry; nothing was removed. */
   | { readonly kind: 'refused'; readonly last: number }
   /** No answer that proves anything: it may have been done, and may still be. To ask again is harmless. */
-  | { readonly kind: 'unavailable'; readonly reason: string };
+  | Unavailable;
 
 /** A complete snapshot in the store. */
 export interface StoredSnapshot {
@@ -159,12 +165,11 @@ export type SaveOutcome =
   /** Larger than a snapshot may be; nothing was stored. */
   | { readonly kind: 'tooLarge'; readonly bytesMax: number }
   /** Not known to be saved: no answer, a full store, or one that is not as it must be. It may be visible, and is then complete. */
-  | { readonly kind: 'unavailable'; readonly reason: string };
+  | Unavailable;
 
 export type ListOutcome =
   /** By sequence, then name; empty also when there is no store yet. */
-  | { readonly kind: 'snapshots'; readonly snapshots: readonly StoredSnapshot[] }
-  | { readonly kind: 'unavailable'; readonly reason: string };
+  { readonly kind: 'snapshots'; readonly snapshots: readonly StoredSnapshot[] } | Unavailable;
 
 export type LoadOutcome =
   /** The bytes, and their hash is the one that they were saved under. */
@@ -173,13 +178,20 @@ export type LoadOutcome =
   | { readonly kind: 'missing' }
   /** Something of it is gone or was changed. It stays so: drop it, and take another. */
   | { readonly kind: 'corrupt'; readonly reason: string }
-  | { readonly kind: 'unavailable'; readonly reason: string };
+  | Unavailable;
 
 export type DropOutcome =
   /** Nothing of that name is left; also when there was nothing. */
   | { readonly kind: 'dropped' }
   /** It may be gone, whole or in part; what is left of it is not listed, or is whole. To ask again is harmless. */
-  | { readonly kind: 'unavailable'; readonly reason: string };
+  | Unavailable;
+
+/** A save or a load of a snapshot that takes longer is given up. */
+export const SNAPSHOT_TIMEOUT_MS = 120_000;
+/** Far more than a save may take: an incomplete snapshot that has not changed for so long has no living writer. */
+export const LEFTOVER_MS = 600_000;
+/** How many incomplete snapshots one save removes; the next one goes on. */
+export const LEFTOVERS_SWEPT_MAX = 32;
 
 /**
  * Snapshots of the fleet's state, beside the ledger: immutable, in one store for each fleet, which the first save
@@ -247,7 +259,7 @@ export interface LedgerConnection {
 export type OpenOutcome =
   | { readonly kind: 'opened'; readonly connection: LedgerConnection }
   /** Cannot be reached now; try again. */
-  | { readonly kind: 'unavailable'; readonly reason: string }
+  | Unavailable
   /** Will not work until somebody changes something: wrong stream configuration, no JetStream. */
   | { readonly kind: 'broken'; readonly error: Error };
 

@@ -1,10 +1,8 @@
 /** Many small steps of one long piece of work: a few at a time, in order of their beginnings, within a time limit. */
-import type { Unavailable } from './snapshot-parts.ts';
+import { SNAPSHOT_TIMEOUT_MS, type Unavailable } from '../ports.ts';
 
 /** Under way at once: the round trips overlap, and a slow link is not flooded. */
 const lanesMax = 4;
-/** A save or a load that takes longer is given up. */
-const snapshotTimeoutMs = 120_000;
 
 /** Runs `step` for each index from 0 on, until one has a problem. The first problem, or null. */
 export async function inLanes<P>(
@@ -25,9 +23,9 @@ export async function inLanes<P>(
 
 /** Says so once the time for one save or one load is over. */
 export function deadlineOf(): () => Unavailable | null {
-  const untilMs = performance.now() + snapshotTimeoutMs;
+  const untilMs = performance.now() + SNAPSHOT_TIMEOUT_MS;
   return () => {
     if (performance.now() < untilMs) return null;
-    return { kind: 'unavailable', reason: `not done within ${snapshotTimeoutMs} ms` };
+    return { kind: 'unavailable', reason: `not done within ${SNAPSHOT_TIMEOUT_MS} ms` };
   };
 }

@@ -2,7 +2,7 @@
  * The parts of snapshots as messages of their stream: what is there, reading one, storing one, removing some. Every
  * promise settles, and none rejects: each request has a time limit, and ends with its connection.
  */
-import type { RequestOutcome } from '../ports.ts';
+import type { RequestOutcome, Unavailable } from '../ports.ts';
 import { reasonOf } from './errors.ts';
 import {
   callApi,
@@ -26,11 +26,6 @@ export interface Held {
   readonly chunks: number;
   /** The highest index among them; -1 without any. */
   readonly lastChunk: number;
-}
-
-export interface Unavailable {
-  readonly kind: 'unavailable';
-  readonly reason: string;
 }
 
 export type PartsFound =

@@ -5,14 +5,11 @@
  * - A snapshot is complete when its manifest and every chunk of it are there, whatever its age.
  * - An incomplete one is a leftover only when no writer can be at work on it, or its work is of no use any more.
  */
-import type { StoredSnapshot } from '../ports.ts';
+import { LEFTOVER_MS, type StoredSnapshot, type Unavailable } from '../ports.ts';
 import { inLanes } from './snapshot-lanes.ts';
 import { chunkCount, decodeManifest, type Manifest } from './snapshot-manifest.ts';
-import type { Held, SnapshotParts, Unavailable } from './snapshot-parts.ts';
+import type { Held, SnapshotParts } from './snapshot-parts.ts';
 import { sequenceOf, type SnapshotSubjects } from './snapshot-subjects.ts';
-
-/** More than a save may take, by far: an incomplete snapshot whose newest part is older has no living writer. */
-const leftoverMs = 600_000;
 
 export interface SnapshotStore {
   readonly parts: SnapshotParts;
@@ -89,7 +86,7 @@ async function isOld({ parts, subjects }: SnapshotStore, held: Held, nowMs: numb
   const { name, hasManifest, lastChunk } = held;
   const read = await parts.read(hasManifest ? subjects.manifest(name) : subjects.chunk(name, lastChunk));
   if (read.kind !== 'part' || read.atMs === null || nowMs === null) return false;
-  return nowMs - read.atMs > leftoverMs;
+  return nowMs - read.atMs > LEFTOVER_MS;
 }
 
 function storedAs(name: string, { sequence, bytes, hash }: Manifest): StoredSnapshot {

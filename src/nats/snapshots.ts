@@ -7,7 +7,16 @@
  * - What is removed goes manifest first.
  * - A save takes less time than leftovers are left alone.
  */
-import type { DropOutcome, ListOutcome, LoadOutcome, Random, SaveOutcome, Snapshots } from '../ports.ts';
+import {
+  LEFTOVERS_SWEPT_MAX,
+  type DropOutcome,
+  type ListOutcome,
+  type LoadOutcome,
+  type Random,
+  type SaveOutcome,
+  type Snapshots,
+  type Unavailable,
+} from '../ports.ts';
 import { reasonOf } from './errors.ts';
 import type { Request } from './jetstream-api.ts';
 import { fence, type NatsLog } from './log.ts';
@@ -20,7 +29,7 @@ import {
   snapshotBytesMax,
   type Manifest,
 } from './snapshot-manifest.ts';
-import { SnapshotParts, type PartDone, type Unavailable } from './snapshot-parts.ts';
+import { SnapshotParts, type PartDone } from './snapshot-parts.ts';
 import { sequenceOf, type SnapshotSubjects } from './snapshot-subjects.ts';
 import { isWhole, leftoversOf, surveySnapshots, type SnapshotStore } from './snapshot-survey.ts';
 import type { StreamWish } from './stream-config.ts';
@@ -28,8 +37,6 @@ import { setUpStream, type SetupOutcome } from './stream-setup.ts';
 
 /** Small enough that others on the connection do not wait long for one. */
 const chunkBytesMax = 512 * 1024;
-/** Incomplete snapshots removed by one save; the next one goes on. */
-const leftoversSweptMax = 32;
 
 export interface NatsSnapshotsOptions {
   readonly request: Request;
@@ -131,7 +138,7 @@ export class NatsSnapshots implements Snapshots {
   async #sweep(): Promise<PartDone> {
     const survey = await surveySnapshots(this.#store);
     if (survey.kind === 'unavailable') return survey;
-    for (const name of await leftoversOf(this.#store, survey, leftoversSweptMax)) {
+    for (const name of await leftoversOf(this.#store, survey, LEFTOVERS_SWEPT_MAX)) {
       this.#options.log.warn({ snapshot: name }, 'an incomplete snapshot is removed');
       const dropped = await this.#drop(name);
       if (dropped.kind === 'unavailable') return dropped;

@@ -2,17 +2,19 @@
  * The Snapshots port of one connection: cuts a snapshot into chunks, stores one after the other and the manifest
  * last, and reads them back in the same order. Between any two of these the process may crash or the link be lost.
  */
-import { createHash } from 'node:crypto';
-import type {
-  DropOutcome,
-  ListOutcome,
-  LoadOutcome,
-  SaveOutcome,
-  Snapshots,
-  StoredSnapshot,
+import {
+  SNAPSHOT_TIMEOUT_MS,
+  type DropOutcome,
+  type ListOutcome,
+  type LoadOutcome,
+  type SaveOutcome,
+  type Snapshots,
+  type StoredSnapshot,
+  type Unavailable,
 } from '../../ports.ts';
+import { hashOf } from '../../wire/entry.ts';
 import type { SimulatedProcess } from '../engine/process.ts';
-import type { Manifest, Part, PartOutcome, SnapshotShelf, Unavailable } from './snapshot-shelf.ts';
+import type { Manifest, Part, PartOutcome, SnapshotShelf } from './snapshot-shelf.ts';
 import { digest } from '../engine/trace.ts';
 
 /** One question to the broker, answered or unavailable within its time. `ask` answers null for silence. */
@@ -28,9 +30,6 @@ export interface SnapshotClientParts {
     done: (outcome: PartOutcome) => void,
   ) => void;
 }
-
-/** A save or a load that takes longer is given up. */
-const SNAPSHOT_TIMEOUT_MS = 120_000;
 
 export class SnapshotClient implements Snapshots {
   readonly #parts: SnapshotClientParts;
@@ -110,7 +109,7 @@ export class SnapshotClient implements Snapshots {
     const { name, sequence, data, isLate } = draft;
     const { snapshotChunkBytes } = process.laws.constants;
     const chunks = Math.ceil(data.length / snapshotChunkBytes);
-    const hash = sha256(data);
+    const hash = hashOf(data);
     const manifest: Manifest = { sequence, bytes: data.length, chunks, hash };
     const dropUnseen = (outcome: Unavailable): void => this.dropSnapshot(name, () => done(outcome));
     const next = (index: number): void => {
@@ -205,10 +204,6 @@ const removed: Unavailable = {
 };
 
 function verified(data: Uint8Array, manifest: Manifest): LoadOutcome {
-  if (sha256(data) === manifest.hash) return { kind: 'snapshot', data };
+  if (hashOf(data) === manifest.hash) return { kind: 'snapshot', data };
   return { kind: 'corrupt', reason: 'its bytes have another hash than it was saved under' };
-}
-
-function sha256(data: Uint8Array): string {
-  return createHash('sha256').update(data).digest('hex');
 }

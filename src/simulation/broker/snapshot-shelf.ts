@@ -5,7 +5,7 @@
  * Invariants: a part is stored once; a snapshot is complete when its manifest and every chunk are there; the bytes
  * of all parts stay within the limit.
  */
-import type { StoredSnapshot } from '../../ports.ts';
+import { LEFTOVER_MS, LEFTOVERS_SWEPT_MAX, type StoredSnapshot, type Unavailable } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
 import type { SeededRandom } from '../engine/random.ts';
 import { digest } from '../engine/trace.ts';
@@ -21,11 +21,6 @@ export interface Manifest {
 export type Part =
   | { readonly kind: 'chunk'; readonly index: number; readonly data: Uint8Array }
   | { readonly kind: 'manifest'; readonly manifest: Manifest };
-
-export interface Unavailable {
-  readonly kind: 'unavailable';
-  readonly reason: string;
-}
 
 export type PartOutcome = { readonly kind: 'done' } | Unavailable;
 
@@ -45,10 +40,6 @@ interface Held {
 }
 
 const LANDS_LATE_MS = { min: 500, max: 60_000 };
-/** More than a save may take: an incomplete snapshot that has not changed for so long has no living writer. */
-const LEFTOVER_MS = 600_000;
-/** Removed by one save. */
-const LEFTOVERS_SWEPT_MAX = 32;
 
 export class SnapshotShelf {
   readonly #laws: Laws;
