@@ -6,7 +6,7 @@ import { measured, proposalBytes, valuesIn } from './bytes.ts';
 import { waitingAloneOn } from './running-alone.ts';
 import type { LedgerEvent } from './events.ts';
 import { outcomeNow } from './people.ts';
-import type { Touched } from './touched.ts';
+import type { AgentId, ProposalId, TaskId } from './ids.ts';
 import {
   attemptKey,
   isGate,
@@ -23,6 +23,13 @@ import {
   type Task,
   type TaskStatus,
 } from './state.ts';
+
+/** The records that some events have changed, and those tied to them. */
+export interface Touched {
+  readonly tasks: ReadonlySet<TaskId>;
+  readonly members: ReadonlySet<AgentId>;
+  readonly proposals: ReadonlySet<ProposalId>;
+}
 
 /**
  * Everything that is wrong with the state, in plain words. `since`: the events applied since the last look, if

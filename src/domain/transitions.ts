@@ -49,8 +49,3 @@ function holds(guards: EventGuards, name: string, event: { readonly type: string
   assert(guard !== undefined, `guard ${name} is unknown`);
   return guard(event);
 }
-
-/** Whether the chart has an edge for this event in this status. */
-export function allows(chart: Chart, status: string, type: string): boolean {
-  return chart.table[status]?.[type] !== undefined;
-}

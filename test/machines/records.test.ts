@@ -9,7 +9,7 @@ import { taskMachine } from '../../actors/task.ts';
 import { proposalGuards } from '../../src/domain/apply-proposal.ts';
 import { taskGuards } from '../../src/domain/apply-task.ts';
 import { emptyState } from '../../src/domain/state.ts';
-import { allows, follow, type Chart, type EventGuards } from '../../src/domain/transitions.ts';
+import { follow, type Chart, type EventGuards } from '../../src/domain/transitions.ts';
 import { at, leafOf, leavesOf, start, step } from './chart.ts';
 import { expectAllReached, matrixOf, plain, untaken, type Events, type Matrix } from './matrix.ts';
 
@@ -177,7 +177,7 @@ describe.each(Object.entries(records))(
     )('and its table agree in %s on: %s', (leaf, _name, event) => {
       const status = ownName(leaf);
       const isKnown = isHandled(machine, at(machine, leaf), event);
-      expect(allows(chart, status, event.type)).toBe(isKnown);
+      expect(chart.table[status]?.[event.type] !== undefined).toBe(isKnown);
       const next = (): string => follow(chart, guards, { what: 'it', status }, event);
       if (isKnown) expect(next()).toBe(ownName(leafOf(step(machine, at(machine, leaf), event).snapshot)));
       else expect(next).toThrow(`no edge for ${event.type} from ${status}`);

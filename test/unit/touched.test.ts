@@ -7,7 +7,7 @@ import { decideDeath } from '../../src/domain/decide-members.ts';
 import { violationsIn } from '../../src/domain/invariants.ts';
 import { areAlike } from '../../src/domain/state-hash.ts';
 import { emptyState } from '../../src/domain/state.ts';
-import { touchedBy } from '../../src/domain/touched.ts';
+import { touchedBy } from '../simulation/support/touched.ts';
 import { Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
 

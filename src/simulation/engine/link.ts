@@ -40,10 +40,6 @@ export class Link {
     this.toClient = new Pipe({ ...parts, hand: (arrival) => process.run(arrival) });
   }
 
-  get isClientOpen(): boolean {
-    return this.#owner !== null;
-  }
-
   get isBrokerOpen(): boolean {
     return this.#isBrokerOpen;
   }

@@ -4,10 +4,10 @@
  * but found.
  */
 import type { LedgerEvent } from '../../../src/domain/events.ts';
-import { violations, violationsIn } from '../../../src/domain/invariants.ts';
+import { violations, violationsIn, type Touched } from '../../../src/domain/invariants.ts';
 import { areAlike } from '../../../src/domain/state-hash.ts';
 import type { FleetState } from '../../../src/domain/state.ts';
-import { touchedBy, type Touched } from '../../../src/domain/touched.ts';
+import { touchedBy } from './touched.ts';
 
 /** A copy that has come so many entries further is compared as a whole. */
 const WHOLE_EVERY_ENTRIES = 50;
