@@ -70,3 +70,6 @@ export interface Session {
   /** Whether this server asks who one is. */
   readonly has_tokens: boolean;
 }
+
+/** What is wrong in a form, by the server's names of the fields. */
+export type Problems = Readonly<Record<string, string>>;

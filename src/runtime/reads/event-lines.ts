@@ -20,7 +20,15 @@ import {
 import type { ProposalId, TaskId } from '../../domain/ids.ts';
 import type { FleetState, Proposal } from '../../domain/state.ts';
 import type { LineView } from '../../wire/history.ts';
-import { askedDetail, askedText, clipped, taskLine, type NamedTask, type Said } from './task-lines.ts';
+import {
+  askedDetail,
+  askedText,
+  clipped,
+  counted,
+  taskLine,
+  type NamedTask,
+  type Said,
+} from './task-lines.ts';
 
 /** What tasks and proposals are called. */
 export interface Names {
@@ -228,8 +236,4 @@ function titleOf({ description, type }: Pick<Proposal['spec'], 'description' | '
 
 function ofMany(text: string): Said {
   return { tone: 'plain', text, detail: null, about: null };
-}
-
-function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`;
 }

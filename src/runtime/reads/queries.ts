@@ -135,7 +135,7 @@ export class Queries {
   }
 
   /** Throws `INVALID`, naming `cursor`, for one that is not of this list, or `skip`, which does not go with one. */
-  tasks(query: TasksQuery = {}, cut: Cut = whole): TasksPage {
+  tasks(query: TasksQuery = {}, cut: Cut = itself): TasksPage {
     const catalog = this.#catalogNow();
     const slice = sliceOf(query, ordinalIn);
     const found = catalog.tasks(query, slice);
@@ -161,7 +161,7 @@ export class Queries {
   }
 
   /** Throws as `tasks` does. */
-  proposals(query: ProposalsQuery = {}, cut: Cut = whole): ProposalsPage {
+  proposals(query: ProposalsQuery = {}, cut: Cut = itself): ProposalsPage {
     const catalog = this.#catalogNow();
     const slice = sliceOf(query, (after) => catalog.placeOf(after));
     const found = catalog.proposals(query, slice);
@@ -171,7 +171,7 @@ export class Queries {
   }
 
   /** By id, or those first that need somebody. Throws as `tasks` does. */
-  agents(query: AgentsQuery = {}, cut: Cut = whole): AgentsPage {
+  agents(query: AgentsQuery = {}, cut: Cut = itself): AgentsPage {
     const { skip, take, after } = sliceOf(query, (key) => key);
     const { leader } = this.#stateNow();
     const everybody = new Map([...this.#everybody()].map((seen) => [String(seen.member.id), seen]));
@@ -300,10 +300,6 @@ export class Queries {
     const leader = hasLeader() ? (this.#stateNow().leader?.id ?? null) : null;
     return agentView(seen, { leader, now: now() });
   }
-}
-
-function whole<T>(items: readonly T[]): readonly T[] {
-  return items;
 }
 
 function itself<T>(item: T): T {

@@ -119,6 +119,10 @@ function resultWords(result: unknown): string | null {
 
 function failureWords({ error }: EventOf<'task.failed'>, task: NamedTask | undefined): string {
   const tries = task?.attempts.at(-1)?.attempt ?? 0;
-  const after = tries === 0 ? '' : `after ${tries} attempt${tries === 1 ? '' : 's'}: `;
+  const after = tries === 0 ? '' : `after ${counted(tries, 'attempt')}: `;
   return `${after}${clipped(errorText(error))}`;
+}
+
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

@@ -1,6 +1,7 @@
 /** The answer first: is the fleet well, if not why, and who leads. */
 import type { Overview } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
+import { Said } from '../../parts/said.tsx';
 import { clock, count, duration, plural } from '../../parts/wording.ts';
 import { ledgerNow } from '../../state/live.ts';
 import { hrefOf } from '../../state/route.ts';
@@ -55,7 +56,7 @@ const glyphs: Readonly<Record<Reason['glyph'], Glyph>> = {
 function Why({ reason, fleet }: { readonly reason: Reason; readonly fleet: Overview }) {
   const { tone, glyph, view, id, text: said } = reason;
   // Who is dead or suspect goes by their name.
-  const text = <Quoting text={glyph === 'dead' || glyph === 'suspect' ? said : asSentence(said)} />;
+  const text = <Said text={glyph === 'dead' || glyph === 'suspect' ? said : asSentence(said)} />;
   const more = [sinceText(reason, fleet), reason.detail].filter((part) => part !== null).join('; ');
   return (
     <li>
@@ -95,13 +96,6 @@ function sinceText({ since, glyph }: Reason, { at }: Overview): string | null {
   return time.value === 'past' && since === at
     ? 'found in this entry'
     : `since ${clock(since, ledgerNow.value)}`;
-}
-
-/** What stands between backticks is a name that somebody chose. */
-function Quoting({ text }: { readonly text: string }) {
-  return (
-    <>{text.split('`').map((part, index) => (index % 2 === 1 ? <code key={index}>{part}</code> : part))}</>
-  );
 }
 
 /** A healthy fleet needs no reasons, but an operator wants to know what that rests on. */

@@ -1,6 +1,7 @@
 /** A task that somebody is writing: texts of a form, and the request that they make. */
 import type { Task } from '../../api/shapes.ts';
 import { readJson } from '../../parts/json-text.ts';
+import type { Problems } from '../../api/shapes.ts';
 
 export interface Draft {
   readonly type: string;
@@ -40,9 +41,6 @@ export function draftLike(task: Task): Draft {
     isVotedOn: task.proposal !== null,
   };
 }
-
-/** By the server's names of the fields, as its own refusals are. */
-export type Problems = Readonly<Record<string, string>>;
 
 export function requestOf(draft: Draft): { readonly body: object; readonly problems: Problems } {
   const payload = readJson(draft.payload);

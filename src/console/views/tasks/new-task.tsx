@@ -1,7 +1,7 @@
 /** The form that submits a task. It begins like the latest task of the chosen type. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { change, read } from '../../api/request.ts';
-import type { Page, Task } from '../../api/shapes.ts';
+import type { Page, Task, Problems } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { Field } from '../../parts/field.tsx';
@@ -9,7 +9,7 @@ import { Panel } from '../../parts/panel.tsx';
 import { useKeyOf } from '../../parts/request-key.ts';
 import { go } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
-import { draftLike, emptyDraft, requestOf, type Draft, type Problems } from './draft.ts';
+import { draftLike, emptyDraft, requestOf, type Draft } from './draft.ts';
 
 export function NewTask({ types }: { readonly types: readonly string[] }) {
   const [draft, setDraft] = useState(emptyDraft);

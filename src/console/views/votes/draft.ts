@@ -1,6 +1,7 @@
 /** A proposal that somebody is writing: texts of a form, and the request that they make. */
 import type { Proposal } from '../../api/shapes.ts';
 import { readJson } from '../../parts/json-text.ts';
+import type { Problems } from '../../api/shapes.ts';
 
 export interface Draft {
   readonly type: string;
@@ -27,9 +28,6 @@ export const emptyDraft: Draft = {
   voters: '',
   people: '',
 };
-
-/** By the server's names of the fields, as its own refusals are. */
-export type Problems = Readonly<Record<string, string>>;
 
 export function requestOf(draft: Draft): { readonly body: object; readonly problems: Problems } {
   const data = readJson(draft.data);

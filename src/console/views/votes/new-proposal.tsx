@@ -1,14 +1,14 @@
 /** The form that opens a vote. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { change } from '../../api/request.ts';
-import type { Proposal } from '../../api/shapes.ts';
+import type { Proposal, Problems } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
 import { ActButton } from '../../parts/act-button.tsx';
 import { Field } from '../../parts/field.tsx';
 import { useKeyOf } from '../../parts/request-key.ts';
 import { go, hrefOf } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
-import { emptyDraft, requestOf, type Draft, type Problems } from './draft.ts';
+import { emptyDraft, requestOf, type Draft } from './draft.ts';
 
 /** `known`: votes whose types are offered. */
 export function NewProposal({ known }: { readonly known: readonly Proposal[] }) {

@@ -8,6 +8,7 @@ import type { Seen } from '../views.ts';
 import { sinceOf, type Standing } from './rows.ts';
 import type { Survey } from './survey.ts';
 import { byKind, groupText, sharedBy } from './troubled.ts';
+import { counted } from '../task-lines.ts';
 
 export type Reason = OverviewView['reasons'][number];
 
@@ -158,8 +159,4 @@ function afterDeath({ member }: Seen, { tasks }: FleetState): string | null {
   if (lost === 0) return null;
   if (elsewhere < lost) return `${elsewhere} of its ${counted(lost, 'task')} went on elsewhere`;
   return lost === 1 ? 'its task went on elsewhere' : `its ${lost} tasks went on elsewhere`;
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
