@@ -5,7 +5,7 @@
  * first minute.
  */
 import { Bitmap } from '../../domain/bitmap.ts';
-import type { EventOf, LedgerEvent } from '../../domain/events.ts';
+import { eventTable, taskOf, type EventOf, type LedgerEvent } from '../../domain/events.ts';
 import { abilitiesOf } from '../../domain/ability.ts';
 import { lackOf, type Lack, type Unmet } from '../../domain/health.ts';
 import type { TaskId } from '../../domain/ids.ts';
@@ -64,41 +64,14 @@ export class Statistics {
     }
   }
 
-  /** Call after the event has been applied. */
+  /** Call after the event has been applied. The table of events says what it changes, so a new event needs no line here. */
   touch(event: LedgerEvent): void {
-    switch (event.type) {
-      case 'task.submitted':
-        this.#weighById(event.task.id);
-        break;
-      case 'task.completed':
-        this.#countCompleted(this.#state.at);
-        break;
-      case 'task.assigned':
-        this.#assigned(event);
-        break;
-      case 'task.approved':
-      case 'task.due':
-      case 'task.attemptLost':
-      case 'task.attemptReturned':
-      case 'task.failed':
-      case 'task.cancelled':
-      case 'task.retried':
-        this.#weighById(event.id);
-        break;
-      case 'tasks.dropped':
-        for (const id of event.ids) this.#unpend(id);
-        break;
-      case 'member.joined':
-      case 'member.updated':
-      case 'member.left':
-      case 'member.died':
-      case 'member.forgotten':
-      case 'member.removed':
-        this.#isMembershipNew = true;
-        break;
-      default:
-        break;
-    }
+    const id = taskOf(event);
+    if (event.type === 'task.assigned') this.#assigned(event);
+    else if (event.type === 'task.completed') this.#countCompleted(this.#state.at);
+    else if (id !== null) this.#weighById(id);
+    else if (event.type === 'tasks.dropped') for (const dropped of event.ids) this.#unpend(dropped);
+    else if (eventTable[event.type].about === 'member') this.#isMembershipNew = true;
   }
 
   /** `now`: ledger time. */
