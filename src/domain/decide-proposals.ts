@@ -110,8 +110,17 @@ export function openProposal(
     people: request.people,
     task,
   };
-  context.emit({ type: 'proposal.opened', proposal, ...(key === undefined ? {} : { key }) });
+  context.emit({
+    type: 'proposal.opened',
+    proposal,
+    ...(key === undefined ? {} : { key }),
+    ...senderOf(context),
+  });
   return proposal;
+}
+
+function senderOf({ asked }: DecisionContext): { readonly by?: string } {
+  return asked?.by === undefined ? {} : { by: asked.by };
 }
 
 function electorateOf(context: DecisionContext, request: ProposalRequest): Voter[] {
@@ -174,7 +183,8 @@ export function decideBallot(context: DecisionContext, ballot: BallotRequest): V
   // Its timer may ring a moment later, as after a time without a leader.
   if (context.at >= proposal.spec.deadlineAt)
     return refused('PROPOSAL_CLOSED', `the deadline of proposal ${ballot.proposal} is over`);
-  context.emit({ type: 'ballot.cast', id: ballot.proposal, voter, isPerson, decision, reason });
+  const sender = context.asked?.by === voter ? {} : senderOf(context);
+  context.emit({ type: 'ballot.cast', id: ballot.proposal, voter, isPerson, decision, reason, ...sender });
   settle(context, proposal);
   return accepted(null);
 }

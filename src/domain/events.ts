@@ -247,7 +247,13 @@ export type LedgerEvent =
   /** `id`: what is held back, as `pauses.ts` names it. */
   | ({ readonly type: 'work.paused'; readonly id: string } & Asked)
   | ({ readonly type: 'work.resumed'; readonly id: string } & Asked)
-  | { readonly type: 'proposal.opened'; readonly proposal: ProposalSpec; readonly key?: RequestKey }
+  | {
+      readonly type: 'proposal.opened';
+      readonly proposal: ProposalSpec;
+      readonly key?: RequestKey;
+      /** Who sent it. The `proposer` is whatever name the sender gave. */
+      readonly by?: string;
+    }
   | {
       readonly type: 'ballot.cast';
       readonly id: ProposalId;
@@ -256,6 +262,8 @@ export type LedgerEvent =
       readonly isPerson: boolean;
       readonly decision: Decision;
       readonly reason: string | null;
+      /** Who sent it, if that was not the voter. */
+      readonly by?: string;
     }
   | { readonly type: 'proposal.decided'; readonly id: ProposalId; readonly outcome: ProposalOutcome }
   /** They were decided, and are kept no longer. */

@@ -3,12 +3,13 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/apply.ts';
-import { decideDeath, decideJoin, decideLeave } from '../../src/domain/decide-members.ts';
+import { decideDeath, decideJoin, decideLeave, decideRemove } from '../../src/domain/decide-members.ts';
+import { decideBallot, decidePropose } from '../../src/domain/decide-proposals.ts';
 import { decideCancel, decideRetry, lose } from '../../src/domain/decide-tasks.ts';
 import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/events.ts';
 import { emptyState } from '../../src/domain/state.ts';
 import { PublicEvents, type Told } from '../../src/runtime/reads/public-events.ts';
-import { accept, agent, goneHolder, Harness, life, profileOf } from './harness.ts';
+import { accept, agent, goneHolder, Harness, life, profileOf, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
 
 /** Each entry when it is applied, as a read replica tells it. */
@@ -34,6 +35,29 @@ function during(fleet: Harness, run: () => void): Told[] {
 function die(fleet: Harness, id: string): void {
   decideDeath(fleet, fleet.member(id), 'fell silent');
 }
+
+describe('who asked', () => {
+  it('is told with the reason when an agent is removed', () => {
+    const fleet = Object.assign(new Harness(), { asked: { by: 'grace', reason: 'stuck' } });
+    fleet.join('a');
+    const told = during(fleet, () => accept(decideRemove(fleet, agent('a'))));
+    expect(told.find(({ kind }) => kind === 'agent.removed')?.item).toEqual({ id: 'a', ...fleet.asked });
+  });
+
+  it('is stored with a proposal, and told with a ballot for somebody else', () => {
+    const fleet = Object.assign(new Harness(), { asked: { by: 'grace' } });
+    fleet.join('a');
+    const request = proposalOf({ voters: ['grace', 'bob'] });
+    const proposal = accept(decidePropose(fleet, request, { key: 'k', digest: 'd' }));
+    expect(fleet.entries.at(-1)?.events.at(-1)).toMatchObject({ type: 'proposal.opened', by: 'grace' });
+    const cast = (voter: string): unknown => {
+      const ballot = { proposal, voter, by: 'client', decision: 'approve', reason: null } as const;
+      return during(fleet, () => accept(decideBallot(fleet, ballot)))[0]?.item;
+    };
+    expect(cast('grace')).not.toHaveProperty('by');
+    expect(cast('bob')).toMatchObject({ voter: 'bob', by: 'grace' });
+  });
+});
 
 describe('a change of leaders', () => {
   const startOf = (fleet: Harness, cause: ElectionCause): LedgerEvent => {

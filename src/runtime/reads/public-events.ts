@@ -81,8 +81,8 @@ export class PublicEvents {
         break;
       }
       case 'member.removed': {
-        const { id } = event;
-        told.push({ kind: 'agent.removed', item: { id }, agent: id, type: null });
+        const { type: _, incarnation: _incarnation, refusedUntil: _refusedUntil, ...item } = event;
+        told.push({ kind: 'agent.removed', item, agent: event.id, type: null });
         break;
       }
       case 'proposal.opened': {
