@@ -45,7 +45,7 @@ function counted(outcomes: readonly string[]): Record<string, number> {
   return counts;
 }
 
-test('ballots of one agent beyond its allowance are refused, then not answered; another votes meanwhile', async () => {
+test('ballots of one agent beyond its rate limit are refused, then not answered; another votes meanwhile', async () => {
   const { world, ask, refused } = await led();
   const ballot = { proposal: 'p', decision: 'approve' };
   const [flood, other] = await Promise.all([
@@ -62,7 +62,7 @@ test('ballots of one agent beyond its allowance are refused, then not answered; 
   expect(refused.total).toBe(1_400 + 1 + 1);
 });
 
-test('an allowance is of the one who may publish there, whatever its messages are', async () => {
+test('a rate limit applies to whoever may publish there, whatever its messages are', async () => {
   const { ask } = await led();
   const join = { kind: 'leave', incarnation: 'x' };
   const [joins, reports] = [

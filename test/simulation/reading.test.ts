@@ -106,7 +106,7 @@ test('by who looks on while nobody leads: a status that says so, and why', async
     agents: { total: 2, alive: 1, dead: 1 },
   });
   stage.fleet.kill('ada');
-  await stage.until('the observer misses it', () => !looking.hasLeader);
+  await stage.until('the read replica misses it', () => !looking.hasLeader);
   expect(looking.queries.status()).toMatchObject({
     hasLeader: false,
     leader: null,

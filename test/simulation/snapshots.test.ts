@@ -179,14 +179,14 @@ function readReplicaOn(stage: Stage) {
   };
 }
 
-test('an observer behind a purge says that there is a gap, and shows what the fleet has', async () => {
+test('a read replica behind a purge says that there is a gap, and shows what the fleet has', async () => {
   const stage = await played(often);
   const { readReplica } = readReplicaOn(stage);
   let gaps = 0;
   readReplica.onGap(() => (gaps += 1));
   readReplica.start();
   await work(stage, 2);
-  await stage.until('the observer follows', () => readReplica.state.sequence === stage.ledger.sequence);
+  await stage.until('the read replica follows', () => readReplica.state.sequence === stage.ledger.sequence);
   stage.world.host('viewer').cut();
   const before = readReplica.state.sequence;
   await work(stage, 40);
@@ -207,7 +207,7 @@ test('a listener that had read everything before a gap is let go, and does not g
   const log = new EventLog({ readReplica });
   readReplica.start();
   await work(stage, 2);
-  await stage.until('the observer follows', () => readReplica.state.sequence === stage.ledger.sequence);
+  await stage.until('the read replica follows', () => readReplica.state.sequence === stage.ledger.sequence);
   const { socket, sent, closed } = deafSocket();
   const stream = new EventStream({
     socket,
