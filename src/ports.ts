@@ -57,7 +57,7 @@ export type RequestOutcome =
  * Whether somebody subscribes to a subject by its whole name. Who hears it through a wildcard does not count, though the broker
  * says `noResponders` no more while there is one.
  */
-export type Presence = 'there' | 'gone' | 'unknown';
+export type SubscriberPresence = 'there' | 'gone' | 'unknown';
 
 export interface PresenceQuestion {
   readonly subject: string;
@@ -98,7 +98,7 @@ export interface Bus {
    * Asks the broker: dear for a large one, so only where a request stayed silent. `unknown`: it did not answer in time, may not
    * be asked, or is asked too much at once. Returns a function that forgets the question.
    */
-  findSubscriber(question: PresenceQuestion, done: (presence: Presence) => void): () => void;
+  findSubscriber(question: PresenceQuestion, done: (presence: SubscriberPresence) => void): () => void;
   /** Subject may hold wildcards. Survives reconnects. Messages are handled in order of arrival. */
   subscribe(subject: string, handle: (message: Incoming) => void): Subscription;
   onStatus(listen: (status: BusStatus) => void): Subscription;

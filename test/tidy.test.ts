@@ -144,6 +144,11 @@ describe('each rule notices a planted violation', () => {
     ['comments begin plainly', { 'src/a.ts': '\n/** Of a name. */' }, 'src/a.ts:2: begins with "Of"'],
     ['comments begin plainly', { 'test/a.ts': 'f(); // Of a test.' }, 'test/a.ts:1: begins with "Of"'],
     ['comments begin plainly', { 'src/a.ts': '/**\n * Of a name.\n */' }, 'src/a.ts:2: begins with "Of"'],
+    [
+      'an exported type has one meaning',
+      { 'src/a.ts': 'export type A = 1;', 'src/b.ts': 'export class A {}' },
+      'src/b.ts: exports A, as src/a.ts does',
+    ],
     ['no test is switched off', { 'test/a.test.ts': `it.skip('works', f)` }, 'it.skip'],
     [
       'no test fails because the machine is slow',

@@ -3,9 +3,14 @@
  * arrows, by ELK (https://eclipse.dev/elk). The browser is only given numbers.
  */
 import elk, { type ElkExtendedEdge, type ElkNode } from 'elkjs/lib/elk.bundled.js';
-import { chartOf, type Chart, type ChartState } from '../../src/cli/chart-graph.ts';
+import { chartOf, type ChartGraph, type ChartState } from '../../src/cli/chart-graph.ts';
 import { charts } from '../../src/cli/charts.ts';
-import type { Kind, DrawnChart, DrawnEdge, DrawnState } from '../../src/console/views/machines/drawn.ts';
+import type {
+  MachineKind,
+  DrawnChart,
+  DrawnEdge,
+  DrawnState,
+} from '../../src/console/views/machines/drawn.ts';
 
 /** What the view has room for; a larger chart is drawn smaller. */
 const ROOM = { width: 864, height: 600 };
@@ -18,7 +23,7 @@ const SMALL_LETTER = 6;
 const OTHERS = 72;
 const CORNER = 10;
 
-export async function layOutCharts(): Promise<Readonly<Record<Kind, DrawnChart>>> {
+export async function layOutCharts(): Promise<Readonly<Record<MachineKind, DrawnChart>>> {
   const { agent, election, coordinator, member, task, proposal } = charts;
   return {
     agent: await layOut(chartOf(agent)),
@@ -31,7 +36,7 @@ export async function layOutCharts(): Promise<Readonly<Record<Kind, DrawnChart>>
 }
 
 /** Lies or stands, whichever is drawn larger. */
-async function layOut(chart: Chart): Promise<DrawnChart> {
+async function layOut(chart: ChartGraph): Promise<DrawnChart> {
   const [lying, standing] = await Promise.all([draw(chart, 'RIGHT'), draw(chart, 'DOWN')]);
   return scaleOf(lying) >= scaleOf(standing) ? lying : standing;
 }
@@ -40,7 +45,7 @@ function scaleOf({ width, height }: DrawnChart): number {
   return Math.min(ROOM.width / width, ROOM.height / height);
 }
 
-async function draw(chart: Chart, direction: 'RIGHT' | 'DOWN'): Promise<DrawnChart> {
+async function draw(chart: ChartGraph, direction: 'RIGHT' | 'DOWN'): Promise<DrawnChart> {
   const edges = edgesOf(chart);
   const graph: ElkNode = {
     id: 'root',
@@ -90,7 +95,7 @@ const startNode: ElkNode = { id: 'start', width: START, height: START };
 const isShown = ({ kind }: ChartState): boolean => kind !== 'history';
 
 /** A state before anything has happened, as `unborn`: nothing leads back to it. */
-function hasOwnStart({ initial, states }: Chart): boolean {
+function hasOwnStart({ initial, states }: ChartGraph): boolean {
   const all = states.flatMap(withInner);
   const isEntered = all.some(({ edges }) => edges.some(({ target }) => target === initial));
   return !isEntered && all.some(({ id, kind }) => id === initial && kind === 'atomic');
@@ -100,7 +105,7 @@ function withInner(state: ChartState): ChartState[] {
   return [state, ...state.states.flatMap(withInner)];
 }
 
-function nodeOf(state: ChartState, chart: Chart): ElkNode {
+function nodeOf(state: ChartState, chart: ChartGraph): ElkNode {
   const { id, key, states } = state;
   if (id === chart.initial && hasOwnStart(chart)) return { ...startNode, id };
   if (states.length === 0) {
@@ -115,14 +120,14 @@ function nodeOf(state: ChartState, chart: Chart): ElkNode {
 }
 
 /** Charts of the ledger: many tasks are in a state at once. */
-function hasOthers({ chart }: Chart): boolean {
+function hasOthers({ chart }: ChartGraph): boolean {
   return chart === 'task' || chart === 'member' || chart === 'proposal';
 }
 
 type Edge = Pick<DrawnEdge, 'from' | 'to' | 'on' | 'label'>;
 
 /** One for each pair of states, whatever events lead along it. Those that stay where they are have none. */
-function edgesOf(chart: Chart): readonly Edge[] {
+function edgesOf(chart: ChartGraph): readonly Edge[] {
   const edges = new Map<string, Edge>();
   if (!hasOwnStart(chart) && chart.initial !== null)
     edges.set('', { from: 'start', to: chart.initial, on: [], label: '' });

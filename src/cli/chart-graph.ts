@@ -28,13 +28,13 @@ export interface ChartState {
   readonly states: readonly ChartState[];
 }
 
-export interface Chart {
+export interface ChartGraph {
   readonly chart: string;
   readonly initial: string | null;
   readonly states: readonly ChartState[];
 }
 
-export function chartOf(machine: AnyStateMachine): Chart {
+export function chartOf(machine: AnyStateMachine): ChartGraph {
   const { root } = machine;
   return { chart: machine.id, initial: initialOf(root), states: childrenOf(root).map(stateOf) };
 }
@@ -91,7 +91,7 @@ function idOf(node: AnyStateNode): string {
 }
 
 /** https://mermaid.js.org/syntax/stateDiagram.html */
-export function mermaidOf(chart: Chart): string {
+export function mermaidOf(chart: ChartGraph): string {
   const initial = chart.initial === null ? [] : [`  [*] --> ${mermaidId(chart.initial)}`];
   const all = chart.states.flatMap(withInner);
   const lines = [

@@ -16,7 +16,7 @@ interface Chunk {
   count: number;
 }
 
-export interface Selection {
+export interface BitmapPage {
   /** Left out at the beginning. */
   readonly skip: number;
   /** At most so many. */
@@ -107,7 +107,7 @@ export class Bitmap {
 }
 
 /** Numbers that are in all of the sets. At least one set. */
-export function select(sets: readonly Bitmap[], selection: Selection): number[] {
+export function select(sets: readonly Bitmap[], selection: BitmapPage): number[] {
   const { take, order, after } = selection;
   const isUp = order === 'ascending';
   const found: number[] = [];

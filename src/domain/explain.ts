@@ -9,7 +9,7 @@ import type { People } from './events.ts';
 import type {
   Ahead,
   AskedPeople,
-  Ballots,
+  BallotCounts,
   Chance,
   Explanation,
   Obstacle,
@@ -32,7 +32,7 @@ import {
 import { goesFirst, requirementOf, signatureOf } from './waiting.ts';
 
 /** What the state does not say. */
-export interface Sight {
+export interface LiveFacts {
   /** Ledger time. */
   readonly now: number;
   /** How a member seems to whoever explains. */
@@ -46,7 +46,7 @@ export interface Sight {
 /** Listed, of agents and of voters. */
 const LISTED_MAX = 100;
 
-export function explain(state: FleetState, task: Task, sight: Sight): Explanation {
+export function explain(state: FleetState, task: Task, sight: LiveFacts): Explanation {
   const isWaiting =
     task.status === 'pending' || task.status === 'scheduled' || task.status === 'awaiting_approval';
   const chances = isWaiting ? chancesOf(state, task, sight) : [];
@@ -83,7 +83,7 @@ export function obstaclesOf(member: Member, seen: MemberStatus, { spec }: Task):
 }
 
 /** The nearest first. */
-function chancesOf({ members }: FleetState, task: Task, { stateOf }: Sight): Chance[] {
+function chancesOf({ members }: FleetState, task: Task, { stateOf }: LiveFacts): Chance[] {
   const chances = Array.from(members.values(), (member) => {
     const state = stateOf(member);
     const obstacles = obstaclesOf(member, state, task);
@@ -109,7 +109,7 @@ const farnessOf: Readonly<Record<ObstacleKind, number>> = {
   left: 128,
 };
 
-function ballotsOf({ proposals }: FleetState, { spec }: Task): Ballots | null {
+function ballotsOf({ proposals }: FleetState, { spec }: Task): BallotCounts | null {
   const proposal = spec.proposal === null ? undefined : proposals.get(spec.proposal);
   if (proposal === undefined) return null;
   const { id, electorate, people, deadlineAt } = proposal.spec;
@@ -131,7 +131,7 @@ function askedPeople(people: People, { peopleBallots }: Proposal): AskedPeople {
   return { approve, approvals: people.approvals, awaited: awaited.slice(0, LISTED_MAX) };
 }
 
-function runOf(task: Task, { progress }: Sight): Run | null {
+function runOf(task: Task, { progress }: LiveFacts): Run | null {
   const current = currentAttempt(task);
   if (current === undefined) return null;
   const { agent, attempt, startedAt, assignedAt } = current;
@@ -139,7 +139,7 @@ function runOf(task: Task, { progress }: Sight): Run | null {
   return { agent, attempt, since: startedAt ?? assignedAt, retriesLeft, progress };
 }
 
-function aheadOf(state: FleetState, task: Task, { pending, pendingTotal }: Sight): Ahead {
+function aheadOf(state: FleetState, task: Task, { pending, pendingTotal }: LiveFacts): Ahead {
   const present = [...state.members.values()].filter(isPresent);
   const able = abilitiesOf(present.map(({ profile }) => profile)).filter((each) =>
     canTake(each, requirementOf(task.spec)),

@@ -19,7 +19,7 @@ export interface Chance {
   readonly obstacles: readonly Obstacle[];
 }
 
-export interface Ballots {
+export interface BallotCounts {
   readonly id: ProposalId;
   readonly approve: number;
   readonly reject: number;
@@ -69,7 +69,7 @@ export interface Explanation {
   readonly text: string;
   /** Ledger time of its next step, if that has one. */
   readonly until: number | null;
-  readonly proposal: Ballots | null;
+  readonly proposal: BallotCounts | null;
   readonly run: Run | null;
   readonly ahead: Ahead | null;
   /** Those nearest to taking it, while it waits. */

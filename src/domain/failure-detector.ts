@@ -27,13 +27,13 @@ export function isDeaf({ unansweredSince }: Reach, now: number): boolean {
   return unansweredSince !== null && now - unansweredSince >= INBOX_SILENCE_MS;
 }
 
-export type Verdict = 'fresh' | 'late' | 'silent';
+export type Freshness = 'fresh' | 'late' | 'silent';
 
 export function judge(
   hearing: Hearing,
   now: number,
   settings: { readonly deadAfterIntervals: number; readonly unreachableMs: number },
-): Verdict {
+): Freshness {
   const silence = now - hearing.lastHeardAt;
   if (silence >= settings.deadAfterIntervals * hearing.intervalMs) return 'silent';
   if (hearing.unreachableSince !== null) {

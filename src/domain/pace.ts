@@ -12,7 +12,7 @@ const STEP = 1.5;
 /** A shorter step is taken only when the fleet would fill no more than this share of the cap with it. */
 const SHRINK_SHARE = 0.8;
 
-export interface Pace {
+export interface HeartbeatPace {
   /** Agents that beat. */
   readonly agents: number;
   /** The interval as it is. */
@@ -21,7 +21,7 @@ export interface Pace {
 
 /** The interval that the leader should order. */
 export function intervalFor(
-  { agents, presentMs }: Pace,
+  { agents, presentMs }: HeartbeatPace,
   settings: { readonly heartbeatIntervalMs: number; readonly heartbeatsPerSecondMax: number },
 ): number {
   const { heartbeatIntervalMs, heartbeatsPerSecondMax } = settings;

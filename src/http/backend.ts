@@ -4,7 +4,7 @@ import type { Clock } from '../ports.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import type { Queries } from '../runtime/reads/queries.ts';
 import type { PastThread } from './past/thread.ts';
-import type { Machines } from './machines.ts';
+import type { MachineViews } from './machines.ts';
 import type { Reads } from './reads.ts';
 import type { Writes } from './writes.ts';
 
@@ -13,7 +13,7 @@ export interface Backend {
   readonly reads: Reads;
   readonly writes: Writes;
   readonly past: PastThread;
-  readonly machines: Machines;
+  readonly machines: MachineViews;
   /** Whether callers have names of their own. */
   readonly hasTokens: boolean;
   /** Random. */

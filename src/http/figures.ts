@@ -9,7 +9,7 @@ import { attemptOf } from '../runtime/reads/recoveries.ts';
 import type { StatusView } from '../wire/views.ts';
 import type { EventLog } from './event-log.ts';
 import type { SocketCounts } from './event-socket.ts';
-import type { NamesOf } from './metric-list.ts';
+import type { MetricNamesOf } from './metric-list.ts';
 
 export interface FigureSources {
   readonly readReplica: Pick<ReadReplica, 'state' | 'isCaughtUp' | 'cutOffBy' | 'rejections'>;
@@ -22,13 +22,13 @@ export interface FigureSources {
 /** Where figures go, by name. */
 export interface Meter {
   /** Replaces every series of it. */
-  set(name: NamesOf<'gauge'>, label: string, values: readonly (readonly [string, number])[]): void;
+  set(name: MetricNamesOf<'gauge'>, label: string, values: readonly (readonly [string, number])[]): void;
   /** Null: it has no value now. */
-  setOne(name: NamesOf<'gauge'>, value: number | null): void;
+  setOne(name: MetricNamesOf<'gauge'>, value: number | null): void;
   /** Counted elsewhere. */
-  setTotal(name: NamesOf<'counter'>, value: number): void;
-  add(name: NamesOf<'counter'>, labels?: Readonly<Record<string, string>>): void;
-  observe(name: NamesOf<'histogram'>, labels: Readonly<Record<string, string>>, value: number): void;
+  setTotal(name: MetricNamesOf<'counter'>, value: number): void;
+  add(name: MetricNamesOf<'counter'>, labels?: Readonly<Record<string, string>>): void;
+  observe(name: MetricNamesOf<'histogram'>, labels: Readonly<Record<string, string>>, value: number): void;
 }
 
 /** Task types that have a series of their own. */

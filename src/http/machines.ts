@@ -23,7 +23,7 @@ export interface MachinesOptions {
 const PROCESS_PATIENCE_MS = 1_000;
 const door = doorForAnswers(ChartsSchema);
 
-export class Machines {
+export class MachineViews {
   readonly #options: MachinesOptions;
   readonly #moves = new LedgerMoves();
 

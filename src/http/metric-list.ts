@@ -149,6 +149,6 @@ export const metricList = {
 } as const satisfies Readonly<Record<`conclave_${string}`, MetricDefinition>>;
 
 export type MetricName = keyof typeof metricList;
-export type NamesOf<T extends MetricDefinition['type']> = {
+export type MetricNamesOf<T extends MetricDefinition['type']> = {
   [K in MetricName]: (typeof metricList)[K]['type'] extends T ? K : never;
 }[MetricName];

@@ -18,7 +18,7 @@ import {
   type FigureSources,
   type Meter,
 } from './figures.ts';
-import { metricList, type MetricDefinition, type MetricName, type NamesOf } from './metric-list.ts';
+import { metricList, type MetricDefinition, type MetricName, type MetricNamesOf } from './metric-list.ts';
 
 export interface MetricsOptions extends FigureSources {
   readonly readReplica: FigureSources['readReplica'] & Pick<ReadReplica, 'onEntry' | 'roster'>;
@@ -131,28 +131,28 @@ class Instruments implements Meter {
     return this.#registry.metrics();
   }
 
-  set(name: NamesOf<'gauge'>, label: string, values: readonly (readonly [string, number])[]): void {
+  set(name: MetricNamesOf<'gauge'>, label: string, values: readonly (readonly [string, number])[]): void {
     const found = this.#gauges.get(name);
     found?.reset();
     for (const [of, value] of values) found?.set({ [label]: of }, value);
   }
 
-  setOne(name: NamesOf<'gauge'>, value: number | null): void {
+  setOne(name: MetricNamesOf<'gauge'>, value: number | null): void {
     if (value === null) this.#gauges.get(name)?.remove();
     else this.#gauges.get(name)?.set(value);
   }
 
-  setTotal(name: NamesOf<'counter'>, value: number): void {
+  setTotal(name: MetricNamesOf<'counter'>, value: number): void {
     const found = this.#counters.get(name);
     found?.reset();
     found?.inc(value);
   }
 
-  add(name: NamesOf<'counter'>, labels: Readonly<Record<string, string>> = {}): void {
+  add(name: MetricNamesOf<'counter'>, labels: Readonly<Record<string, string>> = {}): void {
     this.#counters.get(name)?.inc(labels);
   }
 
-  observe(name: NamesOf<'histogram'>, labels: Readonly<Record<string, string>>, value: number): void {
+  observe(name: MetricNamesOf<'histogram'>, labels: Readonly<Record<string, string>>, value: number): void {
     this.#histograms.get(name)?.observe(labels, value);
   }
 }

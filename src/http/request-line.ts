@@ -16,7 +16,7 @@ export function requestIdOf(request: Pick<IncomingMessage, 'headers'>): string {
 }
 
 /** Hears of each request that was answered. */
-export type Heard = (request: {
+export type RequestListener = (request: {
   readonly method: string;
   /** As it was declared, without what varies; null: there is none. */
   readonly route: string | null;
@@ -27,7 +27,7 @@ export type Heard = (request: {
 /** Before all other hooks. */
 export function lineUp(
   app: FastifyInstance,
-  of: { readonly log: Log; readonly readReplica: ReadReplica; readonly heard: Heard },
+  of: { readonly log: Log; readonly readReplica: ReadReplica; readonly heard: RequestListener },
 ): void {
   const { log, readReplica, heard } = of;
   app.addHook('onRequest', (request, reply, done) => {

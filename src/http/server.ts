@@ -22,7 +22,7 @@ import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { KnownTokens } from './known-tokens.ts';
 import { liveEvents, type LiveEvents } from './live-events.ts';
 import { consoleFolder } from './console.ts';
-import { Machines } from './machines.ts';
+import { MachineViews } from './machines.ts';
 import { createMetrics, type Metrics } from './metrics.ts';
 import { checkHttp, type HttpOptions, type HttpServer } from './options.ts';
 import { LedgerSource } from './past/ledger-source.ts';
@@ -37,7 +37,7 @@ interface Parts {
   readonly caller: Caller;
   readonly events: LiveEvents;
   readonly metrics: Metrics;
-  readonly machines: Machines;
+  readonly machines: MachineViews;
   readonly past: Historian;
 }
 
@@ -96,7 +96,7 @@ function partsOn(ports: NatsPorts, options: HttpOptions, log: Log): Parts {
     counts,
     status: () => readReplica.queries.status(),
   });
-  const machines = new Machines({ bus: ports.bus, readReplica, subjects });
+  const machines = new MachineViews({ bus: ports.bus, readReplica, subjects });
   const past = historianOf(ports, readReplica, subjects.fleet);
   return { ports, readReplica, caller, events, metrics, machines, past };
 }

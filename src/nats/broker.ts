@@ -5,7 +5,7 @@ import type { Broker, Fsync } from '../domain/durability.ts';
 import { isAtLeast, isVersion, wantedVersion } from './server-version.ts';
 import type { StreamConfig } from './stream-config.ts';
 
-export interface Sight {
+export interface BrokerFacts {
   readonly version: string | undefined;
   readonly config: StreamConfig;
   /** Asserted or known; undefined: neither. */
@@ -14,7 +14,7 @@ export interface Sight {
   readonly mismatch: ConclaveError | null;
 }
 
-export function brokerOf({ version, config, fsync, mismatch }: Sight): Broker {
+export function brokerOf({ version, config, fsync, mismatch }: BrokerFacts): Broker {
   return {
     version: version ?? null,
     isSound: isSound(version),

@@ -10,7 +10,7 @@ import type {
   BusStatus,
   Incoming,
   Outgoing,
-  Presence,
+  SubscriberPresence,
   PresenceQuestion,
   RequestOutcome,
   Subscription,
@@ -117,7 +117,7 @@ export class NatsBus implements Bus {
     }
   }
 
-  findSubscriber(question: PresenceQuestion, done: (presence: Presence) => void): () => void {
+  findSubscriber(question: PresenceQuestion, done: (presence: SubscriberPresence) => void): () => void {
     const unknown = (): void => done('unknown');
     if (!this.isOnline || !this.#outbound.hasRoom) return this.#refuse(unknown);
     try {

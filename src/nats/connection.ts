@@ -152,12 +152,12 @@ export async function broughtConnection(nc: NatsConnection): Promise<NatsConnect
 }
 
 /** What the broker's permissions forbid. */
-export interface Refusal {
+export interface PermissionViolation {
   readonly operation: 'publish' | 'subscription';
   readonly subject: string;
 }
 
-export type RefusalHeard = (refusal: Refusal) => 'handled' | 'open';
+export type RefusalHeard = (refusal: PermissionViolation) => 'handled' | 'open';
 
 /**
  * Hears every change of the connection, the last of which is `closed`. What the broker refuses is told to `refused`,

@@ -11,7 +11,7 @@
  */
 import { backoffMs } from '../domain/backoff.ts';
 import type { Bus, Clock, Incoming, LedgerFollower, Random, Subscription, TimerHandle } from '../ports.ts';
-import { callApi, whyNot, type ApiOutcome, type Request } from './jetstream-api.ts';
+import { callApi, whyNot, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
 import { fence, type NatsLog } from './log.ts';
 import { boundsOf } from './stream-bounds.ts';
 
@@ -27,7 +27,7 @@ const abandonedAfterMs = 5_000;
 export interface FollowerHost {
   readonly bus: Bus;
   /** Sends requests to JetStream's API. */
-  readonly request: Request;
+  readonly request: SendRequest;
   readonly clock: Clock;
   readonly random: Pick<Random, 'next'>;
   readonly log: NatsLog;

@@ -7,7 +7,7 @@ import { JETSTREAM_SILENT } from '../domain/health.ts';
 import type { Outgoing, RequestOutcome } from '../ports.ts';
 import { faultOf, jetStreamReason, reasonOf, type JetStreamError, type JetStreamFault } from './errors.ts';
 
-export type Request = (
+export type SendRequest = (
   message: Outgoing & { readonly timeoutMs: number },
   done: (outcome: RequestOutcome) => void,
 ) => () => void;
@@ -28,7 +28,7 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export function callApi(
-  request: Request,
+  request: SendRequest,
   call: { readonly verb: string; readonly body?: Json; readonly timeoutMs?: number },
   done: (outcome: ApiOutcome) => void,
 ): void {
@@ -45,7 +45,7 @@ export function callApi(
 }
 
 /** Asks in a JetStream domain, if one is given: the same calls, under another prefix. */
-export function inDomain(request: Request, domain: string | undefined): Request {
+export function inDomain(request: SendRequest, domain: string | undefined): SendRequest {
   if (domain === undefined) return request;
   return (message, done) => {
     const subject = message.subject.replace(/^\$JS\.API\./, `$JS.${domain}.API.`);

@@ -21,7 +21,15 @@ import type {
 import { fullnessOf } from './account.ts';
 import { watchConnection, type RefusalHeard } from './connection.ts';
 import { reasonOf } from './errors.ts';
-import { callApi, inDomain, numberAt, objectAt, readOutcome, whyNot, type Request } from './jetstream-api.ts';
+import {
+  callApi,
+  inDomain,
+  numberAt,
+  objectAt,
+  readOutcome,
+  whyNot,
+  type SendRequest,
+} from './jetstream-api.ts';
 import { fence, type NatsLog } from './log.ts';
 import { RequestMux } from './request-mux.ts';
 import { NatsSnapshots, type NatsSnapshotsOptions } from './snapshots.ts';
@@ -57,7 +65,7 @@ export class NatsLedgerConnection implements LedgerConnection {
   /** Known once the stream has been looked at. */
   replicas = 1;
   /** Sends requests to JetStream's API, also before the stream is known to be good. */
-  readonly request: Request;
+  readonly request: SendRequest;
   readonly #nc: NatsConnection;
   readonly #mux: RequestMux;
   readonly #log: NatsLog;

@@ -6,7 +6,7 @@
  * answers for itself, so only the word of the one that the subscriber was connected to can say that it is gone.
  */
 import { isRecord } from '../domain/fields.ts';
-import type { Presence, PresenceQuestion, RequestOutcome } from '../ports.ts';
+import type { SubscriberPresence, PresenceQuestion, RequestOutcome } from '../ports.ts';
 import type { RequestMux } from './request-mux.ts';
 
 export const connectionsSubject = '$SYS.REQ.ACCOUNT.PING.CONNZ';
@@ -33,10 +33,10 @@ export class PresenceQuestions {
   }
 
   /** Null: it may not be asked now. Throws what the library throws when it cannot send. */
-  ask(question: PresenceQuestion, done: (presence: Presence) => void): (() => void) | null {
+  ask(question: PresenceQuestion, done: (presence: SubscriberPresence) => void): (() => void) | null {
     if (this.#isForbidden || this.#open.size >= questionsMax) return null;
     const { subject, timeoutMs } = question;
-    const judge = (outcome: RequestOutcome): Presence =>
+    const judge = (outcome: RequestOutcome): SubscriberPresence =>
       outcome.kind === 'reply' ? presenceIn(parsed(outcome.data), question) : 'unknown';
     const filter = { filter_subject: subject, subscriptions: true, limit: connectionsMax };
     const data = encoder.encode(JSON.stringify(filter));
@@ -96,7 +96,7 @@ function nameOf(connection: unknown): string {
 function presenceIn(
   answer: unknown,
   { subject, serverId }: { readonly subject: string; readonly serverId: string },
-): Presence {
+): SubscriberPresence {
   const data = at(answer, 'data');
   const connections = at(data, 'connections');
   if (!Array.isArray(connections)) return 'unknown';

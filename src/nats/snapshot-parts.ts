@@ -11,7 +11,7 @@ import {
   whyNot,
   type ApiOutcome,
   type Json,
-  type Request,
+  type SendRequest,
 } from './jetstream-api.ts';
 import type { SnapshotSubjects } from './snapshot-subjects.ts';
 
@@ -50,10 +50,10 @@ export type PartRead =
 export type PartDone = { readonly kind: 'done' } | Unavailable;
 
 export class SnapshotParts {
-  readonly #request: Request;
+  readonly #request: SendRequest;
   readonly #subjects: SnapshotSubjects;
 
-  constructor(request: Request, subjects: SnapshotSubjects) {
+  constructor(request: SendRequest, subjects: SnapshotSubjects) {
     this.#request = request;
     this.#subjects = subjects;
   }

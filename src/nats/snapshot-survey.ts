@@ -16,7 +16,7 @@ export interface SnapshotStore {
   readonly subjects: SnapshotSubjects;
 }
 
-export interface Survey {
+export interface SnapshotSurvey {
   readonly kind: 'surveyed';
   /** By sequence, then name. */
   readonly complete: readonly StoredSnapshot[];
@@ -44,7 +44,7 @@ export function isWhole(held: Held, manifest: Manifest): boolean {
   return held.hasManifest && held.chunks === count && held.lastChunk === count - 1;
 }
 
-export async function surveySnapshots(store: SnapshotStore): Promise<Survey | Unavailable> {
+export async function surveySnapshots(store: SnapshotStore): Promise<SnapshotSurvey | Unavailable> {
   const found = await store.parts.find(store.subjects.all);
   if (found.kind === 'unavailable') return found;
   const { held, nowMs } = found;
@@ -69,7 +69,11 @@ export async function surveySnapshots(store: SnapshotStore): Promise<Survey | Un
  * The names of what may be removed, `max` at most, and no more than that are looked into for their age. Without the
  * broker's times, nothing is ever old.
  */
-export async function leftoversOf(store: SnapshotStore, survey: Survey, max: number): Promise<string[]> {
+export async function leftoversOf(
+  store: SnapshotStore,
+  survey: SnapshotSurvey,
+  max: number,
+): Promise<string[]> {
   const { complete, incomplete, nowMs } = survey;
   const secondNewest = complete.at(-2)?.sequence ?? 0;
   const isUseless = ({ name }: Held): boolean => (sequenceOf(name) ?? 0) < secondNewest;

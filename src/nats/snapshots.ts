@@ -18,7 +18,7 @@ import {
   type Unavailable,
 } from '../ports.ts';
 import { reasonOf } from './errors.ts';
-import type { Request } from './jetstream-api.ts';
+import type { SendRequest } from './jetstream-api.ts';
 import { fence, type NatsLog } from './log.ts';
 import { deadlineOf, inLanes } from './snapshot-lanes.ts';
 import { loadSnapshot } from './snapshot-load.ts';
@@ -39,7 +39,7 @@ import { setUpStream, type SetupOutcome } from './stream-setup.ts';
 const chunkBytesMax = 512 * 1024;
 
 export interface NatsSnapshotsOptions {
-  readonly request: Request;
+  readonly request: SendRequest;
   readonly subjects: SnapshotSubjects;
   /** How the stream should be configured. The first save creates it; each connection's first save verifies it. */
   readonly wish: () => StreamWish;

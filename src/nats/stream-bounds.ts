@@ -1,6 +1,6 @@
 /** What a stream's INFO says of its ends and its size, and removing entries from its beginning (DESIGN §3 rule 7). */
 import type { BoundsOutcome, PurgeOutcome } from '../ports.ts';
-import { callApi, numberAt, objectAt, whyNot, type ApiOutcome, type Request } from './jetstream-api.ts';
+import { callApi, numberAt, objectAt, whyNot, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
 
 export function boundsOf(outcome: ApiOutcome): BoundsOutcome {
   if (outcome.kind === 'fault' && outcome.fault === 'streamMissing')
@@ -18,7 +18,7 @@ export function boundsOf(outcome: ApiOutcome): BoundsOutcome {
 }
 
 function askBounds(
-  from: { readonly request: Request; readonly stream: string },
+  from: { readonly request: SendRequest; readonly stream: string },
   done: (outcome: BoundsOutcome) => void,
 ): void {
   callApi(from.request, { verb: `STREAM.INFO.${from.stream}` }, (outcome) => done(boundsOf(outcome)));
@@ -29,7 +29,7 @@ function askBounds(
  * written since. A sequence above the last would empty the stream and move its end, so the end is looked at first.
  */
 export function purgeUpTo(
-  of: { readonly request: Request; readonly stream: string; readonly upTo: number },
+  of: { readonly request: SendRequest; readonly stream: string; readonly upTo: number },
   done: (outcome: PurgeOutcome) => void,
 ): void {
   const { request, stream, upTo } = of;

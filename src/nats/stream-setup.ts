@@ -4,7 +4,7 @@
  */
 import { ConclaveError } from '../domain/errors.ts';
 import { jetStreamMissing } from './errors.ts';
-import { callApi, objectAt, whyNot, type ApiOutcome, type Request } from './jetstream-api.ts';
+import { callApi, objectAt, whyNot, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
 import { newStreamConfig, streamMismatch, type StreamConfig, type StreamWish } from './stream-config.ts';
 
 export type SetupOutcome =
@@ -13,7 +13,7 @@ export type SetupOutcome =
   | { readonly kind: 'broken'; readonly error: ConclaveError };
 
 export interface StreamSetup {
-  readonly request: Request;
+  readonly request: SendRequest;
   readonly wish: StreamWish;
   /** What the server says of itself; a server that has JetStream and does not serve it is starting or cut off. */
   readonly hasJetStream: boolean;

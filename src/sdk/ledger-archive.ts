@@ -16,7 +16,7 @@ import { defaultLog } from './log.ts';
 import { checkLedgerWay, type ConnectOptions } from './options.ts';
 
 /** The ledger was shortened while it was read. */
-export class Shortened extends Error {}
+export class ArchiveShortened extends Error {}
 
 /** An entry as it was read; `hash` is of its bytes. */
 export interface ArchiveRecord {
@@ -26,7 +26,7 @@ export interface ArchiveRecord {
   readonly hash: string;
 }
 
-export interface Range {
+export interface EntryRange {
   readonly from: number;
   readonly last: number;
 }
@@ -39,8 +39,8 @@ export interface Archive {
   usableSnapshots(first: number): AsyncIterable<Restored>;
   /** The same up to an entry, the newest first. */
   usableSnapshotsBefore(range: { readonly first: number; readonly upTo: number }): AsyncIterable<Restored>;
-  /** Each entry in order; ends behind `last`, or when the reader has enough. Throws `Shortened`. */
-  read(range: Range, take: (record: ArchiveRecord) => 'more' | 'enough'): Promise<void>;
+  /** Each entry in order; ends behind `last`, or when the reader has enough. Throws `ArchiveShortened`. */
+  read(range: EntryRange, take: (record: ArchiveRecord) => 'more' | 'enough'): Promise<void>;
 }
 
 /** Null, handed to `use`: there is no ledger, since nobody has led this fleet. */
@@ -75,7 +75,7 @@ export async function unshortened<T>(attempt: () => Promise<T>, tries = 1): Prom
   try {
     return await attempt();
   } catch (error) {
-    if (!(error instanceof Shortened)) throw error;
+    if (!(error instanceof ArchiveShortened)) throw error;
     if (tries < TRIES_MAX) return unshortened(attempt, tries + 1);
     throw new ConclaveError(
       'TIMEOUT',
@@ -152,7 +152,7 @@ function genesisAt(connection: LedgerConnection, sequence: number): Promise<stri
   return new Promise((resolve, reject) => {
     connection.readSlot(sequence, (slot) => {
       if (slot.kind === 'entry') resolve(decodeEntry(slot.data)?.genesis ?? null);
-      else if (slot.kind === 'compacted') reject(new Shortened());
+      else if (slot.kind === 'compacted') reject(new ArchiveShortened());
       else reject(new ConclaveError('NO_NATS', `entry ${sequence} of the ledger cannot be read`));
     });
   });
@@ -181,7 +181,7 @@ function restoredOf(
 
 function readRange(
   ledger: Ledger,
-  range: Range,
+  range: EntryRange,
   take: (record: ArchiveRecord) => 'more' | 'enough',
 ): Promise<void> {
   return readBytes(ledger, range, (sequence, data) =>
@@ -192,7 +192,7 @@ function readRange(
 /** As `Archive.read`, the entries as they are stored. */
 export function readBytes(
   ledger: Ledger,
-  { from, last }: Range,
+  { from, last }: EntryRange,
   take: (sequence: number, data: Uint8Array) => 'more' | 'enough',
 ): Promise<void> {
   // An empty ledger ends at 0.
@@ -203,7 +203,7 @@ export function readBytes(
       entry: (sequence, data) => {
         if (sequence !== next) {
           following.close();
-          reject(new Shortened());
+          reject(new ArchiveShortened());
           return;
         }
         next += 1;

@@ -13,7 +13,7 @@ interface Machine {
   agent: Agent | null;
 }
 
-export class Machines {
+export class SimulatedMachines {
   readonly #world: SimulatedWorld;
   readonly #byHost = new Map<string, Machine>();
   /** By the agent's id, the one on which it joined last. */

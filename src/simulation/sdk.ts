@@ -25,10 +25,10 @@ import {
 import type { Wait } from '../sdk/wait.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { checkNames, type NamesOf } from '../wire/unknown-name.ts';
-import { Chronicle } from './chronicle.ts';
+import { CheckedHistory } from './checked-history.ts';
 import type { SimulatedHost } from './host.ts';
 import { defaultConstants } from './engine/laws.ts';
-import { Machines } from './machines.ts';
+import { SimulatedMachines } from './machines.ts';
 import type { StrikeKind } from './nemesis.ts';
 import { trackedHandlers, trackedVote } from './tracked.ts';
 import { trouble, type TroubleOptions } from './trouble.ts';
@@ -84,15 +84,15 @@ export function simulateFleet(given: SimulationOptions): Simulation {
   const { patienceMs = PATIENCE_MS, ...options } = given;
   const world = new SimulatedWorld(options);
   const wait: Wait = (promise) => world.settle(promise, { withinMs: patienceMs });
-  const machines = new Machines(world);
-  const chronicles = new Map<string, Chronicle>();
-  const chronicleOf = (fleet: string): Chronicle => {
-    const chronicle = chronicles.get(fleet) ?? new Chronicle(world.ledger(fleet));
-    chronicles.set(fleet, chronicle);
-    return chronicle;
+  const machines = new SimulatedMachines(world);
+  const histories = new Map<string, CheckedHistory>();
+  const historyOf = (fleet: string): CheckedHistory => {
+    const history = histories.get(fleet) ?? new CheckedHistory(world.ledger(fleet));
+    histories.set(fleet, history);
+    return history;
   };
   const join = (joining: JoinOptions, waiting: Wait): Promise<Agent> => {
-    chronicleOf(joining.fleet ?? DEFAULT_FLEET);
+    historyOf(joining.fleet ?? DEFAULT_FLEET);
     return joinOn({ world, machines, wait: waiting }, joining);
   };
   let clients = 0;
@@ -112,7 +112,7 @@ export function simulateFleet(given: SimulationOptions): Simulation {
       }),
     settled: wait,
     trouble: (troubling) => trouble({ world, machines, wait, join }, troubling),
-    report: (fleet = DEFAULT_FLEET) => chronicleOf(fleet).report,
+    report: (fleet = DEFAULT_FLEET) => historyOf(fleet).report,
   };
 }
 
@@ -127,7 +127,7 @@ async function connectOn(host: SimulatedHost, options: ConnectOptions, wait: Wai
 
 interface Site {
   readonly world: SimulatedWorld;
-  readonly machines: Machines;
+  readonly machines: SimulatedMachines;
   readonly wait: Wait;
 }
 

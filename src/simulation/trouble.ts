@@ -5,7 +5,7 @@ import type { JoinOptions } from '../sdk/options.ts';
 import { simplyWait, type Wait } from '../sdk/wait.ts';
 import { checkNames } from '../wire/unknown-name.ts';
 import type { FaultRates } from './engine/faults.ts';
-import type { Machines } from './machines.ts';
+import type { SimulatedMachines } from './machines.ts';
 import { unleash, type Pace, type StrikeKind, type Victims } from './nemesis.ts';
 import type { SimulatedWorld } from './world.ts';
 
@@ -22,7 +22,7 @@ export interface TroubleOptions {
 
 export interface Troubled {
   readonly world: SimulatedWorld;
-  readonly machines: Machines;
+  readonly machines: SimulatedMachines;
   readonly wait: Wait;
   readonly join: (options: JoinOptions, wait: Wait) => Promise<Agent>;
 }

@@ -1,7 +1,7 @@
 /** The store of snapshots on a real broker: its stream, its parts, and what only a broker can do to them. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { LedgerConnection, SaveOutcome } from '../../src/ports.ts';
-import type { Request } from '../../src/nats/jetstream-api.ts';
+import type { SendRequest } from '../../src/nats/jetstream-api.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { startPrivateServer } from '../../src/nats/private-server.ts';
 import { realRandom } from '../../src/nats/random.ts';
@@ -37,7 +37,7 @@ const streams = (): Promise<string[]> =>
 /** The store over the bus's requests, each of which `before` sees first and may hold back. */
 async function storeBehind(before: (subject: string) => Promise<void>): Promise<NatsSnapshots> {
   const bus = await world.bus('a');
-  const request: Request = (message, done) => {
+  const request: SendRequest = (message, done) => {
     void before(message.subject).then(() => bus.request(message, done));
     return () => undefined;
   };

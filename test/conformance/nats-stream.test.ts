@@ -2,7 +2,7 @@
 import { connect, type StreamConfig } from 'nats';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { ConclaveError } from '../../src/domain/errors.ts';
-import type { Request } from '../../src/nats/jetstream-api.ts';
+import type { SendRequest } from '../../src/nats/jetstream-api.ts';
 import { NatsLedgerConnection } from '../../src/nats/ledger-connection.ts';
 import { purgeUpTo } from '../../src/nats/stream-bounds.ts';
 import type { AppendOutcome, Ledger, LedgerConnection, OpenOutcome } from '../../src/ports.ts';
@@ -161,7 +161,7 @@ describe('the stream', () => {
       );
     for (let last = 0; last < 4; last += 1) await append(last);
     // Between the look at the stream's end and the purge itself.
-    const request: Request = (message, done) => {
+    const request: SendRequest = (message, done) => {
       if (!message.subject.includes('.PURGE.')) return connection.request(message, done);
       void append(4).then(() => connection.request(message, done));
       return () => undefined;

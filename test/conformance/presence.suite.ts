@@ -1,6 +1,6 @@
 /** What every Bus must know of who subscribes to a subject, on NATS and simulated. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Bus, Presence } from '../../src/ports.ts';
+import type { Bus, SubscriberPresence } from '../../src/ports.ts';
 import { known, pass, untilStatus } from './patience.ts';
 import type { ConformanceWorld, MakeWorld } from './world.ts';
 
@@ -13,7 +13,7 @@ export function presenceSuite(makeWorld: MakeWorld): void {
 
   describe('bus: who is there', () => {
     const subject = 'conformance.inbox.b';
-    const find = (a: Bus, serverId: string | null): Promise<Presence> =>
+    const find = (a: Bus, serverId: string | null): Promise<SubscriberPresence> =>
       world.settle(
         new Promise((resolve) => {
           a.findSubscriber({ subject, serverId: serverId ?? '', timeoutMs: 300 }, resolve);
@@ -45,7 +45,7 @@ export function presenceSuite(makeWorld: MakeWorld): void {
     it('is not known while offline, nor told once the question is forgotten', async () => {
       const a = await world.bus('a');
       const { serverId } = a;
-      const told: Presence[] = [];
+      const told: SubscriberPresence[] = [];
       a.findSubscriber({ subject, serverId: serverId ?? '', timeoutMs: 20 }, (each) => told.push(each))();
       await pass(world, 60);
       expect(told).toEqual([]);

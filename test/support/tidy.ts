@@ -103,6 +103,8 @@ export const packageHomes: Readonly<Record<string, readonly string[]>> = {
 const doors = ['src/index.ts', 'src/simulation/index.ts', 'src/cli/main.ts', 'src/console/main.tsx'];
 /** Packages that take longer to load than the whole command. */
 const heavy = ['npm:typebox', 'npm:nats', 'npm:xstate', 'npm:fastify', 'npm:pino', 'npm:msgpackr'];
+/** Names of types that still have two meanings. Add none. */
+const ambiguousTypes = ['TaskOutcome', 'Verdict'];
 const linesMax = 500;
 /** Somebody who looks for where a change goes reads these files most. */
 const runtimeLinesMax = 350;
@@ -212,6 +214,20 @@ export const rules = {
         (path) =>
           `${path}: name it by what it owns: a noun in kebab-case, and not utils, helpers or the like.`,
       ),
+
+  'an exported type has one meaning': (files) => {
+    const homes = new Map<string, string>();
+    return matches(files, isSource, /(?<=^export (?:type|interface|class) )\w+/gm).flatMap(
+      ({ path, found }) => {
+        // The page is a program of its own: its `Task` is a task as HTTP shows it.
+        const name = path.startsWith('src/console/') ? `console ${found}` : found;
+        const home = homes.get(name) ?? path;
+        homes.set(name, home);
+        if (home === path || ambiguousTypes.includes(name)) return [];
+        return [`${path}: exports ${found}, as ${home} does. Use that one, or give this one another name.`];
+      },
+    );
+  },
 
   'nothing is dead': (files) => {
     const missing = doors.filter((door) => !files.has(door));

@@ -1,7 +1,7 @@
 /** Sets of small numbers, beside a slow obvious twin. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Bitmap, countOf, select, type Selection } from '../../src/domain/bitmap.ts';
+import { Bitmap, countOf, select, type BitmapPage } from '../../src/domain/bitmap.ts';
 
 /** Around the edges of words and chunks, and far away. */
 const number = fc.oneof(
@@ -37,7 +37,7 @@ function common(twins: readonly Set<number>[]): number[] {
   return [...first].filter((each) => others.every((other) => other.has(each))).sort((a, b) => a - b);
 }
 
-function slowSelect(twins: readonly Set<number>[], { skip, take, order, after }: Selection): number[] {
+function slowSelect(twins: readonly Set<number>[], { skip, take, order, after }: BitmapPage): number[] {
   const all = order === 'ascending' ? common(twins) : common(twins).reverse();
   const isBehind = (each: number): boolean =>
     after === undefined || (order === 'ascending' ? each > after : each < after);

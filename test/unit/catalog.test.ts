@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { TaskId } from '../../src/domain/ids.ts';
 import type { FleetState, Task } from '../../src/domain/state.ts';
-import { Catalog, ordinalIn, type TaskFilter } from '../../src/runtime/reads/catalog.ts';
+import { Catalog, ordinalIn, type CatalogFilter } from '../../src/runtime/reads/catalog.ts';
 import type { Slice } from '../../src/runtime/reads/page.ts';
 import { proposalStatuses, taskStatuses } from '../../src/wire/states.ts';
 import { Harness } from './harness.ts';
@@ -30,7 +30,7 @@ function after(steps: readonly Step[]): { fleet: Harness; fed: Catalog } {
   return { fleet, fed };
 }
 
-function fits(task: Task, { type, status, agent, capability, text }: TaskFilter): boolean {
+function fits(task: Task, { type, status, agent, capability, text }: CatalogFilter): boolean {
   return (
     (type === undefined || task.spec.type === type) &&
     (status === undefined || task.status === status || (status === 'open' && task.endedAt === null)) &&
@@ -40,13 +40,13 @@ function fits(task: Task, { type, status, agent, capability, text }: TaskFilter)
   );
 }
 
-function slowly(state: FleetState, filter: TaskFilter, order: Slice['order']): string[] {
+function slowly(state: FleetState, filter: CatalogFilter, order: Slice['order']): string[] {
   const ids = [...state.tasks.values()].filter((task) => fits(task, filter)).map(({ spec }) => spec.id);
   return order === 'oldest' ? ids : ids.reverse();
 }
 
 /** Page by page, to the end. */
-function walked(catalog: Catalog, filter: TaskFilter, slice: Slice): string[] {
+function walked(catalog: Catalog, filter: CatalogFilter, slice: Slice): string[] {
   const found: string[] = [];
   let next: Slice | null = slice;
   while (next !== null) {
@@ -67,7 +67,7 @@ const filters = fc
     agent: optional(['a', 'b', 'nobody']),
     capability: optional(['x', 'y', 'none']),
   })
-  .map((filter) => JSON.parse(JSON.stringify(filter)) as TaskFilter);
+  .map((filter) => JSON.parse(JSON.stringify(filter)) as CatalogFilter);
 const orders = fc.constantFrom('oldest' as const, 'newest' as const);
 
 describe('tasks', () => {

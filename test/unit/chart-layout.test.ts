@@ -2,10 +2,10 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { layOutCharts } from '../../infra/console/chart-layout.ts';
 import { charts } from '../../src/cli/charts.ts';
-import type { Kind, DrawnChart, DrawnState } from '../../src/console/views/machines/drawn.ts';
+import type { MachineKind, DrawnChart, DrawnState } from '../../src/console/views/machines/drawn.ts';
 
-const names = Object.keys(charts) as Kind[];
-let drawn: Readonly<Record<Kind, DrawnChart>>;
+const names = Object.keys(charts) as MachineKind[];
+let drawn: Readonly<Record<MachineKind, DrawnChart>>;
 beforeAll(async () => {
   drawn = await layOutCharts();
 });

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideDrain, decideLeave } from '../../src/domain/decide-members.ts';
-import { explain, type Sight } from '../../src/domain/explain.ts';
+import { explain, type LiveFacts } from '../../src/domain/explain.ts';
 import type { Explanation } from '../../src/domain/explanation.ts';
 import type { TaskId } from '../../src/domain/ids.ts';
 import { Placement } from '../../src/domain/placement.ts';
@@ -11,7 +11,7 @@ import { decideBallot } from '../../src/domain/decide-proposals.ts';
 import { accept, agent, Harness, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
 
-function sightOf({ state, at }: Harness, given: Partial<Sight> = {}): Sight {
+function sightOf({ state, at }: Harness, given: Partial<LiveFacts> = {}): LiveFacts {
   const pending = [...state.tasks.values()].filter(({ status }) => status === 'pending');
   return {
     now: at,
@@ -23,7 +23,7 @@ function sightOf({ state, at }: Harness, given: Partial<Sight> = {}): Sight {
   };
 }
 
-function explained(fleet: Harness, id: TaskId, given: Partial<Sight> = {}): Explanation {
+function explained(fleet: Harness, id: TaskId, given: Partial<LiveFacts> = {}): Explanation {
   return explain(fleet.state, fleet.task(id), sightOf(fleet, given));
 }
 

@@ -1,6 +1,6 @@
 /** How many messages of one sender are looked at within a second, and for how long. */
 import { expect, it } from 'vitest';
-import { RateLimiter, type RateLimits, type Hearing } from '../../src/runtime/messaging/rate-limiter.ts';
+import { RateLimiter, type RateLimits, type RateVerdict } from '../../src/runtime/messaging/rate-limiter.ts';
 
 function stage(limits: RateLimits) {
   let at = 0;
@@ -9,7 +9,7 @@ function stage(limits: RateLimits) {
     wait: (ms: number): void => {
       at += ms;
     },
-    take: (from: string | null): Hearing => rateLimiter.take(from),
+    take: (from: string | null): RateVerdict => rateLimiter.take(from),
     /** As often as it is let in, up to that many times; each takes so long. */
     hearAll: (from: string | null, times: number, eachMs: number): number => {
       for (let i = 0; i < times; i += 1) {

@@ -1,6 +1,6 @@
 /** `conclave doctor`: looks at the broker, the ledger and the fleet, and says of each what is wrong and what to do. */
 import type { Command } from 'commander';
-import type { Finding, Verdict } from '../doctor/finding.ts';
+import type { Finding, Severity } from '../doctor/finding.ts';
 import { exitCodes, type ExitCode } from '../exit-codes.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { colors, printAnswer } from '../output.ts';
@@ -26,7 +26,7 @@ export function addDoctor(program: Command): void {
     .action(doctor);
 }
 
-const exitCodeOf: Readonly<Record<Verdict, ExitCode>> = {
+const exitCodeOf: Readonly<Record<Severity, ExitCode>> = {
   ok: exitCodes.ok,
   unknown: exitCodes.ok,
   warning: exitCodes.warned,

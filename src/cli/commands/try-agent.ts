@@ -5,7 +5,7 @@ import { clipped, colors, printItem, remark } from '../output.ts';
 import { endingSignals, exitCodeOfSignal } from '../../sdk/signals.ts';
 import { configurationFor, sharedOptionsOf } from '../shared-options.ts';
 import type { Result } from '../try-agent/run-checks.ts';
-import type { Shown } from '../try-agent/scripted-leader.ts';
+import type { ShownMessage } from '../try-agent/scripted-leader.ts';
 import { list, text, type Parser } from '../values.ts';
 import { invalidField } from '../../domain/errors.ts';
 
@@ -95,11 +95,11 @@ function textOf({ id, rule, problem, messages, lastWords }: Result): string {
 }
 
 /** Where heartbeats follow each other, the last one tells enough. */
-function withoutSeries(messages: readonly Shown[]): readonly Shown[] {
+function withoutSeries(messages: readonly ShownMessage[]): readonly ShownMessage[] {
   return messages.filter(({ what }, i) => what !== 'heartbeat' || messages[i + 1]?.what !== 'heartbeat');
 }
 
-function lineOf({ at, from, what, value }: Shown): string {
+function lineOf({ at, from, what, value }: ShownMessage): string {
   const seconds = (at / 1_000).toFixed(3).padStart(8);
   const said = clipped(JSON.stringify(value), WIDTH);
   return `    ${seconds}  ${from === 'agent' ? '←' : '→'} ${what}  ${said}`;

@@ -25,7 +25,7 @@ import {
   servers,
   whole,
   words,
-  type Shape,
+  type ValueShape,
 } from './shapes.ts';
 
 /** A variable of another name than the key's own. */
@@ -36,7 +36,7 @@ export interface Alias {
 }
 
 export interface ConfigKey<T, D extends T | undefined = T | undefined> {
-  readonly shape: Shape<T>;
+  readonly shape: ValueShape<T>;
   readonly fallback: D;
   readonly unit: string;
   readonly reason: string;
@@ -56,12 +56,12 @@ const DAY_MS = 86_400_000;
 const port = whole({ min: 1, max: 65_535 });
 
 /** With a default. */
-function set<T>(shape: Shape<T>, fallback: T, reason: string, details: Details = {}): ConfigKey<T, T> {
+function set<T>(shape: ValueShape<T>, fallback: T, reason: string, details: Details = {}): ConfigKey<T, T> {
   return { ...optional(shape, reason, details), fallback };
 }
 
 /** Without one: not given means none, or something that is found out. */
-function optional<T>(shape: Shape<T>, reason: string, details: Details = {}): ConfigKey<T, undefined> {
+function optional<T>(shape: ValueShape<T>, reason: string, details: Details = {}): ConfigKey<T, undefined> {
   const { unit = '', isSecret = false, aliases = [] } = details;
   const named = aliases.map((alias) => (typeof alias === 'string' ? { variable: alias } : alias));
   return { shape, fallback: undefined, unit, reason, isSecret, aliases: named };

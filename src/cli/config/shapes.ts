@@ -8,7 +8,7 @@ import { isPublicUrl, PUBLIC_URL_ALLOWED } from '../../http/public-url.ts';
 import { withoutLogin } from '../../nats/server-urls.ts';
 import { decimal, integer, list, name, oneOf, pairs, text, withChoices, type Parser } from '../values.ts';
 
-export interface Shape<T> {
+export interface ValueShape<T> {
   /** As it continues "must be". */
   readonly allowed: string;
   /** JSON Schema of the value in a file. */
@@ -26,13 +26,13 @@ export interface Shape<T> {
 const NAME_ALLOWED = '1–63 of A-Z a-z 0-9 _ -';
 const NAME_PATTERN = '^[A-Za-z0-9_-]{1,63}$';
 
-export const nameText: Shape<string> = {
+export const nameText: ValueShape<string> = {
   allowed: NAME_ALLOWED,
   schema: { type: 'string', pattern: NAME_PATTERN },
   parse: name,
 };
 
-export function whole(range: { readonly min: number; readonly max: number }): Shape<number> {
+export function whole(range: { readonly min: number; readonly max: number }): ValueShape<number> {
   const { min, max } = range;
   return {
     allowed: `an integer from ${min} to ${max}`,
@@ -45,7 +45,7 @@ export function fraction(of: {
   readonly allowed: string;
   readonly schema: object;
   readonly isAllowed: (value: number) => boolean;
-}): Shape<number> {
+}): ValueShape<number> {
   return {
     allowed: of.allowed,
     schema: { type: 'number', ...of.schema },
@@ -53,7 +53,7 @@ export function fraction(of: {
   };
 }
 
-export const flag: Shape<boolean> = {
+export const flag: ValueShape<boolean> = {
   allowed: 'true or false',
   schema: { type: 'boolean' },
   parse: (field) => (given) => {
@@ -63,7 +63,7 @@ export const flag: Shape<boolean> = {
   },
 };
 
-export function words(limits: { readonly min?: number; readonly max: number }): Shape<string> {
+export function words(limits: { readonly min?: number; readonly max: number }): ValueShape<string> {
   const { min = 1, max } = limits;
   return {
     allowed: `a text of ${min} to ${max} characters`,
@@ -72,9 +72,9 @@ export function words(limits: { readonly min?: number; readonly max: number }): 
   };
 }
 
-export const path: Shape<string> = { ...words({ max: 4_096 }), allowed: 'a path', isPath: true };
+export const path: ValueShape<string> = { ...words({ max: 4_096 }), allowed: 'a path', isPath: true };
 
-export function choice<const T extends string | number>(options: readonly T[]): Shape<T> {
+export function choice<const T extends string | number>(options: readonly T[]): ValueShape<T> {
   const texts = options.map(String);
   return {
     allowed: `one of ${texts.join(', ')}`,
@@ -87,7 +87,7 @@ export function choice<const T extends string | number>(options: readonly T[]): 
 }
 
 /** In a variable separated by commas; as an option, repeated. */
-export function many(item: Shape<string>, plural: string): Shape<readonly string[]> {
+export function many(item: ValueShape<string>, plural: string): ValueShape<readonly string[]> {
   return {
     allowed: `a list of ${plural}`,
     schema: { type: 'array', items: item.schema },
@@ -105,7 +105,7 @@ type Texts = Readonly<Record<string, string>>;
 export function map(
   parseKey: Parser<string>,
   of: { readonly pattern: string; readonly pair: string },
-): Shape<Texts> {
+): ValueShape<Texts> {
   const values = { type: 'string', minLength: 1 };
   return {
     allowed: `a map of ${of.pair}`,
@@ -124,7 +124,7 @@ export const programs = map((type) => (type === '*' ? type : name('run')(type)),
   pair: 'task types to programs',
 });
 
-export const origin: Shape<string> = {
+export const origin: ValueShape<string> = {
   allowed: 'like https://ops.example.org',
   schema: { type: 'string', pattern: '^https?://[^/@?#]+$' },
   parse: (field) => (given) => {
@@ -133,7 +133,7 @@ export const origin: Shape<string> = {
   },
 };
 
-export const publicUrl: Shape<string> = {
+export const publicUrl: ValueShape<string> = {
   allowed: PUBLIC_URL_ALLOWED,
   schema: { type: 'string', pattern: '^https?://[^/@?#]+(/[A-Za-z0-9_.~-]+)*/?$' },
   parse: (field) => (given) => {
@@ -144,7 +144,7 @@ export const publicUrl: Shape<string> = {
 
 const SERVERS_ALLOWED = 'like nats://127.0.0.1:4222, several separated by commas';
 
-export const servers: Shape<readonly string[]> = {
+export const servers: ValueShape<readonly string[]> = {
   allowed: SERVERS_ALLOWED,
   schema: { type: ['string', 'array'], minLength: 1, minItems: 1, items: { type: 'string', minLength: 1 } },
   parse: (field) => (given) => given.split(',').map((each) => serverOf(field, each.trim())),

@@ -1,5 +1,5 @@
 /** Whether the broker lets us do what a client does. It says what it forbids, so everything was tried before. */
-import type { Refusal } from '../../nats/connection.ts';
+import type { PermissionViolation } from '../../nats/connection.ts';
 import { ok, error, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 
@@ -24,12 +24,12 @@ export function checkPermissions({ refusals, subjects }: Diagnostics): Finding[]
 }
 
 /** A wildcard's refusal says it all. */
-function covers(wide: Refusal, narrow: Refusal): boolean {
+function covers(wide: PermissionViolation, narrow: PermissionViolation): boolean {
   if (wide === narrow || wide.operation !== narrow.operation || !wide.subject.endsWith('.>')) return false;
   return wide.subject !== narrow.subject && narrow.subject.startsWith(wide.subject.slice(0, -1));
 }
 
-function forbidden({ operation, subject }: Refusal): string {
+function forbidden({ operation, subject }: PermissionViolation): string {
   return `may not ${operation === 'publish' ? 'publish' : 'subscribe'} to ${subject}`;
 }
 
@@ -46,7 +46,7 @@ function purposeOf(subject: string): string {
   return purposes.find(([pattern]) => pattern.test(subject))?.[1] ?? 'something is missing';
 }
 
-function adviceFor({ operation, subject }: Refusal): string {
+function adviceFor({ operation, subject }: PermissionViolation): string {
   const verb = operation === 'publish' ? 'publish' : 'subscribe';
   return `add \`${subject}\` to the user's \`${verb}: {allow: […]}\`, or log in as somebody else`;
 }

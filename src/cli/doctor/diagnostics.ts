@@ -3,7 +3,7 @@
  * before the checks began, and what was heard meanwhile. Each question is asked once and waits for a bounded time.
  */
 import type { Settings } from '../../domain/settings.ts';
-import type { Refusal } from '../../nats/connection.ts';
+import type { PermissionViolation } from '../../nats/connection.ts';
 import { readOutcome, type ApiOutcome } from '../../nats/jetstream-api.ts';
 import type { NatsPorts } from '../../nats/ports.ts';
 import { snapshotSubjectsOf } from '../../nats/snapshot-subjects.ts';
@@ -15,14 +15,14 @@ import { Fleet } from '../../sdk/fleet.ts';
 import { subjectsOf, type Subjects } from '../../wire/subjects.ts';
 import type { AgentView, StatusView } from '../../wire/views.ts';
 
-export type Asked<T> = { readonly value: T } | { readonly failure: Error };
+export type ValueOrFailure<T> = { readonly value: T } | { readonly failure: Error };
 
 export interface Diagnostics {
   readonly ports: Pick<NatsPorts, 'bus' | 'clock' | 'random' | 'serverInfo'>;
   readonly subjects: Subjects;
   readonly settings: Settings;
   /** What the broker's permissions forbade so far. */
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly PermissionViolation[];
   readonly ledgerStream: ApiOutcome;
   readonly snapshotStream: ApiOutcome;
   readonly account: ApiOutcome;
@@ -30,8 +30,8 @@ export interface Diagnostics {
   readonly user: ApiOutcome;
   /** Wall clock here, when the server had just said each of these. */
   readonly wallAt: { readonly ledgerStream: number; readonly user: number };
-  readonly status: Asked<StatusView>;
-  readonly agents: Asked<readonly AgentView[]>;
+  readonly status: ValueOrFailure<StatusView>;
+  readonly agents: ValueOrFailure<readonly AgentView[]>;
   /** Who was heard while we listened, by incarnation. */
   readonly beats: readonly Beat[];
 }
@@ -40,7 +40,7 @@ export interface DiagnosticsOptions {
   readonly ports: Diagnostics['ports'];
   readonly fleet: string;
   readonly settings: Settings;
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly PermissionViolation[];
   /** How long one question waits. */
   readonly timeoutMs: number;
   /** How long heartbeats are listened to. */
@@ -97,7 +97,7 @@ export function request(
   });
 }
 
-async function asked<T>(question: Promise<T>): Promise<Asked<T>> {
+async function asked<T>(question: Promise<T>): Promise<ValueOrFailure<T>> {
   try {
     return { value: await question };
   } catch (error) {

@@ -5,7 +5,7 @@
 import { DEFAULT_FLEET } from '../../sdk/defaults.ts';
 import { settingsFrom } from '../../domain/settings.ts';
 import { realClock } from '../../nats/clock.ts';
-import type { Refusal } from '../../nats/connection.ts';
+import type { PermissionViolation } from '../../nats/connection.ts';
 import { openNatsPorts } from '../../nats/ports.ts';
 import { realRandom } from '../../nats/random.ts';
 import type { Clock } from '../../ports.ts';
@@ -41,7 +41,7 @@ const READING_MS = 10_000;
 export async function examine(options: ExamineOptions): Promise<Finding[]> {
   checkConnect(options, { ...connectNames, listenMs: true, clock: true });
   const { fleet = DEFAULT_FLEET, listenMs, clock = realClock } = options;
-  const refusals: Refusal[] = [];
+  const refusals: PermissionViolation[] = [];
   const ports = await openNatsPorts({
     ...addressOf(options, { role: 'doctor', id: realRandom.id(), log: silentLog }),
     mayCreate: false,

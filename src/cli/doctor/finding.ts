@@ -1,12 +1,12 @@
 /** What one check of `conclave doctor` found: a line for people, an object for programs. */
 
 export const verdicts = ['ok', 'unknown', 'warning', 'error'] as const;
-export type Verdict = (typeof verdicts)[number];
+export type Severity = (typeof verdicts)[number];
 
 export interface Finding {
   /** What was looked at, in a word or two; stable. */
   readonly check: string;
-  readonly verdict: Verdict;
+  readonly verdict: Severity;
   readonly found: string;
   /** What to do; null exactly if it is ok. */
   readonly advice: string | null;
@@ -29,6 +29,6 @@ export function error(check: string, found: string, advice: string): Finding {
 }
 
 /** `unknown` is no fault: nobody could have known. */
-export function worstOf(findings: readonly Finding[]): Verdict {
+export function worstOf(findings: readonly Finding[]): Severity {
   return verdicts.findLast((each) => findings.some(({ verdict }) => verdict === each)) ?? 'ok';
 }

@@ -3,7 +3,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { Broken, Trial, type TrialOptions } from './trial.ts';
 import type { Check } from './check.ts';
 import { arrivalChecks, endingChecks } from './membership-checks.ts';
-import type { Shown } from './scripted-leader.ts';
+import type { ShownMessage } from './scripted-leader.ts';
 import { workChecks } from './work-checks.ts';
 
 /** K1 to K20. */
@@ -16,7 +16,7 @@ export interface Result {
   /** What the agent did instead; null: it keeps the rule. */
   readonly problem: string | null;
   /** What was said meanwhile; empty if it keeps the rule. */
-  readonly messages: readonly Shown[];
+  readonly messages: readonly ShownMessage[];
   /** The last lines that the agent wrote, if it does not keep the rule. */
   readonly lastWords: readonly string[];
 }

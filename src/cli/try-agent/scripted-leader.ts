@@ -28,32 +28,32 @@ import { packed, saidIn, storedFrom, unpacked } from '../../wire/packed.ts';
 import type { AgentVerb, Subjects } from '../../wire/subjects.ts';
 
 /** What a check lets it answer; null: nothing. */
-export type Answer = { readonly value: object } | { readonly problem: Problem } | null;
+export type ScriptedAnswer = { readonly value: object } | { readonly problem: Problem } | null;
 
 /** How it answers each request. */
 export interface Manner {
-  join: (message: JoinMessage) => Answer;
-  report: (message: ReportMessage) => Answer;
-  ballot: (message: BallotMessage) => Answer;
+  join: (message: JoinMessage) => ScriptedAnswer;
+  report: (message: ReportMessage) => ScriptedAnswer;
+  ballot: (message: BallotMessage) => ScriptedAnswer;
 }
 
-export interface Heard<T> {
+export interface Received<T> {
   /** Milliseconds since the leader began. */
   readonly at: number;
   readonly value: T;
 }
 
 /** A message as people are shown it. */
-export interface Shown extends Heard<unknown> {
+export interface ShownMessage extends Received<unknown> {
   readonly from: 'agent' | 'leader';
   /** `join`, `answer to work`. */
   readonly what: string;
 }
 
-export type Report = ReportMessage['reports'][number];
+export type SentReport = ReportMessage['reports'][number];
 
 /** What is sent to an inbox, and what came of it. */
-export type InboxOutcome = { readonly kind: 'reply'; readonly reply: InboxReply } | RequestOutcome;
+export type TriedOutcome = { readonly kind: 'reply'; readonly reply: InboxReply } | RequestOutcome;
 
 export const LEADER_TERM = 7;
 const ORDERS_MS = 1_000;
@@ -65,12 +65,12 @@ const heartbeatDoor = doorFor(HeartbeatSchema);
 const replyDoor = doorFor(InboxReplySchema);
 
 export class ScriptedLeader {
-  readonly joins: Heard<JoinMessage>[] = [];
-  readonly beats: Heard<HeartbeatMessage>[] = [];
-  readonly reports: Heard<Report>[] = [];
-  readonly ballots: Heard<BallotMessage>[] = [];
+  readonly joins: Received<JoinMessage>[] = [];
+  readonly beats: Received<HeartbeatMessage>[] = [];
+  readonly reports: Received<SentReport>[] = [];
+  readonly ballots: Received<BallotMessage>[] = [];
   /** All of them, in order. */
-  readonly messages: Shown[] = [];
+  readonly messages: ShownMessage[] = [];
   /** Messages that no leader takes, and why. */
   readonly refused: string[] = [];
   manner: Manner = friendly(() => this.#intervalMs);
@@ -129,7 +129,7 @@ export class ScriptedLeader {
   }
 
   /** The answer to a message with so many reports. */
-  recorded(count: number, answer: ReportReply['answers'][number] = 'recorded'): Answer {
+  recorded(count: number, answer: ReportReply['answers'][number] = 'recorded'): ScriptedAnswer {
     return { value: { term: LEADER_TERM, answers: Array.from({ length: count }, () => answer) } };
   }
 
@@ -139,7 +139,7 @@ export class ScriptedLeader {
   }
 
   /** Sends it to the agent's inbox, and waits for the answer. */
-  ask(message: InboxMessage, timeoutMs: number): Promise<InboxOutcome> {
+  ask(message: InboxMessage, timeoutMs: number): Promise<TriedOutcome> {
     this.#show('leader', message.kind, message);
     return new Promise((resolve) => {
       this.#bus.request({ ...this.#toInbox(message), timeoutMs }, (outcome) => {
@@ -167,7 +167,7 @@ export class ScriptedLeader {
     return { subject: this.#subjects.inbox(this.#agent), data, headers };
   }
 
-  #answered(message: InboxMessage, outcome: RequestOutcome): InboxOutcome {
+  #answered(message: InboxMessage, outcome: RequestOutcome): TriedOutcome {
     if (outcome.kind !== 'reply') return outcome;
     const what = `answer to ${message.kind}`;
     const admitted = replyDoor.admit(outcome.data, outcome.headers);
@@ -179,7 +179,7 @@ export class ScriptedLeader {
     return { kind: 'timeout' };
   }
 
-  #hear<T>(verb: AgentVerb, door: Door<T>, take: (heard: Heard<T>, format: Format) => unknown): void {
+  #hear<T>(verb: AgentVerb, door: Door<T>, take: (heard: Received<T>, format: Format) => unknown): void {
     const subscription = this.#bus.subscribe(this.#subjects.agent(verb, this.#agent), (message) => {
       const admitted = door.admit(message.data, message.headers);
       const voice = { term: LEADER_TERM, sequence: 1 };
@@ -190,14 +190,14 @@ export class ScriptedLeader {
         this.#show('agent', verb, admitted.value);
         const format = formatOf(message.data, message.headers);
         const said = take({ at: this.now(), value: admitted.value }, format);
-        if (verb !== 'heartbeat') this.#answer(verb, message, said as Answer);
+        if (verb !== 'heartbeat') this.#answer(verb, message, said as ScriptedAnswer);
       }
       this.#onMessage();
     });
     this.#subscriptions.push(subscription);
   }
 
-  #answer(verb: AgentVerb, message: Incoming, given: Answer): void {
+  #answer(verb: AgentVerb, message: Incoming, given: ScriptedAnswer): void {
     if (!this.#subjects.isReply(message.replyTo, this.#agent) || message.replyTo === null) {
       this.refused.push(`a ${verb} must be a request; its reply subject begins with _INBOX`);
       return;
@@ -231,7 +231,7 @@ export class ScriptedLeader {
     this.#show('agent', `${what}, refused`, new TextDecoder().decode(data));
   }
 
-  #show(from: Shown['from'], what: string, value: unknown): void {
+  #show(from: ShownMessage['from'], what: string, value: unknown): void {
     this.messages.push({ at: this.now(), from, what, value });
   }
 }
@@ -244,7 +244,7 @@ function withPayloads(message: InboxMessage, format: Format): InboxMessage {
 }
 
 /** With the result as plain data, whatever the format. */
-function withResult(report: Report, format: Format): Report {
+function withResult(report: SentReport, format: Format): SentReport {
   if (report.kind !== 'completed') return report;
   return { ...report, result: unpacked(storedFrom(report.result, format)) };
 }

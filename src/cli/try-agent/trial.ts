@@ -6,7 +6,13 @@ import type { AgentId } from '../../domain/ids.ts';
 import type { NatsBus } from '../../nats/bus.ts';
 import type { InboxMessage, JoinMessage, WorkMessage } from '../../wire/messages.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
-import { LEADER_TERM, ScriptedLeader, type Heard, type Report, type Shown } from './scripted-leader.ts';
+import {
+  LEADER_TERM,
+  ScriptedLeader,
+  type Received,
+  type SentReport,
+  type ShownMessage,
+} from './scripted-leader.ts';
 import { TriedProcess } from './tried-process.ts';
 
 /** The agent does not do what the check is about: the message says what it did. */
@@ -27,10 +33,10 @@ export interface TrialOptions {
 }
 
 type Joining = Extract<JoinMessage, { kind: 'join' }>;
-export type Outcome = Exclude<Report, { kind: 'started' }>;
+export type Outcome = Exclude<SentReport, { kind: 'started' }>;
 
 /** An attempt that the agent was given. */
-export interface Given {
+export interface GivenAttempt {
   readonly id: string;
   readonly attempt: number;
 }
@@ -77,12 +83,12 @@ export class Trial {
   }
 
   /** What was said since the process that runs was started, and what it wrote last. */
-  get evidence(): { readonly messages: readonly Shown[]; readonly lastWords: readonly string[] } {
+  get evidence(): { readonly messages: readonly ShownMessage[]; readonly lastWords: readonly string[] } {
     return { messages: this.leader.messages, lastWords: this.process.lastWords };
   }
 
   /** Starts a process whose joins stay unanswered, and gives the first of them. */
-  async arrival(): Promise<Heard<JoinMessage>> {
+  async arrival(): Promise<Received<JoinMessage>> {
     this.end();
     this.#start();
     this.leader.manner.join = () => null;
@@ -177,13 +183,13 @@ export class Trial {
   }
 
   /** Outcomes that the agent has reported of it. */
-  outcomes({ id, attempt }: Given): Heard<Outcome>[] {
+  outcomes({ id, attempt }: GivenAttempt): Received<Outcome>[] {
     return this.leader.reports.flatMap(({ at, value }) =>
       value.kind !== 'started' && value.id === id && value.attempt === attempt ? [{ at, value }] : [],
     );
   }
 
-  outcome(given: Given): Promise<Heard<Outcome>> {
+  outcome(given: GivenAttempt): Promise<Received<Outcome>> {
     return this.until(`report the outcome of ${given.id}`, () => this.outcomes(given)[0]);
   }
 

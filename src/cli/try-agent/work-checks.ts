@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Check } from './check.ts';
 import { LEADER_TERM } from './scripted-leader.ts';
-import { Broken, SILENCE_MS, type Given, type Trial } from './trial.ts';
+import { Broken, SILENCE_MS, type GivenAttempt, type Trial } from './trial.ts';
 
 /** Longer than any check takes: such a task ends because it is stopped. */
 const ENDLESS = { ms: 600_000 };
@@ -159,7 +159,7 @@ export const workChecks: readonly Check[] = [
       const given = trial.assignment('slow', ENDLESS);
       leader.manner.report = ({ reports }) => leader.recorded(reports.length, 'stale');
       await trial.send({ assign: [{ ...given, isTimed: true }] });
-      const isStart = ({ value }: { value: { kind: string } & Given }): boolean =>
+      const isStart = ({ value }: { value: { kind: string } & GivenAttempt }): boolean =>
         value.kind === 'started' && isSame(value, given);
       await trial.until('report `started` at once, as isTimed asks', () => leader.reports.some(isStart));
       await trial.beats(1);
@@ -223,16 +223,16 @@ export const workChecks: readonly Check[] = [
   },
 ];
 
-function isSame(a: Given, b: Given): boolean {
+function isSame(a: GivenAttempt, b: GivenAttempt): boolean {
   return a.id === b.id && a.attempt === b.attempt;
 }
 
 /** By its last heartbeat. */
-function isListed({ leader }: Trial, given: Given): boolean {
+function isListed({ leader }: Trial, given: GivenAttempt): boolean {
   return leader.beats.at(-1)?.value.running.some((each) => isSame(each, given)) === true;
 }
 
-async function checkNotRun(trial: Trial, given: Given): Promise<void> {
+async function checkNotRun(trial: Trial, given: GivenAttempt): Promise<void> {
   await trial.catchUp();
   await trial.beats(1);
   if (trial.outcomes(given).length > 0 || isListed(trial, given)) throw new Broken(`it ran ${given.id}`);

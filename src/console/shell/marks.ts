@@ -42,7 +42,7 @@ export function marksOf(moments: readonly Line[], frame: Frame, width: number): 
 }
 
 /** Who led, or that nobody did, from place to place. */
-export interface Reign {
+export interface TrackReign {
   readonly key: string;
   readonly from: number;
   readonly to: number;
@@ -59,8 +59,8 @@ const VACANCY_MIN = 0.003;
 export function reignsOf(
   terms: readonly Term[],
   { frame, vacantSince }: { readonly frame: Frame; readonly vacantSince: number | null },
-): readonly Reign[] {
-  const reigns: Reign[] = [];
+): readonly TrackReign[] {
+  const reigns: TrackReign[] = [];
   for (const [index, term] of terms.entries()) {
     const next = terms[index + 1];
     const isNow = next === undefined && vacantSince === null;

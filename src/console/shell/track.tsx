@@ -10,7 +10,7 @@ import { hrefOf, route } from '../state/route.ts';
 import { time } from '../state/shown.ts';
 import { momentAt, placeOf, type Frame } from '../state/time-scale.ts';
 import { hold, letGo, stand } from '../state/travel.ts';
-import { barsOf, hoursOf, marksOf, reignsOf, type Mark, type Reign } from './marks.ts';
+import { barsOf, hoursOf, marksOf, reignsOf, type Mark, type TrackReign } from './marks.ts';
 
 /** Pixels within which the handle is drawn to a moment. */
 const NEAR = 6;
@@ -96,7 +96,7 @@ function Drawing({ frame: shownFrame, width }: { readonly frame: Frame; readonly
   );
 }
 
-function Led({ reign: { from, to, term, isNow } }: { readonly reign: Reign }) {
+function Led({ reign: { from, to, term, isNow } }: { readonly reign: TrackReign }) {
   const tone = term === null ? 'gap' : isNow && time.value !== 'past' ? 'now' : '';
   return (
     <div class={`reign ${tone}`} style={{ '--from': percent(from), '--to': percent(to) }}>

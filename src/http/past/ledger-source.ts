@@ -2,7 +2,13 @@
 import { ConclaveError } from '../../domain/errors.ts';
 import type { Ledger, LedgerConnection, StoredSnapshot } from '../../ports.ts';
 import type { Ends, PastSource } from '../../runtime/reads/past/source.ts';
-import { boundsOf, connectLedger, readBytes, Shortened, snapshotsOf } from '../../sdk/ledger-archive.ts';
+import {
+  boundsOf,
+  connectLedger,
+  readBytes,
+  ArchiveShortened,
+  snapshotsOf,
+} from '../../sdk/ledger-archive.ts';
 
 /**
  * What is read at once. The broker has sent some times as much before it hears that it is enough, and ends a connection on
@@ -93,7 +99,7 @@ export class LedgerSource implements PastSource {
         return bytes < RUN_BYTES ? 'more' : 'enough';
       });
     } catch (error) {
-      if (error instanceof Shortened) return null;
+      if (error instanceof ArchiveShortened) return null;
       throw error;
     }
     return { from, entries };

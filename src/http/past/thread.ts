@@ -11,7 +11,7 @@ import type { LookName, Looks } from '../../runtime/reads/past/looks.ts';
 import {
   Past,
   type EntriesQuery,
-  type Sight,
+  type PastOutcome,
   type Unseen,
   type When,
 } from '../../runtime/reads/past/past.ts';
@@ -84,8 +84,8 @@ export class PastThread {
     when: When,
     name: L,
     asked: Looks[L]['asked'],
-  ): Promise<Sight<Looks[L]['answer']>> {
-    return this.#ask({ kind: 'look', when, name, asked }) as Promise<Sight<Looks[L]['answer']>>;
+  ): Promise<PastOutcome<Looks[L]['answer']>> {
+    return this.#ask({ kind: 'look', when, name, asked }) as Promise<PastOutcome<Looks[L]['answer']>>;
   }
 
   history(query: HistoryQuery): Promise<HistoryView> {

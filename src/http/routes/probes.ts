@@ -8,7 +8,7 @@ import type { Metrics } from '../metrics.ts';
 import { onlyProblems } from '../openapi.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
 
-export interface Health {
+export interface ProbeSources {
   readonly readReplica: ReadReplica;
   readonly metrics: Pick<Metrics, 'contentType' | 'text'>;
 }
@@ -31,7 +31,7 @@ const json = (description: string, schema: JsonSchema): object => ({
   content: { 'application/json': { schema } },
 });
 
-export function addProbes(app: FastifyInstance, health: Health): void {
+export function addProbes(app: FastifyInstance, health: ProbeSources): void {
   app.get(
     '/healthz',
     {
@@ -70,7 +70,7 @@ export function addProbes(app: FastifyInstance, health: Health): void {
   addMetrics(app, health);
 }
 
-function addMetrics(app: FastifyInstance, { metrics }: Health): void {
+function addMetrics(app: FastifyInstance, { metrics }: ProbeSources): void {
   app.get(
     '/metrics',
     {
@@ -92,7 +92,7 @@ function addMetrics(app: FastifyInstance, { metrics }: Health): void {
 }
 
 /** The cause first. */
-function reasonsOf({ readReplica }: Health): string[] {
+function reasonsOf({ readReplica }: ProbeSources): string[] {
   const { cutOffBy, isCaughtUp } = readReplica;
   return [
     ...(cutOffBy === null ? [] : [cutOffBy]),

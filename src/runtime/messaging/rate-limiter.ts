@@ -7,7 +7,7 @@
 import type { Clock } from '../../ports.ts';
 
 /** hear: as any other. refuse: too much, and worth an answer. ignore: so much that answers would be a flood, too. */
-export type Hearing = 'hear' | 'refuse' | 'ignore';
+export type RateVerdict = 'hear' | 'refuse' | 'ignore';
 
 export interface RateLimits {
   /** Messages of one sender. */
@@ -43,7 +43,7 @@ export class RateLimiter {
   }
 
   /** What becomes of one more message. null: of nobody in particular. */
-  take(from: string | null): Hearing {
+  take(from: string | null): RateVerdict {
     const used = this.#usedBy(from);
     if (used === null) return 'ignore';
     const { perSecondMax, busyMsMax = Infinity } = this.#limits;

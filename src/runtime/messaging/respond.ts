@@ -17,7 +17,7 @@ export interface Voice {
   readonly sequence: number;
 }
 
-export interface Answer {
+export interface EncodedAnswer {
   readonly data: Uint8Array;
   readonly format: Format;
 }
@@ -27,12 +27,12 @@ export function answer(message: Incoming, value: unknown, voice: Voice): void {
 }
 
 /** An answer that cannot be given yet: it shows what is so now, and its bytes are known. */
-export function answerTo(message: Incoming, value: unknown): Answer {
+export function answerTo(message: Incoming, value: unknown): EncodedAnswer {
   const format = answerFormat(message);
   return { data: encode(value, format), format };
 }
 
-export function send(message: Incoming, { data, format }: Answer, voice: Voice): void {
+export function send(message: Incoming, { data, format }: EncodedAnswer, voice: Voice): void {
   message.respond(data, { 'Content-Type': contentTypes[format], ...said(voice) });
 }
 

@@ -18,7 +18,7 @@ import {
 import { taskStatuses } from '../../wire/states.ts';
 import { pageOf, positionsIn, search, type Found, type Slice } from './page.ts';
 
-export interface TaskFilter {
+export interface CatalogFilter {
   readonly type?: string;
   /** `open`: all that have not ended. */
   readonly status?: TaskStatus | 'open';
@@ -92,7 +92,7 @@ export class Catalog {
     if (this.#proposals.isMostlyHoles) this.#proposals = new ProposalList(proposals.values());
   }
 
-  tasks(filter: TaskFilter, slice: Slice): Found<Task> {
+  tasks(filter: CatalogFilter, slice: Slice): Found<Task> {
     const sets = this.#setsFor(filter);
     if (sets === null) return { items: [], total: 0, next: null };
     const source = { sets, items: this.#byOrdinal, keyOf: keyOfTask };
@@ -113,7 +113,7 @@ export class Catalog {
   }
 
   /** All that fit, oldest first. The state must not change while it is gone through. */
-  *each(filter: TaskFilter): Iterable<Task> {
+  *each(filter: CatalogFilter): Iterable<Task> {
     const sets = this.#setsFor(filter) ?? [];
     const isAbout = this.#isAbout(filter.text);
     for (const each of positionsIn(sets)) if (isAbout(each)) yield this.#byOrdinal.get(each) as Task;
@@ -186,7 +186,7 @@ export class Catalog {
   }
 
   /** Null: nothing can fit. */
-  #setsFor({ status, type, agent, capability }: TaskFilter): Bitmap[] | null {
+  #setsFor({ status, type, agent, capability }: CatalogFilter): Bitmap[] | null {
     const sets: Bitmap[] = status === 'open' ? [this.#open] : [];
     const asked = [
       [this.#byStatus, status === 'open' ? undefined : status],

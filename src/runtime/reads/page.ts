@@ -28,13 +28,13 @@ const SEARCHED_AT_ONCE = 500;
 /** While none fits: about 30 ms of a process. An empty page with more behind it looks like an answer to people and programs. */
 const SEARCHED_IN_VAIN_MAX = 200_000;
 
-export interface Source<T> {
+export interface PageSource<T> {
   readonly sets: readonly Bitmap[];
   readonly items: ReadonlyMap<number, T>;
   readonly keyOf: (item: T) => string;
 }
 
-export function pageOf<T>(source: Source<T>, slice: Slice): Found<T> {
+export function pageOf<T>(source: PageSource<T>, slice: Slice): Found<T> {
   const { skip, take, order } = slice;
   // One more than asked for tells whether there is a next page.
   const positions = select(source.sets, { skip, take: take + 1, ...range(order, slice) });
@@ -42,7 +42,11 @@ export function pageOf<T>(source: Source<T>, slice: Slice): Found<T> {
 }
 
 /** The same, of those that fit: few enough are all looked at, so that they can be counted. */
-export function search<T>(source: Source<T>, fits: (position: number) => boolean, slice: Slice): Found<T> {
+export function search<T>(
+  source: PageSource<T>,
+  fits: (position: number) => boolean,
+  slice: Slice,
+): Found<T> {
   return countOf(source.sets) <= SEARCHED_MAX
     ? searchAll(source, fits, slice)
     : searchOn(source, fits, slice);
@@ -61,7 +65,7 @@ export function* positionsIn(sets: readonly Bitmap[]): Iterable<number> {
 }
 
 /** Looks at everything, so that what fits can be counted. */
-function searchAll<T>(source: Source<T>, fits: (position: number) => boolean, slice: Slice): Found<T> {
+function searchAll<T>(source: PageSource<T>, fits: (position: number) => boolean, slice: Slice): Found<T> {
   const { skip, take, order, after } = slice;
   const searched = select(source.sets, { skip: 0, take: SEARCHED_MAX, ...range(order, {}) });
   const fitting = searched.filter(fits);
@@ -72,7 +76,7 @@ function searchAll<T>(source: Source<T>, fits: (position: number) => boolean, sl
 }
 
 /** Looks on until the page is full, or as far as one page may, farther if it is empty; the next page goes on there. */
-function searchOn<T>(source: Source<T>, fits: (position: number) => boolean, slice: Slice): Found<T> {
+function searchOn<T>(source: PageSource<T>, fits: (position: number) => boolean, slice: Slice): Found<T> {
   const { skip, take, order } = slice;
   const wanted = skip + take + 1;
   const fitting: number[] = [];
@@ -92,7 +96,7 @@ function searchOn<T>(source: Source<T>, fits: (position: number) => boolean, sli
 }
 
 function shown<T>(
-  { items, keyOf }: Source<T>,
+  { items, keyOf }: PageSource<T>,
   positions: readonly number[],
   take: number,
 ): Pick<Found<T>, 'items' | 'next'> {

@@ -33,7 +33,7 @@ import { membershipOf } from './membership.ts';
 import { progressOf } from '../heartbeats/progress.ts';
 import type { Beat } from '../heartbeats/roster.ts';
 import { Flows } from './overview/flows.ts';
-import { isSmall, overviewOf, type Sight } from './overview/overview.ts';
+import { isSmall, overviewOf, type OverviewSources } from './overview/overview.ts';
 import { countSelected, nextSelected, type Selection } from './selection.ts';
 import { Statistics } from './statistics.ts';
 import { agentView, proposalView, statusView, taskView, termViews, type Seen } from './views.ts';
@@ -57,7 +57,7 @@ export interface QueriesSource {
   /** What this process suffers from and the fleet may not, or what the whole fleet does: it is told first. Null: nothing. */
   readonly trouble: () => string | null;
   /** For the overview, of a process that looks on all the time. */
-  readonly told?: () => Pick<Sight, 'news' | 'heard'>;
+  readonly told?: () => Pick<OverviewSources, 'news' | 'heard'>;
   /** The state is that after an entry of the past. */
   readonly isPast?: true;
 }

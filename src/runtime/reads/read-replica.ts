@@ -16,7 +16,7 @@ import type { ElectionNews } from './election-watch.ts';
 import { LedgerTime } from '../ledger/ledger-time.ts';
 import { LedgerTrouble } from '../ledger/ledger-trouble.ts';
 import type { Log } from '../messaging/log.ts';
-import type { Heard } from './overview/election.ts';
+import type { HeardNews } from './overview/election.ts';
 import { News } from './overview/news.ts';
 import { Rejections } from '../messaging/rejections.ts';
 import { Queries } from './queries.ts';
@@ -62,7 +62,7 @@ export class ReadReplica {
   readonly #waiters = new Set<Waiter>();
   readonly #news = new News();
   /** Election messages since the last term-start. */
-  #heard: readonly Heard[] = [];
+  #heard: readonly HeardNews[] = [];
   #brokenBy: Error | null = null;
   /** Last sequence when this process began to follow; null: not known yet. */
   #startedBehind: number | null = null;

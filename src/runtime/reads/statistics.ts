@@ -13,7 +13,7 @@ import { currentAttempt, isPresent, type Attempt, type FleetState, type Task } f
 import { requirementOf, signatureOf, type Requirement } from '../../domain/waiting.ts';
 import type { StatusView } from '../../wire/views.ts';
 
-export type Pace = Pick<StatusView['tasks'], 'completedPerMinute' | 'waitingMs' | 'oldestWaitingMs'>;
+export type TaskPace = Pick<StatusView['tasks'], 'completedPerMinute' | 'waitingMs' | 'oldestWaitingMs'>;
 
 /** The window of what is "in the last minute". */
 const WINDOW_SECONDS = 60;
@@ -75,7 +75,7 @@ export class Statistics {
   }
 
   /** `now`: ledger time. */
-  pace(now: number): Pace {
+  pace(now: number): TaskPace {
     const since = secondOf(now) - WINDOW_SECONDS;
     let completedPerMinute = 0;
     let assigned = 0;

@@ -15,7 +15,7 @@ export interface NamedTask {
   readonly attempts: readonly Pick<Attempt, 'attempt' | 'agent'>[];
 }
 
-export type TaskEvent = Extract<LedgerEvent, { readonly type: `task.${string}` | 'attempt.released' }>;
+export type TaskLineEvent = Extract<LedgerEvent, { readonly type: `task.${string}` | 'attempt.released' }>;
 
 /** Characters of what users wrote, in one part of a line. */
 const QUOTED_MAX = 120;
@@ -38,7 +38,7 @@ export function askedDetail(asked: Asked): string | null {
 }
 
 /** `at`: when it happened. */
-export function taskLine(event: TaskEvent, at: number, task: NamedTask | undefined): Omit<Said, 'about'> {
+export function taskLine(event: TaskLineEvent, at: number, task: NamedTask | undefined): Omit<Said, 'about'> {
   if (event.type === 'task.submitted') return submitted(event, task);
   const what = task === undefined ? `task ${event.id}` : nameOf(task.spec);
   const agent = 'attempt' in event ? agentOf(event.attempt, task) : undefined;

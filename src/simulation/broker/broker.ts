@@ -3,7 +3,7 @@
  * cluster: everything passes through it, and a client that is cut off from it is cut off from everybody.
  * Faults strike each copy of a message on its way out.
  */
-import type { Headers, Presence } from '../../ports.ts';
+import type { Headers, SubscriberPresence } from '../../ports.ts';
 import type { Acceptor } from '../engine/cable.ts';
 import { Interest, type Interested } from './interest.ts';
 import type { Laws } from '../engine/laws.ts';
@@ -147,7 +147,7 @@ export class SimulatedBroker implements Acceptor {
     if (replyTo === null) return;
     const subject = decoder.decode(data);
     const isThere = this.#listenersOf(subject).some((each) => each.subject === subject);
-    const found: Presence = isThere ? 'there' : 'gone';
+    const found: SubscriberPresence = isThere ? 'there' : 'gone';
     this.#answer(from, {
       subject: replyTo,
       data: encoder.encode(found),

@@ -10,7 +10,7 @@ import type {
   Headers,
   Incoming,
   Outgoing,
-  Presence,
+  SubscriberPresence,
   PresenceQuestion,
   RequestOutcome,
   Subscription,
@@ -104,7 +104,7 @@ export class SimulatedBus implements Bus {
 
   findSubscriber(
     { subject, serverId, timeoutMs }: PresenceQuestion,
-    done: (presence: Presence) => void,
+    done: (presence: SubscriberPresence) => void,
   ): () => void {
     const question = { subject: PRESENCE_SUBJECT, data: new TextEncoder().encode(subject), timeoutMs };
     return this.request(question, (outcome) => {

@@ -14,7 +14,7 @@ const LATE_MS = { min: 1, max: 5_000 };
 /** A consumer that says nothing, not even a heartbeat, for so long is replaced. */
 const SILENCE_MS = 2_500;
 
-export class Follower implements Subscription {
+export class SimulatedFollower implements Subscription {
   readonly #process: SimulatedProcess;
   readonly #bus: SimulatedBus;
   readonly #ledger: SimulatedLedger;

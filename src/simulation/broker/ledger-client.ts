@@ -3,7 +3,7 @@ import type { Broker } from '../../domain/durability.ts';
 import type { Ledger, LedgerFollower, OpenOutcome, Subscription } from '../../ports.ts';
 import type { SimulatedBus } from './bus.ts';
 import type { Cable } from '../engine/cable.ts';
-import { Follower } from './follower.ts';
+import { SimulatedFollower } from './follower.ts';
 import { SimulatedLedgerConnection } from './ledger-connection.ts';
 import type { SimulatedLedger } from './ledger.ts';
 import type { Link } from '../engine/link.ts';
@@ -73,7 +73,7 @@ export class LedgerClient implements Ledger {
 
   follow(from: number, queries: LedgerFollower): Subscription {
     const { process, bus, ledger } = this.#parts;
-    const follower = new Follower({ process, bus, ledger, from, queries });
+    const follower = new SimulatedFollower({ process, bus, ledger, from, queries });
     this.#open.add(follower);
     return follower;
   }

@@ -14,7 +14,7 @@ import {
 } from '../../ports.ts';
 import { hashOf } from '../../wire/entry.ts';
 import type { SimulatedProcess } from '../engine/process.ts';
-import type { Manifest, Part, PartOutcome, SnapshotShelf } from './snapshot-shelf.ts';
+import type { ShelfManifest, Part, PartOutcome, SnapshotShelf } from './snapshot-shelf.ts';
 import { digest } from '../engine/trace.ts';
 
 /** One question to the broker, answered or unavailable within its time. `ask` answers null for silence. */
@@ -72,7 +72,7 @@ export class SnapshotClient implements Snapshots {
 
   loadSnapshot(name: string, done: (outcome: LoadOutcome) => void): void {
     const { shelf, ask } = this.#parts;
-    type Found = { readonly kind: 'found'; readonly manifest: Manifest | null } | Unavailable;
+    type Found = { readonly kind: 'found'; readonly manifest: ShelfManifest | null } | Unavailable;
     const look = (known: readonly StoredSnapshot[]): Found => {
       // Not among the complete and yet with a manifest: damaged, or the newest to one that lags.
       const isNew = shelf.isComplete(name) && known.every((snapshot) => snapshot.name !== name);
@@ -110,7 +110,7 @@ export class SnapshotClient implements Snapshots {
     const { snapshotChunkBytes } = process.laws.constants;
     const chunks = Math.ceil(data.length / snapshotChunkBytes);
     const hash = hashOf(data);
-    const manifest: Manifest = { sequence, bytes: data.length, chunks, hash };
+    const manifest: ShelfManifest = { sequence, bytes: data.length, chunks, hash };
     const dropUnseen = (outcome: Unavailable): void => this.dropSnapshot(name, () => done(outcome));
     const next = (index: number): void => {
       if (isLate()) {
@@ -150,7 +150,7 @@ export class SnapshotClient implements Snapshots {
   #readFrom(
     reading: {
       readonly name: string;
-      readonly manifest: Manifest;
+      readonly manifest: ShelfManifest;
       readonly chunks: readonly Uint8Array[];
       readonly isLate: () => boolean;
     },
@@ -203,7 +203,7 @@ const removed: Unavailable = {
   reason: 'parts of it were removed while it was being saved',
 };
 
-function verified(data: Uint8Array, manifest: Manifest): LoadOutcome {
+function verified(data: Uint8Array, manifest: ShelfManifest): LoadOutcome {
   if (hashOf(data) === manifest.hash) return { kind: 'snapshot', data };
   return { kind: 'corrupt', reason: 'its bytes have another hash than it was saved under' };
 }

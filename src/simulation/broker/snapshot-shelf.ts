@@ -10,7 +10,7 @@ import type { Laws } from '../engine/laws.ts';
 import type { SeededRandom } from '../engine/random.ts';
 import { digest } from '../engine/trace.ts';
 
-export interface Manifest {
+export interface ShelfManifest {
   readonly sequence: number;
   readonly bytes: number;
   readonly chunks: number;
@@ -20,7 +20,7 @@ export interface Manifest {
 
 export type Part =
   | { readonly kind: 'chunk'; readonly index: number; readonly data: Uint8Array }
-  | { readonly kind: 'manifest'; readonly manifest: Manifest };
+  | { readonly kind: 'manifest'; readonly manifest: ShelfManifest };
 
 export type PartOutcome = { readonly kind: 'done' } | Unavailable;
 
@@ -35,7 +35,7 @@ interface Held {
   readonly name: string;
   readonly sequence: number;
   readonly chunks: Map<number, Uint8Array>;
-  manifest: Manifest | null;
+  manifest: ShelfManifest | null;
   changedAtMs: number;
 }
 
@@ -149,7 +149,7 @@ export class SnapshotShelf {
     return this.complete.some((snapshot) => snapshot.name === name);
   }
 
-  manifest(name: string): Manifest | null {
+  manifest(name: string): ShelfManifest | null {
     return this.#held.get(name)?.manifest ?? null;
   }
 

@@ -5,7 +5,7 @@
 import type { Machine } from '../../api/shapes.ts';
 
 export const kinds = ['agent', 'election', 'coordinator', 'member', 'task', 'proposal'] as const;
-export type Kind = Machine['kind'];
+export type MachineKind = Machine['kind'];
 
 export interface DrawnState {
   /** Its keys from the root, joined by dots. */
@@ -40,5 +40,5 @@ export interface DrawnChart {
   readonly edges: readonly DrawnEdge[];
 }
 
-declare const DRAWN_CHARTS: Readonly<Record<Kind, DrawnChart>>;
+declare const DRAWN_CHARTS: Readonly<Record<MachineKind, DrawnChart>>;
 export const drawn = DRAWN_CHARTS;

@@ -4,12 +4,12 @@ import { Icon } from '../../parts/icon.tsx';
 import { clock, clockWithMs } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
 import { shownAt } from '../../state/shown.ts';
-import { drawn, type Kind } from './drawn.ts';
+import { drawn, type MachineKind } from './drawn.ts';
 import { nameOf, nextOf, type Move } from './lit.ts';
 import type { Offer } from './offers.ts';
 
 interface Props {
-  readonly kind: Kind;
+  readonly kind: MachineKind;
   /** Null: nothing is known of it yet. */
   readonly machine: Machine | null;
   readonly offers: readonly Offer[];
@@ -82,7 +82,7 @@ function timeOf({ at }: Move): string {
   return clock(at, now) === clock(at, at) ? clockWithMs(at) : clock(at, now);
 }
 
-function Next({ kind, state }: { readonly kind: Kind; readonly state: string }) {
+function Next({ kind, state }: { readonly kind: MachineKind; readonly state: string }) {
   const next = nextOf(drawn[kind], state);
   return (
     <section class="region">
@@ -126,7 +126,7 @@ function Memory({ of }: { readonly of: Machine['memory'] }) {
 
 interface OffersProps {
   readonly of: readonly Offer[];
-  readonly kind: Kind;
+  readonly kind: MachineKind;
   readonly open: string | null;
 }
 

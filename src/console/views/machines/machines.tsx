@@ -5,7 +5,7 @@ import { useFetched } from '../../state/fetched.ts';
 import { route } from '../../state/route.ts';
 import { overview, shownAt } from '../../state/shown.ts';
 import { Chart } from './chart.tsx';
-import { drawn, kinds, type Kind } from './drawn.ts';
+import { drawn, kinds, type MachineKind } from './drawn.ts';
 import { MachineAside } from './machine-aside.tsx';
 import { useOffers } from './offers.ts';
 import { Picks } from './picks.tsx';
@@ -59,7 +59,7 @@ function Now({ of: { state, since } }: { readonly of: Machine }) {
 }
 
 /** How many are in each state, by its last key; null: each has a chart of its own. */
-function countsOf(kind: Kind): Readonly<Record<string, number>> | null {
+function countsOf(kind: MachineKind): Readonly<Record<string, number>> | null {
   const status = overview.value?.status;
   if (kind === 'task') return status?.tasks.by_status ?? {};
   if (kind === 'proposal') return status?.proposals.by_status ?? {};
@@ -69,7 +69,7 @@ function countsOf(kind: Kind): Readonly<Record<string, number>> | null {
 }
 
 /** `other`: what else stands in the chart; null: nothing does. */
-function Legend({ other }: { readonly other: Kind | null }) {
+function Legend({ other }: { readonly other: MachineKind | null }) {
   return (
     <div class="legend" aria-hidden="true">
       {other !== null && (

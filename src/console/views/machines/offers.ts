@@ -1,7 +1,7 @@
 /** What has a chart of this kind, to choose from: the newest tasks and proposals, the agents that may lead. */
 import type { Agent, Page, Proposal, Task } from '../../api/shapes.ts';
 import { useFetched } from '../../state/fetched.ts';
-import type { Kind } from './drawn.ts';
+import type { MachineKind } from './drawn.ts';
 
 export interface Offer {
   readonly id: string;
@@ -13,7 +13,7 @@ const OFFERED = 12;
 const newest = { order: 'newest', limit: OFFERED } as const;
 
 /** `of`: what is shown. It is among them, however old it is. */
-export function useOffers(kind: Kind, of: string | undefined): readonly Offer[] {
+export function useOffers(kind: MachineKind, of: string | undefined): readonly Offer[] {
   const isAgent = kind !== 'task' && kind !== 'proposal';
   const tasks = useNewest<Task>(kind === 'task' ? 'tasks' : null, of);
   const proposals = useNewest<Proposal>(kind === 'proposal' ? 'consensus/proposals' : null, of);

@@ -4,13 +4,13 @@ import { Icon } from '../../parts/icon.tsx';
 import { count } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
 import { overview } from '../../state/shown.ts';
-import type { Kind } from './drawn.ts';
+import type { MachineKind } from './drawn.ts';
 
 const ofProcess = ['agent', 'election', 'coordinator'] as const;
 const ofLedger = ['member', 'task', 'proposal'] as const;
 
 interface Props {
-  readonly kind: Kind;
+  readonly kind: MachineKind;
   /** The agent whose charts are shown; null: it is a task or a proposal. */
   readonly of: string | null;
   /** Null: nothing is known of it yet. */
@@ -22,7 +22,7 @@ export function Picks({ kind, of, machine }: Props) {
   const states = new Map(
     machine === null ? [] : [machine, ...machine.beside].map((each) => [each.kind, each.state] as const),
   );
-  const link = (each: Kind, note: string) => (
+  const link = (each: MachineKind, note: string) => (
     <a
       key={each}
       // Whoever looks at one chart of an agent goes on to the next one of the same.

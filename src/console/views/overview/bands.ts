@@ -25,7 +25,7 @@ export interface Band extends Strand {
   readonly end: number | null;
 }
 
-export interface Frame {
+export interface BandFrame {
   readonly height: number;
   /** Where the middle of each row is. */
   readonly works: readonly number[];
@@ -117,7 +117,7 @@ function sorted(strands: readonly Strand[]): readonly Strand[] {
 }
 
 /** Lays strands that pass the leader side by side. */
-export function weave(strands: readonly Strand[], frame: Frame): readonly Band[] {
+export function weave(strands: readonly Strand[], frame: BandFrame): readonly Band[] {
   const { height, works, members } = frame;
   const widths = strands.map((strand) => widthOf(strand, frame));
   const total = sum(widths.map(spaceOf));
@@ -137,7 +137,7 @@ export function weave(strands: readonly Strand[], frame: Frame): readonly Band[]
 /** As many pixels for one task a minute as there is room for. A scale that is nearly right stays: bands do not breathe. */
 export function scaleOf(
   groups: readonly (readonly Strand[])[],
-  { height, works, members }: Omit<Frame, 'scale' | 'thinnest'>,
+  { height, works, members }: Omit<BandFrame, 'scale' | 'thinnest'>,
   before: number | null,
 ): number {
   const limits = groups.flatMap((strands) => [
@@ -165,7 +165,7 @@ function rowLimits(
 }
 
 /** Rounded, so that one task more or less moves nothing. */
-function widthOf({ kind, perMinute }: Strand, { scale, thinnest }: Frame): number {
+function widthOf({ kind, perMinute }: Strand, { scale, thinnest }: BandFrame): number {
   return kind === 'flow' ? Math.max(thinnest, Math.round(perMinute * scale)) : 0;
 }
 

@@ -3,7 +3,7 @@ import type { Task } from '../../api/shapes.ts';
 import { readJson } from '../../parts/json-text.ts';
 import type { Problems } from '../../api/shapes.ts';
 
-export interface Draft {
+export interface TaskDraft {
   readonly type: string;
   readonly target: string;
   readonly payload: string;
@@ -16,7 +16,7 @@ export interface Draft {
   readonly isVotedOn: boolean;
 }
 
-export const emptyDraft: Draft = {
+export const emptyDraft: TaskDraft = {
   type: '',
   target: '',
   payload: '',
@@ -28,7 +28,7 @@ export const emptyDraft: Draft = {
 };
 
 /** Like the latest of its type: most tasks differ from it in a word or two. */
-export function draftLike(task: Task): Draft {
+export function draftLike(task: Task): TaskDraft {
   const { task_type: type, target, payload, priority, required_capabilities: required } = task;
   return {
     ...emptyDraft,
@@ -42,7 +42,7 @@ export function draftLike(task: Task): Draft {
   };
 }
 
-export function requestOf(draft: Draft): { readonly body: object; readonly problems: Problems } {
+export function requestOf(draft: TaskDraft): { readonly body: object; readonly problems: Problems } {
   const payload = readJson(draft.payload);
   const numbers = {
     priority: numberIn(draft.priority),

@@ -9,7 +9,7 @@ import { Panel } from '../../parts/panel.tsx';
 import { useKeyOf } from '../../parts/request-key.ts';
 import { go } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
-import { draftLike, emptyDraft, requestOf, type Draft } from './draft.ts';
+import { draftLike, emptyDraft, requestOf, type TaskDraft } from './draft.ts';
 
 export function NewTask({ types }: { readonly types: readonly string[] }) {
   const [draft, setDraft] = useState(emptyDraft);
@@ -17,7 +17,7 @@ export function NewTask({ types }: { readonly types: readonly string[] }) {
   const { isBusy, problem, fields, act } = useActing();
   const keyOf = useKeyOf();
   const problems = { ...fields, ...wrong };
-  const bind = (name: Exclude<keyof Draft, 'isVotedOn'>) => ({
+  const bind = (name: Exclude<keyof TaskDraft, 'isVotedOn'>) => ({
     value: draft[name],
     onChange: (value: string) => setDraft((latest) => ({ ...latest, [name]: value })),
   });
@@ -138,7 +138,7 @@ export function NewTask({ types }: { readonly types: readonly string[] }) {
   );
 }
 
-function isSame(one: Draft, other: Draft): boolean {
+function isSame(one: TaskDraft, other: TaskDraft): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
 }
 

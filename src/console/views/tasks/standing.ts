@@ -14,13 +14,13 @@ const glyphs = {
   cancelled: 'cancelled',
 } as const satisfies Record<Task['status'], string>;
 
-export interface Mark {
+export interface StatusMark {
   readonly glyph: (typeof glyphs)[Task['status']] | 'none';
   readonly tone: '' | 'dim' | 'accent' | 'bad';
 }
 
 /** `isStuck`: no agent could take it. */
-export function markOf({ status }: Pick<Task, 'status'>, isStuck: boolean): Mark {
+export function markOf({ status }: Pick<Task, 'status'>, isStuck: boolean): StatusMark {
   if (status === 'pending' && isStuck) return { glyph: 'none', tone: 'bad' };
   const glyph = glyphs[status];
   if (status === 'failed') return { glyph, tone: 'bad' };

@@ -21,7 +21,7 @@ interface Bar {
   readonly text: string;
 }
 
-export interface Span {
+export interface TimelineFrame {
   readonly now: number;
   readonly width: number;
   readonly terms: readonly Term[];
@@ -39,7 +39,10 @@ const LETTER = 5.6;
 
 const bad = ['failed', 'timedOut', 'lost'];
 
-export function timelineOf(task: Pick<Task, 'attempts' | 'ended_at'>, { now, width, terms }: Span): Timeline {
+export function timelineOf(
+  task: Pick<Task, 'attempts' | 'ended_at'>,
+  { now, width, terms }: TimelineFrame,
+): Timeline {
   const { attempts } = task;
   const from = attempts[0]?.assigned_at ?? now;
   const to = Math.max(task.ended_at ?? now, from + 1);

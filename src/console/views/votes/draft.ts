@@ -3,7 +3,7 @@ import type { Proposal } from '../../api/shapes.ts';
 import { readJson } from '../../parts/json-text.ts';
 import type { Problems } from '../../api/shapes.ts';
 
-export interface Draft {
+export interface ProposalDraft {
   readonly type: string;
   readonly description: string;
   readonly data: string;
@@ -18,7 +18,7 @@ export interface Draft {
   readonly people: string;
 }
 
-export const emptyDraft: Draft = {
+export const emptyDraft: ProposalDraft = {
   type: '',
   description: '',
   data: '',
@@ -29,7 +29,7 @@ export const emptyDraft: Draft = {
   people: '',
 };
 
-export function requestOf(draft: Draft): { readonly body: object; readonly problems: Problems } {
+export function requestOf(draft: ProposalDraft): { readonly body: object; readonly problems: Problems } {
   const data = readJson(draft.data);
   const quorum = Number(draft.quorum) / 100;
   const timeout = Number(draft.timeout);

@@ -8,7 +8,7 @@ import { Field } from '../../parts/field.tsx';
 import { useKeyOf } from '../../parts/request-key.ts';
 import { go, hrefOf } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
-import { emptyDraft, requestOf, type Draft } from './draft.ts';
+import { emptyDraft, requestOf, type ProposalDraft } from './draft.ts';
 
 /** `known`: votes whose types are offered. */
 export function NewProposal({ known }: { readonly known: readonly Proposal[] }) {
@@ -17,7 +17,7 @@ export function NewProposal({ known }: { readonly known: readonly Proposal[] }) 
   const { isBusy, problem, fields, act } = useActing();
   const keyOf = useKeyOf();
   const problems = { ...fields, ...wrong };
-  const bind = (name: Exclude<keyof Draft, 'weighting'>, field: string = name) => ({
+  const bind = (name: Exclude<keyof ProposalDraft, 'weighting'>, field: string = name) => ({
     value: draft[name],
     problem: problems[field],
     onChange: (value: string) => setDraft((latest) => ({ ...latest, [name]: value })),

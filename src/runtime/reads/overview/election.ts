@@ -6,7 +6,7 @@ import type { LeaderPart } from './leader.ts';
 import type { StoryView } from './news.ts';
 
 /** News of an election, and the ledger time at which it was heard. */
-export interface Heard {
+export interface HeardNews {
   readonly news: ElectionNews;
   readonly at: number;
 }
@@ -14,7 +14,7 @@ export interface Heard {
 /** Null: somebody leads, or nobody ever has and nobody stands. */
 export function electionPart(
   { term, handover, sequence }: Pick<FleetState, 'term' | 'handover' | 'sequence'>,
-  of: { readonly leader: LeaderPart; readonly heard: readonly Heard[]; readonly hasLeader: boolean },
+  of: { readonly leader: LeaderPart; readonly heard: readonly HeardNews[]; readonly hasLeader: boolean },
 ): StoryView | null {
   const { leader, heard, hasLeader } = of;
   if (hasLeader) return null;

@@ -4,13 +4,13 @@ import type { HandoverReason } from '../../../domain/events.ts';
 import type { FleetState } from '../../../domain/state.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 import type { Seen } from '../views.ts';
-import { scoreNow, type Standing } from './rows.ts';
+import { scoreNow, type RowContext } from './rows.ts';
 
 export type LeaderPart = OverviewView['leader'];
 
 export function leaderPart(
   state: FleetState,
-  of: { readonly members: readonly Seen[]; readonly standing: Standing },
+  of: { readonly members: readonly Seen[]; readonly standing: RowContext },
 ): LeaderPart {
   const { leader, previousLeader, lastElection, leaderSince } = state;
   const { members, standing } = of;

@@ -11,19 +11,19 @@ import type { Catalog } from '../catalog.ts';
 import type { Beat } from '../../heartbeats/roster.ts';
 import type { Seen } from '../views.ts';
 import type { Flows } from './flows.ts';
-import { electionPart, type Heard } from './election.ts';
+import { electionPart, type HeardNews } from './election.ts';
 import { leaderPart } from './leader.ts';
 import type { StoryView } from './news.ts';
 import { lossRows } from './losses.ts';
 import { reasonsOf } from './reasons.ts';
-import { kindRows, memberRows, type Standing } from './rows.ts';
+import { kindRows, memberRows, type RowContext } from './rows.ts';
 import { surveyOf } from './survey.ts';
 import { troubledRows } from './troubled.ts';
 import { VOTES_SHOWN, voteRow } from './votes.ts';
 import { workRows } from './work.ts';
 
 /** Everything that it is made from, at one moment. */
-export interface Sight {
+export interface OverviewSources {
   readonly state: FleetState;
   readonly status: StatusView;
   readonly everybody: Iterable<Seen>;
@@ -35,7 +35,7 @@ export interface Sight {
   /** What mattered lately, the newest first. */
   readonly news: readonly StoryView[];
   /** Election messages since the last term-start, oldest first. */
-  readonly heard: readonly Heard[];
+  readonly heard: readonly HeardNews[];
   readonly isPast: boolean;
   /** Ledger time. */
   readonly at: number;
@@ -53,14 +53,14 @@ export function isSmall({ members }: Pick<FleetState, 'members'>): boolean {
   return true;
 }
 
-export function overviewOf(sight: Sight): OverviewView {
+export function overviewOf(sight: OverviewSources): OverviewView {
   const { state, status, catalog, at, isPast } = sight;
   const survey = surveyOf(sight.everybody);
   const { members } = survey;
   const verb = isPast ? past : present;
   const newest = { skip: 0, take: VOTES_SHOWN, order: 'newest' } as const;
   const proposals = catalog.proposals({ status: 'open' }, newest).items;
-  const standing: Standing = {
+  const standing: RowContext = {
     leader: status.leader,
     candidate: candidateIn(sight.heard),
     proposal: proposals.find(({ spec }) => spec.electorate.length > 0),
@@ -99,7 +99,7 @@ export function overviewOf(sight: Sight): OverviewView {
 }
 
 /** Who stands now. */
-function candidateIn(heard: readonly Heard[]): Standing['candidate'] {
+function candidateIn(heard: readonly HeardNews[]): RowContext['candidate'] {
   const news = heard.at(-1)?.news;
   return news?.kind === 'election.started' ? { id: news.agent, term: news.term } : null;
 }
@@ -126,7 +126,7 @@ function flowsBetween(
 const heard = new WeakMap<Beat, number>();
 
 /** Found out once for each beat: estimates of ledger time differ by a little, and what has not changed must not seem to. */
-function ledgerTimeOf(beat: Beat, { at, now }: Pick<Sight, 'at' | 'now'>): number {
+function ledgerTimeOf(beat: Beat, { at, now }: Pick<OverviewSources, 'at' | 'now'>): number {
   let time = heard.get(beat);
   if (time === undefined) {
     time = Math.round(at - (now - beat.heardAt));

@@ -1,11 +1,11 @@
 /** Why the fleet is not healthy, in short sentences with what follows from it. The rules are those of `health.ts`. */
 import { unmetReason, type Unmet } from '../../../domain/health.ts';
 import { partsOfKey, type FleetState } from '../../../domain/state.ts';
-import type { Verb } from '../../../domain/tense.ts';
+import type { InTense } from '../../../domain/tense.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 import type { StatusView } from '../../../wire/views.ts';
 import type { Seen } from '../views.ts';
-import { sinceOf, type Standing } from './rows.ts';
+import { sinceOf, type RowContext } from './rows.ts';
 import type { Survey } from './survey.ts';
 import { byKind, groupText, sharedBy } from './troubled.ts';
 import { counted } from '../task-lines.ts';
@@ -16,11 +16,11 @@ export interface Judged {
   readonly state: FleetState;
   readonly status: StatusView;
   readonly survey: Survey;
-  readonly standing: Standing;
+  readonly standing: RowContext;
   readonly unmet: readonly Unmet[];
   /** NATS or the ledger cannot be reached; null: they can. */
   readonly trouble: string | null;
-  readonly verb: Verb;
+  readonly verb: InTense;
 }
 
 const REASONS_MAX = 5;

@@ -1,7 +1,7 @@
 /** Rows of agents: each by itself in a small fleet, by kind in a larger one. */
 import { scoreOf } from '../../../domain/score.ts';
 import { usedSlots, type Member, type Proposal } from '../../../domain/state.ts';
-import type { Verb } from '../../../domain/tense.ts';
+import type { InTense } from '../../../domain/tense.ts';
 import { KINDS_SHOWN, type OverviewView } from '../../../wire/overview.ts';
 import { loadOf, type Seen } from '../views.ts';
 import { kindOf } from './kind.ts';
@@ -13,7 +13,7 @@ export type KindRow = OverviewView['kinds'][number];
 /** Steps of a stair: agents with more slots than these look as if they had so many. */
 const STEPS_MAX = 100;
 
-export interface Standing {
+export interface RowContext {
   /** Who leads now. */
   readonly leader: string | null;
   /** Who stands for election, and for which term. */
@@ -22,11 +22,11 @@ export interface Standing {
   readonly proposal: Proposal | undefined;
   /** Ledger time at which an agent was heard last; null: it was not. */
   readonly heardAt: (seen: Seen) => number | null;
-  readonly verb: Verb;
+  readonly verb: InTense;
 }
 
 /** The leader first, or who would lead; the dead last. The others keep their places, each kind beside its own. */
-export function memberRows(members: readonly Seen[], standing: Standing): MemberRow[] {
+export function memberRows(members: readonly Seen[], standing: RowContext): MemberRow[] {
   const nameOf = ({ member }: Seen): string => kindOf(member.profile).name;
   const kinds = members.map(nameOf);
   const placeOf = (seen: Seen): number => kinds.indexOf(nameOf(seen));
@@ -36,7 +36,7 @@ export function memberRows(members: readonly Seen[], standing: Standing): Member
   return rows.sort((a, b) => rankOf(a) - rankOf(b) || (standing.leader === null ? byScore(a, b) || 0 : 0));
 }
 
-function memberRow(seen: Seen, standing: Standing): MemberRow {
+function memberRow(seen: Seen, standing: RowContext): MemberRow {
   const { member, state } = seen;
   const { id, profile } = member;
   return {
@@ -62,12 +62,12 @@ export function scoreNow({ member, state, beat }: Seen): number | null {
 }
 
 /** Since when somebody has to look after it. */
-export function sinceOf(seen: Seen, { heardAt }: Pick<Standing, 'heardAt'>): number | null {
+export function sinceOf(seen: Seen, { heardAt }: Pick<RowContext, 'heardAt'>): number | null {
   if (seen.state === 'dead') return seen.member.since;
   return seen.state === 'suspect' && seen.suspicion === 'beats' ? heardAt(seen) : null;
 }
 
-function noteOf({ member, state, suspicion }: Seen, { leader, candidate, verb }: Standing): string {
+function noteOf({ member, state, suspicion }: Seen, { leader, candidate, verb }: RowContext): string {
   const used = usedSlots(member);
   switch (state) {
     case 'suspect':

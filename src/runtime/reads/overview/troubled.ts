@@ -3,7 +3,7 @@ import type { OverviewView } from '../../../wire/overview.ts';
 import { usedSlots } from '../../../domain/state.ts';
 import type { Seen } from '../views.ts';
 import { kindOf } from './kind.ts';
-import { sinceOf, type Standing } from './rows.ts';
+import { sinceOf, type RowContext } from './rows.ts';
 
 export type TroubledRow = OverviewView['troubled'][number];
 
@@ -27,7 +27,7 @@ export function troubledRows(
     readonly suspects: readonly Seen[];
     readonly members: readonly Seen[];
   },
-  standing: Pick<Standing, 'heardAt'>,
+  standing: Pick<RowContext, 'heardAt'>,
 ): TroubledRow[] {
   const { dead, suspects, members } = of;
   const isFew = dead.length + suspects.length <= SHOWN_MAX;
@@ -84,7 +84,10 @@ export function sharedBy(group: readonly Seen[], members: readonly Seen[]): Shar
 
 function rowOf(
   group: readonly Seen[],
-  { members, standing }: { readonly members: readonly Seen[]; readonly standing: Pick<Standing, 'heardAt'> },
+  {
+    members,
+    standing,
+  }: { readonly members: readonly Seen[]; readonly standing: Pick<RowContext, 'heardAt'> },
 ): TroubledRow {
   const shared = sharedBy(group, members);
   const times = group.flatMap((seen) => sinceOf(seen, standing) ?? []);

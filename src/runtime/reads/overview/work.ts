@@ -3,7 +3,7 @@ import { canTake } from '../../../domain/ability.ts';
 import type { Unmet } from '../../../domain/health.ts';
 import { pauseOf } from '../../../domain/pauses.ts';
 import type { FleetState, Task } from '../../../domain/state.ts';
-import type { Verb } from '../../../domain/tense.ts';
+import type { InTense } from '../../../domain/tense.ts';
 import { requirementOf, type Requirement } from '../../../domain/waiting.ts';
 import { WORK_SHOWN, type OverviewView } from '../../../wire/overview.ts';
 import type { Catalog, TypeCounts } from '../catalog.ts';
@@ -20,7 +20,7 @@ export interface Workshop {
   /** What waits and nobody could take. */
   readonly unmet: readonly Unmet[];
   readonly hasLeader: boolean;
-  readonly verb: Verb;
+  readonly verb: InTense;
 }
 
 interface Work {

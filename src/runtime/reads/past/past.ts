@@ -7,15 +7,16 @@ import { entryView } from './entry-view.ts';
 import { look, type LookName, type Looks } from './looks.ts';
 import { Milestones } from './milestones.ts';
 import type { PastSource } from './source.ts';
-import { Stills, type Found } from './stills.ts';
+import { Stills, type StillOutcome } from './stills.ts';
 
 /** Which moment is meant: after an entry, or after the last one up to a time. */
 export type When = { readonly at: number } | { readonly time: number };
 
 /** Why there is nothing to see. */
-export type Unseen = Exclude<Found, { kind: 'still' }>;
+export type Unseen = Exclude<StillOutcome, { kind: 'still' }>;
 /** How the fleet was after an entry. */
-export type Sight<Answer> = { readonly kind: 'seen'; readonly answer: Answer; readonly asOf: AsOf } | Unseen;
+export type PastOutcome<Answer> =
+  { readonly kind: 'seen'; readonly answer: Answer; readonly asOf: AsOf } | Unseen;
 
 export interface EntriesQuery {
   /** Default: the latest. */
@@ -39,7 +40,7 @@ export class Past {
     when: When,
     name: L,
     asked: Looks[L]['asked'],
-  ): Promise<Sight<Looks[L]['answer']>> {
+  ): Promise<PastOutcome<Looks[L]['answer']>> {
     const found = await this.#stills.at('at' in when ? when.at : await this.#lastUpTo(when.time));
     if (found.kind !== 'still') return found;
     const { queries, state } = found.still;

@@ -25,7 +25,7 @@ export interface EntryAt {
   readonly sequence: number;
 }
 
-export type Found =
+export type StillOutcome =
   | { readonly kind: 'still'; readonly still: Still }
   /** `oldest`: the first one after which the fleet can be shown. */
   | { readonly kind: 'purged'; readonly oldest: number }
@@ -68,7 +68,7 @@ export class Stills {
   }
 
   /** Throws `LEDGER_BROKEN` for an entry that cannot be applied, and what the source throws. */
-  at(sequence: number): Promise<Found> {
+  at(sequence: number): Promise<StillOutcome> {
     return this.#inTurn(() => this.#find(sequence));
   }
 
@@ -102,7 +102,7 @@ export class Stills {
     return done;
   }
 
-  async #find(sequence: number): Promise<Found> {
+  async #find(sequence: number): Promise<StillOutcome> {
     const known = this.#kept.get(sequence);
     if (known !== undefined) return { kind: 'still', still: this.#keep(known) };
     const ends = await this.#source.ends();

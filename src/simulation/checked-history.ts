@@ -4,7 +4,7 @@ import { HistoryChecker, type HistoryReport } from '../domain/history.ts';
 import { decodeEntry, hashOf } from '../wire/entry.ts';
 import type { SimulatedLedger } from './broker/ledger.ts';
 
-export class Chronicle {
+export class CheckedHistory {
   readonly #history = new HistoryChecker(charts);
 
   /** From the first entry: begin it before anything is purged. */
