@@ -1,6 +1,9 @@
 /** Random fleets under random faults, one test a seed. `make simulate SEEDS=1000` plays more of them, and faster. */
 import { expect, test } from 'vitest';
-import { ordeal } from './support/ordeal.ts';
+import { packedModule } from '../support/packed-module.ts';
+import type * as Ordeals from './support/ordeal.ts';
+
+const { ordeal } = await packedModule<typeof Ordeals>(new URL('support/ordeal.ts', import.meta.url));
 
 /** Four large ones, four lone ones, eight restless ones, and sixteen long ones. */
 const seeds = Array.from({ length: 32 }, (_, i) => 1 + i);
