@@ -328,7 +328,7 @@ export const liveness: readonly Mutant[] = [
     breaksAlso: [8],
     breaks: 'an assignment that comes twice is done twice',
     file: 'src/runtime/agent/attempts.ts',
-    find: 'if (this.#running.has(key) || this.#ended.has(key)) return;',
+    find: 'if (this.#running.has(key) || this.#ended.has(key)) continue;',
     replace: '',
     tests: of('simulation/late', 'an assignment that comes twice runs once'),
   },

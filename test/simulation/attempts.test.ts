@@ -140,7 +140,7 @@ test('a handler that has begun leaves no timer behind, which would keep its proc
   });
   const id = '01MAGKVR5X94M3900000000000' as TaskId;
   const task = { id, type: 'echo', payload: 1, target: null, priority: 5 };
-  attempts.start({ ...task, attempt: 1, fencingToken: 1 });
+  attempts.start([{ ...task, attempt: 1, fencingToken: 1 }]);
   expect(timers.size).toBe(1);
   attempts.recorded(id, 1);
   expect(timers.size).toBe(0);

@@ -93,10 +93,8 @@ export class AssignedWork {
 
   take({ isUnknown, assign, abort, vote }: WorkMessage): void {
     if (isUnknown) this.#options.onUnknown();
-    for (const assignment of assign) {
-      if (this.#options.isDraining()) this.#turnAway(assignment);
-      else this.attempts.start(assignment);
-    }
+    if (this.#options.isDraining()) for (const assignment of assign) this.#turnAway(assignment);
+    else this.attempts.start(assign);
     for (const { id, attempt, reason } of abort) this.#abort(id as TaskId, attempt, reason);
     for (const request of vote) this.#ballots.ask(request);
   }

@@ -56,18 +56,28 @@ export class DoNotRetry extends Error {
 interface Running {
   readonly id: TaskId;
   readonly attempt: number;
-  /** Read its signal only when the handler does: Node makes it then, which takes about 10 µs. */
-  readonly abort: AbortController;
-  /** The handler was told to stop. */
-  isAborted: boolean;
+  readonly assignment: Assignment;
+  /** Made when the handler reads its signal, or is told to stop: it takes longer than all else of a short attempt. */
+  abort: AbortController | null;
   progress: Progress | null;
   readonly startedAt: number;
-  /** Runs the handler; null: it has begun. */
-  begin: (() => void) | null;
+  isStartSaid: boolean;
+  /** Null: its handler has begun. */
+  batch: Batch | null;
+}
+
+/** Attempts that were accepted together. */
+interface Batch {
+  /** How many of their handlers have not begun. */
+  waiting: number;
+  /** Begins them. */
+  readonly timer: TimerHandle;
 }
 
 /** An attempt that runs for so long says that it started; an outcome says it, too. */
 const START_SAID_MS = 250;
+/** Between two looks through all that run. */
+const SAY_PAUSE_MS = 10;
 /** Attempts that ended here and are remembered: what was sent twice may come long after. */
 const ENDED_KEPT = 10_000;
 
@@ -87,8 +97,6 @@ export class Attempts {
   readonly #options: AttemptsOptions;
   readonly #running = new Map<string, Running>();
   readonly #ended = new RecentKeys(ENDED_KEPT);
-  /** Begun lately, the first of them first: their start has not been said. */
-  readonly #unsaid: Running[] = [];
   #sayTimer: TimerHandle | null = null;
   #isStopped = false;
   #isHandingBack = false;
@@ -102,7 +110,7 @@ export class Attempts {
   }
 
   has(id: TaskId, attempt: number): boolean {
-    return this.#running.has(attemptKey(id, attempt));
+    return this.#running.has(keyOf(id, attempt));
   }
 
   /** As a heartbeat says it. */
@@ -110,38 +118,51 @@ export class Attempts {
     return listed(this.#running.values(), this.#options.clock.now());
   }
 
-  start(assignment: Assignment): void {
-    const id = assignment.id as TaskId;
-    const { attempt } = assignment;
-    const key = attemptKey(id, attempt);
-    if (this.#running.has(key) || this.#ended.has(key)) return;
+  start(assignments: readonly Assignment[]): void {
     const { clock, onChanged, report } = this.#options;
     const startedAt = clock.now();
-    const abort = new AbortController();
-    const running: Running = { id, attempt, abort, isAborted: false, progress: null, startedAt, begin: null };
-    this.#running.set(key, running);
-    onChanged(this.count);
     const recordMs = this.#options.recordMs();
-    if (recordMs !== null || assignment.isTimed === true) report({ kind: 'started', id, attempt });
-    else this.#sayLater(running);
+    const accepted: Running[] = [];
+    for (const assignment of assignments) {
+      const id = assignment.id as TaskId;
+      const { attempt } = assignment;
+      const isStartSaid = recordMs !== null || assignment.isTimed === true;
+      const key = keyOf(id, attempt);
+      if (this.#running.has(key) || this.#ended.has(key)) continue;
+      const running: Running = {
+        id,
+        attempt,
+        assignment,
+        abort: null,
+        progress: null,
+        startedAt,
+        isStartSaid,
+        batch: null,
+      };
+      this.#running.set(key, running);
+      accepted.push(running);
+      if (isStartSaid) report({ kind: 'started', id, attempt });
+    }
+    if (accepted.length === 0) return;
+    onChanged(this.count);
+    if (recordMs === null) this.#sayAfter(START_SAID_MS);
     // A handler may block this process, or end it: by then the leader has heard that the assignment is accepted (ADR 0023).
-    const timer = clock.setTimeout(() => running.begin?.(), recordMs ?? 0);
-    running.begin = () => {
-      running.begin = null;
-      clock.clearTimeout(timer);
-      if (!this.#isStopped) void this.#run(running, key, assignment);
-    };
+    const timer = clock.setTimeout(() => {
+      for (const running of accepted) this.#begin(running);
+    }, recordMs ?? 0);
+    const batch = { waiting: accepted.length, timer };
+    for (const running of accepted) running.batch = batch;
   }
 
   /** Gives it back unbegun. */
   turnAway({ id, attempt }: Assignment): void {
-    const key = attemptKey(id, attempt);
+    const key = keyOf(id, attempt);
     if (!this.#running.has(key) && !this.#ended.has(key))
-      this.#end(key, { kind: 'returned', id: id as TaskId, attempt });
+      this.#end({ kind: 'returned', id: id as TaskId, attempt });
   }
 
   abort(id: string, attempt: number, reason: string): void {
-    const running = this.#running.get(attemptKey(id, attempt));
+    const running = this.#running.get(keyOf(id, attempt));
     if (running !== undefined) stop(running, reason);
   }
 
@@ -163,16 +184,22 @@ export class Attempts {
 
   /** The ledger has it that this attempt started. */
   recorded(id: TaskId, attempt: number): void {
-    this.#running.get(attemptKey(id, attempt))?.begin?.();
+    const running = this.#running.get(keyOf(id, attempt));
+    if (running !== undefined) this.#begin(running);
   }
 
-  #sayLater(running: Running): void {
-    this.#unsaid.push(running);
-    if (this.#unsaid.length === 1) this.#sayAfter(START_SAID_MS);
+  #begin(running: Running): void {
+    const { batch } = running;
+    if (batch === null) return;
+    running.batch = null;
+    batch.waiting -= 1;
+    if (batch.waiting === 0) this.#options.clock.clearTimeout(batch.timer);
+    if (!this.#isStopped) void this.#run(running);
   }
 
   #sayAfter(ms: number): void {
-    this.#sayTimer = this.#options.clock.setTimeout(() => {
+    this.#sayTimer ??= this.#options.clock.setTimeout(() => {
+      this.#sayTimer = null;
       this.#sayStarts();
     }, ms);
   }
@@ -180,64 +207,53 @@ export class Attempts {
   #sayStarts(): void {
     const { clock, report } = this.#options;
     const now = clock.now();
-    const later = this.#unsaid.findIndex(({ startedAt }) => now - startedAt < START_SAID_MS);
-    const due = this.#unsaid.splice(0, later === -1 ? this.#unsaid.length : later);
-    for (const { id, attempt, startedAt } of due)
-      if (this.has(id, attempt)) report({ kind: 'started', id, attempt, agoMs: now - startedAt });
-    const next = this.#unsaid[0];
-    if (next !== undefined) this.#sayAfter(START_SAID_MS - (now - next.startedAt));
+    for (const running of this.#running.values()) {
+      if (running.isStartSaid) continue;
+      const agoMs = now - running.startedAt;
+      if (agoMs < START_SAID_MS) {
+        this.#sayAfter(Math.max(SAY_PAUSE_MS, START_SAID_MS - agoMs));
+        return;
+      }
+      running.isStartSaid = true;
+      report({ kind: 'started', id: running.id, attempt: running.attempt, agoMs });
+    }
   }
 
-  async #run(running: Running, key: string, assignment: Assignment): Promise<void> {
-    const { id, attempt, isAborted } = running;
-    // Told to stop before it began: a handler that waits for the signal's event would wait for ever.
-    if (isAborted) this.#end(key, { kind: 'returned', id, attempt });
-    else this.#end(key, await this.#outcome(running, key, assignment));
-  }
-
-  async #outcome(running: Running, key: string, assignment: Assignment): Promise<Report> {
-    let result: unknown;
+  async #run(running: Running): Promise<void> {
+    const { id, attempt } = running;
+    let report: Report = { kind: 'returned', id, attempt };
     try {
-      result = await this.#handle(running, key, assignment);
+      // Else it was told to stop before it began: a handler that waits for the signal's event would wait for ever.
+      if (running.abort === null) report = this.#completed(running, await this.#handle(running));
     } catch (thrown) {
-      const { id, attempt } = running;
-      if (this.#isHandingBack) return { kind: 'returned', id, attempt };
-      return this.#failed(running, thrown, isFinal(thrown));
+      if (!this.#isHandingBack) report = this.#failed(running, thrown, isFinal(thrown));
     }
-    try {
-      return this.#completed(running, result);
-    } catch (error) {
-      // The handler has done its work: it would only do it again.
-      return this.#failed(running, error, true);
-    }
+    this.#end(report);
   }
 
-  #end(key: string, report: Report): void {
+  #end(report: Report): void {
+    const key = keyOf(report.id, report.attempt);
     this.#running.delete(key);
     this.#ended.add(key);
     this.#options.report(report);
     this.#options.onChanged(this.count);
   }
 
-  #handle(running: Running, key: string, assignment: Assignment): unknown {
-    const { id, attempt } = running;
+  #handle(running: Running): unknown {
+    const { id, attempt, assignment } = running;
     const handler = this.#options.handlers[assignment.type] ?? this.#options.handlers['*'];
     if (handler === undefined) throw new DoNotRetry(`no handler for ${assignment.type}`);
     const { type, fencingToken, target, priority, traceparent = null } = assignment;
     const payload = unpacked(assignment.payload);
     const task = { id, type, attempt, fencingToken, payload, target, priority, traceparent };
     const progressed = (share: number, note?: string): void => {
-      this.#progressed(key, running, { share, note });
+      this.#progressed(running, { share, note });
     };
     return handler(task, new Context(running, progressed) as Context & HandlerContext);
   }
 
-  #progressed(
-    key: string,
-    running: Running,
-    { share, note }: { readonly share: number; readonly note: unknown },
-  ): void {
-    if (this.#running.get(key) !== running) return;
+  #progressed(running: Running, { share, note }: { readonly share: number; readonly note: unknown }): void {
+    if (this.#running.get(keyOf(running.id, running.attempt)) !== running) return;
     const { clock, log, onProgress } = this.#options;
     const used = shareOf(share);
     if (used !== share)
@@ -256,16 +272,27 @@ export class Attempts {
     return { kind: 'failed', id, attempt, error, isFinal };
   }
 
-  #completed({ id, attempt }: Running, result: unknown): Report {
-    const { resultBytesMax } = this.#options;
-    const stored = packed(plain(result ?? null, { field: 'result', bytesMax: 4 * resultBytesMax }));
-    const bytes = storedBytes(stored);
-    if (bytes > resultBytesMax) {
-      const message = `the result has ${bytes} bytes; at most ${resultBytesMax} are kept`;
-      throw new ConclaveError('TOO_LARGE', message);
+  #completed(running: Running, result: unknown): Report {
+    const { id, attempt } = running;
+    try {
+      return { kind: 'completed', id, attempt, result: storedResult(result, this.#options.resultBytesMax) };
+    } catch (error) {
+      // The handler has done its work: it would only do it again.
+      return this.#failed(running, error, true);
     }
-    return { kind: 'completed', id, attempt, result: stored };
   }
+}
+
+/** Nearly all attempts are the first, and need no text of their own. */
+function keyOf(id: string, attempt: number): string {
+  return attempt === 1 ? id : attemptKey(id, attempt);
+}
+
+function storedResult(result: unknown, bytesMax: number): string {
+  const stored = packed(plain(result ?? null, { field: 'result', bytesMax: 4 * bytesMax }));
+  const bytes = storedBytes(stored);
+  if (bytes <= bytesMax) return stored;
+  throw new ConclaveError('TOO_LARGE', `the result has ${bytes} bytes; at most ${bytesMax} are kept`);
 }
 
 /** What a handler is given beside its task. An object with a getter of its own takes four times as long to make. */
@@ -281,7 +308,7 @@ class Context {
 
   static readonly #signal = {
     get(this: Context): AbortSignal {
-      return this.#running.abort.signal;
+      return (this.#running.abort ??= new AbortController()).signal;
     },
     // A copy has it, too.
     enumerable: true,
@@ -289,8 +316,7 @@ class Context {
 }
 
 function stop(running: Running, reason: string): void {
-  running.isAborted = true;
-  running.abort.abort(new Error(reason));
+  (running.abort ??= new AbortController()).abort(new Error(reason));
 }
 
 /** Some of what can be thrown throws when it is looked at. */

@@ -20,7 +20,7 @@ import type { Log } from '../messaging/log.ts';
 import type { Rejections } from '../messaging/rejections.ts';
 
 /** What became of a request to be let in. `postponed`: not answered, or refused in a way that may change. */
-export type Verdict =
+export type JoinVerdict =
   | { readonly kind: 'accepted' }
   | { readonly kind: 'postponed'; readonly by: Problem | Silence }
   | { readonly kind: 'refused'; readonly problem: Problem };
@@ -63,7 +63,7 @@ export class MemberRequests {
   }
 
   /** Asks once. */
-  join(done: (verdict: Verdict) => void): void {
+  join(done: (verdict: JoinVerdict) => void): void {
     const { incarnation, profile, inbox } = this.#options;
     this.#isUpdateDue = false;
     if (!this.#isHeld) inbox.listen();
@@ -132,7 +132,7 @@ export class MemberRequests {
   }
 }
 
-function verdictOf(answer: Answer): Verdict {
+function verdictOf(answer: Answer): JoinVerdict {
   switch (answer.kind) {
     case 'answer':
       return { kind: 'accepted' };

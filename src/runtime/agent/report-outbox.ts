@@ -12,6 +12,7 @@ import { ReportReplySchema, type ReportReply } from '../../wire/answers.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import type { ReportMessage } from '../../wire/messages.ts';
+import { storedBytes, storedFrom } from '../../wire/packed.ts';
 import { answered, type Answered } from '../messaging/answered.ts';
 import type { Rejections } from '../messaging/rejections.ts';
 
@@ -35,7 +36,8 @@ export interface ReportOutboxOptions {
 
 /** Reports in one message. */
 const BATCH_MAX = 500;
-const STARTED_BYTES = 64;
+/** A report without its result or error. */
+const REPORT_BYTES = 80;
 /** Reports in one message, bytes; one alone may be larger. */
 const BATCH_BYTES_MAX = 262_144;
 const door = doorFor(ReportReplySchema);
@@ -183,13 +185,11 @@ export class ReportOutbox {
   }
 }
 
-function withoutKnownStarts(reports: readonly Report[]): Report[] {
-  const ended = new Set<string>();
-  for (const report of reports)
-    if (report.kind !== 'started') ended.add(attemptKey(report.id, report.attempt));
-  return reports.filter(
-    (report) => report.kind !== 'started' || !ended.has(attemptKey(report.id, report.attempt)),
-  );
+function withoutKnownStarts(reports: Report[]): Report[] {
+  const ends = reports.filter(({ kind }) => kind !== 'started');
+  if (ends.length === reports.length) return reports;
+  const ended = new Map(ends.map(({ id, attempt }) => [id, attempt]));
+  return reports.filter(({ kind, id, attempt }) => kind !== 'started' || ended.get(id) !== attempt);
 }
 
 /** How many of the first reports go into one message. */
@@ -197,7 +197,9 @@ function fitting(reports: readonly Report[]): number {
   let bytes = 0;
   let count = 0;
   for (const report of reports) {
-    bytes += report.kind === 'started' ? STARTED_BYTES : encode(report, 'msgpack').length;
+    bytes += REPORT_BYTES;
+    if (report.kind === 'completed') bytes += storedBytes(storedFrom(report.result, 'columns'));
+    if (report.kind === 'failed') bytes += encode(report.error, 'msgpack').length;
     if (count > 0 && bytes > BATCH_BYTES_MAX) break;
     count += 1;
   }

@@ -16,7 +16,7 @@ import type { Attempts } from './attempts.ts';
 import { heartbeatOf, type HeartbeatSource } from './heartbeat.ts';
 import { Inbox } from './inbox.ts';
 import { Occupancy } from './occupancy.ts';
-import { MemberRequests, type Verdict } from './member-requests.ts';
+import { MemberRequests, type JoinVerdict } from './member-requests.ts';
 import { HeartbeatTimer } from '../heartbeats/heartbeat-timer.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import type { Inspector } from '../messaging/inspector.ts';
@@ -265,7 +265,7 @@ export class Worker {
     });
   }
 
-  #joinAnswered(verdict: Verdict): void {
+  #joinAnswered(verdict: JoinVerdict): void {
     switch (verdict.kind) {
       case 'accepted':
         this.#postponed = 0;
