@@ -444,7 +444,7 @@ export type BulkMessage = Static<typeof BulkSchema>;
 export const OutcomesSchema = Type.Object(
   {
     ids: Type.Array(Id, { maxItems: 1_000 }),
-    /** Waits until one of them has ended, at most so long; then the answer lists only those that have. */
+    /** Waits until some of them have ended, at most so long; then the answer lists only those that have. */
     waitMs: Type.Optional(Ms(60_000)),
   },
   closed,

@@ -18,3 +18,14 @@ export const fitting: Cut = (items) => {
   });
   return items.slice(0, count === -1 ? items.length : Math.max(1, count));
 };
+
+/** An outcome without its result and its error, as JSON, at the most. */
+const OUTCOME_BYTES = 200;
+
+/** As `fitting`, without measuring what every outcome has. */
+export function fittingOutcomes(outcomes: Readonly<Record<string, unknown>>[]): readonly object[] {
+  let bytes = 0;
+  for (const { result, error } of outcomes)
+    bytes += OUTCOME_BYTES + JSON_GROWTH_MAX * (valueBytes(result) + valueBytes(error));
+  return bytes < ANSWER_BYTES_MAX ? outcomes : fitting(outcomes);
+}

@@ -1,12 +1,12 @@
 /**
- * Clients that wait for tasks to end. A question is answered when some of its tasks have ended, with what came of them, or
- * when its time is over; who asked then asks for the rest. Only what is in the ledger is told here.
+ * Clients that wait for tasks to end. A question is answered when all of its tasks have ended, a moment after the first
+ * has, or when its time is over; who asked then asks for the rest. Only what is in the ledger is told here.
  */
 import type { LedgerEvent } from '../../domain/events.ts';
 import type { TaskId } from '../../domain/ids.ts';
 import type { FleetState } from '../../domain/state.ts';
 import type { Clock, Incoming, TimerHandle } from '../../ports.ts';
-import { fitting } from './fitting.ts';
+import { fittingOutcomes } from './fitting.ts';
 import type { Format } from '../../wire/codec.ts';
 import { answerFormat } from '../messaging/respond.ts';
 import type { RequestQueue } from './request-queue.ts';
@@ -22,17 +22,19 @@ interface Question {
   readonly message: Incoming;
   readonly format: Format;
   readonly ids: readonly TaskId[];
-  readonly outcomes: object[];
-  readonly timer: TimerHandle;
+  readonly outcomes: ReturnType<typeof outcomeOf>[];
+  timer: TimerHandle;
 }
 
 /** Ids in all questions together. */
 const WAITED_MAX = 500_000;
+/** Tasks that began together mostly end together: the first outcome waits so long for the others. */
+const LINGER_MS = 20;
 
 export class Waits {
   readonly #options: WaitsOptions;
   readonly #questions = new Set<Question>();
-  readonly #byTask = new Map<TaskId, Set<Question>>();
+  readonly #byTask = new Map<TaskId, Question | Set<Question>>();
   #waited = 0;
   readonly #due = new Set<Question>();
 
@@ -54,8 +56,8 @@ export class Waits {
     this.#waited += ids.length;
     for (const id of ids) {
       const others = this.#byTask.get(id);
-      if (others === undefined) this.#byTask.set(id, new Set([question]));
-      else others.add(question);
+      if (others === undefined) this.#byTask.set(id, question);
+      else this.#byTask.set(id, (others instanceof Set ? others : new Set([others])).add(question));
     }
   }
 
@@ -65,19 +67,25 @@ export class Waits {
     const questions = this.#byTask.get(event.id);
     if (questions === undefined) return;
     const task = this.#options.state.tasks.get(event.id);
-    for (const question of questions) {
-      const { type: _, ...outcome } = outcomeOf(event, { task, at, format: question.format });
-      question.outcomes.push(outcome);
-      this.#due.add(question);
+    this.#byTask.delete(event.id);
+    for (const question of questions instanceof Set ? questions : [questions]) {
+      const count = question.outcomes.push(outcomeOf(event, { task, at, format: question.format }));
+      if (count === 1 || count === question.ids.length) this.#due.add(question);
     }
   }
 
   flush(): void {
-    for (const question of this.#due) this.#answer(question);
-    this.#due.clear();
+    const { clock } = this.#options;
+    for (const question of this.#due) {
+      this.#due.delete(question);
+      clock.clearTimeout(question.timer);
+      if (question.outcomes.length === question.ids.length) this.#answer(question);
+      else question.timer = clock.setTimeout(() => this.#answer(question), LINGER_MS);
+    }
   }
 
   stop(): void {
+    for (const question of this.#questions) if (question.outcomes.length > 0) this.#answer(question);
     for (const { timer } of this.#questions) this.#options.clock.clearTimeout(timer);
     this.#questions.clear();
     this.#byTask.clear();
@@ -88,12 +96,12 @@ export class Waits {
     this.#options.clock.clearTimeout(timer);
     this.#questions.delete(question);
     this.#waited -= ids.length;
-    for (const id of ids) {
+    for (const id of outcomes.length < ids.length ? ids : []) {
       const others = this.#byTask.get(id);
-      others?.delete(question);
-      if (others?.size === 0) this.#byTask.delete(id);
+      if (others instanceof Set) others.delete(question);
+      if (others instanceof Set ? others.size === 0 : others === question) this.#byTask.delete(id);
     }
     // Who asks for the rest gets at once what is left out here.
-    this.#options.requestQueue.answer(message, { outcomes: fitting(outcomes) });
+    this.#options.requestQueue.answer(message, { outcomes: fittingOutcomes(outcomes) });
   }
 }

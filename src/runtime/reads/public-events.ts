@@ -124,7 +124,7 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): Told {
   const task = state.tasks.get(event.id);
   const type = task?.spec.type ?? null;
   if (isOutcome(event)) {
-    const item = outcomeOf(event, { task, at, format: 'json' });
+    const item = Object.assign(outcomeOf(event, { task, at, format: 'json' }), { type });
     return { kind, item, agent: item.agent, type };
   }
   const agent = agentOf(event, task);
@@ -164,22 +164,21 @@ export function outcomeOf(
   { task, at, format }: { readonly task: Task | undefined; readonly at: number; readonly format: Format },
 ): Outcome {
   const { id } = event;
-  const type = task?.spec.type ?? null;
   switch (event.type) {
     case 'task.completed': {
       const { attempt } = event;
       const result = saidIn(format, event.result);
       const agent = attemptOf(task, attempt)?.agent ?? null;
-      return { id, status: 'completed', result, agent, attempt, type };
+      return { id, status: 'completed', result, agent, attempt };
     }
     case 'task.failed': {
       const { end, error } = event;
       const last = end === null ? undefined : task?.attempts.findLast((each) => isEnd(each, end, at));
-      return { id, status: 'failed', error, agent: last?.agent ?? null, attempt: last?.attempt ?? 0, type };
+      return { id, status: 'failed', error, agent: last?.agent ?? null, attempt: last?.attempt ?? 0 };
     }
     case 'task.cancelled': {
       const agent = task?.attempts.at(-1)?.agent ?? null;
-      return { id, status: 'cancelled', agent, attempt: task?.attempt ?? 0, type };
+      return { id, status: 'cancelled', agent, attempt: task?.attempt ?? 0 };
     }
   }
 }

@@ -1,0 +1,67 @@
+/** When a leader answers those who wait for tasks to end. */
+import { expect, it } from 'vitest';
+import type { TaskId } from '../../src/domain/ids.ts';
+import type { Incoming } from '../../src/ports.ts';
+import { Waits } from '../../src/runtime/leader/waits.ts';
+import { SimulatedWorld } from '../../src/simulation/index.ts';
+import { Harness } from './harness.ts';
+
+function scene() {
+  const world = new SimulatedWorld({ seed: 1 });
+  const fleet = new Harness();
+  fleet.join('a', { slots: 2 });
+  const [one, two] = [fleet.running('a'), fleet.running('a')];
+  /** Who was answered, then the tasks. */
+  const answers: string[][] = [];
+  const answer = ({ subject }: Incoming, value: unknown): void => {
+    answers.push([subject, ...(value as { outcomes: { id: string }[] }).outcomes.map(({ id }) => id)]);
+  };
+  const { clock } = world.host('leader').ports('default');
+  const waits = new Waits({ clock, state: fleet.state, requestQueue: { answer } });
+  const ask = (subject: string, ids: TaskId[], waitMs = 1_000): void => {
+    waits.add(
+      { subject, data: new Uint8Array(0), headers: {}, replyTo: null, respond: () => true },
+      ids,
+      waitMs,
+    );
+  };
+  const end = (id: TaskId): void => {
+    fleet.completed(id);
+    waits.observe(fleet.events().at(-1)!, fleet.at);
+    waits.flush();
+  };
+  return { world, waits, one, two, answers, ask, end };
+}
+
+it('tasks that end one soon after the other are told in one answer, as soon as the last has ended', async () => {
+  const { world, one, two, answers, ask, end } = scene();
+  ask('both', [one, two]);
+  ask('first', [one]);
+  end(one);
+  expect(answers).toEqual([['first', one]]);
+  await world.advance(5);
+  end(two);
+  expect(answers.at(-1)).toEqual(['both', one, two]);
+  await world.advance(2_000);
+  expect(answers).toHaveLength(2);
+});
+
+it('a long task holds up the outcome of a short one for a moment only, and others wait on', async () => {
+  const { world, one, two, answers, ask, end } = scene();
+  ask('both', [one, two]);
+  ask('second', [two]);
+  ask('hasty', [two], 1);
+  end(one);
+  await world.advance(25);
+  end(two);
+  expect(answers).toEqual([['hasty'], ['both', one], ['second', two]]);
+});
+
+it('a leader whose term ends tells the outcomes that it has', () => {
+  const { waits, one, two, answers, ask, end } = scene();
+  ask('both', [one, two]);
+  ask('second', [two]);
+  end(one);
+  waits.stop();
+  expect(answers).toEqual([['both', one]]);
+});
