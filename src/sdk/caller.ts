@@ -302,21 +302,18 @@ function fateOf({ verb, isInDoubt }: Call): string {
 function messageOf(verb: ApiVerb, body: object, bytesMax: number): Uint8Array {
   // Texts and numbers may take less than they seem to: how much it is in the end, the bytes say.
   const sent = plain(body, { depthMax: DEPTH_MAX, bytesMax: 4 * bytesMax });
-  const data = encode(verb === 'submit' ? withPacked(sent as Submitted) : sent, 'columns');
+  if (verb === 'submit') packPayloads(sent);
+  const data = encode(sent, 'columns');
   if (data.length <= bytesMax) return data;
   throw new ConclaveError('TOO_LARGE', `the message has ${data.length} bytes; NATS takes ${bytesMax}`);
 }
 
-interface Submitted {
-  readonly payload?: unknown;
-  readonly tasks?: unknown;
-}
-
-/** One task, or a list of them. What is no task is refused by the leader. */
-function withPacked(sent: Submitted): object {
-  if (Array.isArray(sent.tasks))
-    return { ...sent, tasks: sent.tasks.map((task: unknown) => (isRecord(task) ? withPacked(task) : task)) };
-  return 'payload' in sent ? { ...sent, payload: packed(sent.payload) } : sent;
+/** In the copy of one task, or of a list of them. What is no task is refused by the leader. */
+function packPayloads(copy: unknown): void {
+  if (!isRecord(copy)) return;
+  const sent: { payload?: unknown; tasks?: unknown } = copy;
+  if (Array.isArray(sent.tasks)) for (const task of sent.tasks) packPayloads(task);
+  else if (sent.payload !== undefined) sent.payload = packed(sent.payload);
 }
 
 /** 0 when it is not there, or is no number. */

@@ -15,6 +15,7 @@ export function taskWith(defaults: RequestDefaults, task: TaskInput): TaskInput 
   if (!isRecord(task)) return task;
   const { maxRetries } = defaults;
   const { approval } = task;
+  if (maxRetries === undefined && approval === undefined && task.constructor === Object) return task;
   return {
     ...(maxRetries === undefined ? {} : { maxRetries }),
     ...given(task),
