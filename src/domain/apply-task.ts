@@ -11,7 +11,7 @@ import {
   type Attempt,
   type FleetState,
   type Task,
-  type TaskOutcome,
+  type EndStatus,
   type TaskStatus,
 } from './state.ts';
 import { follow, type Chart, type EventGuards } from './transitions.ts';
@@ -69,7 +69,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
 function noteEnd({ ended, counts }: FleetState, task: Task): void {
   if (isEnded(task)) {
     ended.add(task.spec.id);
-    counts.outcomes[task.status as TaskOutcome] += 1;
+    counts.outcomes[task.status as EndStatus] += 1;
   } else {
     ended.delete(task.spec.id);
     counts.retriedByHand += 1;
@@ -182,7 +182,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   task.attempt = event.attempt;
   const attempt: Attempt = {
     attempt: event.attempt,
-    agent: event.agent,
+    agent: member.id,
     incarnation: member.incarnation,
     fencingToken: state.fencingToken,
     assignedAt: state.at,
@@ -192,7 +192,8 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
     loss: null,
     error: null,
   };
-  task.attempts = [...task.attempts.slice(1 - ATTEMPTS_KEPT_MAX), attempt];
+  task.attempts =
+    task.attempts.length === 0 ? [attempt] : [...task.attempts.slice(1 - ATTEMPTS_KEPT_MAX), attempt];
   member.held.add(task.spec.id);
 }
 
@@ -219,9 +220,9 @@ function endAttempt(state: FleetState, task: Task, ending: Ending): void {
   const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
   member.held.delete(task.spec.id);
   if (member.apart === task.spec.id) member.apart = null;
-  const key = attemptKey(task.spec.id, attempt.attempt);
-  if (ending.lingers) member.lingering.add(key);
+  if (ending.lingers) member.lingering.add(attemptKey(task.spec.id, attempt.attempt));
   else noteCompany(member, state.at);
-  if (ending.end === 'lost' && ending.loss !== 'forgotten') member.lost.add(key);
+  if (ending.end === 'lost' && ending.loss !== 'forgotten')
+    member.lost.add(attemptKey(task.spec.id, attempt.attempt));
   if (ending.end === 'completed') member.completed += 1;
 }

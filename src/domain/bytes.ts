@@ -17,6 +17,7 @@ const BALLOT_BYTES = 30;
 const KEY_BYTES = 20;
 /** When a long text is measured, about two to the power of this many of its units are looked at. */
 const LOOKED_AT_BITS = 9;
+const beyondAscii = /[\x80-\uffff]/;
 
 /** A plain value, as MessagePack writes it, to within a few bytes per part; null and undefined alone: 0. */
 export function valueBytes(value: unknown): number {
@@ -43,6 +44,7 @@ function numberBytes(value: number): number {
 /** Bytes of a text in UTF-8, with its length before it. Some units of a long text are measured, and stand for all. */
 function textBytes(text: string): number {
   const stride = 1 + (text.length >> LOOKED_AT_BITS);
+  if (stride === 1 && !beyondAscii.test(text)) return 2 + text.length;
   let more = 0;
   for (let i = 0; i < text.length; i += stride) {
     const unit = text.charCodeAt(i);
@@ -94,9 +96,7 @@ export function ballotBytes(voter: string, reason: string | null): number {
 }
 
 export function keyBytes(key: string, { digest, tasks }: Pick<Remembered, 'digest' | 'tasks'>): number {
-  let bytes = KEY_BYTES + key.length + digest.length;
-  for (const id of tasks) bytes += 2 + id.length;
-  return bytes;
+  return KEY_BYTES + key.length + digest.length + valueBytes(tasks);
 }
 
 /** The sums, from the records: what those in the state must be. */

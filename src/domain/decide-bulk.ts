@@ -4,6 +4,7 @@
  */
 import { accepted, refused, type DecisionContext, type Verdict } from './decision.ts';
 import { decideCancel, decideRetry } from './decide-tasks.ts';
+import { idsIn, runsOf } from './id-runs.ts';
 import type { TaskId } from './ids.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from './request-keys.ts';
 import type { Task, TaskStatus } from './state.ts';
@@ -34,7 +35,7 @@ export function decideBulk(
   { change, find }: { readonly change: BulkChange; readonly find: () => readonly TaskId[] },
 ): Verdict<number> {
   const repeat = repeatOf(context, request);
-  if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(repeat.tasks.length);
+  if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(idsIn(repeat.tasks).length);
   const limit = keyLimitOf(context, request);
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   const tasks = find();
@@ -43,6 +44,6 @@ export function decideBulk(
     if (change === 'cancel') decideCancel(context, id);
     else decideRetry(context, id);
   }
-  context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks });
+  context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: runsOf(tasks) });
   return accepted(tasks.length);
 }

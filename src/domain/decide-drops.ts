@@ -18,7 +18,7 @@ const ID_BYTES = 32;
 export function decideTasksDrop(context: DecisionContext): void {
   const ids = oldestToDrop(keptTasks(context.state, context.settings), context.at);
   if (ids.length === 0) return;
-  const gates = ids.flatMap((id) => gateOf(context.state, id));
+  const gates = context.state.proposals.size === 0 ? [] : ids.flatMap((id) => gateOf(context.state, id));
   context.mayBreak?.((ids.length + gates.length) * ID_BYTES);
   context.emit({ type: 'tasks.dropped', ids });
   if (gates.length > 0) context.emit({ type: 'proposals.dropped', ids: gates });
@@ -38,8 +38,8 @@ export function keptTasks(
 ): Kept<TaskId> {
   const { tasks, ended: ids } = state;
   const bytesMax = keptBytesMax / ENDED_BYTES_PARTS;
-  const endedAt = (id: TaskId): number => present(tasks.get(id)?.endedAt, `end of task ${id}`);
-  const bytesOf = (id: TaskId): number => bytesWithGate(state, present(tasks.get(id), `task ${id}`));
+  const endedAt = (id: TaskId): number => present(tasks.get(id)?.endedAt, 'end of task ', id);
+  const bytesOf = (id: TaskId): number => bytesWithGate(state, present(tasks.get(id), 'task ', id));
   return { ids, endedAt, bytesOf, bytes: () => state.bytes.ended, max, bytesMax, ms };
 }
 

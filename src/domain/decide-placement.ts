@@ -6,8 +6,8 @@ import type { Placement } from './placement.ts';
 /** `room`: how many events the open entry can still take. The placement observes what the context emits. */
 export function decidePlacement(context: DecisionContext, placement: Placement, room: () => number): void {
   const placeAll = (): void => {
-    placement.place(room(), (placed) => {
-      context.emit({ type: 'task.assigned', ...placed });
+    placement.place(room(), ({ id, agent, attempt }) => {
+      context.emit({ type: 'task.assigned', id, agent, attempt });
     });
   };
   takeBackMisplaced(context, placement);

@@ -3,8 +3,9 @@ import { backoffMs } from './backoff.ts';
 import { assertNever } from './assert.ts';
 import { accepted, bytesLimitOf, refused, type DecisionContext, type Verdict } from './decision.ts';
 import { openProposal, refusalOf, withdrawProposal, type ProposalRequest } from './decide-proposals.ts';
-import type { Loss, ProposalSpec, TaskError, TaskSpec } from './events.ts';
+import type { EventOf, Loss, ProposalSpec, TaskError, TaskSpec } from './events.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from './request-keys.ts';
+import { idsIn, runsOf } from './id-runs.ts';
 import { timeOrderedId, type AgentId, type Incarnation, type TaskId } from './ids.ts';
 import { emptiedFor, isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
 import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from './state.ts';
@@ -39,7 +40,7 @@ export const VOTER_BYTES = 100;
 export function decideSubmit(context: DecisionContext, request: SubmitRequest): Verdict<readonly TaskId[]> {
   const { state, settings } = context;
   const repeat = repeatOf(context, request);
-  if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(repeat.tasks);
+  if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(idsIn(repeat.tasks));
   const digests = new Map<string, string>();
   const created: TaskRequest[] = [];
   for (const task of request.tasks) {
@@ -55,7 +56,7 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
   if (created.length === 0) return accepted(request.tasks.map((task) => submitOne(context, task)));
   const limit = context.refusalOfNew?.() ?? bytesLimitOf(context) ?? limitOf(context, created, request);
   if (limit !== null) return refused('LIMIT_REACHED', limit);
-  const approvals = created.flatMap((task) => task.approval ?? []);
+  const approvals = created.map((task) => task.approval).filter((approval) => approval !== null);
   const refusal = refusalOf(context, approvals);
   if (refusal !== null) return refusal;
   const votes = approvals.filter(({ hasFleet }) => hasFleet);
@@ -67,7 +68,7 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
     );
   }
   const ids = request.tasks.map((task) => submitOne(context, task));
-  context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: ids });
+  context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: runsOf(ids) });
   return accepted(ids);
 }
 
@@ -88,7 +89,7 @@ function submitOne(context: DecisionContext, request: TaskRequest): TaskId {
   const { state, settings, at } = context;
   const { idempotencyKey: key, digest } = request;
   const known = key === null ? undefined : state.keys.get(key)?.tasks[0];
-  if (known !== undefined) return known;
+  if (typeof known === 'string') return known;
   const { genesis, tasksCreated: ordinal } = state;
   const id = timeOrderedId({ kind: 'task', at, genesis, ordinal }) as TaskId;
   const approval: ProposalSpec | null =
@@ -108,12 +109,11 @@ function submitOne(context: DecisionContext, request: TaskRequest): TaskId {
   };
   const spec = traceparent === undefined ? plainSpec : { ...plainSpec, traceparent };
   const by = context.asked?.by;
-  context.emit({
-    type: 'task.submitted',
-    task: spec,
-    ...(key === null ? {} : { key: rememberedKey(context, { key, digest, isIdempotency: true }) }),
-    ...(by === undefined ? {} : { by }),
-  });
+  const type = 'task.submitted';
+  const event: EventOf<typeof type> = by === undefined ? { type, task: spec } : { type, task: spec, by };
+  context.emit(
+    key === null ? event : { ...event, key: rememberedKey(context, { key, digest, isIdempotency: true }) },
+  );
   return id;
 }
 
@@ -245,7 +245,8 @@ function start(context: DecisionContext, task: Task, begunAt: number): void {
   // What must run alone was sent when nothing else was at work there.
   const sentAt = member?.apart === spec.id ? Math.max(assignedAt, member.sharedUntil) : assignedAt;
   const since = Math.max(begunAt, sentAt);
-  context.emit({ type: 'task.started', id: spec.id, attempt, ...(since < at ? { since } : {}) });
+  const event = { type: 'task.started', id: spec.id, attempt } as const;
+  context.emit(since < at ? { ...event, since } : event);
 }
 
 /** The ledger learns only now that it has begun: most attempts end before anybody has to know. */

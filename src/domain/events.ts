@@ -4,6 +4,7 @@
  * I1  An event records outcomes, never inputs to be judged again: replaying needs no clock, chance or setting.
  * I2  All events of one decision stand in one entry.
  */
+import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 
 /**
@@ -174,7 +175,7 @@ export type LedgerEvent =
       readonly incarnation: Incarnation;
       readonly refusedUntil: number;
     } & Asked)
-  | { readonly type: 'request.accepted'; readonly request: RequestKey; readonly tasks: readonly TaskId[] }
+  | { readonly type: 'request.accepted'; readonly request: RequestKey; readonly tasks: IdRuns<TaskId> }
   | {
       readonly type: 'task.submitted';
       readonly task: TaskSpec;

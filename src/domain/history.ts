@@ -7,7 +7,7 @@ import type { ElectionCause, Entry, EventOf, LedgerEvent } from './events.ts';
 import { violations } from './invariants.ts';
 import { outcomeNow } from './people.ts';
 import type { Restored } from './snapshot.ts';
-import { emptyState, isEnded, type FleetState, type TaskOutcome } from './state.ts';
+import { emptyState, isEnded, type FleetState, type EndStatus } from './state.ts';
 import type { Charts } from './transitions.ts';
 
 export interface TermRecord {
@@ -34,7 +34,7 @@ export interface HistoryReport {
   /** Tasks that are kept at the end, by status. */
   readonly tasks: Readonly<Record<string, number>>;
   /** Ends of tasks, dropped ones too; one that failed and was retried by hand ends again. */
-  readonly outcomes: Readonly<Record<TaskOutcome, number>>;
+  readonly outcomes: Readonly<Record<EndStatus, number>>;
   readonly tasksDropped: number;
   /** Outcomes recorded for a task that had one already. */
   readonly doubleOutcomes: number;

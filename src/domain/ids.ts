@@ -21,7 +21,11 @@ export function isName(text: string): boolean {
   return name.test(text);
 }
 
-const ALPHABET = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
+export const ID_LENGTH = 26;
+export const ALPHABET = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
+/** What ids have in common that were made at one time: mostly all but five characters. */
+export const STEM_LENGTH = ID_LENGTH - 5;
+const digits = Int8Array.from({ length: 128 }, (_, code) => ALPHABET.indexOf(String.fromCharCode(code)));
 const MARKS = { task: '0', proposal: 'P' } as const;
 
 /**
@@ -34,27 +38,24 @@ export function timeOrderedId(of: {
   readonly genesis: string;
   readonly ordinal: number;
 }): string {
-  if (of.at !== lastAt) {
-    lastAt = of.at;
-    lastTime = base32(of.at, 10);
+  const { kind, at, genesis, ordinal } = of;
+  const high = Math.floor(ordinal / 32);
+  if (last.at !== at || last.high !== high || last.kind !== kind || last.genesis !== genesis) {
+    const stem = [base32(at, 10), tagOf(genesis), MARKS[kind], base32(high, 8)].join('');
+    last = { kind, at, genesis, high, stem };
   }
-  return lastTime + tagOf(of.genesis) + MARKS[of.kind] + ordinalText(of.ordinal);
+  return last.stem + ALPHABET.charAt(ordinal % 32);
 }
 
-/** Remembered: many ids are made at one time. */
-let lastAt = -1;
-let lastTime = '';
-let lastHigh = -1;
-let lastHighText = '';
+/** Many ids are made at one time, and most differ from the one before in their last character alone. */
+let last = { kind: '', at: -1, genesis: '', high: -1, stem: '' };
 
-/** Nine characters, of which the first eight are mostly those of the id before. */
-function ordinalText(ordinal: number): string {
-  const high = Math.floor(ordinal / 32);
-  if (high !== lastHigh) {
-    lastHigh = high;
-    lastHighText = base32(high, 8);
-  }
-  return lastHighText + ALPHABET.charAt(ordinal % 32);
+/** The number in the characters after the stem; below 0: the text is no id. */
+export function tailOf(id: string): number {
+  if (id.length !== ID_LENGTH) return -1;
+  let tail = 0;
+  for (let i = STEM_LENGTH; i < ID_LENGTH; i += 1) tail = (tail << 5) | (digits[id.charCodeAt(i)] ?? -1);
+  return tail;
 }
 
 function base32(value: number, width: number): string {
@@ -67,15 +68,9 @@ function base32(value: number, width: number): string {
   return text;
 }
 
-let lastGenesis: string | null = null;
-let lastTag = '';
-
-/** 30 bits of FNV-1a over the genesis id. Remembered: a process mostly sees one fleet. */
+/** 30 bits of FNV-1a over the genesis id. */
 function tagOf(genesis: string): string {
-  if (genesis === lastGenesis) return lastTag;
   let hash = 0x811c9dc5;
   for (let i = 0; i < genesis.length; i++) hash = Math.imul(hash ^ genesis.charCodeAt(i), 0x01000193);
-  lastTag = base32((hash >>> 0) % 2 ** 30, 6);
-  lastGenesis = genesis;
-  return lastTag;
+  return base32((hash >>> 0) % 2 ** 30, 6);
 }

@@ -5,6 +5,7 @@
 import { measured, proposalBytes, valuesIn } from './bytes.ts';
 import { waitingAloneOn } from './running-alone.ts';
 import type { LedgerEvent } from './events.ts';
+import type { Ids } from './id-map.ts';
 import { outcomeNow } from './people.ts';
 import type { AgentId, ProposalId, TaskId } from './ids.ts';
 import {
@@ -314,10 +315,7 @@ function checkBytes(state: FleetState, check: Check): void {
   }
 }
 
-function isEach(
-  ids: ReadonlySet<string>,
-  of: readonly { readonly spec: { readonly id: string } }[],
-): boolean {
+function isEach(ids: Ids<string>, of: readonly { readonly spec: { readonly id: string } }[]): boolean {
   return ids.size === of.length && of.every(({ spec }) => ids.has(spec.id));
 }
 

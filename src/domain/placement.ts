@@ -85,6 +85,7 @@ export class Placement {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
+    if (event.type === 'task.assigned' && this.#tookSlot(event.agent)) return;
     const task = taskOf(event);
     if (task !== null) this.#look(this.#state.tasks.get(task));
     const member = memberOf(event);
@@ -220,7 +221,17 @@ export class Placement {
     return matching;
   }
 
+  /** Most assignments change nothing of an agent but its room. False: this one may have. */
+  #tookSlot(id: AgentId): boolean {
+    const member = this.#state.members.get(id);
+    const agentClass = this.#classOf.get(id);
+    if (member?.apart !== null || agentClass === undefined) return false;
+    this.#refreshRoom(member, agentClass);
+    return true;
+  }
+
   #refresh(): void {
+    if (this.#touched.size === 0) return;
     for (const id of this.#touched) this.#refreshOne(id);
     this.#touched.clear();
   }
@@ -236,6 +247,11 @@ export class Placement {
       return;
     }
     this.#classOf.set(id, now);
+    this.#refreshRoom(member, now);
+  }
+
+  #refreshRoom(member: Member, now: AgentClass): void {
+    const { id } = member;
     const used = usedSlots(member);
     if (member.apart !== null || used >= member.profile.slots || !this.#isOpen(member)) {
       close(now, id);

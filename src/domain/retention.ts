@@ -3,6 +3,7 @@
  * Not one by one: a drop begins when there are some more than a maximum, or the oldest is somewhat older than its
  * time, and goes down to the limit. Ledger time throughout.
  */
+import type { Ids } from './id-map.ts';
 
 /** Dropped in one event, and in one entry. */
 export const DROP_BATCH_MAX = 1_000;
@@ -41,7 +42,7 @@ function slackMsOf(ms: number): number {
 
 export interface Kept<Id> extends Retention {
   /** What has ended, oldest first. */
-  readonly ids: ReadonlySet<Id>;
+  readonly ids: Ids<Id>;
   readonly endedAt: (id: Id) => number;
   readonly bytesOf: (id: Id) => number;
   /** Bytes of all of them together. */
@@ -57,7 +58,7 @@ export function oldestToDrop<Id>(kept: Kept<Id>, at: number): Id[] {
   for (const id of ids) {
     const mustGo = found.length < excess || excessBytes > 0 || endedAt(id) + ms <= at;
     if (!mustGo || found.length === DROP_BATCH_MAX) break;
-    excessBytes -= bytesOf(id);
+    if (excessBytes > 0) excessBytes -= bytesOf(id);
     found.push(id);
   }
   return found;
@@ -113,8 +114,8 @@ export class RetentionWatch<Id> {
   #look(): number | null {
     if (this.#isOver) return this.#notBefore;
     const { ids, endedAt, ms } = this.#kept;
-    const oldest = ids.values().next();
-    if (oldest.done === true) return null;
-    return Math.max(this.#notBefore, endedAt(oldest.value) + ms + slackMsOf(ms));
+    const [oldest] = ids;
+    if (oldest === undefined) return null;
+    return Math.max(this.#notBefore, endedAt(oldest) + ms + slackMsOf(ms));
   }
 }

@@ -280,10 +280,16 @@ export function rememberedIn(row: unknown): [string, Remembered] {
     {
       digest: fields.text(),
       expiresAt: fields.number(),
-      tasks: fields.texts<TaskId>(),
+      tasks: fields.list(runItemIn),
       proposal: fields.textOrNull() as ProposalId | null,
     },
   ];
+}
+
+function runItemIn(item: unknown): TaskId | number {
+  if (typeof item !== 'string' && !Number.isInteger(item))
+    throw broken('a request key names what is no task');
+  return item as TaskId | number;
 }
 
 export function removedRow([incarnation, { id, expiresAt }]: readonly [Incarnation, Removed]): Row {

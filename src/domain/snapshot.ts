@@ -8,6 +8,7 @@
 import { measured } from './bytes.ts';
 import type { Candidate, ElectionCause, HandoverReason } from './events.ts';
 import { broken, Fields } from './fields.ts';
+import { IdMap, IdSet } from './id-map.ts';
 import type { AgentId, ProposalId, TaskId } from './ids.ts';
 import { pauseIn, pauseRow } from './pauses.ts';
 import {
@@ -28,7 +29,7 @@ import {
 } from './snapshot-rows.ts';
 import { emptyState, isEnded, isGate, type Counts, type FleetState, type Leadership } from './state.ts';
 
-export const SNAPSHOT_VERSION = 5;
+export const SNAPSHOT_VERSION = 6;
 
 /** Plain data: lists, objects, numbers, texts, true, false and null, and what users gave. */
 export interface Snapshot {
@@ -163,12 +164,12 @@ function stateIn(fields: Fields): Records {
     proposalsCreated: fields.count(),
     members: new Map(fields.list(memberIn).map((member) => [member.id, member])),
     removed: new Map(fields.list(removedIn)),
-    tasks: new Map(fields.list(taskIn).map((task) => [task.spec.id, task])),
+    tasks: new IdMap(fields.list(taskIn).map((task) => [task.spec.id, task])),
     proposals: new Map(fields.list(proposalIn).map((proposal) => [proposal.spec.id, proposal])),
     pauses: new Map(fields.list(pauseIn).map((pause) => [pause.name, pause])),
     requests: new Map(fields.list(rememberedIn)),
     keys: new Map(fields.list(rememberedIn)),
-    ended: new Set(fields.texts<TaskId>()),
+    ended: new IdSet(fields.texts<TaskId>()),
     decided: new Set(fields.texts<ProposalId>()),
     counts: countsIn(fields.any()),
   };

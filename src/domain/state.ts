@@ -19,6 +19,8 @@ import type {
   TaskError,
   TaskSpec,
 } from './events.ts';
+import { IdMap, IdSet } from './id-map.ts';
+import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 
 export type MemberStatus = 'alive' | 'suspect' | 'draining' | 'dead' | 'left';
@@ -32,7 +34,7 @@ export type TaskStatus =
   | 'completed'
   | 'failed'
   | 'cancelled';
-export type TaskOutcome = Extract<TaskStatus, 'completed' | 'failed' | 'cancelled'>;
+export type EndStatus = Extract<TaskStatus, 'completed' | 'failed' | 'cancelled'>;
 export type ProposalStatus = 'open' | ProposalOutcome;
 
 export interface Member {
@@ -143,7 +145,7 @@ export interface Counts {
   /** Proposals that are kept. */
   readonly proposals: Record<ProposalStatus, number>;
   /** Ends of tasks for good, dropped ones too; one that failed and was retried by hand ends again. */
-  readonly outcomes: Record<TaskOutcome, number>;
+  readonly outcomes: Record<EndStatus, number>;
   /** Decisions on proposals for good, dropped ones too. */
   readonly decisions: Record<ProposalOutcome, number>;
   retriedByHand: number;
@@ -173,7 +175,7 @@ export interface KeptBytes {
 export interface Remembered {
   readonly digest: string;
   readonly expiresAt: number;
-  readonly tasks: readonly TaskId[];
+  readonly tasks: IdRuns<TaskId>;
   readonly proposal: ProposalId | null;
 }
 
@@ -219,7 +221,7 @@ export interface FleetState {
   readonly members: Map<AgentId, Member>;
   /** Processes that may not join again, oldest removal first, until they expire. None of them is a member. */
   readonly removed: Map<Incarnation, Removed>;
-  readonly tasks: Map<TaskId, Task>;
+  readonly tasks: IdMap<TaskId, Task>;
   readonly proposals: Map<ProposalId, Proposal>;
   /** By name, oldest first. */
   readonly pauses: Map<string, Pause>;
@@ -227,7 +229,7 @@ export interface FleetState {
   readonly requests: Map<string, Remembered>;
   readonly keys: Map<string, Remembered>;
   /** Tasks that have ended and are kept, in the order of their ends. */
-  readonly ended: Set<TaskId>;
+  readonly ended: IdSet<TaskId>;
   /** Decided proposals that no kept task waited for, in the order of their decisions. The others go with their task. */
   readonly decided: Set<ProposalId>;
   /** Ever submitted, dropped ones too. */
@@ -254,12 +256,12 @@ export function emptyState(): FleetState {
     terms: [],
     members: new Map(),
     removed: new Map(),
-    tasks: new Map(),
+    tasks: new IdMap(),
     proposals: new Map(),
     pauses: new Map(),
     requests: new Map(),
     keys: new Map(),
-    ended: new Set(),
+    ended: new IdSet(),
     decided: new Set(),
     tasksCreated: 0,
     proposalsCreated: 0,

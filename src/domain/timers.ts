@@ -48,7 +48,7 @@ export class Timers {
   observe(event: LedgerEvent): void {
     switch (event.type) {
       case 'task.submitted':
-        this.#watch(event.task.id);
+        if (event.task.notBefore !== null) this.#watch(event.task.id);
         break;
       case 'task.attemptFailed':
       case 'task.attemptLost':
@@ -62,7 +62,7 @@ export class Timers {
       case 'task.failed':
       case 'task.completed':
       case 'task.cancelled':
-        this.#watch(event.id);
+        this.#set(event.id, null);
         this.#ended.ended();
         break;
       case 'task.retried':

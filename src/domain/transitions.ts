@@ -4,7 +4,7 @@
  *
  * I3  Nothing changes its status but along an edge of its chart.
  */
-import { assert, InvariantBroken } from './assert.ts';
+import { InvariantBroken } from './assert.ts';
 
 export interface Edge {
   /** Name of a guard over the event alone, or null: always. */
@@ -46,6 +46,6 @@ export function follow(
 
 function holds(guards: EventGuards, name: string, event: { readonly type: string }): boolean {
   const guard = guards[name] as ((event: { readonly type: string }) => boolean) | undefined;
-  assert(guard !== undefined, `guard ${name} is unknown`);
+  if (guard === undefined) throw new InvariantBroken(`guard ${name} is unknown`);
   return guard(event);
 }

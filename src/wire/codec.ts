@@ -9,7 +9,7 @@ import type { Encoding } from '../domain/events.ts';
 import { isRecord } from '../domain/fields.ts';
 import type { Headers } from '../ports.ts';
 import { parseJson } from './json.ts';
-import { fromColumns, toColumns } from './columns.ts';
+import { fromColumns, toColumns, withIdRuns, withIds } from './columns.ts';
 import { unpacked } from './packed.ts';
 import { plain, VALUE_DEPTH_MAX, type PlainOptions } from './plain.ts';
 import { hasOnlyUtf8 } from './utf8.ts';
@@ -32,6 +32,8 @@ const lists = ['tasks', 'reports', 'assign', 'outcomes', 'events'] as const;
 
 /** Values in the rows of a short message: what all rows have in common takes no bytes in each. */
 const CELLS_MAX = 100_000;
+/** Ids in the runs of a message: more than any request or answer may have. */
+const IDS_MAX = 10_000;
 
 // Records would use first bytes that JSON uses, and no other decoder reads them.
 const packr = new Packr({
@@ -48,7 +50,7 @@ const utf8 = new TextDecoder('utf-8', { fatal: true });
 /** Encodes plain data. The caller owns the bytes: they share no memory with later ones. */
 export function encode(value: unknown, format: Format): Uint8Array {
   if (format === 'json') return text.encode(JSON.stringify(value));
-  return packr.pack(format === 'msgpack' ? value : withLists(value, forMessage));
+  return packr.pack(format === 'msgpack' ? value : withLists(withIdRuns(value), forMessage));
 }
 
 /** Plain data. Throws `INVALID` when the bytes are neither, or hold what `plain` refuses. */
@@ -65,7 +67,7 @@ export function decodeAnswer(data: Uint8Array, headers: Headers): unknown {
 
 /** As `decodeTrusted`, for people: with lists as rows, and the values of events, however they were written. */
 export function decodeShown(data: Uint8Array): unknown {
-  return withLists(decodeTrusted(data), (list) => fromColumns(list).map(withValues));
+  return withLists(withIds(decodeTrusted(data), IDS_MAX), (list) => fromColumns(list).map(withValues));
 }
 
 /** An event, or an item of a message, with the values that stand in it as text. */
@@ -102,7 +104,9 @@ function decodePlain(
   // A value in a column stands one list deeper than in its row.
   const written = plain(value, { ...options, depthMax: options.depthMax + 1 });
   try {
-    return withLists(written, (list) => fromColumns(list, Math.max(data.length, CELLS_MAX)));
+    return withLists(withIds(written, IDS_MAX), (list) =>
+      fromColumns(list, Math.max(data.length, CELLS_MAX)),
+    );
   } catch (cause) {
     throw new ConclaveError('INVALID', 'the message has a list that is neither rows nor columns', { cause });
   }
@@ -112,10 +116,10 @@ const forMessage = (list: readonly unknown[]): unknown[] => toColumns(list, { is
 
 function withLists(value: unknown, change: (list: readonly unknown[]) => unknown[]): unknown {
   if (typeof value !== 'object' || value === null) return value;
-  const changed = { ...value } as Record<string, unknown>;
+  let changed = value as Record<string, unknown>;
   for (const name of lists) {
     const list = changed[name];
-    if (Array.isArray(list)) changed[name] = change(list);
+    if (Array.isArray(list)) changed = { ...changed, [name]: change(list) };
   }
   return changed;
 }

@@ -3,11 +3,14 @@
  * mostly such lists, hundreds of rows long; so they take a third of the bytes, and a third of the time to write and read.
  *
  * A run of rows is a list itself, `[count, name, how, value, name, how, value, …]`, and stands where its rows would. `how`: 0, the
- * value is that of each row; 1, a list with one for each row; 2, the rows of a run, as objects. What is a list in place of a row
- * stands as `[null, list]`.
+ * value is that of each row; 1, a list with one for each row; 2, the rows of a run, as objects; 3, ids as `id-runs.ts` writes
+ * them. What is a list in place of a row stands as `[null, list]`.
  */
 import { assert } from '../domain/assert.ts';
+import { eventTable } from '../domain/events.ts';
+import { idsIn, runsOf, type IdRuns } from '../domain/id-runs.ts';
 import { prototypeKeys } from './plain.ts';
+import { makerOf } from './row-shapes.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -26,17 +29,32 @@ const SHORT_MAX = 64;
 const SAME = 0;
 const EACH = 1;
 const RUN = 2;
+const IDS = 3;
+/** V8 tells two texts of the source apart by their addresses, and a decoded one from them letter by letter, in every `switch`. */
+const words = new Map<unknown, string>(
+  [...Object.keys(eventTable), 'completed', 'null'].map((word) => [word, word]),
+);
+
+/** Neighbours that have the same names. */
+interface Run {
+  count: number;
+  readonly names: readonly string[];
+  /** Values of the first row. */
+  readonly first: readonly unknown[];
+  /** For each name its values; null: all are the first. */
+  readonly columns: (unknown[] | null)[];
+}
 
 /** Neighbours with the same names, and the same `type` or `kind`, become columns; all else stays as it is. */
 export function toColumns(rows: readonly unknown[], options: ColumnOptions = {}): unknown[] {
   const list: unknown[] = [];
   let from = 0;
   while (from < rows.length) {
-    const run = runFrom(rows, from);
-    if (Array.isArray(run[0])) list.push([null, run[0]]);
-    else if (run.length < ROWS_MIN) list.push(...run);
-    else list.push(columnsOf(run, options));
-    from += run.length;
+    const run = rows.length - from < ROWS_MIN ? null : runFrom(rows, from, true);
+    const row = rows[from];
+    if (run !== null) list.push(columnsOf(run, options));
+    else list.push(Array.isArray(row) ? [null, row] : options.isMessage === true ? row : withIdRuns(row));
+    from += run?.count ?? 1;
   }
   return list;
 }
@@ -51,57 +69,81 @@ export function fromColumns(list: readonly unknown[], cellsMax = Infinity): unkn
   for (const item of list) {
     if (Array.isArray(item) && item[0] === null) rows.push(item[1]);
     else if (Array.isArray(item)) for (const row of rowsOf(item, budget)) rows.push(row);
-    else rows.push(item);
+    else rows.push(cellsMax < Infinity ? item : withIds(item));
   }
   return rows;
 }
 
-/** The longest run that begins there; what is no object is alone. */
-function runFrom(rows: readonly unknown[], from: number): Row[] {
-  const first = rows[from] as Row;
-  if (!isObject(first)) return [first];
+/** An event or a message whose long list `ids` is written as `idRuns`. */
+export function withIdRuns(value: unknown): unknown {
+  if (!isObject(value) || !areTexts(value['ids']) || value['ids'].length < ROWS_MIN) return value;
+  const { ids, ...rest } = value;
+  return { ...rest, idRuns: runsOf(ids) };
+}
+
+/** With its `ids` again. Throws as `idsIn`. */
+export function withIds(value: unknown, countMax = Infinity): unknown {
+  if (!isObject(value) || !Array.isArray(value['idRuns'])) return value;
+  const { idRuns, ...rest } = value;
+  return { ...rest, ids: idsIn(idRuns as IdRuns, countMax) };
+}
+
+/** The longest run that begins there, of one `type` or `kind` if it has to be; null: it is too short. */
+function runFrom(rows: readonly unknown[], from: number, isOfOneKind: boolean): Run | null {
+  const first = rows[from];
+  if (!isObject(first)) return null;
   const names = Object.keys(first);
-  if (names.some((name) => prototypeKeys.has(name))) return [first];
-  const run = [first];
-  for (let i = from + 1; i < rows.length; i += 1) {
-    const row = rows[i];
-    if (!isObject(row) || !hasNames(row, names)) break;
-    if (row['type'] !== first['type'] || row['kind'] !== first['kind']) break;
-    run.push(row);
-  }
-  return run;
+  if (names.length === 0 || names.some((name) => prototypeKeys.has(name))) return null;
+  const kind = isOfOneKind ? names.findIndex((name) => name === 'type' || name === 'kind') : -1;
+  const run: Run = { count: 1, names, first: Object.values(first), columns: names.map(() => null) };
+  while (from + run.count < rows.length && goesOn(run, rows[from + run.count], kind)) run.count += 1;
+  // The row that did not fit may have left values.
+  for (const column of run.columns) if (column !== null) column.length = run.count;
+  return run.count < ROWS_MIN ? null : run;
 }
 
 function isObject(value: unknown): value is Row {
-  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+  return typeof value === 'object' && value?.constructor === Object;
 }
 
-function hasNames(row: Row, names: readonly string[]): boolean {
+/** Adds the values of a row; false: it does not fit. Within `for … in` V8 reads a value without looking for its name. */
+function goesOn({ count, names, first, columns }: Run, row: unknown, kind: number): boolean {
+  if (!isObject(row)) return false;
   let i = 0;
   for (const name in row) {
     if (name !== names[i]) return false;
+    const value = row[name];
+    const column = columns[i];
+    if (column) column.push(value);
+    else if (value !== first[i] && !(isEmptyList(value) && isEmptyList(first[i]))) {
+      if (i === kind) return false;
+      columns[i] = [...repeated(first[i], count), value];
+    }
     i += 1;
   }
   return i === names.length;
 }
 
-function columnsOf(rows: readonly Row[], options: ColumnOptions): unknown[] {
-  const columns: unknown[] = [rows.length];
-  for (const name of Object.keys(rows[0] as Row)) {
-    const column = rows.map((row) => row[name]);
-    if (areSame(column) && (options.isMessage !== true || isShort(column[0])))
-      columns.push(name, SAME, column[0]);
-    else if (options.isMessage !== true && areAlike(column))
-      columns.push(name, RUN, columnsOf(column, options));
-    else columns.push(name, EACH, column);
-  }
-  return columns;
+function repeated(value: unknown, count: number): unknown[] {
+  return new Array<unknown>(count).fill(value);
 }
 
-function areSame(column: readonly unknown[]): boolean {
-  const [first] = column;
-  const isEmpty = isEmptyList(first);
-  return column.every((value) => value === first || (isEmpty && isEmptyList(value)));
+function columnsOf({ count, names, first, columns }: Run, options: ColumnOptions): unknown[] {
+  const { isMessage = false } = options;
+  const written: unknown[] = [count];
+  names.forEach((name, i) => {
+    const column = columns[i] ?? (isMessage && !isShort(first[i]) ? repeated(first[i], count) : null);
+    const inner = column === null || isMessage ? null : runFrom(column, 0, false);
+    if (column === null) written.push(name, SAME, first[i]);
+    else if (inner?.count === count) written.push(name, RUN, columnsOf(inner, options));
+    else if (name === 'id' && areTexts(column)) written.push(name, IDS, runsOf(column));
+    else written.push(name, EACH, column);
+  });
+  return written;
+}
+
+function areTexts(list: unknown): list is readonly string[] {
+  return Array.isArray(list) && list.every((each) => typeof each === 'string');
 }
 
 function isShort(value: unknown): boolean {
@@ -113,39 +155,41 @@ function isEmptyList(value: unknown): boolean {
   return Array.isArray(value) && value.length === 0;
 }
 
-function areAlike(column: readonly unknown[]): column is readonly Row[] {
-  const [first] = column;
-  if (!isObject(first)) return false;
-  const names = Object.keys(first);
-  if (names.length === 0 || names.some((name) => prototypeKeys.has(name))) return false;
-  return column.every((value) => isObject(value) && hasNames(value, names));
-}
-
 function rowsOf(columns: readonly unknown[], budget: { cells: number }): Row[] {
   const [count] = columns;
   const isMessage = budget.cells < Infinity;
   assert(
-    typeof count === 'number' && count >= 0 && columns.length % 3 === 1,
+    typeof count === 'number' && Number.isInteger(count) && count >= 0 && columns.length % 3 === 1,
     'a run has a count, and three items for each name',
   );
   budget.cells -= count * Math.ceil(columns.length / 3);
   assert(budget.cells >= 0, 'the rows of a message have too many values');
-  // Copies of one object, which all have its shape: several times as fast as rows that grow name by name.
-  const common: Record<string, unknown> = {};
+  const names: string[] = [];
+  const values: unknown[] = [];
+  const varying: { readonly place: number; readonly column: readonly unknown[] }[] = [];
   for (let i = 1; i < columns.length; i += 3) {
     const [name, how, value] = [columns[i], columns[i + 1], columns[i + 2]];
     assert(typeof name === 'string' && !prototypeKeys.has(name), 'a column has a name');
     assert(how !== SAME || !isMessage || isShort(value), 'what rows of a message have in common is short');
-    common[name] = how === SAME ? value : undefined;
+    if (how !== SAME) {
+      assert(
+        how === EACH || how === IDS || (how === RUN && !isMessage),
+        'a column says how its values stand',
+      );
+      assert(Array.isArray(value), 'a column is a list');
+      const column: readonly unknown[] =
+        how === EACH ? value : how === IDS ? idsIn(value as IdRuns, count) : rowsOf(value, budget);
+      assert(column.length === count, 'a column has a value for each row');
+      varying.push({ place: names.length, column });
+    }
+    names.push(name);
+    values.push(words.get(value) ?? value);
   }
-  const rows = Array.from({ length: count }, () => ({ ...common }));
-  for (let i = 1; i < columns.length; i += 3) {
-    const [name, how, value] = [columns[i] as string, columns[i + 1], columns[i + 2]];
-    if (how === SAME) continue;
-    assert(how === EACH || (how === RUN && !isMessage), 'a column says how its values stand');
-    const column: unknown = how === RUN && Array.isArray(value) ? rowsOf(value, budget) : value;
-    assert(Array.isArray(column) && column.length === count, 'a column has a value for each row');
-    for (let r = 0; r < count; r += 1) (rows[r] as Record<string, unknown>)[name] = (column as unknown[])[r];
+  const make = makerOf(names);
+  const rows: Row[] = [];
+  for (let row = 0; row < count; row += 1) {
+    for (const { place, column } of varying) values[place] = column[row];
+    rows.push(make(values));
   }
   return rows;
 }

@@ -11,12 +11,13 @@ const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
 
 /** `value`: plain data, or nothing. */
 export function packed(value: unknown): string {
-  return JSON.stringify(value ?? null);
+  return value === undefined || value === null ? 'null' : JSON.stringify(value);
 }
 
 /** Plain data again. What is no such text stays as it is, so that nobody can store what makes a reader throw. */
 export function unpacked(stored: unknown): unknown {
   if (typeof stored !== 'string') return stored;
+  if (stored === 'null') return null;
   try {
     return plain(JSON.parse(stored), { depthMax: DEPTH_MAX });
   } catch {
@@ -52,5 +53,5 @@ export function bytesOnceStored(
 
 /** Bytes of the text. */
 export function storedBytes(stored: string): number {
-  return new TextEncoder().encode(stored).length;
+  return Buffer.byteLength(stored);
 }

@@ -22,7 +22,7 @@ export interface PlainOptions {
 
 /** A copy that is plain data. Throws `INVALID` with every field that cannot be sent, or `TOO_LARGE`. */
 export function plain(value: unknown, options: PlainOptions = {}): unknown {
-  return new Copy(options).of(value);
+  return value === null ? null : new Copy(options).of(value);
 }
 
 /** Names that would change what an object is. */

@@ -64,7 +64,7 @@ export const tasks: readonly Behaviour[] = [
     id: 'T2',
     says: 'the same idempotency key returns the first task',
     file: decisions,
-    line: 'if (known !== undefined) return known;',
+    line: "if (typeof known === 'string') return known;",
     tests: [
       ...decided('used again returns the first task, whatever the request is called'),
       ...real('an idempotency key stands for one task'),
@@ -189,7 +189,7 @@ export const tasks: readonly Behaviour[] = [
     id: 'T5',
     says: 'a handler reports its progress while it runs, and it is shown with the task',
     file: 'src/runtime/agent/attempts.ts',
-    line: 'this.#progressed(key, running, { share, note });',
+    line: 'this.#progressed(running, { share, note });',
     tests: [
       ...of(
         'test/simulation/progress.test.ts',
@@ -205,8 +205,8 @@ export const tasks: readonly Behaviour[] = [
     id: 'T5',
     says: 'a result over the limit fails the task, with both sizes',
     file: 'src/runtime/agent/attempts.ts',
-    line: 'if (bytes > resultBytesMax) {',
-    instead: 'if (false) {',
+    line: 'if (bytes <= bytesMax) return stored;',
+    instead: 'return stored;',
     tests: of(
       'test/integration/tasks.test.ts',
       'a result that is too large fails its task with its size and the limit, and is not tried again',
@@ -276,7 +276,7 @@ export const tasks: readonly Behaviour[] = [
     id: 'T7',
     says: 'a handler that ignores the abort keeps its slot until it returns',
     file: 'src/domain/apply-task.ts',
-    line: 'if (ending.lingers) member.lingering.add(key);',
+    line: 'if (ending.lingers) member.lingering.add(attemptKey(task.spec.id, attempt.attempt));',
     tests: [
       ...reported('counts as a failure, and the handler keeps its slot until it returns'),
       ...of(

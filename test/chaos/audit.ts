@@ -7,7 +7,7 @@
  */
 import { Bitmap } from '../../src/domain/bitmap.ts';
 import type { Entry, EventOf, LedgerEvent } from '../../src/domain/events.ts';
-import type { TaskOutcome } from '../../src/domain/state.ts';
+import type { EndStatus } from '../../src/domain/state.ts';
 import type { Start } from '../support/agent-process.ts';
 import { Executions } from './executions.ts';
 import { unpacked } from '../../src/wire/packed.ts';
@@ -18,7 +18,7 @@ export type Told =
   | {
       readonly kind: 'ended';
       readonly id: string;
-      readonly status: TaskOutcome;
+      readonly status: EndStatus;
       /** What a completed task returned. */
       readonly result: unknown;
     }
@@ -236,6 +236,6 @@ function markIn(payload: unknown): number {
   return Number((unpacked(payload) as { readonly mark?: unknown } | null)?.mark);
 }
 
-function endOf(status: TaskOutcome, result: unknown): string {
+function endOf(status: EndStatus, result: unknown): string {
   return status === 'completed' ? `completed with ${JSON.stringify(result)}` : status;
 }

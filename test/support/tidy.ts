@@ -103,8 +103,6 @@ export const packageHomes: Readonly<Record<string, readonly string[]>> = {
 const doors = ['src/index.ts', 'src/simulation/index.ts', 'src/cli/main.ts', 'src/console/main.tsx'];
 /** Packages that take longer to load than the whole command. */
 const heavy = ['npm:typebox', 'npm:nats', 'npm:xstate', 'npm:fastify', 'npm:pino', 'npm:msgpackr'];
-/** Names of types that still have two meanings. Add none. */
-const ambiguousTypes = ['TaskOutcome', 'Verdict'];
 const linesMax = 500;
 /** Somebody who looks for where a change goes reads these files most. */
 const runtimeLinesMax = 350;
@@ -223,7 +221,7 @@ export const rules = {
         const name = path.startsWith('src/console/') ? `console ${found}` : found;
         const home = homes.get(name) ?? path;
         homes.set(name, home);
-        if (home === path || ambiguousTypes.includes(name)) return [];
+        if (home === path) return [];
         return [`${path}: exports ${found}, as ${home} does. Use that one, or give this one another name.`];
       },
     );

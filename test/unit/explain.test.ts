@@ -5,6 +5,7 @@ import { decideDeath, decideDrain, decideLeave } from '../../src/domain/decide-m
 import { explain, type LiveFacts } from '../../src/domain/explain.ts';
 import type { Explanation } from '../../src/domain/explanation.ts';
 import type { TaskId } from '../../src/domain/ids.ts';
+import { IdMap } from '../../src/domain/id-map.ts';
 import { Placement } from '../../src/domain/placement.ts';
 import type { FleetState, Member, MemberStatus, Task } from '../../src/domain/state.ts';
 import { decideBallot } from '../../src/domain/decide-proposals.ts';
@@ -235,7 +236,7 @@ function isGiven(
 ): boolean {
   const alone: FleetState = {
     ...state,
-    tasks: new Map([[task.spec.id, task]]),
+    tasks: new IdMap([[task.spec.id, task]]),
     members: new Map([[member.id, member]]),
   };
   const placement = new Placement(alone, { loadOf: () => 0, isEligible: () => seen === 'alive' });

@@ -53,7 +53,7 @@ export class PlacementTwin {
   misplaced(): Task | null {
     this.#look();
     const [member] = this.#emptied();
-    const task = this.#state.tasks.get(member?.apart as TaskId);
+    const task = this.#state.tasks.get(member?.apart ?? ('' as TaskId));
     if (member === undefined || task?.status !== 'assigned') return null;
     if (!this.#isOpen(member) || !isCapable(member, task)) return task;
     const [other] = this.#withRoomFor(task).sort((a, b) => this.#compareQuiet(a, b));

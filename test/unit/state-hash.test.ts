@@ -1,7 +1,9 @@
 /** The text of a state, which is hashed: DESIGN §3, the same sequence gives the same state hash. */
 import { expect, it } from 'vitest';
+import { IdMap } from '../../src/domain/id-map.ts';
 import type { FleetState } from '../../src/domain/state.ts';
 import { canonical } from '../../src/domain/state-hash.ts';
+import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { Harness, proposalOf } from './harness.ts';
 
 /** Some of everything. */
@@ -21,7 +23,7 @@ it('is the same, in whatever order the state was filled', () => {
   const turned = Object.fromEntries(
     Object.entries(state)
       .map(([key, value]: [string, unknown]): [string, unknown] => {
-        if (value instanceof Map)
+        if (value instanceof Map || value instanceof IdMap)
           return [key, new Map([...(value as ReadonlyMap<unknown, unknown>)].reverse())];
         if (value instanceof Set) return [key, new Set([...(value as ReadonlySet<unknown>)].reverse())];
         return [key, value];
@@ -40,5 +42,5 @@ it('is another when any part of the state is', () => {
     return canonical(changed) === text;
   });
   expect(silent).toEqual([]);
-  expect(canonical(structuredClone(state))).toBe(text);
+  expect(canonical(copyOf(state))).toBe(text);
 });

@@ -26,11 +26,13 @@ it('every record that an entry changed is touched by it, and what it touched is 
     fc.property(histories(60), (steps) => {
       const state = emptyState();
       live(steps).entries.forEach((entry, i) => {
-        const before = structuredClone(state);
+        const before = structuredClone({ ...state, tasks: new Map(state.tasks) });
         applyEntry(state, entry, i + 1, charts);
         const touched = touchedBy(entry.events, state);
         for (const name of ['tasks', 'members', 'proposals'] as const) {
-          expect([...touched[name]]).toEqual(expect.arrayContaining(changedIn(before[name], state[name])));
+          expect([...touched[name]]).toEqual(
+            expect.arrayContaining(changedIn(before[name], new Map<string, unknown>(state[name]))),
+          );
         }
         expect(violationsIn(state, touched, entry.events)).toEqual([]);
       });

@@ -191,10 +191,13 @@ function report(leader: Leader, agent: AgentId, body: ReportMessage, message: In
     leader.options.log.debug({ task: id, attempt, agent, err: error }, 'an attempt failed');
   }
   const format = formatOf(message.data, message.headers);
-  const reports = (body.reports as readonly Report[]).map((each) =>
-    each.kind === 'completed' ? { ...each, result: storedFrom(each.result, format) } : each,
-  );
-  const results = reports.flatMap((each) => (each.kind === 'completed' ? [each.result] : []));
+  const results: string[] = [];
+  const reports = (body.reports as readonly Report[]).map((each) => {
+    if (each.kind !== 'completed') return each;
+    const result = storedFrom(each.result, format);
+    results.push(result);
+    return result === each.result ? each : { ...each, result };
+  });
   const bytes = bytesOnceStored({ data: message.data, format }, results);
   const { entryBytesMax } = leader.options.settings;
   if (bytes > entryBytesMax) {

@@ -283,7 +283,7 @@ export class Dispatch {
       return null;
     const { type, payload, target, priority, runTimeoutMs, traceparent } = task.spec;
     const { fencingToken } = attempt;
-    return {
+    const assignment = {
       id,
       attempt: attempt.attempt,
       fencingToken,
@@ -291,9 +291,9 @@ export class Dispatch {
       payload: saidIn(this.#formatOf(agent), payload),
       target,
       priority,
-      ...(runTimeoutMs === null ? {} : { isTimed: true }),
-      ...(traceparent === undefined ? {} : { traceparent }),
     };
+    const timed: Assignment = runTimeoutMs === null ? assignment : { ...assignment, isTimed: true };
+    return traceparent === undefined ? timed : { ...timed, traceparent };
   }
 
   #voteRequest(agent: AgentId, id: ProposalId): VoteRequest | null {

@@ -9,7 +9,13 @@ import type { MemberEvent } from '../../domain/apply-member.ts';
 import { decidePlacement } from '../../domain/decide-placement.ts';
 import { decideTimer } from '../../domain/decide-time.ts';
 import type { DecisionContext } from '../../domain/decision.ts';
-import type { Asked, Entry, HandoverReason, LedgerEvent } from '../../domain/events.ts';
+import {
+  eventTable,
+  type Asked,
+  type Entry,
+  type HandoverReason,
+  type LedgerEvent,
+} from '../../domain/events.ts';
 import { ledgerTrouble } from '../../domain/health.ts';
 import { Placement } from '../../domain/placement.ts';
 import type { FleetState } from '../../domain/state.ts';
@@ -286,8 +292,7 @@ export class Leader {
     this.#alarm.observe(event);
     this.queries.touch(event);
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
-    if (event.type.startsWith('member.')) this.liveness.observe(event as MemberEvent);
-    this.#alarm.set();
+    if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
   }
 
   #committed(entry: Entry, sequence: number): void {

@@ -5,7 +5,14 @@
 import type { ProposalRequest } from '../../domain/decide-proposals.ts';
 import type { SubmitRequest, TaskRequest } from '../../domain/decide-tasks.ts';
 import type { NamedRequest } from '../../domain/request-keys.ts';
-import { invalid, problem, problemOf, PROBLEMS_MAX, type Problem } from '../../domain/errors.ts';
+import {
+  invalid,
+  problem,
+  problemOf,
+  PROBLEMS_MAX,
+  type FieldProblem,
+  type Problem,
+} from '../../domain/errors.ts';
 import type { Settings } from '../../domain/settings.ts';
 import type { Incoming } from '../../ports.ts';
 import { decode, encode, formatOf, type Format } from '../../wire/codec.ts';
@@ -49,9 +56,11 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   const admitted = isMany ? many.check(body) : one.check(body);
   if (admitted.kind === 'bad') return admitted;
   const list = 'tasks' in admitted.value ? admitted.value : { tasks: [admitted.value] };
-  const fields = list.tasks.flatMap(({ approval }, i) =>
-    approval === undefined ? [] : wrongDeciders(approval, isMany ? `tasks.${i}.approval.` : 'approval.'),
-  );
+  const fields: FieldProblem[] = [];
+  list.tasks.forEach(({ approval }, i) => {
+    if (approval !== undefined)
+      fields.push(...wrongDeciders(approval, isMany ? `tasks.${i}.approval.` : 'approval.'));
+  });
   if (fields.length > 0) return { kind: 'bad', problem: invalid(fields.slice(0, PROBLEMS_MAX)) };
   const format = formatOf(data, headers);
   const tasks = list.tasks.map((task) => taskRequest(task, { format, proposer: options.proposer }));

@@ -17,6 +17,7 @@ import {
   type OrderEvent,
   type Profile,
 } from '../../domain/events.ts';
+import { idsIn } from '../../domain/id-runs.ts';
 import type { ProposalId, TaskId } from '../../domain/ids.ts';
 import type { FleetState, Proposal } from '../../domain/state.ts';
 import type { LineView } from '../../wire/history.ts';
@@ -94,7 +95,7 @@ function said(event: LedgerEvent, entry: Written['entry'], names: Names): Said {
     case 'proposal.decided':
       return { ...voteLine(event, names.proposal(event.id)), about: { kind: 'proposal', id: event.id } };
     case 'request.accepted':
-      return ofMany(`a request for ${counted(event.tasks.length, 'task')} is accepted`);
+      return ofMany(`a request for ${counted(idsIn(event.tasks).length, 'task')} is accepted`);
     case 'tasks.dropped':
       return ofMany(`${counted(event.ids.length, 'ended task')} no longer kept`);
     case 'proposals.dropped':

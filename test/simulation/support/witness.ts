@@ -10,7 +10,7 @@ import {
   isPresent,
   type FleetState,
   type Task,
-  type TaskOutcome,
+  type EndStatus,
 } from '../../../src/domain/state.ts';
 import type { Charts } from '../../../src/domain/transitions.ts';
 import type { SimulatedFleet, StoredEntry } from '../../../src/simulation/index.ts';
@@ -32,7 +32,7 @@ export class Witness {
   /** Term → its term-starts. */
   readonly #starts = new Map<number, number>();
   /** Every task that was ever submitted → how it has ended; null: it has not. */
-  readonly #outcomes = new Map<string, TaskOutcome | null>();
+  readonly #outcomes = new Map<string, EndStatus | null>();
   /** Every proposal that was ever decided → how. */
   readonly #decisions = new Map<string, string>();
   /** Marks of submitted tasks → how often the ledger has them. */

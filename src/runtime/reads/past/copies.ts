@@ -7,6 +7,7 @@
 import { charts } from '../../../../actors/table.ts';
 import { applyEntry } from '../../../domain/apply.ts';
 import type { Entry, LedgerEvent } from '../../../domain/events.ts';
+import { IdMap, IdSet } from '../../../domain/id-map.ts';
 import type { TaskId } from '../../../domain/ids.ts';
 import {
   isEnded,
@@ -20,16 +21,18 @@ import {
 /** One that can go on with `applyShared`, or be kept while the other one does. */
 export function copyOf(state: FleetState): FleetState {
   const { counts, bytes } = state;
+  const tasks = new IdMap<TaskId, Task>();
+  for (const task of state.tasks.values()) tasks.set(task.spec.id, isEnded(task) ? task : copyOfTask(task));
   return {
     ...state,
     members: mapped(state.members, copyOfMember),
     removed: new Map(state.removed),
-    tasks: mapped(state.tasks, (task) => (isEnded(task) ? task : copyOfTask(task))),
+    tasks,
     proposals: mapped(state.proposals, (each) => (each.decidedAt === null ? copyOfProposal(each) : each)),
     pauses: new Map(state.pauses),
     requests: new Map(state.requests),
     keys: new Map(state.keys),
-    ended: new Set(state.ended),
+    ended: new IdSet(state.ended),
     decided: new Set(state.decided),
     counts: {
       ...counts,

@@ -1,0 +1,150 @@
+/**
+ * A `Map` and a `Set` for the ids of very many tasks, in the order of insertion (Tyler Close's deterministic hash table, as in V8).
+ *
+ * The hash of an id is the number in its last characters. Tasks come, end and go nearly in the order of that number, so neighbours
+ * in time are neighbours in memory. The built-in ones scatter them, and waiting for memory took a seventh of a busy fleet's time.
+ * Unlike those, they must not get new keys while they are iterated. `test/unit/id-map.test.ts` holds them to the built-in ones.
+ */
+import { tailOf } from './ids.ts';
+
+const CAPACITY_MIN = 8;
+const NONE = -1;
+
+export class IdMap<Id extends string, Value> {
+  /** By place, in the order of insertion; undefined: deleted. */
+  #keys: (Id | undefined)[] = [];
+  #values: (Value | undefined)[] = [];
+  #hashes = new Int32Array(0);
+  /** The next place of the same bucket. */
+  #next = new Int32Array(0);
+  /** By bucket: its first place. */
+  #buckets = new Int32Array(0);
+  /** Places before the first one, and from the end on, are empty. */
+  #first = 0;
+  #end = 0;
+  #size = 0;
+
+  constructor(entries: Iterable<readonly [Id, Value]> = []) {
+    this.#rebuild();
+    for (const [id, value] of entries) this.set(id, value);
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  has(id: Id): boolean {
+    return this.#placeOf(id, tailOf(id)) !== NONE;
+  }
+
+  get(id: Id): Value | undefined {
+    const place = this.#placeOf(id, tailOf(id));
+    return place === NONE ? undefined : this.#values[place];
+  }
+
+  set(id: Id, value: Value): void {
+    const hash = tailOf(id);
+    const place = this.#placeOf(id, hash);
+    if (place !== NONE) this.#values[place] = value;
+    else {
+      if (this.#end === this.#keys.length) this.#rebuild();
+      this.#append(id, value, hash);
+      this.#size += 1;
+    }
+  }
+
+  delete(id: Id): boolean {
+    const place = this.#placeOf(id, tailOf(id));
+    if (place === NONE) return false;
+    this.#keys[place] = this.#values[place] = undefined;
+    this.#size -= 1;
+    while (this.#first < this.#end && this.#keys[this.#first] === undefined) this.#first += 1;
+    return true;
+  }
+
+  keys(): IterableIterator<Id> {
+    return this.#present(this.#keys);
+  }
+
+  values(): IterableIterator<Value> {
+    return this.#present(this.#values);
+  }
+
+  *[Symbol.iterator](): IterableIterator<[Id, Value]> {
+    const values = this.values();
+    for (const id of this.keys()) yield [id, values.next().value as Value];
+  }
+
+  *#present<T>(items: readonly (T | undefined)[]): IterableIterator<T> {
+    for (let place = this.#first; place < this.#end; place += 1)
+      if (this.#keys[place] !== undefined) yield items[place] as T;
+  }
+
+  #placeOf(id: Id, hash: number): number {
+    let place = this.#buckets[hash & (this.#buckets.length - 1)] as number;
+    while (place !== NONE && (this.#hashes[place] !== hash || this.#keys[place] !== id))
+      place = this.#next[place] as number;
+    return place;
+  }
+
+  #append(id: Id, value: Value | undefined, hash: number): void {
+    const place = this.#end;
+    const bucket = hash & (this.#buckets.length - 1);
+    this.#keys[place] = id;
+    this.#values[place] = value;
+    this.#hashes[place] = hash;
+    this.#next[place] = this.#buckets[bucket] as number;
+    this.#buckets[bucket] = place;
+    this.#end += 1;
+  }
+
+  /** Without what was deleted, and with room for half as many again, at least. */
+  #rebuild(): void {
+    const [keys, values, hashes] = [this.#keys, this.#values, this.#hashes];
+    let capacity = CAPACITY_MIN;
+    while (capacity < 1.5 * this.#size) capacity *= 2;
+    this.#keys = new Array<undefined>(capacity).fill(undefined);
+    this.#values = new Array<undefined>(capacity).fill(undefined);
+    this.#hashes = new Int32Array(capacity);
+    this.#next = new Int32Array(capacity);
+    this.#buckets = new Int32Array(capacity).fill(NONE);
+    this.#first = this.#end = 0;
+    keys.forEach((id, place) => {
+      if (id !== undefined) this.#append(id, values[place], hashes[place] as number);
+    });
+  }
+}
+
+export class IdSet<Id extends string> {
+  readonly #ids = new IdMap<Id, null>();
+
+  constructor(ids: Iterable<Id> = []) {
+    for (const id of ids) this.add(id);
+  }
+
+  get size(): number {
+    return this.#ids.size;
+  }
+
+  has(id: Id): boolean {
+    return this.#ids.has(id);
+  }
+
+  add(id: Id): void {
+    this.#ids.set(id, null);
+  }
+
+  delete(id: Id): boolean {
+    return this.#ids.delete(id);
+  }
+
+  [Symbol.iterator](): IterableIterator<Id> {
+    return this.#ids.keys();
+  }
+}
+
+/** What `Set` and `IdSet` have in common for those who only read. */
+export interface Ids<Id> extends Iterable<Id> {
+  readonly size: number;
+  has(id: Id): boolean;
+}
