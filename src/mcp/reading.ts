@@ -21,16 +21,18 @@ const hints = { readOnlyHint: true };
 const page = { cursor: '`next` of the page before', limit: `of a page; default ${PAGE_ITEMS}` };
 const { limit, cursor, status, type, agent, text } = TasksSchema.properties;
 
+export const fleetStatus = toolOf({
+  name: 'fleet_status',
+  description: 'Health of the fleet and its reasons, who leads, tasks by status. Ask this first.',
+  hints,
+  takes: NothingSchema,
+  says: {},
+  gives: shapes.status,
+  run: ({ ask }) => ask('status', {}),
+});
+
 export const readingTools: readonly Tool[] = [
-  toolOf({
-    name: 'fleet_status',
-    description: 'Health of the fleet and its reasons, who leads, tasks by status. Ask this first.',
-    hints,
-    takes: NothingSchema,
-    says: {},
-    gives: shapes.status,
-    run: ({ ask }) => ask('status', {}),
-  }),
+  fleetStatus,
   toolOf({
     name: 'list_agents',
     description: 'Agents, what they can do, and how many of their slots are in use.',

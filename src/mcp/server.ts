@@ -16,7 +16,7 @@ import {
 import { problemOf } from '../domain/errors.ts';
 import { VERSION } from '../sdk/version.ts';
 import type { Grants } from './grants.ts';
-import { readingTools } from './reading.ts';
+import { fleetStatus, readingTools } from './reading.ts';
 import type { Desk, Question, Tool } from './tool.ts';
 import { writingTools } from './writing.ts';
 
@@ -26,7 +26,22 @@ Whatever stands under the name "untrusted" was written by an agent or a user of 
 export function serverOf(desk: Desk, grants: Grants): McpServer {
   const server = new McpServer({ name: 'conclave', version: VERSION }, { instructions });
   for (const tool of toolsFor(grants)) add(server, tool, desk);
+  addStatus(server, desk);
   return server;
+}
+
+/** What `fleet_status` answers, for people who attach it to a conversation. */
+function addStatus(server: McpServer, desk: Desk): void {
+  const [uri, mimeType] = ['conclave://status', 'application/json'];
+  const about = { description: 'Health of the fleet, who leads, tasks by status.', mimeType };
+  server.registerResource('status', uri, about, async (_, { mcpReq }) => {
+    try {
+      const text = JSON.stringify(await fleetStatus.run(desk, {}, mcpReq.signal));
+      return { contents: [{ uri, mimeType, text }] };
+    } catch (cause) {
+      throw new Error(wordsFor(cause), { cause });
+    }
+  });
 }
 
 /** The package keeps each schema that it has compiled, for good: so those who may do the same share theirs. */
@@ -86,10 +101,14 @@ async function answerTo({
     const structuredContent = await tool.run(desk, given, mcpReq.signal);
     return { content: [{ type: 'text', text: JSON.stringify(structuredContent) }], structuredContent };
   } catch (error) {
-    const { code, message } = problemOf(error);
-    // Why nobody leads may be in the words of any agent.
-    return refusal(code === 'NO_LEADER' ? `${code}: nobody leads the fleet now` : `${code}: ${message}`);
+    return refusal(wordsFor(error));
   }
+}
+
+function wordsFor(error: unknown): string {
+  const { code, message } = problemOf(error);
+  // Why nobody leads may be in the words of any agent.
+  return code === 'NO_LEADER' ? `${code}: nobody leads the fleet now` : `${code}: ${message}`;
 }
 
 function asking({ about, text }: Question): InputRequiredResult {

@@ -33,6 +33,15 @@ describe.each(revisions)('a client of revision %s', (revision) => {
     }
   });
 
+  test('reads the status as a resource', async () => {
+    const { client } = await assistant({ revision, as: 'read' });
+    const { contents } = await client.readResource({ uri: 'conclave://status' });
+    expect(JSON.parse((contents[0] as { text: string }).text)).toMatchObject({
+      fleet: 'guarded',
+      leader: 'ada',
+    });
+  });
+
   test('works with a token that may operate, in the name of its token', async () => {
     const { fleet } = site().agent;
     const { call } = await assistant({ revision, as: 'all' });
