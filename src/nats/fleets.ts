@@ -1,16 +1,18 @@
 /** Which fleets an account has: its agents answer for themselves, and the ledgers tell of fleets in which nobody is alive. */
 import { NatsError, type NatsConnection, type ServiceIdentity } from 'nats';
 import { subjectsOf } from '../wire/subjects.ts';
+import { answerDoor, type AnswerTo } from '../wire/verbs.ts';
 import { connectNats, readyAddress, type NatsAddress } from './connection.ts';
 import { reasonOf } from './errors.ts';
 
 const NO_RESPONDERS = '503';
+const STATUS_MS = 2_000;
 
 export interface FoundFleet {
   readonly fleet: string;
   /** Null: nobody leads at this moment. */
   readonly leader: string | null;
-  /** How many answered. */
+  /** How many are there, as the leader says; else how many answered. Agents in other languages need not. */
   readonly agents: number;
 }
 
@@ -31,7 +33,7 @@ export async function findFleets(address: NatsAddress): Promise<FoundFleets> {
       ...streams.fleets,
     ]);
     return {
-      fleets: [...names].sort().map((fleet) => foundIn(services, fleet)),
+      fleets: await Promise.all([...names].sort().map((fleet) => counted(nc, foundIn(services, fleet)))),
       unlisted: streams.unlisted,
     };
   } finally {
@@ -67,6 +69,21 @@ async function streamsOf(
     return { fleets, unlisted: null };
   } catch (error) {
     return { fleets, unlisted: reasonOf(error) };
+  }
+}
+
+/** As it was found, if its leader cannot be asked. */
+async function counted(nc: NatsConnection, found: FoundFleet): Promise<FoundFleet> {
+  if (found.leader === null) return found;
+  try {
+    const { data } = await nc.request(subjectsOf(found.fleet).api('status'), '{}', { timeout: STATUS_MS });
+    const status = answerDoor('status').admit(data, {});
+    if (status.kind === 'bad') return found;
+    const { alive, suspect, draining } = (status.value as AnswerTo<'status'>).agents;
+    return { ...found, agents: alive + suspect + draining };
+  } catch (error) {
+    if (error instanceof NatsError) return found;
+    throw error;
   }
 }
 

@@ -1,12 +1,13 @@
 /** What `nats micro` finds of a fleet: asked with the micro client of the NATS library, which checks what it is answered. */
 import { connect, JSONCodec, type NatsConnection, type ServiceInfo, type ServiceStats } from 'nats';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import type { Heartbeat } from '../../src/wire/messages.ts';
 import { conclave } from '../support/command.ts';
+import { startJsonAgent } from '../support/json-agent.ts';
 import { withServer } from '../support/nats-server.ts';
-import { until } from '../support/until.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
 
 const server = withServer();
 const json = JSONCodec<Heartbeat>();
@@ -96,4 +97,23 @@ test('`conclave fleets` lists every fleet of the account, also one that all have
     { fleet: 'left', leader: null, agents: 0 },
     { fleet: 'other', leader: 'ada', agents: 1 },
   ]);
+});
+
+test('`conclave fleets` counts an agent that is no micro service', async () => {
+  const stranger = await startJsonAgent({ servers: server().url, id: 'py', handles: ['nothing'] });
+  onTestFinished(() => stranger.close());
+  const { stdout } = await conclave(['fleets', '--json'], { env: { NATS_URL: server().url } });
+  expect(JSON.parse(stdout)).toContainEqual({ fleet: 'default', leader: 'ada', agents: 3 });
+});
+
+test('the broker knows each connection by fleet, role and id', async () => {
+  const answer = await nc.request('$SYS.REQ.ACCOUNT.PING.CONNZ', '{}', { timeout: PATIENCE_MS });
+  const { connections } = answer.json<{ data: { connections: { name?: string }[] } }>().data;
+  expect(connections.map(({ name }) => name)).toEqual(
+    expect.arrayContaining([
+      'conclave/default/agent/ada',
+      'conclave/default/agent/cas',
+      'conclave/other/agent/ada',
+    ]),
+  );
 });
