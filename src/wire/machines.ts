@@ -62,3 +62,23 @@ export const ChartsSchema = Type.Object({
   charts: Type.Array(Type.Object({ kind: words(processCharts, 'which chart'), ...standing })),
 });
 export type ChartsMessage = Shown<typeof ChartsSchema>;
+
+/** One step of a live statechart. */
+export const StepSchema = Type.Object({
+  chart: Type.String({ description: 'agent, election, coordinator or member' }),
+  of: Type.String({
+    description: "whose life it is: the agent's own, or that of a member as its leader sees it",
+  }),
+  incarnation: Type.String(),
+  event: Type.Union([Type.String(), Type.Null()], {
+    description: 'what happened; null: the watching begins',
+  }),
+  state: Type.String({ description: 'like term.leading' }),
+  value: Type.Unknown({ description: "XState's own value of the state" }),
+  at: Type.Number({ description: 'wall clock of the process, milliseconds since 1970' }),
+  skipped: Type.Integer({
+    minimum: 0,
+    description: 'steps left out before this one: there are at most 200 a second',
+  }),
+});
+export type SnapshotMessage = Shown<typeof StepSchema>;

@@ -1,5 +1,6 @@
 /** The JSON Schema of every message, by the name that `conclave schema` knows: the same that the fleet checks messages with. */
 import { BallotReplySchema, JoinReplySchema, ProblemSchema, ReportReplySchema } from './answers.ts';
+import { ChartsSchema, StepSchema } from './machines.ts';
 import {
   AwakeSchema,
   BallotSchema,
@@ -34,6 +35,8 @@ export const messageSchemas: ReadonlyMap<string, TSchema> = new Map<string, TSch
   ['awake', AwakeSchema],
   ['event', EventMessageSchema],
   ['inspect', WatchSchema],
+  ['inspect.step', StepSchema],
+  ['charts.reply', ChartsSchema],
   ['error', ProblemSchema],
   ...apiVerbs.flatMap((verb): [string, TSchema][] => [
     [verb, requestSchema(verb)],

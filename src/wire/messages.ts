@@ -369,24 +369,6 @@ export const WatchSchema = Type.Object(
   { agents: Type.Optional(Names), forMs: Type.Optional(Ms(60_000)) },
   closed,
 );
-/** One step of a live statechart. */
-export interface SnapshotMessage {
-  /** agent, election, coordinator or member. */
-  readonly chart: string;
-  /** Whose life it is: the agent's own, or that of a member as its leader sees it. */
-  readonly of: string;
-  readonly incarnation: string;
-  /** What happened; null: the watching begins, this is how it stands. */
-  readonly event: string | null;
-  /** `term.leading`. */
-  readonly state: string;
-  /** XState's own value of it. */
-  readonly value: unknown;
-  /** Wall clock of the process, milliseconds since 1970. */
-  readonly at: number;
-  /** Snapshots that were left out before this one: there are at most 200 a second. */
-  readonly skipped: number;
-}
 
 /** Some events of one kind and one entry, as the leader tells them. */
 export const EventMessageSchema = Type.Object({

@@ -8,8 +8,13 @@ import type { AgentId, Incarnation } from '../../domain/ids.ts';
 import type { Bus, Clock, Incoming, Subscription, TimerHandle } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
-import { processCharts, type ChartsMessage, type ProcessChart } from '../../wire/machines.ts';
-import { WatchSchema, type SnapshotMessage } from '../../wire/messages.ts';
+import {
+  processCharts,
+  type ChartsMessage,
+  type SnapshotMessage,
+  type ProcessChart,
+} from '../../wire/machines.ts';
+import { WatchSchema } from '../../wire/messages.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { ChartRecord, nameOf } from './chart-record.ts';
 import type { Log } from './log.ts';
