@@ -27,15 +27,18 @@ test('the library and the command start in a few times what Node itself needs', 
       least.set(start, Math.min(least.get(start) ?? Infinity, await cpuOf(starts[start])));
   }
   const ratio = (start: Start): number => (least.get(start) ?? NaN) / (least.get('nothing') ?? NaN);
-  expect(ratio('library')).toBeLessThan(4);
-  expect(ratio('testing library')).toBeLessThan(4);
-  expect(ratio('command')).toBeLessThan(2.3);
+  // Node alone takes about 35 ms: 0.3 s for the libraries.
+  expect(ratio('library')).toBeLessThan(9);
+  expect(ratio('testing library')).toBeLessThan(9);
+  expect(ratio('command')).toBeLessThan(5);
 });
 
 /** In microseconds. */
 async function cpuOf(words: readonly string[]): Promise<number> {
   const { stdout } = await promisify(execFile)(process.execPath, ['--require', preload, ...words], {
     cwd: root,
+    // Nothing of this machine's: with `NODE_EXTRA_CA_CERTS`, Node alone takes three times as long.
+    env: {},
   });
   return Number(/\d+$/.exec(stdout)?.[0]);
 }
