@@ -122,12 +122,12 @@ async function run(commands: string, folder: string): Promise<string> {
     .trim()}\n`;
 }
 
-/** Its words, without what differs each time: ids, times and counts, the order of rows, and cells that equal those above. */
+/** Its words, without what differs each time: ids, times and counts, the order of rows and fields, and cells that equal those above. */
 function masked(output: string): string {
   const words = output
     .replaceAll(/[A-Za-z0-9]{22,}/g, 'x')
     .replaceAll(/\bnull\b|(?:\d+(?:[.:-]\d+)*(?:ns|µs|ms|[hms])*)+/g, '0')
     .replaceAll(/─+/g, '─')
-    .split(/[\s│]+/);
+    .split(/[\s│,{}]+/);
   return [...new Set(words)].sort().join('\n');
 }

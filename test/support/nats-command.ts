@@ -12,10 +12,18 @@ export async function natsCommandFolder(): Promise<string | null> {
   if (existsSync(join(folder, 'nats'))) return folder;
   const go = ['go', '/usr/local/go/bin/go'];
   for (const each of go) {
-    // It takes all cores for minutes, while other tests run.
+    // It takes all cores for minutes, while other tests run; less without optimising.
     const built = await execa(
       'nice',
-      ['-n', '19', each, 'install', `github.com/nats-io/natscli/nats@${VERSION}`],
+      [
+        '-n',
+        '19',
+        each,
+        'install',
+        '-gcflags=all=-N -l -dwarf=false',
+        '-ldflags=-s -w',
+        `github.com/nats-io/natscli/nats@${VERSION}`,
+      ],
       {
         env: { GOBIN: folder },
         reject: false,
