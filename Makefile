@@ -20,10 +20,11 @@ REQUESTS ?= 10000# how many requests `fuzz` sends
 MESSAGES ?= 20000# how many messages `fuzz-wire` sends
 MINUTES ?= 5#     how long `chaos` breaks things
 TAG ?=#        the version that `release-notes` is about
+IMAGE ?=#      where `release-image` pushes to
 DIR ?=#        the tree that `demo` hunts through (default: node_modules); where `up` keeps its data
 VITEST_FLAGS ?=# passed to every vitest run
 
-.PHONY: help setup build check fix format lint types package api test test-long test-all test-unit test-integration e2e fuzz schemathesis fuzz-wire simulate crowds comebacks replay pictures scenarios-update chaos mutants behaviours release-notes fault-table model demo up bench bench-short bench-million bench-console graph clean
+.PHONY: help setup build check fix format lint types package api test test-long test-all test-unit test-integration e2e fuzz schemathesis fuzz-wire simulate crowds comebacks replay pictures scenarios-update chaos mutants behaviours release-notes release-image fault-table model demo up bench bench-short bench-million bench-console graph clean
 
 help:
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -135,6 +136,9 @@ mutants: setup ## break each guarded rule on purpose and see that a test notices
 
 release-notes: setup ## print what the changelog says of the version that TAG marks (TAG=v0.2.0); a tag without notes fails
 	@$(bin)/tsx infra/scripts/release-notes.ts '$(TAG)'
+
+release-image: release-notes ## build the container image of the version that TAG marks, and push it as IMAGE:TAG (needs Docker)
+	docker buildx build -f infra/Dockerfile --push -t '$(or $(IMAGE),$(error say where it goes: IMAGE=registry/name)):$(TAG)' .
 
 fault-table: build ## run the tests of each fault in docs/internals/proof/fault-table.md and say which are held (minutes; power cuts and full disks need root)
 	$(bin)/tsx infra/scripts/fault-table.ts
