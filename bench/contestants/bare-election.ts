@@ -2,6 +2,7 @@
  * The limit of a fail-over through this broker: one process answers, another asks it every few milliseconds. When the broker says
  * that nobody is there, that one writes an entry to disk, and leads. This file is both sides: who measures, and who stands.
  */
+import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { connect, NatsError } from 'nats';
@@ -29,7 +30,8 @@ export async function startBareElection(servers: string): Promise<Election> {
 async function stand(servers: string): Promise<void> {
   const nc = await connect({ servers });
   process.on('disconnect', () => process.exit(0));
-  process.send?.('stands');
+  process.send?.('ready');
+  await once(process, 'message');
   const isLed = (): Promise<boolean> =>
     nc.request(subjects.alive, '', { timeout: ASK_EVERY_MS }).then(
       () => true,

@@ -1,7 +1,7 @@
 /** Something with one leader among several processes, which is killed again and again. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { endProcess, startProcess } from '../processes.ts';
+import { startProcess } from '../processes.ts';
 
 export interface Election {
   readonly name: string;
@@ -14,7 +14,7 @@ export interface Election {
 
 export interface Candidates {
   readonly name: string;
-  /** A file whose processes send a message when they stand, and another when they lead. */
+  /** A file whose processes send a message when they are ready, stand when they get one, and send another when they lead. */
   readonly program: string;
   readonly words: readonly string[];
   readonly count: number;
@@ -38,6 +38,7 @@ export async function electionOf({ name, program, words, count, stop }: Candidat
       leader = child;
       onLeader();
     });
+    child.send('stand');
   };
   const first = elected();
   for (let i = 0; i < count; i += 1) await start();
@@ -59,7 +60,10 @@ export async function electionOf({ name, program, words, count, stop }: Candidat
       return ms;
     },
     close: async () => {
-      for (const child of children) await endProcess(child);
+      // All at once: else the next would begin to lead, and say so to nobody.
+      const ended = Array.from(children, (child) => once(child, 'exit'));
+      for (const child of children) child.kill('SIGKILL');
+      await Promise.all(ended);
       await stop();
     },
   };

@@ -1,10 +1,12 @@
 /** Etcd's own election at its shortest lease, a second. This file is both sides: who measures, and who stands. */
+import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { electionOf, type Election } from './election.ts';
 import { startEtcd } from './programs.ts';
 
 const ROLE = 'etcd-candidate';
 const LEASE_S = 1;
+const TRIES_MAX = 10;
 
 /** Throws `Missing`. */
 export async function startEtcdElection(): Promise<Election> {
@@ -25,12 +27,22 @@ async function stand(port: number): Promise<void> {
     if (!answer.ok) throw new Error(`${path}: ${await answer.text()}`);
     return (await answer.json()) as Answer;
   };
-  const { ID } = await call<{ readonly ID: string }>('lease/grant', { TTL: LEASE_S });
-  setInterval(() => void call('lease/keepalive', { ID }), (LEASE_S * 1_000) / 3);
   process.on('disconnect', () => process.exit(0));
-  process.send?.('stands');
+  process.send?.('ready');
+  await once(process, 'message');
   const [name, value] = ['bench', String(process.pid)].map((text) => Buffer.from(text).toString('base64'));
-  await call('election/campaign', { name, lease: ID, value });
+  for (let tries = 1; ; tries += 1) {
+    const { ID } = await call<{ readonly ID: string }>('lease/grant', { TTL: LEASE_S });
+    const keeping = setInterval(() => void call('lease/keepalive', { ID }), (LEASE_S * 1_000) / 3);
+    try {
+      await call('election/campaign', { name, lease: ID, value });
+      break;
+    } catch (error) {
+      // On a busy machine so short a lease can be over before it is used.
+      if (tries === TRIES_MAX) throw error;
+      clearInterval(keeping);
+    }
+  }
   process.send?.('leads');
 }
 
