@@ -5,7 +5,7 @@
  */
 import { keptProposals, keptTasks, type RetentionSettings } from './decide-drops.ts';
 import { KeyedHeap } from './heap.ts';
-import type { LedgerEvent } from './events.ts';
+import { memberOf, proposalOf, taskOf, type LedgerEvent } from './events.ts';
 import type { AgentId, ProposalId, TaskId } from './ids.ts';
 import { RetentionWatch } from './retention.ts';
 import type { Settings } from './settings.ts';
@@ -50,14 +50,8 @@ export class Timers {
       case 'task.submitted':
         if (event.task.notBefore !== null) this.#watch(event.task.id);
         break;
-      case 'task.attemptFailed':
-      case 'task.attemptLost':
-      case 'task.attemptReturned':
-      case 'task.started':
-      case 'task.approved':
-      case 'task.due':
-      case 'task.cancelling':
-        this.#watch(event.id);
+      // No timer begins or ends.
+      case 'task.assigned':
         break;
       case 'task.failed':
       case 'task.completed':
@@ -78,18 +72,8 @@ export class Timers {
       case 'proposals.dropped':
         this.#decided.dropped(this.#state.at);
         break;
-      case 'proposal.opened':
-        this.#watchProposal(event.proposal.id);
-        break;
-      case 'member.joined':
-      case 'member.left':
-      case 'member.died':
-      case 'member.forgotten':
-      case 'member.removed':
-        this.#watchMember(event.id);
-        break;
       default:
-        break;
+        this.#watchChanged(event);
     }
   }
 
@@ -111,6 +95,14 @@ export class Timers {
       return next.timer;
     }
     return takeDrop(this.#ended, 'tasks.drop', now) ?? takeDrop(this.#decided, 'proposals.drop', now);
+  }
+
+  /** Whatever an event changes may have another timer afterwards. */
+  #watchChanged(event: LedgerEvent): void {
+    const [task, proposal, member] = [taskOf(event), proposalOf(event), memberOf(event)];
+    if (task !== null) this.#watch(task);
+    if (proposal !== null) this.#watchProposal(proposal);
+    if (member !== null) this.#watchMember(member);
   }
 
   #watch(id: TaskId): void {
