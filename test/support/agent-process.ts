@@ -100,6 +100,8 @@ export function launchAgent(
   const child = fork(program, [JSON.stringify(options)], {
     execPath,
     execArgv,
+    // Reading a machine's certificates would slow down each start.
+    env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
     stdio: ['ignore', stdio, stdio, 'ipc'],
   });
   running.add(child);

@@ -19,6 +19,7 @@ const env = {
   NO_COLOR: '1',
   CI: undefined,
   FORCE_COLOR: undefined,
+  NODE_EXTRA_CA_CERTS: undefined,
   // Nobody's own configuration.
   XDG_CONFIG_HOME: join(import.meta.dirname, 'no-such-folder'),
   ...Object.fromEntries(
