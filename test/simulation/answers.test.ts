@@ -8,7 +8,7 @@ import type { Headers, Incoming } from '../../src/ports.ts';
 import { Ballots } from '../../src/runtime/agent/ballots.ts';
 import { ReportOutbox } from '../../src/runtime/agent/report-outbox.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
-import { MemberRequests, type Verdict } from '../../src/runtime/agent/member-requests.ts';
+import { MemberRequests, type JoinVerdict } from '../../src/runtime/agent/member-requests.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { refuse } from '../../src/runtime/messaging/respond.ts';
@@ -130,7 +130,7 @@ test.each(names)('a join that is answered with %s is postponed', (name) => {
   const world = worldOf();
   answering(world, subjects.agent('join', w), unusable[name] as Said, welcome, 1);
   const { requests, rejections, welcomed } = requestsOn(world);
-  const verdicts: Verdict['kind'][] = [];
+  const verdicts: JoinVerdict['kind'][] = [];
   const join = (): void => requests.join(({ kind }) => verdicts.push(kind));
   join();
   world.runFor(1_000);

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { decode, encode } from '../../src/wire/codec.ts';
-import type { SnapshotMessage } from '../../src/wire/messages.ts';
+import type { SnapshotMessage } from '../../src/wire/machines.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 
 const subjects = subjectsOf('default');
