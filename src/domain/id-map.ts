@@ -2,7 +2,7 @@
  * A `Map` and a `Set` for the ids of very many tasks, in the order of insertion (Tyler Close's deterministic hash table, as in V8).
  *
  * The hash of an id is the number in its last characters. Tasks come, end and go nearly in the order of that number, so neighbours
- * in time are neighbours in memory. The built-in ones scatter them, and waiting for memory took a seventh of a busy fleet's time.
+ * in time are neighbours in memory. The built-in ones scatter them, and waiting for memory took about a tenth of a busy fleet's time.
  * Unlike those, they must not get new keys while they are iterated. `test/unit/id-map.test.ts` holds them to the built-in ones.
  */
 import { tailOf } from './ids.ts';

@@ -1,6 +1,6 @@
 /**
  * Lists of like objects, written as columns: each name once, and what all have in common once. An entry or a message is
- * mostly such lists, hundreds of rows long; so they take a third of the bytes, and a third of the time to write and read.
+ * mostly such lists, hundreds of rows long; so they take a small part of the bytes, and of the time to write and read.
  *
  * A run of rows is a list itself, `[count, name, how, value, name, how, value, …]`, and stands where its rows would. `how`: 0, the
  * value is that of each row; 1, a list with one for each row; 2, the rows of a run, as objects; 3, ids as `id-runs.ts` writes

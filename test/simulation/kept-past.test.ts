@@ -90,18 +90,38 @@ test('who begins with a long ledger goes on from a snapshot, and need not read i
   await work(stage, 60);
   await stage.run(1_000);
   expect(ledger.first).toBe(1);
+  expect(await entriesRead(stage, often)).toBeLessThan(100);
+  expect(stage.ledger.sequence).toBeGreaterThan(150);
+});
+
+test('so does who begins with a short ledger of very many tasks', async () => {
+  const settings = { snapshotEntries: 200 };
+  const { stage, ledger } = await played(settings);
+  stage.join({ w: { electable: false, slots: 1_000, handlers: { short: () => null } } });
+  await stage.stand({ w: 'alive' });
+  for (let done = 1_000; done <= 7_000; done += 1_000) {
+    await stage.ask(stage.client.submitMany(Array.from({ length: 1_000 }, () => ({ type: 'short' }))));
+    await stage.until('they are done', () => stage.ledger.counts.outcomes.completed === done);
+  }
+  await stage.run(1_000);
+  expect(stage.ledger.sequence).toBeLessThan(200);
+  expect(ledger.snapshots.complete).toHaveLength(1);
+  expect(await entriesRead(stage, settings)).toBeLessThan(stage.ledger.sequence / 2);
+});
+
+/** By somebody who begins now, until it has the same state as the ledger. */
+async function entriesRead(stage: Stage, settings: Partial<Settings>): Promise<number> {
   const readReplica = new ReadReplica({
     ...stage.world.host('viewer').ports(stage.fleet.name),
     subjects: subjectsOf(stage.fleet.name),
-    settings: settingsFrom(often),
+    settings: settingsFrom(settings),
     log: silentLog,
   });
   let read = 0;
   readReplica.onEntry(() => (read += 1));
   readReplica.start();
   await stage.until('it has caught up', () => readReplica.state.sequence === stage.ledger.sequence);
-  expect(read).toBeLessThan(100);
-  expect(stage.ledger.sequence).toBeGreaterThan(150);
   expect(canonical(readReplica.state)).toBe(canonical(stage.ledger));
   readReplica.close();
-});
+  return read;
+}

@@ -36,6 +36,8 @@ export interface ReplicaOptions {
   readonly onBroken: (error: ConclaveError) => void;
 }
 
+/** So many tasks count as an entry for who wonders whether a snapshot is ahead. */
+const TASKS_PER_ENTRY = 5;
 const RESTART_MS = 200;
 const RESTART_MS_MAX = 2_000;
 const ADVICE =
@@ -146,6 +148,7 @@ export class Replica {
       return;
     }
     this.#lastEntryAt = this.#options.clock.now();
+    const hadReadMuch = this.#hasReadMuch();
     try {
       applyEntry(state, entry, sequence, this.#options.charts);
     } catch (cause) {
@@ -158,7 +161,7 @@ export class Replica {
     this.#restarts = 0;
     this.#commit(entry.genesis, sequence);
     this.#options.onEntry(entry, sequence);
-    if (sequence === this.#options.snapshotEntries) this.#lookAhead(entry.genesis);
+    if (!hadReadMuch && this.#hasReadMuch()) this.#lookAhead(entry.genesis);
   }
 
   /** Our own entry was acknowledged; its events are applied already. */
@@ -219,6 +222,11 @@ export class Replica {
         this.#adoptLater(first);
       else this.#adopt(loaded.restored);
     });
+  }
+
+  #hasReadMuch(): boolean {
+    const { sequence, tasksCreated } = this.#state;
+    return Math.max(sequence, tasksCreated / TASKS_PER_ENTRY) >= this.#options.snapshotEntries;
   }
 
   /** A ledger is kept for a day: who begins at its first entry need not read it all. Without a snapshot ahead it does. */

@@ -46,6 +46,8 @@ export interface SnapshotterOptions {
 export const LEDGER_FULL_SHARE = 0.8;
 /** A snapshot is also due after so many bytes of entries: whoever starts has to read them. */
 const SNAPSHOT_BYTES = 67_108_864;
+/** And after so many completed tasks for each of `snapshotEntries`: like tasks take hardly any bytes, but time to replay. */
+const TASKS_PER_ENTRY = 30;
 /** Nobody leads for so many looks: perhaps because the ledger is full. */
 const VACANT_LOOKS = 3;
 /** Each waits for so much more than the one before it. */
@@ -70,6 +72,7 @@ export class Snapshotter {
   #sequence = 0;
   /** What the replica had read then. */
   #bytes = 0;
+  #completed = 0;
 
   constructor(options: SnapshotterOptions) {
     this.#options = options;
@@ -123,6 +126,8 @@ export class Snapshotter {
     const patience = 1 + TURN_SHARE * this.#turn();
     const entries = replica.committedSequence - this.#sequence;
     const bytes = replica.bytes - this.#bytes;
+    const completed = replica.state.counts.outcomes.completed - this.#completed;
+    if (completed >= TASKS_PER_ENTRY * settings.snapshotEntries * patience) return true;
     return entries >= settings.snapshotEntries * patience || bytes >= SNAPSHOT_BYTES * patience;
   }
 
@@ -295,6 +300,7 @@ export class Snapshotter {
   #note(sequence: number): void {
     this.#sequence = sequence;
     this.#bytes = this.#options.replica.bytes;
+    this.#completed = this.#options.replica.state.counts.outcomes.completed;
   }
 
   /** Over, for now. `reason`: it did not work, and is tried again, later each time; null: it did, or need not. */
