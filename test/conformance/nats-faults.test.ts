@@ -131,6 +131,7 @@ describe('the bus', () => {
     while (performance.now() < stillUntil);
     expect((await outcome).kind).toBe('reply');
     await ports.close();
+    await server.stop();
   });
 
   it('is opened by a server that is too busy to answer the first dial in time', async () => {
