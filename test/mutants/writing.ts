@@ -271,7 +271,10 @@ export const writing: readonly Mutant[] = [
         if (this.#queue.length > 1) next.events.push(...(this.#queue.splice(1, 1)[0]?.events ?? []));
         this.#send();
       }`,
-    tests: fleet('a frozen leader is replaced, finds that out when it thaws, and can lead again'),
+    tests: of(
+      'simulation/unresolved-entry',
+      'an entry whose fate is not known in time is the last: nothing else is sent for its slot',
+    ),
   },
   {
     rule: '3.5',

@@ -267,8 +267,10 @@ test('who dies is found out in time by a leader whose wall clock has just gone b
   const stage = await played({});
   await stage.stand({ w: 'alive' });
   await stage.run(3_000);
-  stage.world.host('a').skewWall(-HOUR_MS);
   stage.fleet.kill('w');
+  // Its last heartbeat may still be on its way.
+  await stage.run(100);
+  stage.world.host('a').skewWall(-HOUR_MS);
   await stage.stand({ w: 'dead' }, 10_000);
   stage.over();
 });

@@ -190,9 +190,11 @@ test('a message of an agent that no entry could hold is refused', async () => {
   const { ask, subjects } = strangerOf(stage);
   const result = 'x'.repeat(3_000);
   const report = { incarnation: 'w-1', reports: [{ kind: 'completed', id: 'x', attempt: 1, result }] };
-  const outcomes = ask(subjects.agent('report', w), report);
+  const ballot = { proposal: 'x', decision: 'approve', reason: result };
+  const asked = [ask(subjects.agent('report', w), report), ask(subjects.agent('ballot', w), ballot)];
   await stage.run(500);
-  expect(outcomes).toMatchObject([{ kind: 'reply', headers: { 'Nats-Service-Error-Code': '413' } }]);
+  for (const outcomes of asked)
+    expect(outcomes).toMatchObject([{ kind: 'reply', headers: { 'Nats-Service-Error-Code': '413' } }]);
 });
 
 test('what grows past an entry as JSON is refused, however short its MessagePack is', async () => {
