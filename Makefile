@@ -8,6 +8,8 @@ MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := help
 
 bin := node_modules/.bin
+# TypeScript 7 checks. Version 6 is there for what needs the compiler as a library.
+tsc := node_modules/typescript-native/bin/tsc
 vitest = $(bin)/vitest run $(VITEST_FLAGS)
 # Folders too: their time changes when a file goes.
 sources := $(shell find src actors examples bench test/simulation -mindepth 1 \( -name '*.ts' -o -type d \) 2>/dev/null)
@@ -55,20 +57,20 @@ dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.
 check: setup format lint types package api ## everything that can be checked without running it; what CI runs
 
 format: setup
-	$(bin)/prettier --check --log-level warn .
+	$(bin)/oxfmt --check .
 
 fix: setup ## lay out the code and mend what lint can mend by itself
-	$(bin)/prettier --write --log-level warn .
-	$(bin)/eslint --fix .
+	$(bin)/oxfmt .
+	$(bin)/oxlint --fix
 
 lint: setup ## typed lint, and code that nobody uses
-	$(bin)/eslint --max-warnings 0 .
+	$(bin)/oxlint
 	$(bin)/knip
 
 types: setup ## types of everything, and that the core compiles with no Node and no browser
-	$(bin)/tsc -p tsconfig.json
-	$(bin)/tsc -p tsconfig.pure.json
-	$(bin)/tsc -p src/console
+	$(tsc) -p tsconfig.json
+	$(tsc) -p tsconfig.pure.json
+	$(tsc) -p src/console
 
 package: build dist/lib/index.d.cts ## the package as users get it: its doors, and how soon it starts beside Node alone
 	$(bin)/publint --strict
@@ -132,7 +134,7 @@ chaos: build ## real agents on three real servers, with faults of every kind for
 
 mutants: setup ## break each guarded rule on purpose and see that a test notices
 	$(bin)/tsx infra/scripts/mutants.ts
-	@$(bin)/prettier --write --log-level warn docs/internals/proof/mutants.md
+	@$(bin)/oxfmt docs/internals/proof/mutants.md
 
 release-notes: setup ## print what the changelog says of the version that TAG marks (TAG=v0.2.0); a tag without notes fails
 	@$(bin)/tsx infra/scripts/release-notes.ts '$(TAG)'
@@ -142,14 +144,14 @@ release-image: release-notes ## build the container image of the version that TA
 
 fault-table: build ## run the tests of each fault in docs/internals/proof/fault-table.md and say which are held (minutes; power cuts and full disks need root)
 	$(bin)/tsx infra/scripts/fault-table.ts
-	@$(bin)/prettier --write --log-level warn docs/internals/proof/fault-table.md
+	@$(bin)/oxfmt docs/internals/proof/fault-table.md
 
 model: ## check the model of the ledger with Spin: every order of events in small fleets
 	infra/scripts/model.sh
 
 behaviours: build ## take out the line that each behaviour hangs on and see its tests fail (a quarter of an hour)
 	$(bin)/tsx infra/scripts/behaviours.ts
-	@$(bin)/prettier --write --log-level warn docs/internals/proof/behaviours.md
+	@$(bin)/oxfmt docs/internals/proof/behaviours.md
 
 demo: build ## five processes hunt threats in a directory tree, lose their leader, and lose no work (DIR=folder)
 	node dist/examples/threat-hunt/main.js $(if $(DIR),--dir '$(DIR)')
@@ -160,7 +162,7 @@ up: build ## a fleet of three agents and a private nats-server on this machine, 
 bench: build ## measure everything beside rivals and beside the bare limit, into bench/results.json and the documents (a quarter of an hour)
 	@infra/scripts/setup-rivals.sh
 	node dist/bench/main.js
-	@$(bin)/prettier --write --log-level warn docs/internals/performance.md bench/results.json
+	@$(bin)/oxfmt docs/internals/performance.md bench/results.json
 
 bench-short: build ## see that every measure of `bench` runs; its figures mean nothing (a minute)
 	@infra/scripts/setup-rivals.sh

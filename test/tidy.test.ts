@@ -102,13 +102,14 @@ describe('each rule notices a planted violation', () => {
       { 'src/sdk/a.ts': `process.env['HOME']` },
       'src/sdk/a.ts:1: reads process.env',
     ],
+    ['exports have names', { 'src/a.ts': `export * from './b.ts';` }, 'src/a.ts:1: exports everything'],
     ['types are not switched off', { 'src/a.ts': 'function f(x: any) {}' }, ': any'],
     ['types are not switched off', { 'actors/a.ts': 'f(x as any)' }, 'as any'],
     ['types are not switched off', { 'src/a.ts': '// @ts-expect-error\nf()' }, '@ts-expect-error'],
     [
       'types are not switched off',
-      { 'src/a.ts': '// eslint-disable-next-line no-console\nf()' },
-      'eslint-disable',
+      { 'src/a.ts': '// oxlint-disable-next-line no-console\nf()' },
+      'oxlint-disable',
     ],
     [
       'what was thrown is logged as err',

@@ -31,7 +31,7 @@ process.exitCode = verdicts.includes('FAILED') ? 1 : 0;
 async function writePage(): Promise<void> {
   const page = join(root, 'docs', 'internals', 'proof', 'fault-table.md');
   writeFileSync(page, pageOf(faults, judge));
-  await execa(join(root, 'node_modules', '.bin', 'prettier'), ['--write', page]);
+  await execa(join(root, 'node_modules', '.bin', 'oxfmt'), [page]);
 }
 
 /** Each file once, with what it says itself on the terminal. */

@@ -35,7 +35,12 @@ export interface Candidate {
 
 /** Why somebody stood for election. */
 export type ElectionCause =
-  'start' | 'leader.gone' | 'leader.silent' | 'leader.resigned' | 'handover' | 'trigger';
+  | 'start'
+  | 'leader.gone'
+  | 'leader.silent'
+  | 'leader.resigned'
+  | 'handover'
+  | 'trigger';
 
 export type HandoverReason = 'leave' | 'trigger' | 'cutOff' | 'lameDuck' | 'preempt';
 

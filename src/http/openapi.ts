@@ -60,7 +60,15 @@ const components: Readonly<Record<string, JsonSchema>> = {
 };
 
 export type ComponentName =
-  'Task' | 'Explanation' | 'Proposal' | 'Agent' | 'Status' | 'Overview' | 'History' | 'Machine' | 'Problem';
+  | 'Task'
+  | 'Explanation'
+  | 'Proposal'
+  | 'Agent'
+  | 'Status'
+  | 'Overview'
+  | 'History'
+  | 'Machine'
+  | 'Problem';
 
 export function ref(name: ComponentName): JsonSchema {
   return { $ref: `${name}#` };

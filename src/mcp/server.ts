@@ -69,7 +69,7 @@ function add(server: McpServer, tool: Tool, desk: Desk): void {
   };
   server.registerTool(name, config, async (given, { mcpReq }) => {
     const { [CLIENT_CAPABILITIES_META_KEY]: now } = (mcpReq.envelope ?? {}) as Envelope;
-    // eslint-disable-next-line @typescript-eslint/no-deprecated -- Older clients say it once, when they connect.
+    // oxlint-disable-next-line typescript/no-deprecated -- Older clients say it once, when they connect.
     const canAsk = hasForms(now ?? server.server.getClientCapabilities());
     return answerTo({ tool, desk, given, mcpReq, canAsk });
   });

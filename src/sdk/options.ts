@@ -95,7 +95,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    * the cluster that this process is connected to.
    */
   readonly ledgerPlacement?:
-    { readonly cluster?: string | undefined; readonly tags?: readonly string[] | undefined } | undefined;
+    | { readonly cluster?: string | undefined; readonly tags?: readonly string[] | undefined }
+    | undefined;
   /**
    * Set it if your NATS server has the permissions of `infra/nats/permissions`. While this agent leads, it then answers
    * other agents only below their own reply prefix. Default false.

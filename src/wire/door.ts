@@ -10,7 +10,8 @@ import { byKind, type SchemaError } from './kinds.ts';
 import { unknownText } from './unknown-name.ts';
 
 export type Admitted<T> =
-  { readonly kind: 'ok'; readonly value: T } | { readonly kind: 'bad'; readonly problem: Problem };
+  | { readonly kind: 'ok'; readonly value: T }
+  | { readonly kind: 'bad'; readonly problem: Problem };
 
 export interface Door<T> {
   /** Decodes and checks a message. */

@@ -14,7 +14,10 @@ type Happening<Kind> = Kind extends `${string}.${infer Name}` ? Name : never;
 
 /** A kind, all of a family (`task.*`), the same of every family (`*.died`), or everything (`>`). */
 export type EventPattern =
-  EventKind | `${Family<EventKind>}.${'*' | '>'}` | `*.${Happening<EventKind>}` | '>';
+  | EventKind
+  | `${Family<EventKind>}.${'*' | '>'}`
+  | `*.${Happening<EventKind>}`
+  | '>';
 
 /** Throws `INVALID` for a pattern that no event fits, with the one that was probably meant. */
 export function eventPatternOf(text: string): EventPattern {

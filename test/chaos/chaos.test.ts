@@ -1,12 +1,11 @@
 /**
- * A fleet of real processes under faults of every kind. Plain `make test` runs a short form under a seed of its own;
+ * A fleet of real processes under faults of every kind. `make test-long` runs a short form under a seed of its own;
  * `make chaos MINUTES=n` runs a long one, and writes docs/internals/proof/chaos.md. `SEED=n` repeats a schedule.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { format, resolveConfig } from 'prettier';
 import { expect, test } from 'vitest';
-import { root, tableRows, textOf as documentAt } from '../support/docs.ts';
+import { laidOut, root, tableRows, textOf as documentAt } from '../support/docs.ts';
 import { binary } from '../support/nats-server.ts';
 import { launch } from './launch.ts';
 import { isLeaderInTime, isMostlyAtWork, pageOf, problemsOf, textOf, type Report } from './report.ts';
@@ -33,14 +32,7 @@ test(
   minutes * 60_000 + 1_500_000,
 );
 
-/** Laid out as `make check` wants it. */
 async function writePage(report: Report): Promise<void> {
-  const path = join(root, 'docs', 'internals', 'proof', 'chaos.md');
-  writeFileSync(
-    path,
-    await format(pageOf(report, tableRows(documentAt('docs/internals/proof/fault-table.md'))), {
-      ...(await resolveConfig(path)),
-      filepath: path,
-    }),
-  );
+  const page = pageOf(report, tableRows(documentAt('docs/internals/proof/fault-table.md')));
+  writeFileSync(join(root, 'docs/internals/proof/chaos.md'), await laidOut(page));
 }

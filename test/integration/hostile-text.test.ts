@@ -52,7 +52,7 @@ afterAll(async () => {
 });
 
 /** Everything below a space but line feeds and tabs, delete, C1, and what turns the direction. */
-// eslint-disable-next-line no-control-regex -- they are what is looked for
+// oxlint-disable-next-line no-control-regex -- they are what is looked for
 const control = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202a-\u202e\u2066-\u2069]/;
 
 test('no command lets a text of others speak to the terminal', async () => {

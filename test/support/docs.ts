@@ -52,3 +52,9 @@ export const documents: readonly string[] = [
     .filter((name) => name.endsWith('.md'))
     .map((name) => `docs/${name.split(sep).join('/')}`),
 ];
+
+/** A page of Markdown as `make check` wants it. */
+export async function laidOut(page: string): Promise<string> {
+  const { format } = await import('oxfmt');
+  return (await format('page.md', page, JSON.parse(textOf('.oxfmtrc.json')) as Record<string, unknown>)).code;
+}

@@ -1,8 +1,8 @@
 /**
- * The rules of this repository that neither the compiler nor eslint holds, as pure functions from files to
+ * The rules of this repository that neither the compiler nor the linter holds, as pure functions from files to
  * problems. test/tidy.test.ts runs them on the repository, and on planted violations.
  *
- * Imports are found with regular expressions, not with a compiler: prettier's layout makes that safe here.
+ * Imports are found with regular expressions, not with a compiler: the formatter's layout makes that safe here.
  */
 import { posix } from 'node:path';
 
@@ -160,11 +160,22 @@ export const rules = {
   'types are not switched off': (files) =>
     [
       ...matches(files, isSource, /(?::|\bas|<|,|\||=)\s*any\b(?!\s*[(:])/g),
-      ...matches(files, isSource, /@ts-(?:ignore|nocheck|expect-error)\b|eslint-disable(?!.* -- \S)/g, 'raw'),
+      ...matches(
+        files,
+        isSource,
+        /@ts-(?:ignore|nocheck|expect-error)\b|(?:es|ox)lint-disable(?!.* -- \S)/g,
+        'raw',
+      ),
     ].map(
       ({ path, line, found }) =>
         `${path}:${line}: "${found}". Say the type, or take unknown and narrow it ` +
-        '(an eslint-disable needs its reason: `-- because`).',
+        '(an oxlint-disable needs its reason: `-- because`).',
+    ),
+
+  'exports have names': (files) =>
+    matches(files, isSource, /^export (?:type )?\*/gm).map(
+      ({ path, line }) =>
+        `${path}:${line}: exports everything. Export by name: the door says what goes through it.`,
     ),
 
   'what was thrown is logged as err': (files) =>
@@ -191,7 +202,7 @@ export const rules = {
       ),
 
   'constructors stay short': (files) =>
-    // In prettier's layout the body ends at the first brace that stands as far left as the constructor.
+    // In the formatter's layout the body ends at the first brace that stands as far left as the constructor.
     matches(files, isSource, /^( +)constructor\((?!.*\}$)[\s\S]*?^\1\}$/gm)
       .map(({ path, line, found }) => ({ path, line, lines: lineCount(found) }))
       .filter(({ lines }) => lines > constructorLinesMax)

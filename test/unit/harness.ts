@@ -100,7 +100,7 @@ export class Harness implements DecisionContext {
   emit = (event: LedgerEvent): void => {
     if (!this.#isOpen) this.#open();
     apply(this.state, event, this.#author, charts);
-    (this.entries.at(-1)?.events as LedgerEvent[]).push(event);
+    (this.entries.at(-1)!.events as LedgerEvent[]).push(event);
   };
 
   healthOf(id: AgentId): number {

@@ -16,7 +16,8 @@ export type When = { readonly at: number } | { readonly time: number };
 export type Unseen = Exclude<StillOutcome, { kind: 'still' }>;
 /** How the fleet was after an entry. */
 export type PastOutcome<Answer> =
-  { readonly kind: 'seen'; readonly answer: Answer; readonly asOf: AsOf } | Unseen;
+  | { readonly kind: 'seen'; readonly answer: Answer; readonly asOf: AsOf }
+  | Unseen;
 
 export interface EntriesQuery {
   /** Default: the latest. */
