@@ -4,11 +4,26 @@
  */
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { defineConfig, type Plugin } from 'rolldown';
+import { defineConfig, type Plugin, type RolldownOptions } from 'rolldown';
 
 const modules = join(import.meta.dirname, 'node_modules');
 
+/** How to pack a program that is to start soon. */
+export const lean = {
+  platform: 'node',
+  resolve: {
+    alias: {
+      // Without its native addon, which looks for its file in the whole system.
+      msgpackr: join(modules, 'msgpackr/index.js'),
+    },
+  },
+  plugins: [unused()],
+  // With one character beyond ASCII, V8 keeps the whole file with two bytes for each.
+  output: { charset: 'ascii', comments: false, sourcemap: true, sourcemapExcludeSources: true },
+} satisfies RolldownOptions;
+
 export default defineConfig({
+  ...lean,
   input: {
     index: 'src/index.ts',
     testing: 'src/simulation/index.ts',
@@ -16,16 +31,12 @@ export default defineConfig({
     // Runs in a thread of its own.
     past: 'src/http/past/thread.ts',
   },
-  platform: 'node',
-  // Without its native addon, which looks for its file in the whole system.
-  resolve: { alias: { msgpackr: join(modules, 'msgpackr/index.js') } },
-  plugins: [apiPage(), unused(), licences()],
+  plugins: [...lean.plugins, apiPage(), licences()],
   output: {
+    ...lean.output,
     dir: 'dist/lib',
     // What everybody can load: `import` and `require`, also where a tool such as Jest has its own idea of modules.
     format: 'cjs',
-    sourcemap: true,
-    sourcemapExcludeSources: true,
     entryFileNames: '[name].cjs',
     chunkFileNames: 'part-[name].cjs',
   },
@@ -65,8 +76,15 @@ function unused(): Plugin {
   const prefix = '\0unused:';
   return {
     name: 'unused',
-    resolveId: (id) => (id in codeOf ? prefix + id : null),
-    load: (id) => (id.startsWith(prefix) ? codeOf[id.slice(prefix.length)] : null),
+    resolveId: {
+      filter: { id: new RegExp(`^(${Object.keys(codeOf).join('|')})$`) },
+      handler: (id) => prefix + id,
+    },
+    load: {
+      // JetStream's client is a third of `nats`. We ask the server's API ourselves: src/nats/jetstream-api.ts.
+      filter: { id: [new RegExp(`^${prefix}`), /\/nats\/lib\/jetstream\/(?!jsutil)/] },
+      handler: (id) => codeOf[id.slice(prefix.length)] ?? 'module.exports = {};',
+    },
   };
 }
 

@@ -1,6 +1,7 @@
 /** Builds the programs of this repository into dist, in folders of the same names: examples, benchmarks, and what tests start. */
 import { readdirSync } from 'node:fs';
 import { defineConfig } from 'rolldown';
+import { lean } from '../rolldown.config.ts';
 
 const programs = { dir: 'dist', format: 'esm', sourcemap: true, sourcemapExcludeSources: true } as const;
 
@@ -22,9 +23,9 @@ export default defineConfig([
     output: { ...programs, preserveModules: true, preserveModulesRoot: '.' },
   },
   {
+    ...lean,
     input: { 'test/support/agent-process': 'test/support/agent-process.mjs' },
-    platform: 'node',
-    output: programs,
+    output: { ...lean.output, ...programs },
   },
 ]);
 

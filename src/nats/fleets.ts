@@ -6,6 +6,7 @@ import { connectNats, readyAddress, type NatsAddress } from './connection.ts';
 import { reasonOf } from './errors.ts';
 
 const NO_RESPONDERS = '503';
+const NAMES_MS = 5_000;
 const STATUS_MS = 2_000;
 
 export interface FoundFleet {
@@ -58,17 +59,28 @@ async function streamsOf(
   domain: string | undefined,
 ): Promise<{ readonly fleets: readonly string[]; readonly unlisted: string | null }> {
   const ledger = subjectsOf('x').stream.slice(0, -1);
-  const fleets: string[] = [];
+  const subject = `$JS.${domain === undefined ? '' : `${domain}.`}API.STREAM.NAMES`;
   try {
-    const manager = await nc.jetstreamManager({
-      checkAPI: false,
-      ...(domain === undefined ? {} : { domain }),
-    });
-    for await (const name of manager.streams.names())
-      if (name.startsWith(ledger)) fleets.push(name.slice(ledger.length));
-    return { fleets, unlisted: null };
+    // One page of the answer has 1,024 names.
+    const names: string[] = [];
+    for (;;) {
+      const answer = await nc.request(subject, JSON.stringify({ offset: names.length }), {
+        timeout: NAMES_MS,
+      });
+      const { streams, error } = answer.json<{
+        streams?: string[] | null;
+        error?: { description: string };
+      }>();
+      if (error !== undefined) throw new Error(error.description);
+      if (!streams?.length) break;
+      names.push(...streams);
+    }
+    return {
+      fleets: names.flatMap((name) => (name.startsWith(ledger) ? name.slice(ledger.length) : [])),
+      unlisted: null,
+    };
   } catch (error) {
-    return { fleets, unlisted: reasonOf(error) };
+    return { fleets: [], unlisted: reasonOf(error) };
   }
 }
 

@@ -54,7 +54,7 @@ function doorOver<S extends TSchema>(schema: S, read: Reading): Door<Static<S>> 
     if (validator.Check(value)) return { kind: 'ok', value: value as Static<S> };
     return {
       kind: 'bad',
-      problem: invalid(fieldsOf(byKind(validator.Errors(value), schema, value), schema)),
+      problem: invalid(fieldsOf(byKind(validator.Errors(value)[1], schema, value), schema)),
     };
   }, read);
 }

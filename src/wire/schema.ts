@@ -1,10 +1,28 @@
 /**
  * The schema library, for everybody who describes or checks what is sent.
  */
-export { default as Type, type TSchema } from 'typebox';
-export { Compile } from 'typebox/compile';
-export { Check } from 'typebox/schema';
+import * as typebox from 'typebox';
+
+export { type TInteger, type TSchema } from 'typebox';
+export { Check, Compile } from 'typebox/schema';
 export { Settings } from 'typebox/system';
+
+/** The builders that are used here. With the library's own `Type`, every process would load all others, too. */
+export const Type = {
+  Array: typebox.Array,
+  Boolean: typebox.Boolean,
+  Enum: typebox.Enum,
+  Integer: typebox.Integer,
+  Literal: typebox.Literal,
+  Null: typebox.Null,
+  Number: typebox.Number,
+  Object: typebox.Object,
+  Optional: typebox.Optional,
+  Record: typebox.Record,
+  String: typebox.String,
+  Union: typebox.Union,
+  Unknown: typebox.Unknown,
+};
 
 /**
  * What a schema admits, of the kinds that are used here. The library's own type says the same, and would take its whole engine

@@ -2,12 +2,12 @@
  * How a fleet is shown outside, as JSON Schema (typebox): the same objects on NATS, HTTP and the command. Times are
  * ledger time, milliseconds since 1970, unless their name says otherwise.
  */
-import { Type, type Static } from './schema.ts';
+import { Type, type Static, type TInteger, type TSchema } from './schema.ts';
 import { durabilityWords, fsyncPolicies, fsyncSources } from '../domain/durability.ts';
 import { memberStates, proposalStatuses, taskStatuses } from './states.ts';
 
 /** What a schema admits, to read only. */
-export type Shown<S extends Type.TSchema> = Frozen<Static<S>>;
+export type Shown<S extends TSchema> = Frozen<Static<S>>;
 type Frozen<T> = T extends readonly (infer Item)[]
   ? readonly Frozen<Item>[]
   : T extends object
@@ -23,7 +23,7 @@ export const described = (description: string) => ({ description });
 export const Count = (description: string) => Type.Integer({ minimum: 0, description });
 export const Text = (description: string) => Type.String({ description });
 export const Time = (description: string) => Type.Number({ description });
-export const Nullable = <T extends Type.TSchema>(schema: T, description: string) =>
+export const Nullable = <T extends TSchema>(schema: T, description: string) =>
   Type.Union([schema, Type.Null()], { description });
 export const words = <const T extends string[]>(values: readonly [...T], description: string) =>
   Type.Enum([...values], { description });
@@ -36,10 +36,7 @@ export const healthWords = ['healthy', 'degraded', 'unhealthy'] as const;
 
 const CountsOf = <const T extends string>(names: readonly T[], description: string) =>
   Type.Object(
-    Object.fromEntries(names.map((name) => [name, Count(name.replace('_', ' '))])) as Record<
-      T,
-      Type.TInteger
-    >,
+    Object.fromEntries(names.map((name) => [name, Count(name.replace('_', ' '))])) as Record<T, TInteger>,
     { ...closed, ...described(description) },
   );
 
