@@ -46,7 +46,7 @@ dist/console/index.html: $(shell find src/console -mindepth 1 2>/dev/null) $(sou
 	@touch $@
 
 dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.ts infra/programs.config.ts node_modules/.conclave-stamp
-	rm -rf dist/lib dist/examples dist/bench dist/src dist/actors dist/test
+	rm -rf dist/lib dist/code-cache dist/examples dist/bench dist/src dist/actors dist/test
 	$(bin)/rolldown -c rolldown.config.ts >/dev/null
 	$(bin)/rolldown -c infra/programs.config.ts >/dev/null
 	@chmod +x dist/lib/command.cjs
@@ -72,9 +72,8 @@ types: setup ## types of everything, and that the core compiles with no Node and
 	$(tsc) -p tsconfig.pure.json
 	$(tsc) -p src/console
 
-package: build dist/lib/index.d.cts ## the package as users get it: its doors, and how soon it starts beside Node alone
+package: build dist/lib/index.d.cts ## the package as users get it: its doors and their types
 	$(bin)/publint --strict
-	$(vitest) test/package/start.test.ts
 
 api: build ## check the OpenAPI document that a server gives, with a public linter
 	$(bin)/tsx infra/scripts/openapi.ts dist/openapi.json

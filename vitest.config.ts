@@ -6,8 +6,6 @@ import { longFiles } from './test/long.ts';
 const pure = ['test/{unit,machines,simulation,scenarios}/**/*.test.ts', 'test/tidy.test.ts'];
 /** Needs the machine for itself: it measures what a process does while another gives it all that it can take. */
 const alone = ['test/integration/floods.test.ts'];
-/** Takes two minutes by itself: begun last, it would be what all others have ended before. */
-const first = 'test/chaos/chaos.test.ts';
 /** `quick` leaves out the files that take long, `long` runs them alone. Default: all. */
 const choice = process.env['TESTS'];
 const left = choice === 'quick' ? longFiles : [];
@@ -17,11 +15,14 @@ const chosen = (all: readonly string[], isOf: (file: string) => boolean): string
 /** What `src` runs in threads, they run from its TypeScript. */
 const execArgv = ['--import', new URL('test/support/typescript-threads.mjs', import.meta.url).href];
 
+/** A file that takes minutes and begins last would leave the machine idle. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = await super.sort(files);
-    const isFirst = ({ moduleId }: TestSpecification): boolean => moduleId.endsWith(first);
-    return [...sorted.filter(isFirst), ...sorted.filter((file) => !isFirst(file))];
+    const rank = ({ moduleId }: TestSpecification): number => {
+      const place = longFiles.findIndex((file) => moduleId.endsWith(file));
+      return place < 0 ? longFiles.length : place;
+    };
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
   }
 }
 
@@ -55,6 +56,9 @@ export default defineConfig({
           // What they import is loaded once per process; each file ends what it started.
           isolate: false,
           execArgv,
+          env: {
+            NODE_OPTIONS: `--require ${JSON.stringify(`${import.meta.dirname}/test/support/code-cache.cjs`)}`,
+          },
           include: chosen(['{test,examples}/**/*.test.ts'], (file) => !isPure(file)),
           exclude: [...configDefaults.exclude, ...pure, ...alone, ...left],
         },

@@ -22,7 +22,10 @@ async function install(): Promise<string | null> {
   if (existsSync(`${folder}/bin/st`)) return null;
   const made = await execa('python3', ['-m', 'venv', folder], { reject: false });
   if (made.failed) return 'there is no python3 with venv here';
-  const pip = [`${folder}/bin/pip`, ['install', '--quiet', `schemathesis==${VERSION}`]] as const;
+  const pip = [
+    `${folder}/bin/pip`,
+    ['install', '--quiet', '--no-compile', `schemathesis==${VERSION}`],
+  ] as const;
   const installed = await execa(...pip, { reject: false });
   return installed.failed ? `Schemathesis cannot be installed: ${installed.stderr.slice(-300)}` : null;
 }

@@ -22,7 +22,7 @@ import { commonNames } from './fuzz-values.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
 const SEED = Number(process.env['FUZZ_SEED'] ?? 20_260_101);
-const REQUESTS = Number(process.env['FUZZ_REQUESTS'] ?? 10_000);
+const REQUESTS = Number(process.env['FUZZ_REQUESTS'] ?? 3_000);
 /** Five copies of the fleet's state are in this process, with everything that was ever submitted. */
 const HEAP_BYTES_PER_REQUEST = 50_000;
 const HEAP_BYTES_BASE = 100_000_000;

@@ -26,6 +26,8 @@ import { binary } from '../support/nats-server.ts';
 const root = join(import.meta.dirname, '../..');
 const tsc = join(root, 'node_modules/typescript/bin/tsc');
 const folder = mkdtempSync(join(tmpdir(), 'conclave-projects-'));
+/** Each project begins as a copy of this one. */
+const installed = join(folder, 'installed');
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** An agent, and a test of it; what they infer is exported, so that their declarations have to name it. */
@@ -72,7 +74,24 @@ const projects = {
 };
 
 beforeAll(async () => {
-  await execa('npm', ['pack', '--pack-destination', folder], { cwd: root });
+  const { stdout: archive } = await execa('npm', ['pack', '--silent', '--pack-destination', folder], {
+    cwd: root,
+  });
+  mkdirSync(installed);
+  write(installed, 'package.json', { name: 'theirs', private: true });
+  await execa('npm', ['install', '--offline', '--engine-strict', join(folder, archive)], { cwd: installed });
+});
+
+test('installing it installs no other package', () => {
+  expect(readdirSync(join(installed, 'node_modules')).filter((each) => !each.startsWith('.'))).toEqual([
+    'conclave',
+  ]);
+  // `docs/reference/configuration.md` tells editors of this path.
+  const schema = readFileSync(
+    join(installed, 'node_modules/conclave/dist/lib/configuration.schema.json'),
+    'utf8',
+  );
+  expect(JSON.parse(schema)).toEqual(fileSchema());
 });
 
 test.each(['index', 'testing'])(
@@ -91,21 +110,9 @@ test.each(['index', 'testing'])(
 describe.each(Object.entries(projects))('a project of %s', (name, { type, ...options }) => {
   const project = folderOf(name);
 
-  test('installs one package, compiles with its types, and runs', async () => {
-    mkdirSync(project);
+  test('compiles with its types, and runs', async () => {
+    await execa('cp', ['-RP', installed, project]);
     write(project, 'package.json', { name: 'theirs', private: true, type });
-    const archive = readdirSync(folder).find((each) => each.endsWith('.tgz')) ?? '';
-    await execa('npm', ['install', '--offline', '--engine-strict', join(folder, archive)], { cwd: project });
-    expect(readdirSync(join(project, 'node_modules')).filter((each) => !each.startsWith('.'))).toEqual([
-      'conclave',
-    ]);
-    // `docs/reference/configuration.md` tells editors of this path.
-    const schema = readFileSync(
-      join(project, 'node_modules/conclave/dist/lib/configuration.schema.json'),
-      'utf8',
-    );
-    expect(JSON.parse(schema)).toEqual(fileSchema());
-
     symlinkSync(join(root, 'node_modules/@types'), join(project, 'node_modules/@types'));
     writeFileSync(join(project, 'main.ts'), program);
     write(project, 'tsconfig.json', {

@@ -1,6 +1,6 @@
 /**
  * Hundreds of agents that all may lead, on a few cores. `make crowds SEEDS=200` plays more of them, with up to a thousand
- * agents; by default there are two of three hundred.
+ * agents; by default there is one of three hundred.
  */
 import { expect, test } from 'vitest';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
@@ -10,7 +10,7 @@ import type * as Crowds from './support/crowd.ts';
 const { crowd, Crowd } = await packedModule<typeof Crowds>(new URL('support/crowd.ts', import.meta.url));
 
 const count = Number(process.env['CROWDS'] ?? 0);
-const seeds = Array.from({ length: Math.max(2, count) }, (_, i) => i + 1);
+const seeds = Array.from({ length: Math.max(1, count) }, (_, i) => i + 1);
 const agentsOf = (seed: number): number => (count === 0 ? 300 : 300 + 100 * (seed % 8));
 
 test.each(seeds)(

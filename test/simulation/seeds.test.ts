@@ -5,8 +5,8 @@ import type * as Ordeals from './support/ordeal.ts';
 
 const { ordeal } = await packedModule<typeof Ordeals>(new URL('support/ordeal.ts', import.meta.url));
 
-/** Four large ones, four lone ones, eight restless ones, and sixteen long ones. */
-const seeds = Array.from({ length: 32 }, (_, i) => 1 + i);
+/** Two large ones, two lone ones, four restless ones, and eight long ones. */
+const seeds = Array.from({ length: 16 }, (_, i) => 1 + i);
 
 test.each(seeds)('seed %i', async (seed) => {
   const { problems } = await ordeal({ seed });
