@@ -15,7 +15,7 @@ import { startBareElection } from './contestants/bare-election.ts';
 import { startBare } from './contestants/bare.ts';
 import { startBullMq } from './contestants/bullmq.ts';
 import { startConclave } from './contestants/conclave.ts';
-import { PROCESSES, SLOTS, type Contestant } from './contestants/contestant.ts';
+import { PROCESSES, SLOTS, tasksOf, type Contestant } from './contestants/contestant.ts';
 import { startEtcdElection } from './contestants/etcd.ts';
 import { startFleetElection } from './contestants/fleet-election.ts';
 import { startGraphileWorker } from './contestants/graphile-worker.ts';
@@ -33,11 +33,12 @@ import { plotOf } from './report/plot.ts';
 
 const isShort = process.argv.includes('--short');
 const scale = isShort
-  ? { rounds: 1, turnMs: 200, tasksInTurn: 5, kills: 1, pending: 3_000, agents: [10, 100] }
+  ? { warmMs: 0, rounds: 1, turnMs: 200, tasksInTurn: 5, kills: 1, pending: 3_000, agents: [10, 100] }
   : {
-      rounds: 5,
+      warmMs: 15_000,
+      rounds: 7,
       turnMs: 2_000,
-      tasksInTurn: 100,
+      tasksInTurn: 300,
       kills: 30,
       pending: 1_000_000,
       agents: [10, 1_000, 10_000],
@@ -107,6 +108,8 @@ async function measureTasks(server: PrivateServer, rivals: readonly Contestant[]
   const servers = server.url;
   const ours = await startConclave({ servers, fleet: 'bench', pids: [server.pid] });
   const limit = await startBare({ servers });
+  // Five processes on two cores need that long to compile what they run.
+  for (const side of [ours, ...rivals]) await tasksOf(side, { batch: 100, payloadBytes: 0 }, scale.warmMs);
   for (const each of loads) add(await throughputOf({ ours, rivals, limit }, scale, each));
   add(await latencyOf({ ours, rivals, limit }, BULLMQ, scale));
   await ours.close();
@@ -151,9 +154,10 @@ async function measureGrowth(server: PrivateServer): Promise<void> {
   const few = await startConclave({ ...options, fleet: 'few' });
   const many = await startConclave({ ...options, fleet: 'many' });
   add(await backlogOf({ few, many }, { ...scale, tasks: scale.pending }));
+  // It would keep both cores busy with all that waits in it.
+  await many.close();
   add(await startsOf({ servers: server.url, fleet: 'few' }, scale));
   await few.close();
-  await many.close();
   add(await assignmentsOf(scale.agents, scale));
   add(await idleLeadersOf(server.url, scale.agents, scale));
 }
@@ -170,7 +174,7 @@ await measureGrowth(server);
 await server.stop();
 
 const settings = [
-  `${PROCESSES} processes that do ${SLOTS} jobs at once each; turns of ${scale.turnMs} ms: one to warm up, then ${scale.rounds}`,
+  `${PROCESSES} processes that do ${SLOTS} jobs at once each; ${scale.warmMs / 1_000} s of work for each contestant first; turns of ${scale.turnMs} ms: one to warm up, then ${scale.rounds}`,
   `Conclave on nats-server ${server.version} with \`sync_interval: always\`; beside ${[...rivals.map(({ name }) => name), ...elections].join('; ') || 'nobody'}`,
 ];
 const page = pageOf({ findings, machine, settings, skipped });
