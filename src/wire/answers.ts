@@ -1,9 +1,8 @@
 /** The shapes of answers to agents, and of every error, as JSON Schema (typebox). */
+import { Count } from './messages.ts';
 import { Type } from './schema.ts';
 import { errorKinds, type ErrorCode } from '../domain/errors.ts';
 import type { Shown } from './views.ts';
-
-const Count = Type.Integer({ minimum: 0 });
 
 /** The body of an error answer. */
 export const ProblemSchema = Type.Object({

@@ -3,7 +3,18 @@
  * joined by dots, as `conclave graph --format json` has them: `term.leading`.
  */
 import { Type } from './schema.ts';
-import { closed, described, Nullable, Text, Time, words, type Shown } from './views.ts';
+import {
+  Closed,
+  Count,
+  described,
+  Described,
+  Nullable,
+  Text,
+  Texts,
+  Time,
+  words,
+  type Shown,
+} from './views.ts';
 
 /** Charts that each agent's process runs for itself: nobody else knows how they stand. */
 export const processCharts = ['agent', 'election', 'coordinator'] as const;
@@ -15,26 +26,20 @@ export type LedgerChart = (typeof ledgerCharts)[number];
 /** Most moves that are sent for one chart. Older ones are forgotten. */
 export const MOVES_MAX = 50;
 
-const MoveSchema = Type.Object(
-  {
-    at: Time('when; of a process: by its own clock'),
-    event: Text('what moved it, as the chart names it: claim.won, task.assigned, after candidacyDelay'),
-    from: Nullable(Type.String(), 'the state before; null: that is not known any more'),
-    to: Text('the state after'),
-    detail: Nullable(Type.String(), 'more about it, in words: leader.gone'),
-    sequence: Nullable(Type.Integer({ minimum: 0 }), 'the entry of the ledger that says so; null: none does'),
-  },
-  closed,
-);
+const MoveSchema = Closed({
+  at: Time('when; of a process: by its own clock'),
+  event: Text('what moved it, as the chart names it: claim.won, task.assigned, after candidacyDelay'),
+  from: Nullable(Type.String(), 'the state before; null: that is not known any more'),
+  to: Text('the state after'),
+  detail: Nullable(Type.String(), 'more about it, in words: leader.gone'),
+  sequence: Nullable(Type.Integer({ minimum: 0 }), 'the entry of the ledger that says so; null: none does'),
+});
 export type MoveView = Shown<typeof MoveSchema>;
 
-const MemorySchema = Type.Object(
-  {
-    name: Text('as the chart names it: deferredTo'),
-    values: Type.Array(Type.String(), described('none, one, or several')),
-  },
-  closed,
-);
+const MemorySchema = Closed({
+  name: Text('as the chart names it: deferredTo'),
+  values: Texts('none, one, or several'),
+});
 
 const standing = {
   state: Text('where it stands'),
@@ -43,18 +48,15 @@ const standing = {
   memory: Type.Array(MemorySchema, described('what the chart remembers beside its state')),
 };
 
-export const MachineSchema = Type.Object(
-  {
-    kind: words([...processCharts, ...ledgerCharts], 'which chart'),
-    id: Text('of the task or the proposal, else of the agent'),
-    ...standing,
-    beside: Type.Array(
-      Type.Object({ kind: words(processCharts, 'which chart'), state: Text('where it stands') }, closed),
-      described('the other charts of the same process; none beside those of the ledger'),
-    ),
-  },
-  { ...closed, ...described('where a statechart stands, and how it got there') },
-);
+export const MachineSchema = Described('where a statechart stands, and how it got there', {
+  kind: words([...processCharts, ...ledgerCharts], 'which chart'),
+  id: Text('of the task or the proposal, else of the agent'),
+  ...standing,
+  beside: Type.Array(
+    Closed({ kind: words(processCharts, 'which chart'), state: Text('where it stands') }),
+    described('the other charts of the same process; none beside those of the ledger'),
+  ),
+});
 export type MachineView = Shown<typeof MachineSchema>;
 
 /** What an agent answers on `conclave.<fleet>.charts.<id>`. */
@@ -65,20 +67,13 @@ export type ChartsMessage = Shown<typeof ChartsSchema>;
 
 /** One step of a live statechart. */
 export const StepSchema = Type.Object({
-  chart: Type.String({ description: 'agent, election, coordinator or member' }),
-  of: Type.String({
-    description: "whose life it is: the agent's own, or that of a member as its leader sees it",
-  }),
+  chart: Text('agent, election, coordinator or member'),
+  of: Text("whose life it is: the agent's own, or that of a member as its leader sees it"),
   incarnation: Type.String(),
-  event: Type.Union([Type.String(), Type.Null()], {
-    description: 'what happened; null: the watching begins',
-  }),
-  state: Type.String({ description: 'like term.leading' }),
+  event: Nullable(Type.String(), 'what happened; null: the watching begins'),
+  state: Text('like term.leading'),
   value: Type.Unknown({ description: "XState's own value of the state" }),
-  at: Type.Number({ description: 'wall clock of the process, milliseconds since 1970' }),
-  skipped: Type.Integer({
-    minimum: 0,
-    description: 'steps left out before this one: there are at most 200 a second',
-  }),
+  at: Time('wall clock of the process, milliseconds since 1970'),
+  skipped: Count('steps left out before this one: there are at most 200 a second'),
 });
 export type SnapshotMessage = Shown<typeof StepSchema>;

@@ -7,9 +7,8 @@ import { encodings, type Profile } from '../domain/events.ts';
 import { NAME_PATTERN } from '../domain/ids.ts';
 import { HEARTBEAT_MS_MAX } from '../domain/pace.ts';
 import { memberStates, proposalStatuses, taskStatuses } from './states.ts';
-import { PAGE_ITEMS_MAX, type Shown } from './views.ts';
+import { Closed, closed, PAGE_ITEMS_MAX, type Shown } from './views.ts';
 
-const closed = { additionalProperties: false };
 /** W3C Trace Context: version, trace, parent and flags. */
 const TRACEPARENT_PATTERN = '^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$';
 const traceparentForm = new RegExp(TRACEPARENT_PATTERN);
@@ -21,60 +20,57 @@ export function isTraceparent(text: string): boolean {
 const Name = Type.String({ pattern: NAME_PATTERN, description: '1–63 of A-Z a-z 0-9 _ -' });
 const Names = Type.Array(Name, { maxItems: 256 });
 const Share = Type.Number({ minimum: 0, maximum: 1 });
-const Count = Type.Integer({ minimum: 0 });
+export const Count = Type.Integer({ minimum: 0 });
 const Text = (maxLength: number) => Type.String({ maxLength });
-const Key = Type.String({
-  minLength: 1,
-  maxLength: 255,
-  description: 'the same key again, within its window (1 h), is answered like the first time',
-});
+const idempotencyKey = Type.Optional(
+  Type.String({
+    minLength: 1,
+    maxLength: 255,
+    description: 'the same key again, within its window (1 h), is answered like the first time',
+  }),
+);
 /** Made anew for each call, and kept in its repeats; lives for minutes. */
-const RetryKey = Type.String({ minLength: 1, maxLength: 255, description: 'for the repeats of one call' });
-const Id = Type.String({ minLength: 1, maxLength: 63 });
+const key = Type.Optional(
+  Type.String({ minLength: 1, maxLength: 255, description: 'for the repeats of one call' }),
+);
+export const Id = Type.String({ minLength: 1, maxLength: 63 });
+const Elapsed = Type.Number({ minimum: 0 });
 const Ms = (maximum: number) => Type.Integer({ minimum: 1, maximum });
+/** Which attempt of which task. */
+const ofAttempt = { id: Id, attempt: Type.Integer({ minimum: 1 }) };
 /** A year. */
 const LONGEST_MS = 31_536_000_000;
 
 /** Longest note on progress. */
 export const NOTE_LENGTH_MAX = 255;
-const RunningSchema = Type.Object(
-  {
-    id: Id,
-    attempt: Type.Integer({ minimum: 1 }),
-    /** As its handler says; not there: it said nothing, or the beat had no room for it. */
-    progress: Type.Optional(
-      Type.Object(
-        {
-          share: Share,
-          note: Type.Optional(Text(NOTE_LENGTH_MAX)),
-          /** Since the handler said so. */
-          agoMs: Type.Number({ minimum: 0 }),
-        },
-        closed,
-      ),
-    ),
-  },
-  closed,
-);
+const RunningSchema = Closed({
+  ...ofAttempt,
+  /** As its handler says; not there: it said nothing, or the beat had no room for it. */
+  progress: Type.Optional(
+    Closed({
+      share: Share,
+      note: Type.Optional(Text(NOTE_LENGTH_MAX)),
+      /** Since the handler said so. */
+      agoMs: Elapsed,
+    }),
+  ),
+});
 
 /** Headers of every answer: the term it was given in, and the ledger's sequence up to which it can be seen. */
 export const answerHeaders = { term: 'Conclave-Term', sequence: 'Conclave-Sequence' } as const;
 /** Header of a request: a name that its sender gave it, for logs. */
 export const WIRE_REQUEST_ID_HEADER = 'Conclave-Request-Id';
 
-export const ProfileSchema = Type.Object(
-  {
-    capabilities: Names,
-    priority: Type.Number({ minimum: -1_000_000, maximum: 1_000_000 }),
-    slots: Type.Integer({ minimum: 1, maximum: 10_000 }),
-    electable: Type.Boolean(),
-    labels: Type.Record(Name, Text(255), closed),
-    handles: Type.Array(Type.Union([Name, Type.Literal('*')]), { maxItems: 256 }),
-    /** How its inbox is written; default `json`. */
-    encoding: Type.Optional(Type.Enum([...encodings])),
-  },
-  closed,
-);
+export const ProfileSchema = Closed({
+  capabilities: Names,
+  priority: Type.Number({ minimum: -1_000_000, maximum: 1_000_000 }),
+  slots: Type.Integer({ minimum: 1, maximum: 10_000 }),
+  electable: Type.Boolean(),
+  labels: Type.Record(Name, Text(255), closed),
+  handles: Type.Array(Type.Union([Name, Type.Literal('*')]), { maxItems: 256 }),
+  /** How its inbox is written; default `json`. */
+  encoding: Type.Optional(Type.Enum([...encodings])),
+});
 
 /** What counts for a heartbeat that does not say it. */
 export const unsaid = {
@@ -120,11 +116,7 @@ export const HeartbeatSchema = Type.Object({
   deaf: Type.Optional(Names),
   /** How long appends took since the term began. Only the leader says it. `buckets`: by the bounds of `append-times.ts`. */
   appends: Type.Optional(
-    Type.Object({
-      buckets: Type.Array(Count, { maxItems: 64 }),
-      sumMs: Type.Number({ minimum: 0 }),
-      count: Count,
-    }),
+    Type.Object({ buckets: Type.Array(Count, { maxItems: 64 }), sumMs: Elapsed, count: Count }),
   ),
 });
 export type HeartbeatMessage = Static<typeof HeartbeatSchema>;
@@ -163,9 +155,9 @@ export const AwakeSchema = Type.Object({ incarnation: Id, score: Type.Number() }
 export type AwakeMessage = Static<typeof AwakeSchema>;
 
 export const JoinSchema = Type.Union([
-  Type.Object({ kind: Type.Literal('join'), incarnation: Id, profile: ProfileSchema }, closed),
-  Type.Object({ kind: Type.Literal('drain'), incarnation: Id }, closed),
-  Type.Object({ kind: Type.Literal('leave'), incarnation: Id }, closed),
+  Closed({ kind: Type.Literal('join'), incarnation: Id, profile: ProfileSchema }),
+  Closed({ kind: Type.Literal('drain'), incarnation: Id }),
+  Closed({ kind: Type.Literal('leave'), incarnation: Id }),
 ]);
 export type JoinMessage =
   | { readonly kind: 'join'; readonly incarnation: string; readonly profile: Profile }
@@ -175,69 +167,31 @@ export type JoinMessage =
 export const CAUSES_MAX = 8;
 export const STACK_MAX = 2_048;
 const said = { name: Type.Optional(Text(255)), code: Type.Optional(Text(255)) };
-const CauseSchema = Type.Object({ message: Text(1_024), ...said }, closed);
-const ErrorSchema = Type.Object(
-  {
-    message: Text(8_192),
-    ...said,
-    causes: Type.Optional(Type.Array(CauseSchema, { maxItems: CAUSES_MAX })),
-    stack: Type.Optional(Text(STACK_MAX)),
-  },
-  closed,
-);
+const CauseSchema = Closed({ message: Text(1_024), ...said });
+const ErrorSchema = Closed({
+  message: Text(8_192),
+  ...said,
+  causes: Type.Optional(Type.Array(CauseSchema, { maxItems: CAUSES_MAX })),
+  stack: Type.Optional(Text(STACK_MAX)),
+});
 
-export const ReportSchema = Type.Object(
-  {
-    incarnation: Id,
-    reports: Type.Array(
-      Type.Union([
-        Type.Object(
-          {
-            kind: Type.Literal('started'),
-            id: Id,
-            attempt: Type.Integer({ minimum: 1 }),
-            /** How long ago; default 0. */
-            agoMs: Type.Optional(Type.Number({ minimum: 0 })),
-          },
-          closed,
-        ),
-        Type.Object(
-          {
-            kind: Type.Literal('completed'),
-            id: Id,
-            attempt: Type.Integer({ minimum: 1 }),
-            result: Type.Unknown(),
-          },
-          closed,
-        ),
-        Type.Object(
-          {
-            kind: Type.Literal('failed'),
-            id: Id,
-            attempt: Type.Integer({ minimum: 1 }),
-            error: ErrorSchema,
-            isFinal: Type.Boolean(),
-          },
-          closed,
-        ),
-        Type.Object(
-          { kind: Type.Literal('returned'), id: Id, attempt: Type.Integer({ minimum: 1 }) },
-          closed,
-        ),
-      ]),
-      { maxItems: 10_000 },
-    ),
-  },
-  closed,
-);
+const OneReportSchema = Type.Union([
+  // `agoMs`: how long ago; default 0.
+  Closed({ kind: Type.Literal('started'), ...ofAttempt, agoMs: Type.Optional(Elapsed) }),
+  Closed({ kind: Type.Literal('completed'), ...ofAttempt, result: Type.Unknown() }),
+  Closed({ kind: Type.Literal('failed'), ...ofAttempt, error: ErrorSchema, isFinal: Type.Boolean() }),
+  Closed({ kind: Type.Literal('returned'), ...ofAttempt }),
+]);
+export const ReportSchema = Closed({
+  incarnation: Id,
+  reports: Type.Array(OneReportSchema, { maxItems: 10_000 }),
+});
 export type ReportMessage = Shown<typeof ReportSchema>;
 
+const reason = Type.Optional(Text(1_024));
 const DecisionSchema = Type.Union([Type.Literal('approve'), Type.Literal('reject'), Type.Literal('abstain')]);
 /** A ballot of an agent or a person. The subject says whose it is. */
-export const BallotSchema = Type.Object(
-  { proposal: Id, decision: DecisionSchema, reason: Type.Optional(Text(1_024)) },
-  closed,
-);
+export const BallotSchema = Closed({ proposal: Id, decision: DecisionSchema, reason });
 export type BallotMessage = Static<typeof BallotSchema>;
 
 /** What the leader asks of an agent. Sent again until answered; twice is harmless. */
@@ -250,8 +204,7 @@ export const InboxSchema = Type.Union([
     to: Id,
     assign: Type.Array(
       Type.Object({
-        id: Id,
-        attempt: Type.Integer({ minimum: 1 }),
+        ...ofAttempt,
         fencingToken: Count,
         type: Name,
         payload: Type.Unknown(),
@@ -263,7 +216,7 @@ export const InboxSchema = Type.Union([
       }),
     ),
     /** Handlers to stop: cancelled, timed out, or not this agent's any more. */
-    abort: Type.Array(Type.Object({ id: Id, attempt: Type.Integer({ minimum: 1 }), reason: Text(255) })),
+    abort: Type.Array(Type.Object({ ...ofAttempt, reason: Text(255) })),
     vote: Type.Array(
       Type.Object({
         id: Id,
@@ -300,75 +253,60 @@ const people = {
   agents: Type.Optional(Type.Boolean()),
 };
 
-export const ProposeSchema = Type.Object(
-  {
-    type: Name,
-    description: Type.Optional(Text(4_096)),
-    data: Type.Optional(Type.Unknown()),
-    proposer: Type.Optional(Name),
-    quorum: Type.Optional(Type.Number({ exclusiveMinimum: 0, maximum: 1 })),
-    timeoutMs: Type.Optional(Ms(LONGEST_MS)),
-    weighting: Type.Optional(
-      Type.Union([Type.Literal('equal'), Type.Literal('health'), Type.Literal('priority')]),
-    ),
-    voters: Type.Optional(Names),
-    ...people,
-    key: Type.Optional(RetryKey),
-    idempotencyKey: Type.Optional(Key),
-  },
-  closed,
-);
+export const ProposeSchema = Closed({
+  type: Name,
+  description: Type.Optional(Text(4_096)),
+  data: Type.Optional(Type.Unknown()),
+  proposer: Type.Optional(Name),
+  quorum: Type.Optional(Type.Number({ exclusiveMinimum: 0, maximum: 1 })),
+  timeoutMs: Type.Optional(Ms(LONGEST_MS)),
+  weighting: Type.Optional(
+    Type.Union([Type.Literal('equal'), Type.Literal('health'), Type.Literal('priority')]),
+  ),
+  voters: Type.Optional(Names),
+  ...people,
+  key,
+  idempotencyKey,
+});
 export type ProposeMessage = Static<typeof ProposeSchema>;
 
-export const TaskSchema = Type.Object(
-  {
-    type: Name,
-    payload: Type.Optional(Type.Unknown()),
-    priority: Type.Optional(Type.Integer({ minimum: 1, maximum: 10 })),
-    requiredCapabilities: Type.Optional(Names),
-    target: Type.Optional(Text(1_024)),
-    maxRetries: Type.Optional(Type.Integer({ minimum: 0, maximum: 1_000 })),
-    runTimeoutMs: Type.Optional(Ms(LONGEST_MS)),
-    delayMs: Type.Optional(Ms(LONGEST_MS)),
-    idempotencyKey: Type.Optional(Key),
-    traceparent: Type.Optional(
-      Type.String({
-        pattern: TRACEPARENT_PATTERN,
-        description: 'the trace that it belongs to, as W3C Trace Context writes it',
-      }),
-    ),
-    approval: Type.Optional(
-      Type.Object(
-        {
-          type: Type.Optional(Name),
-          description: Type.Optional(Text(4_096)),
-          quorum: Type.Optional(Type.Number({ exclusiveMinimum: 0, maximum: 1 })),
-          timeoutMs: Type.Optional(Ms(LONGEST_MS)),
-          ...people,
-        },
-        closed,
-      ),
-    ),
-  },
-  closed,
-);
+export const TaskSchema = Closed({
+  type: Name,
+  payload: Type.Optional(Type.Unknown()),
+  priority: Type.Optional(Type.Integer({ minimum: 1, maximum: 10 })),
+  requiredCapabilities: Type.Optional(Names),
+  target: Type.Optional(Text(1_024)),
+  maxRetries: Type.Optional(Type.Integer({ minimum: 0, maximum: 1_000 })),
+  runTimeoutMs: Type.Optional(Ms(LONGEST_MS)),
+  delayMs: Type.Optional(Ms(LONGEST_MS)),
+  idempotencyKey,
+  traceparent: Type.Optional(
+    Type.String({
+      pattern: TRACEPARENT_PATTERN,
+      description: 'the trace that it belongs to, as W3C Trace Context writes it',
+    }),
+  ),
+  approval: Type.Optional(
+    Closed({
+      type: Type.Optional(Name),
+      description: Type.Optional(Text(4_096)),
+      quorum: Type.Optional(Type.Number({ exclusiveMinimum: 0, maximum: 1 })),
+      timeoutMs: Type.Optional(Ms(LONGEST_MS)),
+      ...people,
+    }),
+  ),
+});
 export type TaskMessage = Static<typeof TaskSchema>;
 
 /** One task, or a list of them under `tasks`: all or nothing. */
-export const SubmitManySchema = Type.Object(
-  {
-    tasks: Type.Array(TaskSchema, { minItems: 1 }),
-    key: Type.Optional(RetryKey),
-    idempotencyKey: Type.Optional(Key),
-  },
-  closed,
-);
+export const SubmitManySchema = Closed({
+  tasks: Type.Array(TaskSchema, { minItems: 1 }),
+  key,
+  idempotencyKey,
+});
 
 /** Somebody wants to see the live statecharts of these agents (default: of all) for so long (default 10 s). */
-export const WatchSchema = Type.Object(
-  { agents: Type.Optional(Names), forMs: Type.Optional(Ms(60_000)) },
-  closed,
-);
+export const WatchSchema = Closed({ agents: Type.Optional(Names), forMs: Type.Optional(Ms(60_000)) });
 
 /** Some events of one kind and one entry, as the leader tells them. */
 export const EventMessageSchema = Type.Object({
@@ -383,16 +321,13 @@ export const EventMessageSchema = Type.Object({
 export type EventMessage = Static<typeof EventMessageSchema>;
 
 /** `terms`: who led when, too. */
-export const StatusSchema = Type.Object({ terms: Type.Optional(Type.Boolean()) }, closed);
-export const ByIdSchema = Type.Object({ id: Id }, closed);
+export const StatusSchema = Closed({ terms: Type.Optional(Type.Boolean()) });
+export const ByIdSchema = Closed({ id: Id });
 /** A change of one thing, told from its own repeats by the key. */
-export const ChangeSchema = Type.Object({ id: Id, key: Type.Optional(RetryKey) }, closed);
+export const ChangeSchema = Closed({ id: Id, key });
 export type ChangeMessage = Static<typeof ChangeSchema>;
 /** An order to the leader about one agent. `reason` stands in the ledger. */
-export const OrderSchema = Type.Object(
-  { id: Text(127), reason: Type.Optional(Text(1_024)), key: Type.Optional(RetryKey) },
-  closed,
-);
+export const OrderSchema = Closed({ id: Text(127), reason, key });
 export type OrderMessage = Static<typeof OrderSchema>;
 /** Which tasks. */
 const taskFilter = {
@@ -406,31 +341,25 @@ const taskFilter = {
   text: Type.Optional(Type.String({ minLength: 1, maxLength: 255 })),
 };
 /** A change of all tasks that fit, in steps: SPEC T28. `src/runtime/reads/selection.ts` says what goes together. */
-export const BulkSchema = Type.Object(
-  {
-    ids: Type.Optional(Type.Array(Id, { minItems: 1, maxItems: 1_000 })),
-    ...taskFilter,
-    /** Code of the error with which the task failed. */
-    code: Type.Optional(Type.String({ minLength: 1, maxLength: 255 })),
-    /** In place of a filter: every task. */
-    all: Type.Optional(Type.Literal(true)),
-    /** Only counts them. */
-    dryRun: Type.Optional(Type.Boolean()),
-    /** What an entry after this one changed is left alone. */
-    before: Type.Optional(Count),
-    key: Type.Optional(RetryKey),
-  },
-  closed,
-);
+export const BulkSchema = Closed({
+  ids: Type.Optional(Type.Array(Id, { minItems: 1, maxItems: 1_000 })),
+  ...taskFilter,
+  /** Code of the error with which the task failed. */
+  code: Type.Optional(Type.String({ minLength: 1, maxLength: 255 })),
+  /** In place of a filter: every task. */
+  all: Type.Optional(Type.Literal(true)),
+  /** Only counts them. */
+  dryRun: Type.Optional(Type.Boolean()),
+  /** What an entry after this one changed is left alone. */
+  before: Type.Optional(Count),
+  key,
+});
 export type BulkMessage = Static<typeof BulkSchema>;
-export const OutcomesSchema = Type.Object(
-  {
-    ids: Type.Array(Id, { maxItems: 1_000 }),
-    /** Waits until some of them have ended, at most so long; then the answer lists only those that have. */
-    waitMs: Type.Optional(Ms(60_000)),
-  },
-  closed,
-);
+export const OutcomesSchema = Closed({
+  ids: Type.Array(Id, { maxItems: 1_000 }),
+  /** Waits until some of them have ended, at most so long; then the answer lists only those that have. */
+  waitMs: Type.Optional(Ms(60_000)),
+});
 /** Which part of a list: `skip` is for its beginning, `cursor` for what follows. */
 const page = {
   skip: Type.Optional(Count),
@@ -439,39 +368,31 @@ const page = {
   cursor: Type.Optional(Text(64)),
 };
 const order = Type.Optional(Type.Enum(['oldest', 'newest']));
-export const TasksSchema = Type.Object(
-  {
-    ...taskFilter,
-    /** `open`: all that have not ended. */
-    status: Type.Optional(Type.Enum([...taskStatuses, 'open'])),
-    order,
-    ...page,
-  },
-  closed,
-);
+export const TasksSchema = Closed({
+  ...taskFilter,
+  /** `open`: all that have not ended. */
+  status: Type.Optional(Type.Enum([...taskStatuses, 'open'])),
+  order,
+  ...page,
+});
 export type TasksQuery = Static<typeof TasksSchema>;
-export const ProposalsSchema = Type.Object(
-  { status: Type.Optional(Type.Enum([...proposalStatuses])), order, ...page },
-  closed,
-);
+export const ProposalsSchema = Closed({
+  status: Type.Optional(Type.Enum([...proposalStatuses])),
+  order,
+  ...page,
+});
 export type ProposalsQuery = Static<typeof ProposalsSchema>;
-export const VoteSchema = Type.Object(
-  { proposal: Id, voter: Name, decision: DecisionSchema, reason: Type.Optional(Text(1_024)) },
-  closed,
-);
-export const AgentsSchema = Type.Object(
-  {
-    state: Type.Optional(Type.Enum([...memberStates])),
-    capability: Type.Optional(Name),
-    /** In its id, a capability, or a label as `zone:lon`. */
-    text: Type.Optional(Text(255)),
-    /** Whether all its slots are in use. */
-    full: Type.Optional(Type.Boolean()),
-    /** Else by id. `best`: the highest score of those that may lead. */
-    first: Type.Optional(Type.Enum(['troubled', 'best'])),
-    ...page,
-  },
-  closed,
-);
+export const VoteSchema = Closed({ proposal: Id, voter: Name, decision: DecisionSchema, reason });
+export const AgentsSchema = Closed({
+  state: Type.Optional(Type.Enum([...memberStates])),
+  capability: Type.Optional(Name),
+  /** In its id, a capability, or a label as `zone:lon`. */
+  text: Type.Optional(Text(255)),
+  /** Whether all its slots are in use. */
+  full: Type.Optional(Type.Boolean()),
+  /** Else by id. `best`: the highest score of those that may lead. */
+  first: Type.Optional(Type.Enum(['troubled', 'best'])),
+  ...page,
+});
 export type AgentsQuery = Static<typeof AgentsSchema>;
-export const NothingSchema = Type.Object({}, closed);
+export const NothingSchema = Closed({});

@@ -12,6 +12,8 @@ import {
   BulkSchema,
   ByIdSchema,
   ChangeSchema,
+  Count,
+  Id,
   NothingSchema,
   OrderSchema,
   OutcomesSchema,
@@ -44,8 +46,6 @@ export interface Verb {
   readonly isRead?: true;
 }
 
-const Count = Type.Integer({ minimum: 0 });
-const Id = Type.String({ minLength: 1, maxLength: 63 });
 const IdSchema = Type.Object({ id: Id });
 
 /** `isDone`: no further step would find a task. */
