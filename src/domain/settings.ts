@@ -8,45 +8,12 @@ import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN } from './pace.ts';
 import { DECIDED_BYTES_PARTS, slackOf } from './retention.ts';
 
 /** What each means: docs/reference/limits.md. Numbers of the units there; names in `Ms` are milliseconds. */
-export interface Settings {
-  readonly heartbeatIntervalMs: number;
-  readonly heartbeatsPerSecondMax: number;
-  readonly deadAfterIntervals: number;
-  readonly unreachableMs: number;
-  readonly probeIntervalMs: number;
-  readonly leaderSilenceMs: number;
-  readonly appendTimeoutMs: number;
-  readonly appendResignReplicatedMs: number;
-  readonly standbysMax: number;
-  readonly preemptMargin: number;
-  readonly preemptTenureMs: number;
-
-  readonly maxRetries: number;
-  readonly retryBackoffMs: number;
-  readonly payloadBytesMax: number;
-  readonly tasksMax: number;
-  readonly keptBytesMax: number;
-  readonly endedTasksMax: number;
-  readonly endedTasksMs: number;
-  readonly idempotencyWindowMs: number;
-  readonly requestKeysMax: number;
-  readonly membersMax: number;
-  readonly proposalsOpenMax: number;
-  readonly quorum: number;
-  readonly proposalTimeoutMs: number;
-  readonly forgetMembersMs: number;
-
-  readonly entryBytesMax: number;
-  readonly snapshotEntries: number;
-  readonly snapshotLookMs: number;
-  readonly ledgerKeptMs: number;
-  readonly leaveGraceMs: number;
-}
+export type Settings = Readonly<typeof defaults>;
 
 /** Those that are given; the others have their defaults. */
 export type GivenSettings = { readonly [Name in keyof Settings]?: Settings[Name] | undefined };
 
-export const defaultSettings: Settings = {
+const defaults = {
   heartbeatIntervalMs: 1_000,
   heartbeatsPerSecondMax: 500,
   deadAfterIntervals: 5,
@@ -78,6 +45,7 @@ export const defaultSettings: Settings = {
   ledgerKeptMs: 86_400_000,
   leaveGraceMs: 10_000,
 };
+export const defaultSettings: Settings = defaults;
 
 /** Time for a leaving agent's last messages, each of which may have to be repeated. */
 const GOODBYE_MS = 2_000;
@@ -107,7 +75,7 @@ export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> =
       values[name] = value;
     }
   }
-  const settings = values as unknown as Settings;
+  const settings = values as Settings;
   problems.push(...relations(settings));
   if (problems.length > 0) throw invalidFields(problems);
   return settings;

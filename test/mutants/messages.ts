@@ -12,8 +12,8 @@ export const messages: readonly Mutant[] = [
     rule: '4, roots',
     breaks: 'inboxes lie where watchers listen: who is gone is taken for one that is silent',
     file: 'src/wire/subjects.ts',
-    find: 'inbox: (id) => `_conclave.${fleet}.inbox.${id}`,',
-    replace: 'inbox: (id) => `conclave.${fleet}.inbox.${id}`,',
+    find: 'inbox: (id: AgentId) => `_conclave.${fleet}.inbox.${id}`,',
+    replace: 'inbox: (id: AgentId) => `conclave.${fleet}.inbox.${id}`,',
     tests: of(
       'unit/wire/subjects',
       'what relies on “no responders” is under the private root, and nothing else is',

@@ -1,54 +1,35 @@
 /** The questions that a reader of any moment answers, by name: they can be asked in one thread and answered in another. */
-import type { ExplanationView } from '../../../wire/explanation.ts';
-import type { TermView } from '../../../wire/history.ts';
 import type { AgentsQuery, ProposalsQuery, TasksQuery } from '../../../wire/messages.ts';
-import type { OverviewView } from '../../../wire/overview.ts';
-import type {
-  AgentsPage,
-  AgentView,
-  ProposalsPage,
-  ProposalView,
-  StatusView,
-  TasksPage,
-  TaskView,
-} from '../../../wire/views.ts';
 import type { Queries } from '../queries.ts';
 
-/** What each is asked with, and answers: plain data. Null for an id: there is none, or was none then. */
-export interface Looks {
-  readonly status: { readonly asked: null; readonly answer: StatusView };
-  readonly overview: { readonly asked: null; readonly answer: OverviewView };
-  readonly election: { readonly asked: null; readonly answer: ElectionLook };
-  readonly task: { readonly asked: string; readonly answer: TaskView | null };
-  readonly explanation: { readonly asked: string; readonly answer: ExplanationView | null };
-  readonly tasks: { readonly asked: TasksQuery; readonly answer: TasksPage };
-  readonly agent: { readonly asked: string; readonly answer: AgentView | null };
-  readonly agents: { readonly asked: AgentsQuery; readonly answer: AgentsPage };
-  readonly proposal: { readonly asked: string; readonly answer: ProposalView | null };
-  readonly proposals: { readonly asked: ProposalsQuery; readonly answer: ProposalsPage };
-}
+/** Each is asked with plain data, and answers with plain data. Null for an id: there is none, or was none then. */
+const questions = {
+  status: (queries: Queries, _: null) => queries.status(),
+  overview: (queries: Queries, _: null) => queries.overview(),
+  election: (queries: Queries, _: null) => ({ status: queries.status(), terms: queries.terms() }) as const,
+  task: (queries: Queries, id: string) => queries.task(id),
+  explanation: (queries: Queries, id: string) => queries.explain(id),
+  tasks: (queries: Queries, query: TasksQuery) => queries.tasks(query),
+  agent: (queries: Queries, id: string) => queries.agent(id),
+  agents: (queries: Queries, query: AgentsQuery) => queries.agents(query),
+  proposal: (queries: Queries, id: string) => queries.proposal(id),
+  proposals: (queries: Queries, query: ProposalsQuery) => queries.proposals(query),
+};
 
-export interface ElectionLook {
-  readonly status: StatusView;
-  readonly terms: readonly TermView[];
-}
+type Questions = typeof questions;
+export type LookName = keyof Questions;
+export type Looks = {
+  readonly [L in LookName]: {
+    readonly asked: Parameters<Questions[L]>[1];
+    readonly answer: ReturnType<Questions[L]>;
+  };
+};
+export type ElectionLook = Looks['election']['answer'];
 
-export type LookName = keyof Looks;
-
+/** The same table, in the form in which the compiler ties each name to its answer. */
 const looks: {
   readonly [L in LookName]: (queries: Queries, asked: Looks[L]['asked']) => Looks[L]['answer'];
-} = {
-  status: (queries) => queries.status(),
-  overview: (queries) => queries.overview(),
-  election: (queries) => ({ status: queries.status(), terms: queries.terms() }),
-  task: (queries, id) => queries.task(id),
-  explanation: (queries, id) => queries.explain(id),
-  tasks: (queries, query) => queries.tasks(query),
-  agent: (queries, id) => queries.agent(id),
-  agents: (queries, query) => queries.agents(query),
-  proposal: (queries, id) => queries.proposal(id),
-  proposals: (queries, query) => queries.proposals(query),
-};
+} = questions;
 
 export function look<L extends LookName>(
   queries: Queries,
