@@ -1,20 +1,11 @@
 /** How ledger events change members. */
 import { assert, assertNever, present } from './assert.ts';
-import type { EventOf } from './events.ts';
+import type { EventAbout } from './events.ts';
 import { countsAsFailure } from './running-alone.ts';
 import { isEnded, partsOfKey, type FleetState, type Member, type MemberStatus } from './state.ts';
 import { follow, type Chart } from './transitions.ts';
 
-export type MemberEvent = EventOf<
-  | 'member.joined'
-  | 'member.updated'
-  | 'member.draining'
-  | 'member.resumed'
-  | 'member.left'
-  | 'member.died'
-  | 'member.forgotten'
-  | 'member.removed'
->;
+export type MemberEvent = EventAbout<'member'>;
 
 export function applyMember(state: FleetState, event: MemberEvent, chart: Chart): void {
   const known = state.members.get(event.id);

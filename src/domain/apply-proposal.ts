@@ -1,11 +1,11 @@
 /** How ledger events change proposals. */
 import { assert, assertNever, present } from './assert.ts';
 import { ballotBytes, proposalBytes } from './bytes.ts';
-import type { EventOf } from './events.ts';
+import type { EventAbout, EventOf } from './events.ts';
 import { isGate, type Ballot, type FleetState, type ProposalStatus } from './state.ts';
 import { follow, type Chart, type EventGuards } from './transitions.ts';
 
-export type ProposalEvent = EventOf<'proposal.opened' | 'ballot.cast' | 'proposal.decided'>;
+export type ProposalEvent = EventAbout<'proposal'>;
 
 export const proposalGuards = {
   isApproved: (event: EventOf<'proposal.decided'>) => event.outcome === 'approved',

@@ -1,7 +1,7 @@
 /** How ledger events change tasks, and the slots that their attempts take. */
 import { assertNever, InvariantBroken, present } from './assert.ts';
 import { bytesWithGate, taskBytes, valueBytes, valuesIn } from './bytes.ts';
-import type { AttemptEnd, EventOf, Loss, TaskError } from './events.ts';
+import type { AttemptEnd, EventAbout, EventOf, Loss, TaskError } from './events.ts';
 import { countsAsFailure, isItsOwn, mustRunAlone } from './running-alone.ts';
 import {
   attemptKey,
@@ -16,21 +16,7 @@ import {
 } from './state.ts';
 import { follow, type Chart, type EventGuards } from './transitions.ts';
 
-export type TaskEvent = EventOf<
-  | 'task.submitted'
-  | 'task.approved'
-  | 'task.due'
-  | 'task.assigned'
-  | 'task.started'
-  | 'task.completed'
-  | 'task.attemptFailed'
-  | 'task.attemptLost'
-  | 'task.attemptReturned'
-  | 'task.failed'
-  | 'task.cancelling'
-  | 'task.cancelled'
-  | 'task.retried'
->;
+export type TaskEvent = EventAbout<'task'>;
 
 /** Attempts remembered per task, oldest dropped. */
 const ATTEMPTS_KEPT_MAX = 100;

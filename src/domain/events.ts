@@ -140,137 +140,96 @@ export interface Asked {
   readonly reason?: string;
 }
 
-export type LedgerEvent =
-  | {
-      readonly type: 'term.started';
-      readonly cause: ElectionCause;
-      readonly candidates: readonly Candidate[];
-      /** From the suspicion or request until the claim was sent. */
-      readonly durationMs: number;
-      /** How long nobody led, as far as who won can know: since the last sign that somebody did. */
-      readonly vacancyMs: number;
-      /** Who asked for the election while nobody led. A leader that is asked for one says so in its handover. */
-      readonly by?: string;
-    }
-  /** `by`: who asked for an election. */
-  | { readonly type: 'term.handedOver'; readonly reason: HandoverReason; readonly by?: string }
-  | {
-      readonly type: 'member.joined';
-      readonly id: AgentId;
-      readonly incarnation: Incarnation;
-      readonly profile: Profile;
-      /** It was taken for dead and lives: `task/attempt` of what it had then. Those losses were none. */
-      readonly survived?: readonly string[];
-    }
-  | { readonly type: 'member.updated'; readonly id: AgentId; readonly profile: Profile }
-  | ({ readonly type: 'member.draining'; readonly id: AgentId } & Asked)
-  | ({ readonly type: 'member.resumed'; readonly id: AgentId } & Asked)
-  | { readonly type: 'member.left'; readonly id: AgentId }
-  | { readonly type: 'member.died'; readonly id: AgentId; readonly reason: string }
-  | { readonly type: 'member.forgotten'; readonly id: AgentId }
-  /** By hand. What of it was still there has died; this process cannot join again until then. */
-  | ({
-      readonly type: 'member.removed';
-      readonly id: AgentId;
-      readonly incarnation: Incarnation;
-      readonly refusedUntil: number;
-    } & Asked)
-  | { readonly type: 'request.accepted'; readonly request: RequestKey; readonly tasks: IdRuns<TaskId> }
-  | {
-      readonly type: 'task.submitted';
-      readonly task: TaskSpec;
-      readonly key?: RequestKey;
-      readonly by?: string;
-    }
-  | { readonly type: 'task.approved'; readonly id: TaskId; readonly notBefore: number | null }
-  | { readonly type: 'task.due'; readonly id: TaskId }
-  | {
-      readonly type: 'task.assigned';
-      readonly id: TaskId;
-      readonly agent: AgentId;
-      readonly attempt: number;
-    }
-  /** Said of an attempt that runs for a while, has a time limit, or was lost (ADR 0023). */
-  | {
-      readonly type: 'task.started';
-      readonly id: TaskId;
-      readonly attempt: number;
-      /** Ledger time at which it began; not there: that of the entry. */
-      readonly since?: number;
-    }
-  | {
-      readonly type: 'task.completed';
-      readonly id: TaskId;
-      readonly attempt: number;
-      readonly result: unknown;
-    }
-  /** This attempt failed or ran too long; another follows at `retryAt`. */
-  | {
-      readonly type: 'task.attemptFailed';
-      readonly id: TaskId;
-      readonly attempt: number;
-      readonly end: 'failed' | 'timedOut';
-      readonly error: TaskError;
-      readonly retryAt: number;
-      /** The handler has not returned yet and keeps its slot. */
-      readonly lingers: boolean;
-    }
-  /** Its agent is gone; the task waits for another. Counts as a failure if it had started and was `alone` or `forgotten`. */
-  | {
-      readonly type: 'task.attemptLost';
-      readonly id: TaskId;
-      readonly attempt: number;
-      readonly reason: string;
-      readonly loss: Loss;
-    }
-  /** Its agent gave it back before or while running it; does not count as an attempt. */
-  | { readonly type: 'task.attemptReturned'; readonly id: TaskId; readonly attempt: number }
-  /** A handler that outlived its attempt has returned: its slot is free. */
-  | {
-      readonly type: 'attempt.released';
-      readonly id: TaskId;
-      readonly attempt: number;
-      readonly agent: AgentId;
-    }
-  /** No further attempt: retries exhausted, told not to retry, or not approved. */
-  | {
-      readonly type: 'task.failed';
-      readonly id: TaskId;
-      readonly end: 'failed' | 'timedOut' | 'lost' | null;
-      readonly error: TaskError;
-      readonly lingers: boolean;
-    }
-  | ({ readonly type: 'task.cancelling'; readonly id: TaskId } & Asked)
-  | ({ readonly type: 'task.cancelled'; readonly id: TaskId } & Asked)
-  | ({ readonly type: 'task.retried'; readonly id: TaskId } & Asked)
-  /** They had ended, and are kept no longer. */
-  | { readonly type: 'tasks.dropped'; readonly ids: readonly TaskId[] }
-  /** `id`: what is held back, as `pauses.ts` names it. */
-  | ({ readonly type: 'work.paused'; readonly id: string } & Asked)
-  | ({ readonly type: 'work.resumed'; readonly id: string } & Asked)
-  | {
-      readonly type: 'proposal.opened';
-      readonly proposal: ProposalSpec;
-      readonly key?: RequestKey;
-      /** Who sent it. The `proposer` is whatever name the sender gave. */
-      readonly by?: string;
-    }
-  | {
-      readonly type: 'ballot.cast';
-      readonly id: ProposalId;
-      readonly voter: string;
-      /** The voter is one of the proposal's people, not of its electorate. */
-      readonly isPerson: boolean;
-      readonly decision: Decision;
-      readonly reason: string | null;
-      /** Who sent it, if that was not the voter. */
-      readonly by?: string;
-    }
-  | { readonly type: 'proposal.decided'; readonly id: ProposalId; readonly outcome: ProposalOutcome }
-  /** They were decided, and are kept no longer. */
-  | { readonly type: 'proposals.dropped'; readonly ids: readonly ProposalId[] };
+type OfMember = { readonly id: AgentId };
+type OfTask = { readonly id: TaskId };
+type OfAttempt = { readonly id: TaskId; readonly attempt: number };
 
-export type EventType = LedgerEvent['type'];
+/** What each event says beside its `type`. */
+interface EventFields {
+  'term.started': {
+    readonly cause: ElectionCause;
+    readonly candidates: readonly Candidate[];
+    /** From the suspicion or request until the claim was sent. */
+    readonly durationMs: number;
+    /** How long nobody led, as far as who won can know: since the last sign that somebody did. */
+    readonly vacancyMs: number;
+    /** Who asked for the election while nobody led. A leader that is asked for one says so in its handover. */
+    readonly by?: string;
+  };
+  /** `by`: who asked for an election. */
+  'term.handedOver': { readonly reason: HandoverReason; readonly by?: string };
+  'member.joined': OfMember & {
+    readonly incarnation: Incarnation;
+    readonly profile: Profile;
+    /** It was taken for dead and lives: `task/attempt` of what it had then. Those losses were none. */
+    readonly survived?: readonly string[];
+  };
+  'member.updated': OfMember & { readonly profile: Profile };
+  'member.draining': OfMember & Asked;
+  'member.resumed': OfMember & Asked;
+  'member.left': OfMember;
+  'member.died': OfMember & { readonly reason: string };
+  'member.forgotten': OfMember;
+  /** By hand. What of it was still there has died; this process cannot join again until then. */
+  'member.removed': OfMember & Asked & { readonly incarnation: Incarnation; readonly refusedUntil: number };
+  'request.accepted': { readonly request: RequestKey; readonly tasks: IdRuns<TaskId> };
+  'task.submitted': { readonly task: TaskSpec; readonly key?: RequestKey; readonly by?: string };
+  'task.approved': OfTask & { readonly notBefore: number | null };
+  'task.due': OfTask;
+  'task.assigned': OfAttempt & { readonly agent: AgentId };
+  /** Said of an attempt that runs for a while, has a time limit, or was lost (ADR 0023). */
+  'task.started': OfAttempt & {
+    /** Ledger time at which it began; not there: that of the entry. */
+    readonly since?: number;
+  };
+  'task.completed': OfAttempt & { readonly result: unknown };
+  /** This attempt failed or ran too long; another follows at `retryAt`. */
+  'task.attemptFailed': OfAttempt & {
+    readonly end: 'failed' | 'timedOut';
+    readonly error: TaskError;
+    readonly retryAt: number;
+    /** The handler has not returned yet and keeps its slot. */
+    readonly lingers: boolean;
+  };
+  /** Its agent is gone; the task waits for another. Counts as a failure if it had started and was `alone` or `forgotten`. */
+  'task.attemptLost': OfAttempt & { readonly reason: string; readonly loss: Loss };
+  /** Its agent gave it back before or while running it; does not count as an attempt. */
+  'task.attemptReturned': OfAttempt;
+  /** A handler that outlived its attempt has returned: its slot is free. */
+  'attempt.released': OfAttempt & { readonly agent: AgentId };
+  /** No further attempt: retries exhausted, told not to retry, or not approved. */
+  'task.failed': OfTask & {
+    readonly end: 'failed' | 'timedOut' | 'lost' | null;
+    readonly error: TaskError;
+    readonly lingers: boolean;
+  };
+  'task.cancelling': OfTask & Asked;
+  'task.cancelled': OfTask & Asked;
+  'task.retried': OfTask & Asked;
+  /** They had ended, and are kept no longer. */
+  'tasks.dropped': { readonly ids: readonly TaskId[] };
+  /** `id`: what is held back, as `pauses.ts` names it. */
+  'work.paused': { readonly id: string } & Asked;
+  'work.resumed': { readonly id: string } & Asked;
+  /** `by`: who sent it. The `proposer` is whatever name the sender gave. */
+  'proposal.opened': { readonly proposal: ProposalSpec; readonly key?: RequestKey; readonly by?: string };
+  'ballot.cast': {
+    readonly id: ProposalId;
+    readonly voter: string;
+    /** The voter is one of the proposal's people, not of its electorate. */
+    readonly isPerson: boolean;
+    readonly decision: Decision;
+    readonly reason: string | null;
+    /** Who sent it, if that was not the voter. */
+    readonly by?: string;
+  };
+  'proposal.decided': { readonly id: ProposalId; readonly outcome: ProposalOutcome };
+  /** They were decided, and are kept no longer. */
+  'proposals.dropped': { readonly ids: readonly ProposalId[] };
+}
+
+export type EventType = keyof EventFields;
+export type LedgerEvent = { [T in EventType]: { readonly type: T } & EventFields[T] }[EventType];
 export type EventOf<T extends EventType> = Extract<LedgerEvent, { readonly type: T }>;
 
 /**
@@ -318,11 +277,11 @@ interface EventRow {
   readonly says?: string;
 }
 
-type SaidByTable = {
-  [T in EventType]: (typeof eventTable)[T] extends { readonly says: string } ? T : never;
-}[EventType];
+/** The types of events whose row in the table is like this. */
+type TypesWith<Row> = { [T in EventType]: (typeof eventTable)[T] extends Row ? T : never }[EventType];
+export type EventAbout<What extends string> = EventOf<TypesWith<{ readonly about: What }>>;
 /** An event whose sentence is in the table. */
-export type OrderEvent = EventOf<SaidByTable>;
+export type OrderEvent = EventOf<TypesWith<{ readonly says: string }>>;
 
 export function isOrder(event: LedgerEvent): event is OrderEvent {
   return 'says' in eventTable[event.type];

@@ -5,6 +5,7 @@
  * A tone says who should look. `plain`: it happens all the time. `good`: worth knowing, and nobody has to do anything.
  * `warn`: the fleet copes with it. `bad`: something is lost, or needs somebody.
  */
+import type { MemberEvent } from '../../domain/apply-member.ts';
 import { duration } from '../../domain/duration.ts';
 import {
   eventTable,
@@ -143,9 +144,7 @@ function ordered(event: OrderEvent): Said {
   };
 }
 
-type MemberEvent = Exclude<Extract<LedgerEvent, { readonly type: `member.${string}` }>, OrderEvent>;
-
-function memberLine(event: MemberEvent): Omit<Said, 'about'> {
+function memberLine(event: Exclude<MemberEvent, OrderEvent>): Omit<Said, 'about'> {
   const { id } = event;
   switch (event.type) {
     case 'member.joined': {

@@ -7,6 +7,7 @@
  * its entry names it everywhere. They may differ where the state has forgotten: see `recoveries.ts`. That a task or a
  * proposal is kept no longer is not told: it ended before, and that was.
  */
+import type { TaskEvent } from '../../domain/apply-task.ts';
 import {
   eventTable,
   memberOf,
@@ -35,7 +36,6 @@ export interface Told {
 }
 
 type OutcomeEvent = EventOf<'task.completed' | 'task.failed' | 'task.cancelled'>;
-type TaskEvent = Extract<LedgerEvent, { readonly type: `task.${string}` }>;
 
 export class PublicEvents {
   readonly #state: () => FleetState;
