@@ -5,7 +5,7 @@ import { given } from '../domain/fields.ts';
 import type { BulkChange } from '../domain/decide-bulk.ts';
 import { invalidField } from '../domain/errors.ts';
 import type { BulkOptions, BulkResult, Fleet, TaskSelection } from '../index.ts';
-import { taskStatuses } from '../wire/states.ts';
+import { taskStatuses } from '../domain/statuses.ts';
 import { printAnswer, remark } from './output.ts';
 import { integer, name, oneOf, text } from './values.ts';
 

@@ -17,27 +17,22 @@ import {
 } from './events.ts';
 import { broken, Fields } from './fields.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
-import {
-  emptyState,
-  type Attempt,
-  type Ballot,
-  type Leadership,
-  type Member,
-  type MemberStatus,
-  type Proposal,
-  type ProposalStatus,
-  type Remembered,
-  type Removed,
-  type Task,
-  type TaskStatus,
-  type Term,
+import type {
+  Attempt,
+  Ballot,
+  Leadership,
+  Member,
+  MemberStatus,
+  Proposal,
+  Remembered,
+  Removed,
+  Task,
+  Term,
 } from './state.ts';
+import { proposalStatuses, taskStatuses } from './statuses.ts';
 
 export type Row = readonly unknown[];
 
-const { counts } = emptyState();
-const taskStatuses = Object.keys(counts.tasks) as TaskStatus[];
-const proposalStatuses = Object.keys(counts.proposals) as ProposalStatus[];
 const memberStatuses: readonly MemberStatus[] = ['alive', 'draining', 'dead', 'left'];
 
 const TASK_FIELDS = 22;

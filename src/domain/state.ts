@@ -22,18 +22,10 @@ import type {
 import { IdMap, IdSet } from './id-map.ts';
 import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
+import { proposalStatuses, taskStatuses, zeroFor, type memberStates } from './statuses.ts';
 
-export type MemberStatus = 'alive' | 'suspect' | 'draining' | 'dead' | 'left';
-export type TaskStatus =
-  | 'awaiting_approval'
-  | 'scheduled'
-  | 'pending'
-  | 'assigned'
-  | 'running'
-  | 'cancelling'
-  | 'completed'
-  | 'failed'
-  | 'cancelled';
+export type MemberStatus = (typeof memberStates)[number];
+export type TaskStatus = (typeof taskStatuses)[number];
 export type EndStatus = Extract<TaskStatus, 'completed' | 'failed' | 'cancelled'>;
 export type ProposalStatus = 'open' | ProposalOutcome;
 
@@ -266,19 +258,9 @@ export function emptyState(): FleetState {
     tasksCreated: 0,
     proposalsCreated: 0,
     counts: {
-      tasks: {
-        awaiting_approval: 0,
-        scheduled: 0,
-        pending: 0,
-        assigned: 0,
-        running: 0,
-        cancelling: 0,
-        completed: 0,
-        failed: 0,
-        cancelled: 0,
-      },
+      tasks: zeroFor(taskStatuses),
       tasksByType: new Map(),
-      proposals: { open: 0, approved: 0, rejected: 0, expired: 0, withdrawn: 0 },
+      proposals: zeroFor(proposalStatuses),
       outcomes: { completed: 0, failed: 0, cancelled: 0 },
       decisions: { approved: 0, rejected: 0, expired: 0, withdrawn: 0 },
       retriedByHand: 0,

@@ -6,7 +6,7 @@ import { Type, type Static } from './schema.ts';
 import { encodings, type Profile } from '../domain/events.ts';
 import { NAME_PATTERN } from '../domain/ids.ts';
 import { HEARTBEAT_MS_MAX } from '../domain/pace.ts';
-import { memberStates, proposalStatuses, taskStatuses } from './states.ts';
+import { memberStates, proposalStatuses, taskStatuses } from '../domain/statuses.ts';
 import { Closed, closed, PAGE_ITEMS_MAX, type Shown } from './views.ts';
 
 /** W3C Trace Context: version, trace, parent and flags. */

@@ -4,7 +4,7 @@
  */
 import { Type, type Static } from './schema.ts';
 import { durabilityWords, fsyncPolicies, fsyncSources } from '../domain/durability.ts';
-import { memberStates, proposalStatuses, taskStatuses } from './states.ts';
+import { memberStates, proposalStatuses, taskStatuses } from '../domain/statuses.ts';
 
 /** What a schema admits, to read only. */
 export type Shown<S extends Type.TSchema> = Frozen<Static<S>>;

@@ -5,7 +5,7 @@ import type { TaskId } from '../../src/domain/ids.ts';
 import type { FleetState, Task } from '../../src/domain/state.ts';
 import { Catalog, ordinalIn, type CatalogFilter } from '../../src/runtime/reads/catalog.ts';
 import type { Slice } from '../../src/runtime/reads/page.ts';
-import { proposalStatuses, taskStatuses } from '../../src/wire/states.ts';
+import { proposalStatuses, taskStatuses } from '../../src/domain/statuses.ts';
 import { Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
 import { tell } from './queries-stage.ts';

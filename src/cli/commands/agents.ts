@@ -3,7 +3,7 @@ import { given } from '../../domain/fields.ts';
 import { duration } from '../../domain/duration.ts';
 import type { Command } from 'commander';
 import type { AgentFilter, AgentView } from '../../index.ts';
-import { memberStates } from '../../wire/states.ts';
+import { memberStates } from '../../domain/statuses.ts';
 import { withFleet } from '../fleet-connection.ts';
 import { colors, printAnswer, rounded, tableOf, type Cell } from '../output.ts';
 import { sharedOptionsOf } from '../shared-options.ts';

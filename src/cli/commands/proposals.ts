@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { given } from '../../domain/fields.ts';
 import type { ProposalFilter, ProposalView } from '../../index.ts';
-import { proposalStatuses } from '../../wire/states.ts';
+import { proposalStatuses } from '../../domain/statuses.ts';
 import { withFleet } from '../fleet-connection.ts';
 import { ago, clipped, countsOf, onward, printAnswer, tableOf, type Cell } from '../output.ts';
 import { proposalText } from '../proposal-text.ts';

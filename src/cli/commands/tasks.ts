@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import type { ErrorCause } from '../../domain/events.ts';
 import { errorText } from '../../domain/error-text.ts';
 import type { TaskFilter, TaskView } from '../../index.ts';
-import { taskStatuses } from '../../wire/states.ts';
+import { taskStatuses } from '../../domain/statuses.ts';
 import { withFleet } from '../fleet-connection.ts';
 import {
   ago,

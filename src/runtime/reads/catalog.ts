@@ -15,7 +15,7 @@ import {
   type Task,
   type TaskStatus,
 } from '../../domain/state.ts';
-import { taskStatuses } from '../../wire/states.ts';
+import { taskStatuses } from '../../domain/statuses.ts';
 import { pageOf, positionsIn, search, type Found, type Slice } from './page.ts';
 
 export interface CatalogFilter {

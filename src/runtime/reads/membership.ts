@@ -3,7 +3,7 @@
  * comes and goes with the clock and not with entries; a fleet has thousands of members at most.
  */
 import type { AgentId } from '../../domain/ids.ts';
-import type { MemberStatus } from '../../domain/state.ts';
+import { memberStates, zeroFor } from '../../domain/statuses.ts';
 import type { StatusView } from '../../wire/views.ts';
 import { loadOf, type Seen } from './views.ts';
 
@@ -17,7 +17,7 @@ export interface Membership {
 
 /** Who has not said how healthy it is counts as healthy. */
 export function membershipOf(members: Iterable<Seen>): Membership {
-  const counts: Record<MemberStatus, number> = { alive: 0, suspect: 0, draining: 0, dead: 0, left: 0 };
+  const counts = zeroFor(memberStates);
   const suspects: AgentId[] = [];
   const deaf: AgentId[] = [];
   const dead: AgentId[] = [];

@@ -14,7 +14,7 @@ import type { ExplanationView } from '../../wire/explanation.ts';
 import type { TermView } from '../../wire/history.ts';
 import type { AgentsQuery, ProposalsQuery, TasksQuery } from '../../wire/messages.ts';
 import type { OverviewView } from '../../wire/overview.ts';
-import { memberStates } from '../../wire/states.ts';
+import { memberStates } from '../../domain/statuses.ts';
 import type {
   AgentsPage,
   AgentView,

@@ -12,3 +12,8 @@ export const taskStatuses = [
 ] as const;
 export const proposalStatuses = ['open', 'approved', 'rejected', 'expired', 'withdrawn'] as const;
 export const memberStates = ['alive', 'suspect', 'draining', 'dead', 'left'] as const;
+
+/** A count of 0 for each of them. */
+export function zeroFor<Status extends string>(statuses: readonly Status[]): Record<Status, number> {
+  return Object.fromEntries(statuses.map((status) => [status, 0])) as Record<Status, number>;
+}
