@@ -7,7 +7,8 @@
 import { present } from './assert.ts';
 import type { FleetState, KeptBytes, Proposal, Remembered, Task } from './state.ts';
 
-type Records = Omit<FleetState, 'bytes'>;
+/** The sums of bytes follow from it. */
+export type Records = Omit<FleetState, 'bytes'>;
 
 /** Ids, times and numbers of a record, with its place among what has ended. */
 const TASK_BYTES = 160;

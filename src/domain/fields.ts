@@ -11,13 +11,14 @@ export function broken(what: string): ConclaveError {
 export class Fields {
   readonly #values: readonly unknown[];
   readonly #what: string;
-  readonly #names: readonly string[] | null;
+  /** Name of its only field; null: its fields go by their places. */
+  readonly #name: string | null;
   #next = 0;
 
-  private constructor(values: readonly unknown[], what: string, names: readonly string[] | null) {
+  private constructor(values: readonly unknown[], what: string, name: string | null) {
     this.#values = values;
     this.#what = what;
-    this.#names = names;
+    this.#name = name;
   }
 
   /** Reads a list that must have exactly `length` fields. */
@@ -27,14 +28,10 @@ export class Fields {
     return new Fields(value, what, null);
   }
 
-  /** Reads an object's fields in the order of `names`. Its other fields are ignored. */
-  static named(value: unknown, names: readonly string[], what: string): Fields {
+  /** Reads an object's fields by name: `field('id').text()`. Its other fields are ignored. */
+  static named(value: unknown, what: string): (name: string) => Fields {
     if (!isRecord(value)) throw broken(`${what} is no object`);
-    return new Fields(
-      names.map((name) => value[name]),
-      what,
-      names,
-    );
+    return (name) => new Fields([value[name]], what, name);
   }
 
   any(): unknown {
@@ -53,12 +50,12 @@ export class Fields {
 
   number(): number {
     const value = this.any();
-    return typeof value === 'number' && Number.isFinite(value) ? value : this.#refuse('a number');
+    return isNumber(value) ? value : this.#refuse('a number');
   }
 
   numberOrNull(): number | null {
     const value = this.any();
-    return value === null ? null : this.#again().number();
+    return value === null || isNumber(value) ? value : this.#refuse('a number');
   }
 
   /** A whole number from 0. */
@@ -103,16 +100,12 @@ export class Fields {
     return value === null ? null : read(value);
   }
 
-  #again(): this {
-    this.#next -= 1;
-    return this;
-  }
-
   #refuse(wanted: string): never {
-    const at = this.#next - 1;
-    throw broken(`field ${this.#names?.[at] ?? at} of ${this.#what} is not ${wanted}`);
+    throw broken(`field ${this.#name ?? this.#next - 1} of ${this.#what} is not ${wanted}`);
   }
 }
+
+const isNumber = (value: unknown): value is number => Number.isFinite(value);
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);

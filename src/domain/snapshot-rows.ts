@@ -99,20 +99,9 @@ export function taskIn(row: unknown): Task {
 
 const ATTEMPT_FIELDS = 10;
 
-function attemptRow(attempt: Attempt): Row {
-  const { agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error } = attempt;
-  return [
-    attempt.attempt,
-    agent,
-    incarnation,
-    fencingToken,
-    assignedAt,
-    startedAt,
-    endedAt,
-    end,
-    loss,
-    error,
-  ];
+function attemptRow(of: Attempt): Row {
+  const { attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error } = of;
+  return [attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error];
 }
 
 function attemptIn(row: unknown): Attempt {
@@ -132,7 +121,8 @@ function attemptIn(row: unknown): Attempt {
 }
 
 function errorIn(value: unknown): TaskError {
-  Fields.named(value, ['message'], 'an error').text();
+  const field = Fields.named(value, 'an error');
+  field('message').text();
   return value as TaskError;
 }
 
@@ -163,30 +153,20 @@ export function memberIn(row: unknown): Member {
   };
 }
 
-const profileFields = [
-  'capabilities',
-  'priority',
-  'slots',
-  'electable',
-  'labels',
-  'handles',
-  'encoding',
-] as const;
-
 function profileIn(value: unknown): Profile {
-  const fields = Fields.named(value, profileFields, 'a profile');
+  const field = Fields.named(value, 'a profile');
   const { encoding } = value as Profile;
   return {
-    capabilities: fields.texts(),
-    priority: fields.number(),
-    slots: fields.count(),
-    electable: fields.flag(),
-    labels: fields.entries((text, name) => {
+    capabilities: field('capabilities').texts(),
+    priority: field('priority').number(),
+    slots: field('slots').count(),
+    electable: field('electable').flag(),
+    labels: field('labels').entries((text, name) => {
       if (typeof text !== 'string') throw broken(`label ${name} is not a text`);
       return text;
     }),
-    handles: fields.texts(),
-    ...(encoding === undefined ? {} : { encoding: fields.oneOf(encodings) }),
+    handles: field('handles').texts(),
+    ...(encoding === undefined ? {} : { encoding: field('encoding').oneOf(encodings) }),
   };
 }
 
@@ -298,8 +278,8 @@ export function removedIn(row: unknown): [Incarnation, Removed] {
 }
 
 export function leadershipIn(value: unknown): Leadership {
-  const fields = Fields.named(value, ['id', 'incarnation'], 'a leader');
-  return { id: fields.text() as AgentId, incarnation: fields.text() as Incarnation };
+  const field = Fields.named(value, 'a leader');
+  return { id: field('id').text() as AgentId, incarnation: field('incarnation').text() as Incarnation };
 }
 
 export function termRow({ term, leader, sequence, startedAt, cause, vacancyMs }: Term): Row {

@@ -5,7 +5,7 @@
  *
  * The version is that of the shape: any change of what the state holds is another one, and what is not known is refused.
  */
-import { measured } from './bytes.ts';
+import { measured, type Records } from './bytes.ts';
 import type { Candidate, ElectionCause, HandoverReason } from './events.ts';
 import { broken, Fields } from './fields.ts';
 import { IdMap, IdSet } from './id-map.ts';
@@ -25,45 +25,13 @@ import {
   taskRow,
   termIn,
   termRow,
-  type Row,
 } from './snapshot-rows.ts';
-import { emptyState, isEnded, isGate, type Counts, type FleetState, type Leadership } from './state.ts';
+import { emptyState, isEnded, isGate, type Counts, type FleetState } from './state.ts';
 
 export const SNAPSHOT_VERSION = 6;
 
 /** Plain data: lists, objects, numbers, texts, true, false and null, and what users gave. */
-export interface Snapshot {
-  readonly v: typeof SNAPSHOT_VERSION;
-  readonly genesis: string;
-  /** Sequence of the last entry that it covers. */
-  readonly sequence: number;
-  readonly term: number;
-  /** Ledger time. */
-  readonly at: number;
-  /** SHA-256 of the last entry's bytes, hex: what the next entry must name as previous. */
-  readonly lastHash: string;
-  readonly fencingToken: number;
-  readonly leader: Leadership | null;
-  readonly handover: HandoverReason | null;
-  readonly previousLeader: Leadership | null;
-  readonly previousHandover: HandoverReason | null;
-  readonly leaderSince: number;
-  readonly lastElection: FleetState['lastElection'];
-  readonly terms: readonly Row[];
-  readonly tasksCreated: number;
-  readonly proposalsCreated: number;
-  readonly members: readonly Row[];
-  readonly removed: readonly Row[];
-  readonly tasks: readonly Row[];
-  readonly proposals: readonly Row[];
-  readonly pauses: readonly Row[];
-  readonly requests: readonly Row[];
-  readonly keys: readonly Row[];
-  readonly ended: readonly TaskId[];
-  readonly decided: readonly ProposalId[];
-  /** As in the state, maps as lists of pairs. */
-  readonly counts: Readonly<Record<string, unknown>>;
-}
+export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
 
 export interface Restored {
   readonly state: FleetState;
@@ -71,13 +39,14 @@ export interface Restored {
 }
 
 /** Takes a state that stands between two entries. `lastHash`: of the bytes of its last entry. */
-export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash: string }): Snapshot {
+export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash: string }) {
   return {
     v: SNAPSHOT_VERSION,
     genesis: state.genesis,
     sequence: state.sequence,
     term: state.term,
     at: state.at,
+    /** SHA-256, hex: what the next entry must name as previous. */
     lastHash,
     fencingToken: state.fencingToken,
     leader: state.leader,
@@ -102,91 +71,80 @@ export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash:
   };
 }
 
-/** In the order in which `stateIn` reads them. */
-const headNames = ['v', 'lastHash'] as const satisfies readonly (keyof Snapshot)[];
-const stateNames = [
-  'genesis',
-  'sequence',
-  'term',
-  'at',
-  'fencingToken',
-  'leader',
-  'handover',
-  'previousLeader',
-  'previousHandover',
-  'leaderSince',
-  'lastElection',
-  'terms',
-  'tasksCreated',
-  'proposalsCreated',
-  'members',
-  'removed',
-  'tasks',
-  'proposals',
-  'pauses',
-  'requests',
-  'keys',
-  'ended',
-  'decided',
-  'counts',
-] as const satisfies readonly (keyof Snapshot)[];
-
 /** Throws `LEDGER_BROKEN` when the value is not a snapshot of this version, or contradicts itself. */
 export function restore(value: unknown): Restored {
-  const head = Fields.named(value, headNames, 'it');
-  const version = head.any();
+  const field = Fields.named(value, 'it');
+  const version = field('v').any();
   if (version !== SNAPSHOT_VERSION)
     throw broken(`its version is ${String(version)}, not ${SNAPSHOT_VERSION}`);
-  const lastHash = head.text();
-  const records = stateIn(Fields.named(value, stateNames, 'it'));
+  const lastHash = field('lastHash').text();
+  const records = stateIn(field);
   checkReferences(records);
   return { state: { ...records, bytes: measured(records) }, lastHash };
 }
 
-/** The sums of bytes follow from it. */
-type Records = Omit<FleetState, 'bytes'>;
-
-function stateIn(fields: Fields): Records {
+function stateIn(field: (name: keyof Snapshot) => Fields): Records {
   return {
-    genesis: fields.text(),
-    sequence: fields.count(),
-    term: fields.count(),
-    at: fields.number(),
-    fencingToken: fields.count(),
-    leader: fields.orNull(leadershipIn),
-    handover: fields.textOrNull() as HandoverReason | null,
-    previousLeader: fields.orNull(leadershipIn),
-    previousHandover: fields.textOrNull() as HandoverReason | null,
-    leaderSince: fields.number(),
-    lastElection: fields.orNull(electionIn),
-    terms: fields.list(termIn),
-    tasksCreated: fields.count(),
-    proposalsCreated: fields.count(),
-    members: new Map(fields.list(memberIn).map((member) => [member.id, member])),
-    removed: new Map(fields.list(removedIn)),
-    tasks: new IdMap(fields.list(taskIn).map((task) => [task.spec.id, task])),
-    proposals: new Map(fields.list(proposalIn).map((proposal) => [proposal.spec.id, proposal])),
-    pauses: new Map(fields.list(pauseIn).map((pause) => [pause.name, pause])),
-    requests: new Map(fields.list(rememberedIn)),
-    keys: new Map(fields.list(rememberedIn)),
-    ended: new IdSet(fields.texts<TaskId>()),
-    decided: new Set(fields.texts<ProposalId>()),
-    counts: countsIn(fields.any()),
+    genesis: field('genesis').text(),
+    sequence: field('sequence').count(),
+    term: field('term').count(),
+    at: field('at').number(),
+    fencingToken: field('fencingToken').count(),
+    leader: field('leader').orNull(leadershipIn),
+    handover: field('handover').textOrNull() as HandoverReason | null,
+    previousLeader: field('previousLeader').orNull(leadershipIn),
+    previousHandover: field('previousHandover').textOrNull() as HandoverReason | null,
+    leaderSince: field('leaderSince').number(),
+    lastElection: field('lastElection').orNull(electionIn),
+    terms: field('terms').list(termIn),
+    tasksCreated: field('tasksCreated').count(),
+    proposalsCreated: field('proposalsCreated').count(),
+    members: new Map(
+      field('members')
+        .list(memberIn)
+        .map((member) => [member.id, member]),
+    ),
+    removed: new Map(field('removed').list(removedIn)),
+    tasks: new IdMap(
+      field('tasks')
+        .list(taskIn)
+        .map((task) => [task.spec.id, task]),
+    ),
+    proposals: new Map(
+      field('proposals')
+        .list(proposalIn)
+        .map((proposal) => [proposal.spec.id, proposal]),
+    ),
+    pauses: new Map(
+      field('pauses')
+        .list(pauseIn)
+        .map((pause) => [pause.name, pause]),
+    ),
+    requests: new Map(field('requests').list(rememberedIn)),
+    keys: new Map(field('keys').list(rememberedIn)),
+    ended: new IdSet(field('ended').texts<TaskId>()),
+    decided: new Set(field('decided').texts<ProposalId>()),
+    counts: countsIn(field('counts').any()),
   };
 }
 
 function electionIn(value: unknown): NonNullable<FleetState['lastElection']> {
-  const fields = Fields.named(value, ['cause', 'candidates', 'durationMs'], 'the last election');
-  const cause = fields.text() as ElectionCause;
-  return { cause, candidates: fields.list(candidateIn), durationMs: fields.number() };
+  const field = Fields.named(value, 'the last election');
+  const cause = field('cause').text() as ElectionCause;
+  return {
+    cause,
+    candidates: field('candidates').list(candidateIn),
+    durationMs: field('durationMs').number(),
+  };
 }
 
 function candidateIn(value: unknown): Candidate {
-  const fields = Fields.named(value, ['id', 'score'], 'a candidate');
-  return { id: fields.text() as AgentId, score: fields.number() };
+  const field = Fields.named(value, 'a candidate');
+  return { id: field('id').text() as AgentId, score: field('score').number() };
 }
 
-function plainCounts(counts: Counts): Snapshot['counts'] {
+/** As in the state, maps as lists of pairs. */
+function plainCounts(counts: Counts): Readonly<Record<string, unknown>> {
   const { tasks, tasksByType, proposals, outcomes, decisions, ...numbers } = counts;
   return {
     ...numbers,
@@ -201,25 +159,14 @@ function plainCounts(counts: Counts): Snapshot['counts'] {
 /** Each of them as the empty state has it: a number, several by name, or a map. */
 function countsIn(value: unknown): Counts {
   const template = Object.entries(emptyState().counts) as [string, unknown][];
-  const fields = Fields.named(
-    value,
-    template.map(([name]) => name),
-    'the counts',
-  );
+  const field = Fields.named(value, 'the counts');
   const read = template.map(([name, like]) => {
-    if (typeof like === 'number') return [name, fields.count()];
-    if (like instanceof Map) return [name, new Map(fields.list(typeCountIn))];
-    return [name, numbersIn(fields.any(), { like: Object.keys(like as object), name })];
+    if (typeof like === 'number') return [name, field(name).count()];
+    if (like instanceof Map) return [name, new Map(field(name).list(typeCountIn))];
+    const part = Fields.named(field(name).any(), `the counts of ${name}`);
+    return [name, Object.fromEntries(Object.keys(like as object).map((each) => [each, part(each).count()]))];
   });
   return Object.fromEntries(read) as Counts;
-}
-
-function numbersIn(
-  value: unknown,
-  { like, name }: { readonly like: readonly string[]; readonly name: string },
-) {
-  const fields = Fields.named(value, like, `the counts of ${name}`);
-  return Object.fromEntries(like.map((each) => [each, fields.count()]));
 }
 
 function typeCountIn(row: unknown): [string, number] {
