@@ -12,21 +12,12 @@ import type { TaskId } from '../../domain/ids.ts';
 import { currentAttempt, isPresent, type Attempt, type FleetState, type Task } from '../../domain/state.ts';
 import { requirementOf, signatureOf, type Requirement } from '../../domain/waiting.ts';
 import type { StatusView } from '../../wire/views.ts';
+import { LastMinute } from './last-minute.ts';
 
 export type TaskPace = Pick<StatusView['tasks'], 'completedPerMinute' | 'waitingMs' | 'oldestWaitingMs'>;
 
-/** The window of what is "in the last minute". */
-const WINDOW_SECONDS = 60;
 /** Requirements that nobody meets, as listed in one answer. */
 const UNMET_MAX = 100;
-
-interface Second {
-  /** Ledger time, whole seconds since 1970. */
-  second: number;
-  completed: number;
-  assigned: number;
-  waitedMs: number;
-}
 
 interface Wanted {
   readonly requirement: Requirement;
@@ -45,12 +36,10 @@ export class Statistics {
   readonly #wanted = new Map<string, Wanted>();
   readonly #unjudged = new Set<Wanted>();
   readonly #unmet = new Set<Wanted>();
-  readonly #seconds: Second[] = Array.from({ length: WINDOW_SECONDS }, () => ({
-    second: 0,
-    completed: 0,
-    assigned: 0,
-    waitedMs: 0,
-  }));
+  readonly #completed = new LastMinute();
+  /** First attempts, and how long their tasks had waited. */
+  readonly #firstAttempts = new LastMinute();
+  readonly #waitedMs = new LastMinute();
   #isMembershipNew = false;
 
   constructor(state: FleetState) {
@@ -58,7 +47,7 @@ export class Statistics {
     for (const task of state.tasks.values()) {
       this.#weigh(task);
       const { endedAt, status } = task;
-      if (status === 'completed' && endedAt !== null) this.#countCompleted(endedAt);
+      if (status === 'completed' && endedAt !== null) this.#completed.add(endedAt);
       const [first] = task.attempts;
       if (first?.attempt === 1) this.#countAssigned(task, first);
     }
@@ -68,7 +57,7 @@ export class Statistics {
   touch(event: LedgerEvent): void {
     const id = taskOf(event);
     if (event.type === 'task.assigned') this.#assigned(event);
-    else if (event.type === 'task.completed') this.#countCompleted(this.#state.at);
+    else if (event.type === 'task.completed') this.#completed.add(this.#state.at);
     else if (id !== null) this.#weighById(id);
     else if (event.type === 'tasks.dropped') for (const dropped of event.ids) this.#unpend(dropped);
     else if (eventTable[event.type].about === 'member') this.#isMembershipNew = true;
@@ -76,17 +65,9 @@ export class Statistics {
 
   /** `now`: ledger time. */
   pace(now: number): TaskPace {
-    const since = secondOf(now) - WINDOW_SECONDS;
-    let completedPerMinute = 0;
-    let assigned = 0;
-    let waitedMs = 0;
-    for (const each of this.#seconds) {
-      if (each.second <= since) continue;
-      completedPerMinute += each.completed;
-      assigned += each.assigned;
-      waitedMs += each.waitedMs;
-    }
-    const waitingMs = assigned === 0 ? null : Math.round(waitedMs / assigned);
+    const completedPerMinute = this.#completed.sum(now);
+    const assigned = this.#firstAttempts.sum(now);
+    const waitingMs = assigned === 0 ? null : Math.round(this.#waitedMs.sum(now) / assigned);
     return { completedPerMinute, waitingMs, oldestWaitingMs: this.#oldestWaitingMs(now) };
   }
 
@@ -183,28 +164,13 @@ export class Statistics {
     this.#unjudged.clear();
   }
 
-  #countCompleted(at: number): void {
-    const second = this.#secondOf(at);
-    if (second !== null) second.completed += 1;
-  }
-
-  #countAssigned({ spec, submittedAt }: Task, { assignedAt }: Attempt): void {
-    const second = this.#secondOf(assignedAt);
-    if (second === null) return;
-    second.assigned += 1;
-    second.waitedMs += Math.max(0, assignedAt - Math.max(submittedAt, spec.notBefore ?? 0));
-  }
-
-  /** Its place in the ring; null: that second is out of the window. */
-  #secondOf(at: number): Second | null {
-    const second = secondOf(at);
-    const place = this.#seconds[second % WINDOW_SECONDS] as Second;
-    if (place.second > second) return null;
-    if (place.second < second) Object.assign(place, { second, completed: 0, assigned: 0, waitedMs: 0 });
-    return place;
+  #countAssigned(task: Task, attempt: Attempt): void {
+    this.#firstAttempts.add(attempt.assignedAt);
+    this.#waitedMs.add(attempt.assignedAt, waitedMsOf(task, attempt));
   }
 }
 
-function secondOf(at: number): number {
-  return Math.floor(at / 1_000);
+/** How long a task waited for its first attempt: from its submission, or from `notBefore`. */
+export function waitedMsOf({ spec, submittedAt }: Task, { assignedAt }: Attempt): number {
+  return Math.max(0, assignedAt - Math.max(submittedAt, spec.notBefore ?? 0));
 }

@@ -31,6 +31,7 @@ import type {
 import type { Format } from '../../wire/codec.ts';
 import { saidIn, unpacked } from '../../wire/packed.ts';
 import type { Beat } from '../heartbeats/roster.ts';
+import type { TaskPace } from './statistics.ts';
 
 /** How a task stands, and what came of it once it has ended; for a message in this format. */
 export function outcomeView(task: Task, format: Format): OutcomeView {
@@ -185,7 +186,7 @@ export interface StatusFacts {
   readonly at: number;
   readonly health: Health;
   readonly agents: StatusView['agents'];
-  readonly pace: Pick<StatusView['tasks'], 'completedPerMinute' | 'waitingMs' | 'oldestWaitingMs'>;
+  readonly pace: TaskPace;
   /** Null: this process has not looked at it yet. */
   readonly broker: Broker | null;
 }

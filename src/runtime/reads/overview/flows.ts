@@ -6,7 +6,7 @@ import type { EventOf } from '../../../domain/events.ts';
 import type { AgentId } from '../../../domain/ids.ts';
 import type { FleetState, Task } from '../../../domain/state.ts';
 import { kindOf } from './kind.ts';
-import { LastMinute } from './last-minute.ts';
+import { LastMinute } from '../last-minute.ts';
 
 export interface Flow {
   /** Null: more types and agents than are counted one by one. */

@@ -5,6 +5,7 @@
 import type { Entry } from '../../../domain/events.ts';
 import { currentAttempt, type FleetState, type Task } from '../../../domain/state.ts';
 import type { HistoryView } from '../../../wire/history.ts';
+import { waitedMsOf } from '../statistics.ts';
 
 export const STEP_MS = 5_000;
 /** Two days and more, of a fleet that never rests. */
@@ -117,9 +118,8 @@ function emptyStep(): Step {
 function addWait(step: Step, task: Task | undefined): void {
   const attempt = task === undefined ? undefined : currentAttempt(task);
   if (task === undefined || attempt === undefined) return;
-  const { spec, submittedAt } = task;
   step.assigned += 1;
-  step.waitedMs += Math.max(0, attempt.assignedAt - Math.max(submittedAt, spec.notBefore ?? 0));
+  step.waitedMs += waitedMsOf(task, attempt);
 }
 
 function addStep(sum: Step, step: Step): void {

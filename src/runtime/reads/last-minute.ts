@@ -17,7 +17,7 @@ export class LastMinute {
   sum(now: number): number {
     let sum = 0;
     const first = Math.max(secondOf(now), this.#newest) - WINDOW_SECONDS + 1;
-    for (let second = first; second <= this.#newest; second += 1)
+    for (let second = Math.max(0, first); second <= this.#newest; second += 1)
       sum += this.#seconds[second % WINDOW_SECONDS] as number;
     return sum;
   }
