@@ -17,6 +17,7 @@ import type {
   Run,
   RunProgress,
 } from './explanation.ts';
+import { getOrMake } from './get-or-make.ts';
 import { countPeople } from './people.ts';
 import {
   currentAttempt,
@@ -148,13 +149,8 @@ function aheadOf(state: FleetState, task: Task, { pending, pendingTotal }: LiveF
   let tasks = 0;
   for (const other of pending) {
     if (other === task || !goesFirst(other, task)) continue;
-    const signature = signatureOf(other.spec);
-    let isRival = rivals.get(signature);
-    if (isRival === undefined) {
-      isRival = able.some((each) => canTake(each, requirementOf(other.spec)));
-      rivals.set(signature, isRival);
-    }
-    if (isRival) tasks += 1;
+    const isRival = (): boolean => able.some((each) => canTake(each, requirementOf(other.spec)));
+    if (getOrMake(rivals, signatureOf(other.spec), isRival)) tasks += 1;
   }
   return { tasks, isAtLeast: pendingTotal > pending.length };
 }

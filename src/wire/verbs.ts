@@ -3,6 +3,7 @@
  * subjects, the endpoints of the micro service, the client's calls and their types. Orders to agents have rows of their own,
  * in `src/domain/orders.ts`.
  */
+import { getOrMake } from '../domain/get-or-make.ts';
 import { orderVerbs, type OrderVerb } from '../domain/orders.ts';
 import { doorFor, doorForAnswers, doorForEither, type Door } from './door.ts';
 import { ExplanationViewSchema } from './explanation.ts';
@@ -117,9 +118,7 @@ const doors = new Map<ApiVerb, Door<unknown>>();
 
 /** What the leader may answer to a verb. Made when it is first asked for. */
 export function answerDoor(verb: ApiVerb): Door<unknown> {
-  const door = doors.get(verb) ?? doorForAnswers(open(verbs[verb].answers));
-  doors.set(verb, door);
-  return door;
+  return getOrMake(doors, verb, () => doorForAnswers(open(verbs[verb].answers)));
 }
 
 /** The schema, with any further fields, and any text for a word of a list. */

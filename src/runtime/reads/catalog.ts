@@ -5,6 +5,7 @@
  * A task's position is its `ordinal`. Proposals carry no such number: theirs is their place in the order of opening.
  */
 import { Bitmap, select } from '../../domain/bitmap.ts';
+import { getOrMake } from '../../domain/get-or-make.ts';
 import type { ProposalId, TaskId } from '../../domain/ids.ts';
 import {
   currentAttempt,
@@ -15,7 +16,7 @@ import {
   type Task,
   type TaskStatus,
 } from '../../domain/state.ts';
-import { taskStatuses } from '../../domain/statuses.ts';
+import { taskStatuses, zeroFor } from '../../domain/statuses.ts';
 import { pageOf, positionsIn, search, type Found, type Slice } from './page.ts';
 
 export interface CatalogFilter {
@@ -131,7 +132,7 @@ export class Catalog {
   #add(task: Task): void {
     const { ordinal, spec, status } = task;
     const agent = currentAttempt(task)?.agent ?? null;
-    const counts = this.#countsOf(spec.type);
+    const counts = getOrMake(this.#types, spec.type, () => zeroFor(taskStatuses));
     counts[status] += 1;
     this.#rows.set(spec.id, { task, counts, status, agent });
     this.#byOrdinal.set(ordinal, task);
@@ -176,15 +177,6 @@ export class Catalog {
     for (const capability of spec.requiredCapabilities) this.#byCapability.remove(capability, ordinal);
   }
 
-  #countsOf(type: string): TypeCounts {
-    let counts = this.#types.get(type);
-    if (counts === undefined) {
-      counts = Object.fromEntries(taskStatuses.map((status) => [status, 0])) as TypeCounts;
-      this.#types.set(type, counts);
-    }
-    return counts;
-  }
-
   /** Null: nothing can fit. */
   #setsFor({ status, type, agent, capability }: CatalogFilter): Bitmap[] | null {
     const sets: Bitmap[] = status === 'open' ? [this.#open] : [];
@@ -219,12 +211,7 @@ class Facet {
   }
 
   add(value: string, position: number): void {
-    let set = this.#sets.get(value);
-    if (set === undefined) {
-      set = new Bitmap();
-      this.#sets.set(value, set);
-    }
-    set.set(position);
+    getOrMake(this.#sets, value, () => new Bitmap()).set(position);
   }
 
   remove(value: string, position: number): void {

@@ -2,6 +2,7 @@
  * The fleet on one page, made from a copy of its state and what its agents say in heartbeats. The past is made in the
  * same way, without heartbeats. Costs a walk over the agents, and none over the tasks.
  */
+import { getOrMake } from '../../../domain/get-or-make.ts';
 import type { Unmet } from '../../../domain/health.ts';
 import type { FleetState } from '../../../domain/state.ts';
 import { past, present } from '../../../domain/tense.ts';
@@ -116,9 +117,7 @@ function flowsBetween(
     const type = types.has(flow.type) ? flow.type : null;
     const to = kinds.length === 0 || names.has(flow.to) ? flow.to : null;
     const key = JSON.stringify([type, to]);
-    const sum = sums.get(key);
-    if (sum === undefined) sums.set(key, { type, to, perMinute: flow.perMinute });
-    else sum.perMinute += flow.perMinute;
+    getOrMake(sums, key, () => ({ type, to, perMinute: 0 })).perMinute += flow.perMinute;
   }
   return [...sums.values()];
 }
@@ -127,10 +126,5 @@ const heard = new WeakMap<Beat, number>();
 
 /** Found out once for each beat: estimates of ledger time differ by a little, and what has not changed must not seem to. */
 function ledgerTimeOf(beat: Beat, { at, now }: Pick<OverviewSources, 'at' | 'now'>): number {
-  let time = heard.get(beat);
-  if (time === undefined) {
-    time = Math.round(at - (now - beat.heardAt));
-    heard.set(beat, time);
-  }
-  return time;
+  return getOrMake(heard, beat, () => Math.round(at - (now - beat.heardAt)));
 }

@@ -3,6 +3,7 @@
  * agent has at work, and who needs somebody.
  */
 import type { Ability } from '../../../domain/ability.ts';
+import { getOrMake } from '../../../domain/get-or-make.ts';
 import { usedSlots } from '../../../domain/state.ts';
 import type { Seen } from '../views.ts';
 import { kindOf } from './kind.ts';
@@ -62,11 +63,8 @@ export function surveyOf(everybody: Iterable<Seen>): Survey {
 
 function countAble(able: Map<string, Able>, { member, state }: Seen): void {
   const { ability, abilityKey, plural } = kindOf(member.profile);
-  let found = able.get(abilityKey);
-  if (found === undefined) {
-    found = { ability, id: member.id, kind: plural, present: 0, alive: 0, free: 0 };
-    able.set(abilityKey, found);
-  }
+  const none = (): Able => ({ ability, id: member.id, kind: plural, present: 0, alive: 0, free: 0 });
+  const found = getOrMake(able, abilityKey, none);
   found.present += 1;
   if (found.kind !== plural) found.kind = null;
   if (state !== 'alive') return;
@@ -75,13 +73,7 @@ function countAble(able: Map<string, Able>, { member, state }: Seen): void {
 }
 
 function countKind(kinds: Map<string, KindSums>, { member, state }: Seen): void {
-  const { name } = kindOf(member.profile);
-  let sums = kinds.get(name);
-  if (sums === undefined) {
-    const none = { agents: 0, slots: 0, running: 0, suspect: 0, dead: 0 };
-    sums = { name, ...none, byUsed: [], bySlots: [] };
-    kinds.set(name, sums);
-  }
+  const sums = getOrMake(kinds, kindOf(member.profile).name, noSums);
   sums.agents += 1;
   if (state === 'dead' || state === 'suspect') {
     sums[state] += member.profile.slots;
@@ -94,4 +86,8 @@ function countKind(kinds: Map<string, KindSums>, { member, state }: Seen): void 
   sums.slots += slots;
   sums.byUsed[used] = (sums.byUsed[used] ?? 0) + 1;
   sums.bySlots[slots] = (sums.bySlots[slots] ?? 0) + 1;
+}
+
+function noSums(name: string): KindSums {
+  return { name, agents: 0, slots: 0, running: 0, suspect: 0, dead: 0, byUsed: [], bySlots: [] };
 }

@@ -1,4 +1,5 @@
 /** Agents that need somebody, by name or by what they share: "212 edge agents, all in zone lon". */
+import { getOrMake } from '../../../domain/get-or-make.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 import { usedSlots } from '../../../domain/state.ts';
 import type { Seen } from '../views.ts';
@@ -45,12 +46,7 @@ export function troubledRows(
 /** The largest group first. */
 export function byKind(troubled: readonly Seen[]): Seen[][] {
   const groups = new Map<string, Seen[]>();
-  for (const seen of troubled) {
-    const { name } = kindOf(seen.member.profile);
-    const group = groups.get(name);
-    if (group === undefined) groups.set(name, [seen]);
-    else group.push(seen);
-  }
+  for (const seen of troubled) getOrMake(groups, kindOf(seen.member.profile).name, () => []).push(seen);
   return [...groups.values()].sort((a, b) => b.length - a.length);
 }
 
