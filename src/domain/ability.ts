@@ -1,5 +1,6 @@
 /** Which tasks an agent could take, by its profile alone: SPEC T3. */
 import type { Profile } from './events.ts';
+import { isPresent, type FleetState } from './state.ts';
 import type { Requirement } from './waiting.ts';
 
 /** What of a profile decides it. */
@@ -26,6 +27,11 @@ export function abilitiesOf(profiles: Iterable<Profile>): Ability[] {
     if (!abilities.has(key)) abilities.set(key, abilityOf(profile));
   }
   return [...abilities.values()];
+}
+
+/** What the members can do that are present. */
+export function presentAbilities({ members }: FleetState): Ability[] {
+  return abilitiesOf([...members.values()].filter(isPresent).map(({ profile }) => profile));
 }
 
 export function canHandle(ability: Ability, type: string): boolean {

@@ -7,11 +7,7 @@ import { bytesWithGate, taskBytes } from './bytes.ts';
 import type { ProposalId, TaskId } from './ids.ts';
 import { isEnded, type FleetState } from './state.ts';
 
-export function dropTasks(state: FleetState, ids: readonly TaskId[]): void {
-  for (const id of ids) dropTask(state, id);
-}
-
-function dropTask(state: FleetState, id: TaskId): void {
+export function dropTask(state: FleetState, id: TaskId): void {
   const { tasks, ended, counts, bytes } = state;
   const task = present(tasks.get(id), 'task ', id);
   if (!isEnded(task)) throw new InvariantBroken(`task ${id} is dropped and is ${task.status}`);
@@ -27,11 +23,7 @@ function dropTask(state: FleetState, id: TaskId): void {
   counts.tasksDropped += 1;
 }
 
-export function dropProposals(state: FleetState, ids: readonly ProposalId[]): void {
-  for (const id of ids) dropProposal(state, id);
-}
-
-function dropProposal({ proposals, decided, counts, bytes }: FleetState, id: ProposalId): void {
+export function dropProposal({ proposals, decided, counts, bytes }: FleetState, id: ProposalId): void {
   const proposal = present(proposals.get(id), `proposal ${id}`);
   assert(proposal.status !== 'open', `proposal ${id} is dropped and is open`);
   proposals.delete(id);

@@ -183,7 +183,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   member.held.add(task.spec.id);
 }
 
-function isCurrent(task: Task, attempt: number): NonNullable<ReturnType<typeof currentAttempt>> {
+function isCurrent(task: Task, attempt: number): Attempt {
   const current = present(currentAttempt(task), 'attempt of task ', task.spec.id);
   if (current.attempt !== attempt)
     throw new InvariantBroken(`task ${task.spec.id}: attempt ${attempt} is not current`);

@@ -3,7 +3,7 @@
  * chance, no settings. Status changes go along the charts (I3); an event that fits no edge is a broken invariant.
  */
 import { assert, assertNever } from './assert.ts';
-import { dropProposals, dropTasks } from './apply-drops.ts';
+import { dropProposal, dropTask } from './apply-drops.ts';
 import { applyMember } from './apply-member.ts';
 import { applyProposal } from './apply-proposal.ts';
 import { applyTask } from './apply-task.ts';
@@ -98,7 +98,7 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       applyTask(state, event, charts.task);
       break;
     case 'tasks.dropped':
-      dropTasks(state, event.ids);
+      for (const id of event.ids) dropTask(state, id);
       break;
     case 'attempt.released': {
       const member = state.members.get(event.agent);
@@ -119,7 +119,7 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       applyPause(state, event);
       break;
     case 'proposals.dropped':
-      dropProposals(state, event.ids);
+      for (const id of event.ids) dropProposal(state, id);
       break;
     default:
       assertNever(event);

@@ -61,13 +61,8 @@ export function decideJoin(
     return refused('LIMIT_REACHED', `the fleet has ${settings.membersMax} members`);
   }
   const survived = member?.incarnation === incarnation ? [...member.lost] : [];
-  context.emit({
-    type: 'member.joined',
-    id,
-    incarnation,
-    profile,
-    ...(survived.length === 0 ? {} : { survived }),
-  });
+  const joined = { type: 'member.joined', id, incarnation, profile } as const;
+  context.emit(survived.length === 0 ? joined : { ...joined, survived });
   return accepted(null);
 }
 

@@ -26,11 +26,7 @@ import { isPresent, type FleetState, type Proposal } from './state.ts';
 const VOTERS_MAX = 10_000;
 
 /** Checked at the door. */
-export interface ProposalRequest {
-  readonly type: string;
-  readonly description: string;
-  readonly data: unknown;
-  readonly proposer: string;
+export interface ProposalRequest extends Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer'> {
   readonly quorum: number | null;
   readonly timeoutMs: number | null;
   readonly weighting: Weighting;
@@ -75,7 +71,7 @@ export function refusalOf(context: DecisionContext, requests: readonly ProposalR
         `a proposal has at most ${VOTERS_MAX} voters, this one would have ${electorate.length}`,
       );
     }
-    if (totalWeight(electorate) === 0) {
+    if (electorate.every(({ weight }) => weight === 0)) {
       return refused(
         'CONFLICT',
         `nobody's vote would weigh anything: no member is alive, or all weigh 0 by ${request.weighting}`,
@@ -141,10 +137,6 @@ function electorateOf(context: DecisionContext, request: ProposalRequest): Voter
 /** A member that is named as a voter votes as a member; who is named twice votes once. */
 function outsidersOf(state: FleetState, voters: readonly string[]): string[] {
   return [...new Set(voters)].filter((id) => state.members.get(id as AgentId)?.status !== 'alive');
-}
-
-function totalWeight(electorate: readonly Voter[]): number {
-  return electorate.reduce((sum, voter) => sum + voter.weight, 0);
 }
 
 /** What is said when an id is unknown. The state does not tell whether the proposal was dropped or never existed. */

@@ -3,28 +3,21 @@ import { backoffMs } from './backoff.ts';
 import { assertNever } from './assert.ts';
 import { accepted, bytesLimitOf, refused, type DecisionContext, type Verdict } from './decision.ts';
 import { openProposal, refusalOf, withdrawProposal, type ProposalRequest } from './decide-proposals.ts';
-import type { EventOf, Loss, ProposalSpec, TaskError, TaskSpec } from './events.ts';
+import type { EventOf, Loss, TaskError, TaskSpec } from './events.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from './request-keys.ts';
 import { idsIn, runsOf } from './id-runs.ts';
-import { timeOrderedId, type AgentId, type Incarnation, type TaskId } from './ids.ts';
+import { timeOrderedId, type AgentId, type TaskId } from './ids.ts';
 import { emptiedFor, isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
 import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from './state.ts';
 
 /** One task of a submit, checked at the door; lists sorted, defaults not yet filled in. */
-export interface TaskRequest {
-  readonly type: string;
-  readonly payload: unknown;
-  readonly priority: number;
-  readonly requiredCapabilities: readonly string[];
-  readonly target: string | null;
+export interface TaskRequest extends Omit<TaskSpec, 'id' | 'maxRetries' | 'notBefore' | 'proposal'> {
   readonly maxRetries: number | null;
-  readonly runTimeoutMs: number | null;
   readonly delayMs: number | null;
   readonly idempotencyKey: string | null;
   /** Digest of everything but the key. */
   readonly digest: string;
   readonly approval: ProposalRequest | null;
-  readonly traceparent?: string;
 }
 
 export interface SubmitRequest extends NamedRequest {
@@ -92,8 +85,7 @@ function submitOne(context: DecisionContext, request: TaskRequest): TaskId {
   if (typeof known === 'string') return known;
   const { genesis, tasksCreated: ordinal } = state;
   const id = timeOrderedId({ kind: 'task', at, genesis, ordinal }) as TaskId;
-  const approval: ProposalSpec | null =
-    request.approval === null ? null : openProposal(context, request.approval, id);
+  const approval = request.approval === null ? null : openProposal(context, request.approval, id);
   const { traceparent } = request;
   const plainSpec: TaskSpec = {
     id,
@@ -192,15 +184,13 @@ export type Report = { readonly id: TaskId; readonly attempt: number } & (
   | { readonly kind: 'returned' }
 );
 
+type Reporter = Pick<Attempt, 'agent' | 'incarnation'>;
+
 /** `stale`: the attempt is not this agent's any more; its handler must stop. */
 export type ReportAnswer = 'recorded' | 'stale';
 
 /** What an agent says of one of its attempts. Said again, it is answered as before. */
-export function decideReport(
-  context: DecisionContext,
-  from: { readonly agent: AgentId; readonly incarnation: Incarnation },
-  report: Report,
-): ReportAnswer {
+export function decideReport(context: DecisionContext, from: Reporter, report: Report): ReportAnswer {
   const task = context.state.tasks.get(report.id);
   const attempt = task?.attempts.find((each) => each.attempt === report.attempt);
   if (task === undefined || attempt === undefined) return releaseForgotten(context, from, report);
@@ -209,7 +199,7 @@ export function decideReport(
     record(context, task, report);
     return 'recorded';
   }
-  return afterTheEnd(context, attempt, from.agent, report);
+  return afterTheEnd(context, attempt, report);
 }
 
 function record(context: DecisionContext, task: Task, report: Report): void {
@@ -255,12 +245,8 @@ export function startAccepted(context: DecisionContext, task: Task): void {
   if (agent !== undefined && context.isAccepted?.(agent, task.spec.id) === true) start(context, task, 0);
 }
 
-function afterTheEnd(
-  context: DecisionContext,
-  attempt: Attempt,
-  agent: AgentId,
-  report: Report,
-): ReportAnswer {
+function afterTheEnd(context: DecisionContext, attempt: Attempt, report: Report): ReportAnswer {
+  const { agent } = attempt;
   if (lingers(context, agent, report)) {
     const answer = release(context, agent, report);
     // Its agent was taken for dead: the slot is free again, and what it says of the task comes too late.
@@ -270,11 +256,8 @@ function afterTheEnd(
 }
 
 /** The task was dropped, or keeps this attempt no longer; a handler of it may have a slot all the same. */
-function releaseForgotten(
-  context: DecisionContext,
-  { agent, incarnation }: { readonly agent: AgentId; readonly incarnation: Incarnation },
-  report: Report,
-): ReportAnswer {
+function releaseForgotten(context: DecisionContext, from: Reporter, report: Report): ReportAnswer {
+  const { agent, incarnation } = from;
   if (context.state.members.get(agent)?.incarnation !== incarnation) return 'stale';
   return lingers(context, agent, report) ? release(context, agent, report) : 'stale';
 }

@@ -1,12 +1,12 @@
 /** The sentences of an explanation: what a task waits for, why an agent cannot take it, and what would change that. */
-import { abilitiesOf } from './ability.ts';
+import { presentAbilities } from './ability.ts';
 import { assertNever } from './assert.ts';
 import { errorText } from './error-text.ts';
 import type { AskedPeople, Chance, Explanation, Obstacle, ObstacleKind } from './explanation.ts';
 import { lackOf } from './health.ts';
 import { emptiedFor, mustRunAlone, waitingAloneOn } from './running-alone.ts';
 import { pauseOf } from './pauses.ts';
-import { currentAttempt, isPresent, usedSlots, type FleetState, type Member, type Task } from './state.ts';
+import { currentAttempt, usedSlots, type FleetState, type Member, type Task } from './state.ts';
 import { requirementOf } from './waiting.ts';
 
 /** What a sentence is about; `chances`: all of them, not only those that are listed. */
@@ -94,11 +94,11 @@ function pendingText({ task, chances, state, now }: Facts): string {
       ? `waits for its turn: ${first.id} can take it`
       : `waits for its turn: ${takers.length} agents can take it`;
   }
-  const present = [...state.members.values()].filter(isPresent);
-  if (present.length === 0) return 'waits: there are no agents';
+  const abilities = presentAbilities(state);
+  if (abilities.length === 0) return 'waits: there are no agents';
   const requirement = requirementOf(task.spec);
   const { type, capabilities } = requirement;
-  const lack = lackOf(requirement, abilitiesOf(present.map(({ profile }) => profile)));
+  const lack = lackOf(requirement, abilities);
   switch (lack?.kind) {
     case 'handler':
       return `waits: no agent handles \`${type}\``;

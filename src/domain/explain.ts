@@ -3,7 +3,7 @@
  * obstacle is one that `placement.ts` would give the task if it were alone with it; a test holds the two together.
  * The sentences are in `explain-text.ts`.
  */
-import { abilitiesOf, abilityOf, canHandle, canTake, missingOf } from './ability.ts';
+import { abilityOf, canHandle, canTake, missingOf, presentAbilities } from './ability.ts';
 import { capabilityText, explanationText, handlerText, obstacleText } from './explain-text.ts';
 import type { People } from './events.ts';
 import type {
@@ -141,10 +141,7 @@ function runOf(task: Task, { progress }: LiveFacts): Run | null {
 }
 
 function aheadOf(state: FleetState, task: Task, { pending, pendingTotal }: LiveFacts): Ahead {
-  const present = [...state.members.values()].filter(isPresent);
-  const able = abilitiesOf(present.map(({ profile }) => profile)).filter((each) =>
-    canTake(each, requirementOf(task.spec)),
-  );
+  const able = presentAbilities(state).filter((each) => canTake(each, requirementOf(task.spec)));
   const rivals = new Map<string, boolean>();
   let tasks = 0;
   for (const other of pending) {

@@ -2,7 +2,6 @@
  * Work that an operator holds back (SPEC T23): nothing of it starts until it is resumed; what was assigned before goes on.
  * A name says which: `type:scan`, `capability:gpu`, or `*` for all. A plain id is an agent's.
  */
-import { assertNever } from './assert.ts';
 import { accepted, refused, type DecisionContext, type Verdict } from './decision.ts';
 import { decideDrain, decideResume } from './decide-members.ts';
 import type { EventOf } from './events.ts';
@@ -48,18 +47,9 @@ export function decideUnpause(context: DecisionContext, name: string): Verdict<n
 }
 
 export function applyPause({ pauses, at }: FleetState, event: EventOf<'work.paused' | 'work.resumed'>): void {
-  switch (event.type) {
-    case 'work.paused': {
-      const { type: _, id: name, ...asked } = event;
-      pauses.set(name, { name, since: at, ...asked });
-      break;
-    }
-    case 'work.resumed':
-      pauses.delete(event.id);
-      break;
-    default:
-      assertNever(event);
-  }
+  const { type, id: name, ...asked } = event;
+  if (type === 'work.paused') pauses.set(name, { name, since: at, ...asked });
+  else pauses.delete(name);
 }
 
 /** As a snapshot has it. */

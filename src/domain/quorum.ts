@@ -38,23 +38,18 @@ export function tally(
   ballots: ReadonlyMap<string, { readonly decision: Decision }>,
   quorum: number,
 ): Tally {
-  const sums = { approve: [0, 0], reject: [0, 0], abstain: [0, 0], notVoted: [0, 0] };
+  const none = () => ({ weight: 0, count: 0 });
+  const shares = { approve: none(), reject: none(), abstain: none(), notVoted: none() };
   for (const voter of electorate) {
-    const sum = sums[ballots.get(voter.id)?.decision ?? 'notVoted'] as [number, number];
-    sum[0] += voter.weight;
-    sum[1] += 1;
+    const share = shares[ballots.get(voter.id)?.decision ?? 'notVoted'];
+    share.weight += voter.weight;
+    share.count += 1;
   }
-  const share = ([weight, count]: number[]): Share => ({ weight: weight ?? 0, count: count ?? 0 });
-  const [approve, reject, abstain, notVoted] = [sums.approve, sums.reject, sums.abstain, sums.notVoted].map(
-    share,
-  ) as [Share, Share, Share, Share];
+  const { approve, reject, abstain, notVoted } = shares;
   const voted = approve.weight + reject.weight + abstain.weight;
   const quorumWeight = weightNeeded(quorum, voted + notVoted.weight);
   return {
-    approve,
-    reject,
-    abstain,
-    notVoted,
+    ...shares,
     quorumWeight,
     hasQuorum: voted > 0 && voted >= quorumWeight,
     approvalRate: voted === 0 ? 0 : approve.weight / voted,

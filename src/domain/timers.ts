@@ -16,8 +16,8 @@ export type Timer =
   | { readonly kind: 'task.timeout'; readonly at: number; readonly id: TaskId; readonly attempt: number }
   | { readonly kind: 'proposal.deadline'; readonly at: number; readonly id: ProposalId }
   | { readonly kind: 'member.forget'; readonly at: number; readonly id: AgentId }
-  | { readonly kind: 'tasks.drop'; readonly at: number }
-  | { readonly kind: 'proposals.drop'; readonly at: number };
+  | { readonly kind: Drop; readonly at: number };
+type Drop = 'tasks.drop' | 'proposals.drop';
 
 export type TimerSettings = RetentionSettings & Pick<Settings, 'forgetMembersMs'>;
 
@@ -48,7 +48,7 @@ export class Timers {
   observe(event: LedgerEvent): void {
     switch (event.type) {
       case 'task.submitted':
-        if (event.task.notBefore !== null) this.#watch(event.task.id);
+        if (event.task.notBefore !== null) this.#watchTask(this.#state.tasks.get(event.task.id));
         break;
       // No timer begins or ends.
       case 'task.assigned':
@@ -100,18 +100,13 @@ export class Timers {
   /** Whatever an event changes may have another timer afterwards. */
   #watchChanged(event: LedgerEvent): void {
     const [task, proposal, member] = [taskOf(event), proposalOf(event), memberOf(event)];
-    if (task !== null) this.#watch(task);
+    if (task !== null) this.#watchTask(this.#state.tasks.get(task));
     if (proposal !== null) this.#watchProposal(proposal);
     if (member !== null) this.#watchMember(member);
   }
 
-  #watch(id: TaskId): void {
-    const task = this.#state.tasks.get(id);
-    if (task !== undefined) this.#watchTask(task);
-  }
-
-  #watchTask(task: Task): void {
-    this.#set(task.spec.id, timerOf(task, this.#state.at));
+  #watchTask(task: Task | undefined): void {
+    if (task !== undefined) this.#set(task.spec.id, timerOf(task, this.#state.at));
   }
 
   #watchProposal(id: ProposalId): void {
@@ -141,11 +136,7 @@ function timerOf(task: Task, now: number): Timer | null {
   return { kind: 'task.timeout', at: startedAt + runTimeoutMs, id, attempt: task.attempt };
 }
 
-function takeDrop<K extends 'tasks.drop' | 'proposals.drop'>(
-  watch: Pick<RetentionWatch<unknown>, 'nextAt' | 'take'>,
-  kind: K,
-  now: number,
-): { readonly kind: K; readonly at: number } | null {
+function takeDrop<Id>(watch: RetentionWatch<Id>, kind: Drop, now: number): Timer | null {
   const at = watch.nextAt();
   if (at === null || at > now) return null;
   watch.take();

@@ -55,13 +55,11 @@ export function encode(value: unknown, format: Format): Uint8Array {
 
 /** Plain data. Throws `INVALID` when the bytes are neither, or hold what `plain` refuses. */
 export function decode(data: Uint8Array, headers: Headers = {}, depthMax = DEPTH_MAX): unknown {
-  if (data.length === 0) return {};
   return decodePlain(data, headers, { depthMax, isDecoded: true });
 }
 
 /** Decodes a leader's answer. Its keys may be names that users chose, such as the task type `constructor`. */
 export function decodeAnswer(data: Uint8Array, headers: Headers): unknown {
-  if (data.length === 0) return {};
   return decodePlain(data, headers, { depthMax: DEPTH_FORWARDED_MAX, isDecoded: true, hasAnyKeys: true });
 }
 
@@ -98,6 +96,7 @@ function decodePlain(
   headers: Headers,
   options: PlainOptions & { readonly depthMax: number },
 ): unknown {
+  if (data.length === 0) return {};
   const format = formatOf(data, headers);
   const value = parse(data, format);
   if (format !== 'columns') return plain(value, options);

@@ -6,7 +6,7 @@ import { isRecord } from '../domain/fields.ts';
 import { NAME_PATTERN } from '../domain/ids.ts';
 import type { Headers } from '../ports.ts';
 import { decode, decodeAnswer, DEPTH_MAX } from './codec.ts';
-import { byKind, type SchemaError } from './kinds.ts';
+import { byKind, inner, type SchemaError } from './kinds.ts';
 import { unknownText } from './unknown-name.ts';
 
 export type Admitted<T> =
@@ -118,10 +118,7 @@ function namesAt(schema: TSchema, { schemaPath }: SchemaError): string[] {
     .replace(/\/additionalProperties$/, '')
     .split('/')
     .slice(1);
-  let at: unknown = schema;
-  for (const step of steps)
-    at = isRecord(at) || Array.isArray(at) ? (at as Record<string, unknown>)[step] : at;
-  const properties = isRecord(at) ? at['properties'] : null;
+  const properties = [...steps, 'properties'].reduce<unknown>(inner, schema);
   return isRecord(properties) ? Object.keys(properties) : [];
 }
 

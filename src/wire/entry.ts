@@ -1,6 +1,7 @@
 /** Ledger entries as bytes, and the chain of hashes that makes a lost or foreign tail visible (DESIGN §3, rule 6). */
 import { createHash } from 'node:crypto';
 import type { Entry, LedgerEvent } from '../domain/events.ts';
+import { isRecord } from '../domain/fields.ts';
 import { decodeTrusted, encode } from './codec.ts';
 import { fromColumns, toColumns } from './columns.ts';
 
@@ -24,11 +25,8 @@ export function hashOf(data: Uint8Array): string {
 }
 
 function isEntry(value: unknown): value is Entry {
-  if (typeof value !== 'object' || value === null) return false;
-  const { v, genesis, term, leader, incarnation, at, previous, events } = value as Record<
-    keyof Entry,
-    unknown
-  >;
+  if (!isRecord(value)) return false;
+  const { v, genesis, term, leader, incarnation, at, previous, events } = value;
   return (
     v === 1 &&
     typeof genesis === 'string' &&

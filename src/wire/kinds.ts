@@ -56,6 +56,7 @@ function noKind(error: SchemaError, path: readonly string[], allowedValues: unkn
   return { ...error, keyword: 'enum', instancePath: `/${path.join('/')}`, params: { allowedValues } };
 }
 
-function inner(value: unknown, name: string): unknown {
+/** A field of an object, or an item of a list; undefined: there is none. */
+export function inner(value: unknown, name: string): unknown {
   return isRecord(value) || Array.isArray(value) ? (value as Record<string, unknown>)[name] : undefined;
 }

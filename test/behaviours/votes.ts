@@ -44,7 +44,7 @@ export const votes: readonly Behaviour[] = [
     id: 'V1',
     says: 'one in which nobody weighs anything is refused',
     file: decisions,
-    line: 'if (totalWeight(electorate) === 0) {',
+    line: 'if (electorate.every(({ weight }) => weight === 0)) {',
     instead: 'if (false) {',
     tests: decided('whose votes would weigh nothing is refused: %s'),
   },
@@ -108,7 +108,7 @@ export const votes: readonly Behaviour[] = [
     id: 'V4',
     says: 'approved with quorum and more for it than against it',
     file: arithmetic,
-    line: 'sum[0] += voter.weight;',
+    line: 'share.weight += voter.weight;',
     tests: [
       ...simulated('more for it than against it: approved'),
       ...overHttp(

@@ -6,10 +6,10 @@
  */
 import { Bitmap } from '../../domain/bitmap.ts';
 import { eventTable, taskOf, type EventOf, type LedgerEvent } from '../../domain/events.ts';
-import { abilitiesOf } from '../../domain/ability.ts';
+import { presentAbilities } from '../../domain/ability.ts';
 import { lackOf, type Lack, type Unmet } from '../../domain/health.ts';
 import type { TaskId } from '../../domain/ids.ts';
-import { currentAttempt, isPresent, type Attempt, type FleetState, type Task } from '../../domain/state.ts';
+import { currentAttempt, type Attempt, type FleetState, type Task } from '../../domain/state.ts';
 import { requirementOf, signatureOf, type Requirement } from '../../domain/waiting.ts';
 import type { StatusView } from '../../wire/views.ts';
 import { LastMinute } from './last-minute.ts';
@@ -154,8 +154,7 @@ export class Statistics {
     if (!this.#isMembershipNew && this.#unjudged.size === 0) return;
     const toJudge = this.#isMembershipNew ? this.#wanted.values() : this.#unjudged;
     this.#isMembershipNew = false;
-    const present = [...this.#state.members.values()].filter(isPresent);
-    const abilities = abilitiesOf(present.map(({ profile }) => profile));
+    const abilities = presentAbilities(this.#state);
     for (const wanted of toJudge) {
       wanted.lack = lackOf(wanted.requirement, abilities);
       if (wanted.lack === null) this.#unmet.delete(wanted);
