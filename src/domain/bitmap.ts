@@ -23,7 +23,7 @@ export interface BitmapPage {
   readonly take: number;
   readonly order: 'ascending' | 'descending';
   /** Begins behind this number, in the order asked for; it need not be in the set. */
-  readonly after?: number;
+  readonly after?: number | undefined;
 }
 
 export class Bitmap {

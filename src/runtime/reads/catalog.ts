@@ -17,19 +17,10 @@ import {
   type TaskStatus,
 } from '../../domain/state.ts';
 import { taskStatuses, zeroFor } from '../../domain/statuses.ts';
+import type { TasksQuery } from '../../wire/messages.ts';
 import { pageOf, positionsIn, search, type Found, type Slice } from './page.ts';
 
-export interface CatalogFilter {
-  readonly type?: string;
-  /** `open`: all that have not ended. */
-  readonly status?: TaskStatus | 'open';
-  /** Who has, or had, the latest attempt. */
-  readonly agent?: string;
-  /** Required by the task. */
-  readonly capability?: string;
-  /** Somewhere in the target, in capitals or not. */
-  readonly text?: string;
-}
+export type CatalogFilter = Readonly<Pick<TasksQuery, 'type' | 'status' | 'agent' | 'capability' | 'text'>>;
 
 /** What a cursor calls a task; `ordinalIn` reads it. */
 export function keyOfTask({ ordinal }: Pick<Task, 'ordinal'>): string {

@@ -2,7 +2,8 @@
  * Where a page of a list begins, as text that callers hand back: the order, the last thing that was shown, and how
  * many are still to be skipped. It names a thing, not a count, so new things and changes of status do not shift it.
  */
-import { invalidField, type ConclaveError } from '../../domain/errors.ts';
+import { invalidField } from '../../domain/errors.ts';
+import type { TasksQuery } from '../../wire/messages.ts';
 import { PAGE_ITEMS, PAGE_ITEMS_MAX } from '../../wire/views.ts';
 import type { Found, Slice } from './page.ts';
 
@@ -25,18 +26,13 @@ export function cursorText({ order, after, skip }: Cursor): string {
 /** `order`: that of the query. Throws `INVALID` for what is no cursor, or one of the other order. */
 export function readCursor(text: string, order: Cursor['order'] | undefined): Cursor {
   const { order: letter, skip, after } = pattern.exec(text)?.groups ?? {};
-  if (after === undefined) throw badCursor('is not a cursor of this list');
+  if (after === undefined) throw invalidField('cursor', 'is not a cursor of this list');
   const own = letter === 'o' ? 'oldest' : 'newest';
-  if (order !== undefined && order !== own) throw badCursor(`is one of a list in order ${own}`);
+  if (order !== undefined && order !== own) throw invalidField('cursor', `is one of a list in order ${own}`);
   return { order: own, after, skip: Number(skip ?? 0) };
 }
 
-interface PageQuery {
-  readonly skip?: number;
-  readonly limit?: number;
-  readonly cursor?: string;
-  readonly order?: Slice['order'];
-}
+type PageQuery = Readonly<Pick<TasksQuery, 'skip' | 'limit' | 'cursor' | 'order'>>;
 
 /** `positionOf`: of the thing that the cursor names; null: it names none. */
 export function sliceOf<P>(
@@ -47,8 +43,9 @@ export function sliceOf<P>(
   if (cursor === undefined) return { skip, take, order: order ?? 'oldest' };
   const read = readCursor(cursor, order);
   const after = positionOf(read.after);
-  if (after === null) throw badCursor('is not a cursor of this list');
-  if (skip > 0) throw skipWithCursor();
+  if (after === null) throw invalidField('cursor', 'is not a cursor of this list');
+  // Counted anew from the cursor on, it would leave out things without a word.
+  if (skip > 0) throw invalidField('skip', 'must be left out with a cursor, which knows what was skipped');
   return { skip: read.skip, take, order: read.order, after };
 }
 
@@ -78,13 +75,4 @@ export function shownPage<T, V>(
   const isCut = items.length < found.items.length && last !== undefined;
   const next = isCut ? { after: keyOf(last), skip: 0 } : found.next;
   return { items, next: next === null ? null : cursorText({ order, ...next }) };
-}
-
-function badCursor(message: string): ConclaveError {
-  return invalidField('cursor', message);
-}
-
-/** Counted anew from the cursor on, it would leave out things without a word. */
-function skipWithCursor(): ConclaveError {
-  return invalidField('skip', 'must be left out with a cursor, which knows what was skipped');
 }

@@ -27,6 +27,8 @@ const SEARCHED_MAX = 10_000;
 const SEARCHED_AT_ONCE = 500;
 /** While none fits: about 30 ms of a process. An empty page with more behind it looks like an answer to people and programs. */
 const SEARCHED_IN_VAIN_MAX = 200_000;
+const batch = { skip: 0, take: SEARCHED_AT_ONCE };
+const directions = { oldest: 'ascending', newest: 'descending' } as const;
 
 export interface PageSource<T> {
   readonly sets: readonly Bitmap[];
@@ -34,19 +36,17 @@ export interface PageSource<T> {
   readonly keyOf: (item: T) => string;
 }
 
+type Fits = (position: number) => boolean;
+
 export function pageOf<T>(source: PageSource<T>, slice: Slice): Found<T> {
-  const { skip, take, order } = slice;
+  const { skip, take, order, after } = slice;
   // One more than asked for tells whether there is a next page.
-  const positions = select(source.sets, { skip, take: take + 1, ...range(order, slice) });
+  const positions = select(source.sets, { skip, take: take + 1, order: directions[order], after });
   return { ...shown(source, positions, take), total: countOf(source.sets) };
 }
 
 /** The same, of those that fit: few enough are all looked at, so that they can be counted. */
-export function search<T>(
-  source: PageSource<T>,
-  fits: (position: number) => boolean,
-  slice: Slice,
-): Found<T> {
+export function search<T>(source: PageSource<T>, fits: Fits, slice: Slice): Found<T> {
   return countOf(source.sets) <= SEARCHED_MAX
     ? searchAll(source, fits, slice)
     : searchOn(source, fits, slice);
@@ -56,8 +56,7 @@ export function search<T>(
 export function* positionsIn(sets: readonly Bitmap[]): Iterable<number> {
   let after: number | undefined;
   while (sets.length > 0) {
-    const bounds = range('oldest', after === undefined ? {} : { after });
-    const positions = select(sets, { skip: 0, take: SEARCHED_AT_ONCE, ...bounds });
+    const positions = select(sets, { ...batch, order: 'ascending', after });
     yield* positions;
     if (positions.length < SEARCHED_AT_ONCE) return;
     after = positions.at(-1);
@@ -65,9 +64,9 @@ export function* positionsIn(sets: readonly Bitmap[]): Iterable<number> {
 }
 
 /** Looks at everything, so that what fits can be counted. */
-function searchAll<T>(source: PageSource<T>, fits: (position: number) => boolean, slice: Slice): Found<T> {
+function searchAll<T>(source: PageSource<T>, fits: Fits, slice: Slice): Found<T> {
   const { skip, take, order, after } = slice;
-  const searched = select(source.sets, { skip: 0, take: SEARCHED_MAX, ...range(order, {}) });
+  const searched = select(source.sets, { skip: 0, take: SEARCHED_MAX, order: directions[order] });
   const fitting = searched.filter(fits);
   const isBehind = (position: number): boolean =>
     after === undefined || (order === 'oldest' ? position > after : position < after);
@@ -76,15 +75,14 @@ function searchAll<T>(source: PageSource<T>, fits: (position: number) => boolean
 }
 
 /** Looks on until the page is full, or as far as one page may, farther if it is empty; the next page goes on there. */
-function searchOn<T>(source: PageSource<T>, fits: (position: number) => boolean, slice: Slice): Found<T> {
+function searchOn<T>(source: PageSource<T>, fits: Fits, slice: Slice): Found<T> {
   const { skip, take, order } = slice;
   const wanted = skip + take + 1;
   const fitting: number[] = [];
   let { after } = slice;
   const searchedMax = (): number => (fitting.length > skip ? SEARCHED_MAX : SEARCHED_IN_VAIN_MAX);
   for (let searched = 0; searched < searchedMax(); searched += SEARCHED_AT_ONCE) {
-    const bounds = range(order, after === undefined ? {} : { after });
-    const positions = select(source.sets, { skip: 0, take: SEARCHED_AT_ONCE, ...bounds });
+    const positions = select(source.sets, { ...batch, order: directions[order], after });
     fitting.push(...positions.filter(fits));
     const isOver = fitting.length >= wanted || positions.length < SEARCHED_AT_ONCE;
     if (isOver) return { ...shown(source, fitting.slice(skip, wanted), take), total: null };
@@ -104,14 +102,4 @@ function shown<T>(
   const last = page.at(-1);
   const hasMore = positions.length > take && last !== undefined;
   return { items: page, next: hasMore ? { after: keyOf(last), skip: 0 } : null };
-}
-
-function range(
-  order: Slice['order'],
-  { after }: Pick<Slice, 'after'>,
-): { readonly order: 'ascending' | 'descending'; readonly after?: number } {
-  return {
-    order: order === 'oldest' ? 'ascending' : 'descending',
-    ...(after === undefined ? {} : { after }),
-  };
 }

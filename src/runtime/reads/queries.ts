@@ -131,7 +131,9 @@ export class Queries {
 
   agent(id: string): AgentView | null {
     const member = this.#stateNow().members.get(id as AgentId);
-    return member === undefined ? null : this.#agentView(this.#see(member));
+    if (member === undefined) return null;
+    const leader = this.#source.hasLeader() ? (this.#stateNow().leader?.id ?? null) : null;
+    return agentView(this.#see(member), { leader, now: this.#source.now() });
   }
 
   /** Throws `INVALID`, naming `cursor`, for one that is not of this list, or `skip`, which does not go with one. */
@@ -187,34 +189,18 @@ export class Queries {
   }
 
   status(): StatusView {
-    const { fleet, ledgerNow, hasLeader, broker, trouble } = this.#source;
+    const { fleet, ledgerNow, broker, trouble } = this.#source;
+    const hasLeader = this.#source.hasLeader();
     const state = this.#stateNow();
     const statistics = this.#statisticsNow();
-    const { agents, suspects, deaf, dead } = membershipOf(this.#everybody());
+    const { agents, ...troubled } = membershipOf(this.#everybody());
     const { total: known, alive, averageHealth } = agents;
-    const facts = {
-      trouble: trouble(),
-      hasLeader: hasLeader(),
-      known,
-      alive,
-      suspects,
-      deaf,
-      dead,
-      averageHealth,
-    };
+    const facts = { ...troubled, trouble: trouble(), hasLeader, known, alive, averageHealth };
     const unmet = statistics.unmet();
     const health = fleetHealth({ ...facts, unmet, unmetMore: statistics.unmetKinds - unmet.length });
     const at = ledgerNow();
     const pace = statistics.pace(at);
-    return statusView(state, {
-      fleet,
-      hasLeader: facts.hasLeader,
-      at,
-      health,
-      agents,
-      pace,
-      broker: broker(),
-    });
+    return statusView(state, { fleet, hasLeader, at, health, agents, pace, broker: broker() });
   }
 
   /** The latest, oldest first. */
@@ -293,12 +279,6 @@ export class Queries {
   #progressOf(task: Task): ProgressView | null {
     const { roster, now } = this.#source;
     return progressOf(task, { beat: (agent) => roster.get(agent), now: now() });
-  }
-
-  #agentView(seen: Seen): AgentView {
-    const { now, hasLeader } = this.#source;
-    const leader = hasLeader() ? (this.#stateNow().leader?.id ?? null) : null;
-    return agentView(seen, { leader, now: now() });
   }
 }
 

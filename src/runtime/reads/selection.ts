@@ -6,10 +6,7 @@ import type { Task } from '../../domain/state.ts';
 import type { BulkMessage } from '../../wire/messages.ts';
 import type { Catalog } from './catalog.ts';
 
-export type Selection = Pick<
-  BulkMessage,
-  'ids' | 'type' | 'status' | 'agent' | 'capability' | 'text' | 'code' | 'before'
->;
+export type Selection = Omit<BulkMessage, 'all' | 'dryRun' | 'key'>;
 
 /** What is wrong with a request that has the right form; null: nothing. */
 export function wrongSelection(message: BulkMessage, change: BulkChange): Problem | null {
