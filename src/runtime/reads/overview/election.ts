@@ -11,31 +11,19 @@ export interface HeardNews {
   readonly at: number;
 }
 
-/** Null: somebody leads, or nobody ever has and nobody stands. */
+/** Null: nobody has ever led, and nobody stands. */
 export function electionPart(
   { term, handover, sequence }: Pick<FleetState, 'term' | 'handover' | 'sequence'>,
-  of: { readonly leader: LeaderPart; readonly heard: readonly HeardNews[]; readonly hasLeader: boolean },
+  leader: LeaderPart,
+  heard: readonly HeardNews[],
 ): StoryView | null {
-  const { leader, heard, hasLeader } = of;
-  if (hasLeader) return null;
   const about = { kind: 'term', id: String(term + 1) } as const;
   const rest = { sequence, tone: 'plain', detail: null, about } as const;
-  const lost: LineView[] =
-    leader === null
-      ? []
-      : [
-          {
-            ...rest,
-            at: leader.since,
-            kind: 'leader.lost',
-            tone: 'bad',
-            text: handover === null ? `${leader.id} falls silent` : `${leader.id} hands over`,
-          },
-        ];
-  const steps = [
-    ...lost,
-    ...heard.map(({ news, at }) => ({ ...rest, at, kind: news.kind, text: textOf(news) })),
-  ];
+  const steps = heard.map(({ news, at }): LineView => ({ ...rest, at, kind: news.kind, text: textOf(news) }));
+  if (leader !== null) {
+    const text = handover === null ? `${leader.id} falls silent` : `${leader.id} hands over`;
+    steps.unshift({ ...rest, at: leader.since, kind: 'leader.lost', tone: 'bad', text });
+  }
   const last = steps.at(-1);
   return last === undefined ? null : { ...last, text: 'An election goes on', steps };
 }

@@ -8,12 +8,8 @@ import { scoreNow, type RowContext } from './rows.ts';
 
 export type LeaderPart = OverviewView['leader'];
 
-export function leaderPart(
-  state: FleetState,
-  of: { readonly members: readonly Seen[]; readonly standing: RowContext },
-): LeaderPart {
+export function leaderPart(state: FleetState, members: readonly Seen[], standing: RowContext): LeaderPart {
   const { leader, previousLeader, lastElection, leaderSince } = state;
-  const { members, standing } = of;
   if (leader === null) return null;
   const isThere = standing.leader === leader.id;
   const last = isThere ? undefined : members.find(({ member }) => member.id === leader.id);
@@ -31,7 +27,7 @@ export function leaderPart(
 function causeOf({ previousLeader, previousHandover, lastElection, members }: FleetState): string {
   if (previousLeader === null) return 'The first leader of this fleet';
   const { id } = previousLeader;
-  if (previousHandover !== null) return handoverText(id, previousHandover);
+  if (previousHandover !== null) return handoverTexts[previousHandover](id);
   if (members.get(previousLeader.id)?.status === 'dead') return `After ${id} died`;
   switch (lastElection?.cause) {
     case 'leader.silent':
@@ -45,20 +41,13 @@ function causeOf({ previousLeader, previousHandover, lastElection, members }: Fl
   }
 }
 
-function handoverText(id: string, reason: HandoverReason): string {
-  switch (reason) {
-    case 'leave':
-      return `After ${id} left`;
-    case 'trigger':
-      return 'After an election was asked for';
-    case 'cutOff':
-      return `After ${id} did not reach most agents`;
-    case 'lameDuck':
-      return `After the NATS server of ${id} was shut down`;
-    case 'preempt':
-      return `After ${id} gave way to a better agent`;
-  }
-}
+const handoverTexts: Readonly<Record<HandoverReason, (id: string) => string>> = {
+  leave: (id) => `After ${id} left`,
+  trigger: () => 'After an election was asked for',
+  cutOff: (id) => `After ${id} did not reach most agents`,
+  lameDuck: (id) => `After the NATS server of ${id} was shut down`,
+  preempt: (id) => `After ${id} gave way to a better agent`,
+};
 
 /** Who would lead next: the best agent that follows the ledger, as far as its beats say so. */
 function nextOf(members: readonly Seen[], leader: string): string | null {

@@ -43,14 +43,11 @@ export class News {
   /** `state`: after the entry. */
   add(entry: Entry, state: FleetState): void {
     const written = { entry, sequence: state.sequence };
+    const names = namesIn(() => state);
     for (const event of entry.events) {
       if (event.type === 'task.attemptLost') this.#lose(event, entry.at, state);
       else if (isTold(event)) {
-        const line = lineOf(
-          event,
-          written,
-          namesIn(() => state),
-        );
+        const line = lineOf(event, written, names);
         if (line.tone !== 'plain') this.#tell(event, line, state);
       }
     }

@@ -70,7 +70,7 @@ export function overviewOf(sight: OverviewSources): OverviewView {
   };
   const flows = sight.flows.read(at);
   const { hasLeader } = status;
-  const leader = leaderPart(state, { members, standing });
+  const leader = leaderPart(state, members, standing);
   const work = workRows({ state, catalog, flows, able: survey.able, unmet: sight.unmet, hasLeader, verb });
   const isEach = !sight.flows.isByKind;
   const types = new Set(work.map(({ type }) => type));
@@ -82,18 +82,13 @@ export function overviewOf(sight: OverviewSources): OverviewView {
     status,
     reasons: reasonsOf({ ...sight, survey, standing, verb }),
     leader,
-    election: electionPart(state, { leader, heard: sight.heard, hasLeader }),
+    election: hasLeader ? null : electionPart(state, leader, sight.heard),
     work,
     members: isEach ? memberRows(members, standing) : [],
     kinds,
     troubled: isEach ? [] : troubledRows(survey, standing),
     flows: flowsBetween(flows, { work, kinds }),
-    losses: isEach
-      ? lossRows(
-          survey.dead.map(({ member }) => member),
-          { state, isPast, types },
-        )
-      : [],
+    losses: isEach ? lossRows(survey.dead, types, sight) : [],
     votes: proposals.map(voteRow),
     news: [...sight.news],
   };

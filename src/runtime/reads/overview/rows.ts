@@ -67,6 +67,12 @@ export function sinceOf(seen: Seen, { heardAt }: Pick<RowContext, 'heardAt'>): n
   return seen.state === 'suspect' && seen.suspicion === 'beats' ? heardAt(seen) : null;
 }
 
+/** The earliest such time in a group. */
+export function firstSinceOf(group: readonly Seen[], standing: RowContext): number | null {
+  const times = group.flatMap((seen) => sinceOf(seen, standing) ?? []);
+  return times.length === 0 ? null : Math.min(...times);
+}
+
 function noteOf({ member, state, suspicion }: Seen, { leader, candidate, verb }: RowContext): string {
   const used = usedSlots(member);
   switch (state) {

@@ -4,7 +4,8 @@ import type { OverviewView } from '../../../wire/overview.ts';
 import { usedSlots } from '../../../domain/state.ts';
 import type { Seen } from '../views.ts';
 import { kindOf } from './kind.ts';
-import { sinceOf, type RowContext } from './rows.ts';
+import { firstSinceOf, type RowContext } from './rows.ts';
+import type { Survey } from './survey.ts';
 
 export type TroubledRow = OverviewView['troubled'][number];
 
@@ -22,25 +23,17 @@ export interface Shared {
 }
 
 /** The dead first, then the larger group. */
-export function troubledRows(
-  of: {
-    readonly dead: readonly Seen[];
-    readonly suspects: readonly Seen[];
-    readonly members: readonly Seen[];
-  },
-  standing: Pick<RowContext, 'heardAt'>,
-): TroubledRow[] {
-  const { dead, suspects, members } = of;
+export function troubledRows({ dead, suspects, members }: Survey, standing: RowContext): TroubledRow[] {
   const isFew = dead.length + suspects.length <= SHOWN_MAX;
   const groups = [dead, suspects].flatMap((troubled) =>
     isFew ? troubled.map((each) => [each]) : byKind(troubled),
   );
   const shown = groups.length <= SHOWN_MAX ? groups : groups.slice(0, SHOWN_MAX - 1);
-  const rows = shown.map((group) => rowOf(group, { members, standing }));
+  const rows = shown.map((group) => rowOf(group, members, standing));
   const rest = groups.slice(shown.length).flat();
   return rest.length === 0
     ? rows
-    : [...rows, { ...rowOf(rest, { members, standing }), text: `${rest.length} others` }];
+    : [...rows, { ...rowOf(rest, members, standing), text: `${rest.length} others` }];
 }
 
 /** The largest group first. */
@@ -78,22 +71,15 @@ export function sharedBy(group: readonly Seen[], members: readonly Seen[]): Shar
   return { label: `${key}:${value}`, text: `${key === 'version' ? 'on' : 'in'} ${key} ${value}` };
 }
 
-function rowOf(
-  group: readonly Seen[],
-  {
-    members,
-    standing,
-  }: { readonly members: readonly Seen[]; readonly standing: Pick<RowContext, 'heardAt'> },
-): TroubledRow {
+function rowOf(group: readonly Seen[], members: readonly Seen[], standing: RowContext): TroubledRow {
   const shared = sharedBy(group, members);
-  const times = group.flatMap((seen) => sinceOf(seen, standing) ?? []);
   const sum = (read: (seen: Seen) => number): number => group.reduce((all, seen) => all + read(seen), 0);
   return {
     state: group[0]?.state ?? 'suspect',
     agents: group.length,
     text: groupText(group),
     detail: shared === null ? null : `all ${shared.text}`,
-    since: times.length === 0 ? null : Math.min(...times),
+    since: firstSinceOf(group, standing),
     slots: sum(({ member }) => member.profile.slots),
     running: sum(({ member }) => usedSlots(member)),
     id: group.length === 1 ? (group[0]?.member.id ?? null) : null,
