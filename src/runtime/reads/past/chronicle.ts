@@ -12,7 +12,7 @@ import { entryOf } from './entry-cache.ts';
 import { Figures, STEP_MS, type Span } from './figures.ts';
 import type { Milestones } from './milestones.ts';
 import { Moments } from './moments.ts';
-import { isWithin, piecesOf, stateFrom, type Ends, type PastSource } from './source.ts';
+import { piecesOf, snapshotsWithin, stateFrom, type Ends, type PastSource } from './source.ts';
 
 type EntryPlace = NonNullable<HistoryView['oldest']>;
 
@@ -109,7 +109,7 @@ export class Chronicle {
     const state = this.#state;
     if (state === null) return ends;
     try {
-      await this.#read(state, ends.last);
+      await this.#read(state, ends.last, this.#figures, this.#moments);
     } catch (error) {
       // An entry may be applied in part: the next one who asks begins anew.
       this.#state = null;
@@ -129,7 +129,7 @@ export class Chronicle {
     this.#figures = new Figures();
     this.#moments = new Moments();
     this.#events = 0;
-    const stored = (await this.#source.snapshots()).filter((each) => isWithin(each, ends));
+    const stored = await snapshotsWithin(this.#source, ends);
     this.#state = await this.#newestOf(stored, ends);
     this.#begin = this.#state === null ? null : placeOf(this.#state);
     return stored;
@@ -156,7 +156,7 @@ export class Chronicle {
         const state = each === null ? begun : await stateFrom(this.#source, each, ends);
         if (state === null) continue;
         const from = placeOf(state);
-        await this.#read(state, upTo, { figures, moments });
+        await this.#read(state, upTo, figures, moments);
         if (figures !== this.#figures) break;
         this.#begin = from;
         upTo = from?.sequence ?? 0;
@@ -167,14 +167,7 @@ export class Chronicle {
     enough();
   }
 
-  async #read(
-    state: FleetState,
-    to: number,
-    into: { readonly figures: Figures; readonly moments: Moments } = {
-      figures: this.#figures,
-      moments: this.#moments,
-    },
-  ): Promise<void> {
+  async #read(state: FleetState, to: number, figures: Figures, moments: Moments): Promise<void> {
     if (state.sequence >= to) return;
     for await (const piece of piecesOf(this.#source, { from: state.sequence + 1, to })) {
       await this.#looked();
@@ -182,8 +175,8 @@ export class Chronicle {
         const sequence = state.sequence + 1;
         const entry = entryOf(data, sequence);
         applyShared(state, entry, sequence);
-        into.figures.add(entry, state);
-        into.moments.add(entry, state);
+        figures.add(entry, state);
+        moments.add(entry, state);
         this.#milestones.pass(entry, state);
         this.#events += entry.events.length;
       }
@@ -193,7 +186,7 @@ export class Chronicle {
   /** The oldest entry after which the fleet can be shown, of those that are summed up. */
   async #oldest(ends: Ends): Promise<HistoryView['oldest']> {
     if (ends.last === 0) return null;
-    const stored = (await this.#source.snapshots()).filter((each) => isWithin(each, ends));
+    const stored = await snapshotsWithin(this.#source, ends);
     const first = ends.first <= 1 ? 1 : (stored[0]?.sequence ?? ends.last);
     if (this.#begin !== null && this.#begin.sequence >= first) return this.#begin;
     return { sequence: first, at: this.#figures.timeOf(first) ?? this.#state?.at ?? 0 };
@@ -206,15 +199,7 @@ function placeOf({ sequence, at }: FleetState): EntryPlace | null {
 }
 
 /** On the grid of what was summed up: steps of full five seconds, and no more of them than asked for. */
-function spanOf({
-  from,
-  to,
-  steps,
-}: {
-  readonly from: number;
-  readonly to: number;
-  readonly steps: number;
-}): Span {
+function spanOf({ from, to, steps }: Required<HistoryQuery>): Span {
   const start = Math.floor(from / STEP_MS) * STEP_MS;
   const stepMs = Math.max(1, Math.ceil((to - start) / steps / STEP_MS)) * STEP_MS;
   return { from: start, stepMs, steps: Math.max(1, Math.ceil((to - start) / stepMs)) };

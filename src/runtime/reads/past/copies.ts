@@ -20,7 +20,6 @@ import {
 
 /** One that can go on with `applyShared`, or be kept while the other one does. */
 export function copyOf(state: FleetState): FleetState {
-  const { counts, bytes } = state;
   const tasks = new IdMap<TaskId, Task>();
   for (const task of state.tasks.values()) tasks.set(task.spec.id, isEnded(task) ? task : copyOfTask(task));
   return {
@@ -34,15 +33,8 @@ export function copyOf(state: FleetState): FleetState {
     keys: new Map(state.keys),
     ended: new IdSet(state.ended),
     decided: new Set(state.decided),
-    counts: {
-      ...counts,
-      tasks: { ...counts.tasks },
-      tasksByType: new Map(counts.tasksByType),
-      proposals: { ...counts.proposals },
-      outcomes: { ...counts.outcomes },
-      decisions: { ...counts.decisions },
-    },
-    bytes: { ...bytes },
+    counts: structuredClone(state.counts),
+    bytes: { ...state.bytes },
   };
 }
 
@@ -79,7 +71,5 @@ function copyOfProposal(proposal: Proposal): Proposal {
 }
 
 function mapped<K, V>(map: ReadonlyMap<K, V>, copy: (value: V) => V): Map<K, V> {
-  const copies = new Map<K, V>();
-  for (const [key, value] of map) copies.set(key, copy(value));
-  return copies;
+  return new Map(Array.from(map, ([key, value]) => [key, copy(value)]));
 }

@@ -5,7 +5,7 @@
 import { ConclaveError } from '../../../domain/errors.ts';
 import type { Entry } from '../../../domain/events.ts';
 import { decodeEntry } from '../../../wire/entry.ts';
-import { piecesOf, type PastSource } from './source.ts';
+import { piecesOf, type Sequences, type PastSource } from './source.ts';
 
 const BYTES_MAX = 67_108_864;
 
@@ -22,7 +22,7 @@ export class EntryCache {
   }
 
   /** Each entry from `from` to `to`, which the ledger has; reads those alone that are not kept. Throws `Shortened`. */
-  async read({ from, to }: { readonly from: number; readonly to: number }, take: TakeEntry): Promise<void> {
+  async read({ from, to }: Sequences, take: TakeEntry): Promise<void> {
     let next = from;
     const use = (data: Uint8Array): void => {
       this.#keep(next, data);

@@ -16,6 +16,9 @@ export interface Ends {
   readonly last: number;
 }
 
+/** Sequences of entries, both included. */
+export type Sequences = { readonly from: number; readonly to: number };
+
 export interface PastSource {
   ends(): Promise<Ends>;
   /** The complete ones, oldest first. */
@@ -23,7 +26,7 @@ export interface PastSource {
   /** Null: it is not there any more, or damaged. */
   snapshot(name: string): Promise<Uint8Array | null>;
   /** From `from` on, in order: one at least, and not always all up to `to`. Null: `from` was purged. */
-  entries(range: { readonly from: number; readonly to: number }): Promise<readonly Uint8Array[] | null>;
+  entries(range: Sequences): Promise<readonly Uint8Array[] | null>;
 }
 
 /** The ledger was shortened while it was read: begin again. */
@@ -32,7 +35,7 @@ export class Shortened extends Error {}
 /** All entries from `from` to `to`, piece by piece: the next one is on its way while the last is looked at. Throws `Shortened`. */
 export async function* piecesOf(
   source: PastSource,
-  { from, to }: { readonly from: number; readonly to: number },
+  { from, to }: Sequences,
 ): AsyncGenerator<readonly Uint8Array[], void> {
   const ask = (next: number): ReturnType<PastSource['entries']> => {
     const piece = source.entries({ from: next, to });
@@ -51,9 +54,9 @@ export async function* piecesOf(
   }
 }
 
-/** Whether the ledger goes on from it. */
-export function isWithin({ sequence }: StoredSnapshot, { first, last }: Ends): boolean {
-  return sequence + 1 >= first && sequence <= last;
+/** The snapshots that the ledger goes on from, oldest first. */
+export async function snapshotsWithin(source: PastSource, { first, last }: Ends): Promise<StoredSnapshot[]> {
+  return (await source.snapshots()).filter(({ sequence }) => sequence + 1 >= first && sequence <= last);
 }
 
 /** Null: it is gone, damaged, of another version or of another ledger. */

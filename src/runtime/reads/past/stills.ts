@@ -11,7 +11,14 @@ import { stillQueries } from '../still-reader.ts';
 import { applyShared, copyOf } from './copies.ts';
 import { EntryCache } from './entry-cache.ts';
 import type { Milestones } from './milestones.ts';
-import { isWithin, Shortened, stateFrom, type Ends, type PastSource } from './source.ts';
+import {
+  Shortened,
+  snapshotsWithin,
+  stateFrom,
+  type Ends,
+  type Sequences,
+  type PastSource,
+} from './source.ts';
 
 /** The fleet after an entry. */
 export interface Still {
@@ -73,7 +80,7 @@ export class Stills {
   }
 
   /** The entries from `from` to `to`; of those that were purged, none. */
-  entries({ from, to }: { readonly from: number; readonly to: number }): Promise<readonly EntryAt[]> {
+  entries({ from, to }: Sequences): Promise<readonly EntryAt[]> {
     return this.#inTurn(async () => {
       const ends = await this.#source.ends();
       const found: EntryAt[] = [];
@@ -121,7 +128,7 @@ export class Stills {
   async #baseOf(sequence: number, ends: Ends): Promise<FleetState | number> {
     const kept = this.#nearest(sequence, ends);
     if (kept !== null && sequence - kept.sequence <= NEAR_ENTRIES) return kept;
-    const stored = (await this.#source.snapshots()).filter((each) => isWithin(each, ends));
+    const stored = await snapshotsWithin(this.#source, ends);
     const nearer = stored.filter(
       (each) => each.sequence <= sequence && each.sequence > (kept?.sequence ?? 0),
     );
