@@ -3,7 +3,7 @@
  * obstacle is one that `placement.ts` would give the task if it were alone with it; a test holds the two together.
  * The sentences are in `explain-text.ts`.
  */
-import { abilitiesOf, abilityOf, canHandle, canTake, missingOf } from './ability.ts';
+import { abilityOf, canHandle, canTake, missingOf, presentAbilities } from './ability.ts';
 import { capabilityText, explanationText, handlerText, obstacleText } from './explain-text.ts';
 import type { People } from './events.ts';
 import type {
@@ -17,6 +17,7 @@ import type {
   Run,
   RunProgress,
 } from './explanation.ts';
+import { getOrMake } from './get-or-make.ts';
 import { countPeople } from './people.ts';
 import {
   currentAttempt,
@@ -140,21 +141,13 @@ function runOf(task: Task, { progress }: LiveFacts): Run | null {
 }
 
 function aheadOf(state: FleetState, task: Task, { pending, pendingTotal }: LiveFacts): Ahead {
-  const present = [...state.members.values()].filter(isPresent);
-  const able = abilitiesOf(present.map(({ profile }) => profile)).filter((each) =>
-    canTake(each, requirementOf(task.spec)),
-  );
+  const able = presentAbilities(state).filter((each) => canTake(each, requirementOf(task.spec)));
   const rivals = new Map<string, boolean>();
   let tasks = 0;
   for (const other of pending) {
     if (other === task || !goesFirst(other, task)) continue;
-    const signature = signatureOf(other.spec);
-    let isRival = rivals.get(signature);
-    if (isRival === undefined) {
-      isRival = able.some((each) => canTake(each, requirementOf(other.spec)));
-      rivals.set(signature, isRival);
-    }
-    if (isRival) tasks += 1;
+    const isRival = (): boolean => able.some((each) => canTake(each, requirementOf(other.spec)));
+    if (getOrMake(rivals, signatureOf(other.spec), isRival)) tasks += 1;
   }
   return { tasks, isAtLeast: pendingTotal > pending.length };
 }

@@ -3,7 +3,7 @@
  */
 import * as typebox from 'typebox';
 
-export { type TInteger, type TSchema } from 'typebox';
+export { type TInteger, type TProperties, type TSchema } from 'typebox';
 export { Check, Compile } from 'typebox/schema';
 export { Settings } from 'typebox/system';
 
