@@ -37,7 +37,7 @@ export interface ReplicaOptions {
 }
 
 /** So many tasks count as an entry for who wonders whether a snapshot is ahead. */
-const TASKS_PER_ENTRY = 5;
+const LOOK_AHEAD_TASKS_PER_ENTRY = 5;
 const RESTART_MS = 200;
 const RESTART_MS_MAX = 2_000;
 const ADVICE =
@@ -226,7 +226,7 @@ export class Replica {
 
   #hasReadMuch(): boolean {
     const { sequence, tasksCreated } = this.#state;
-    return Math.max(sequence, tasksCreated / TASKS_PER_ENTRY) >= this.#options.snapshotEntries;
+    return Math.max(sequence, tasksCreated / LOOK_AHEAD_TASKS_PER_ENTRY) >= this.#options.snapshotEntries;
   }
 
   /** A ledger is kept for a day: who begins at its first entry need not read it all. Without a snapshot ahead it does. */

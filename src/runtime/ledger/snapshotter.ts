@@ -47,7 +47,7 @@ export const LEDGER_FULL_SHARE = 0.8;
 /** A snapshot is also due after so many bytes of entries: whoever starts has to read them. */
 const SNAPSHOT_BYTES = 67_108_864;
 /** And after so many completed tasks for each of `snapshotEntries`: like tasks take hardly any bytes, but time to replay. */
-const TASKS_PER_ENTRY = 30;
+const SNAPSHOT_TASKS_PER_ENTRY = 30;
 /** Nobody leads for so many looks: perhaps because the ledger is full. */
 const VACANT_LOOKS = 3;
 /** Each waits for so much more than the one before it. */
@@ -127,7 +127,7 @@ export class Snapshotter {
     const entries = replica.committedSequence - this.#sequence;
     const bytes = replica.bytes - this.#bytes;
     const completed = replica.state.counts.outcomes.completed - this.#completed;
-    if (completed >= TASKS_PER_ENTRY * settings.snapshotEntries * patience) return true;
+    if (completed >= SNAPSHOT_TASKS_PER_ENTRY * settings.snapshotEntries * patience) return true;
     return entries >= settings.snapshotEntries * patience || bytes >= SNAPSHOT_BYTES * patience;
   }
 
