@@ -186,13 +186,6 @@ export type DropOutcome =
   /** It may be gone, whole or in part; what is left of it is not listed, or is whole. To ask again is harmless. */
   | Unavailable;
 
-/** A save or a load of a snapshot that takes longer is given up. */
-export const SNAPSHOT_TIMEOUT_MS = 120_000;
-/** Far more than a save may take: an incomplete snapshot that has not changed for so long has no living writer. */
-export const LEFTOVER_MS = 600_000;
-/** How many incomplete snapshots one save removes; the next one goes on. */
-export const LEFTOVERS_SWEPT_MAX = 32;
-
 /**
  * Snapshots of the fleet's state, beside the ledger: immutable, in one store for each fleet, which the first save
  * creates. A snapshot is cut into chunks; a manifest, stored last, makes it visible. A writer that dies on the way

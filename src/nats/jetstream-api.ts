@@ -37,6 +37,15 @@ export function callApi(
     data: call.body === undefined ? new Uint8Array(0) : encoder.encode(JSON.stringify(call.body)),
     timeoutMs: call.timeoutMs ?? apiTimeoutMs,
   };
+  askJetStream(request, message, done);
+}
+
+/** Any request that JetStream answers. One that cannot be sent has no answer. */
+export function askJetStream(
+  request: SendRequest,
+  message: Parameters<SendRequest>[0],
+  done: (outcome: ApiOutcome) => void,
+): void {
   try {
     request(message, (outcome) => done(readOutcome(outcome)));
   } catch (error) {
@@ -76,6 +85,16 @@ export function readOutcome(outcome: RequestOutcome): ApiOutcome {
 /** Why an outcome that is no answer is none. */
 export function whyNot(outcome: Exclude<ApiOutcome, { kind: 'answer' }>): string {
   return outcome.kind === 'noResponders' ? JETSTREAM_SILENT : outcome.reason;
+}
+
+export function isFault(outcome: ApiOutcome, fault: JetStreamFault): boolean {
+  return outcome.kind === 'fault' && outcome.fault === fault;
+}
+
+/** The bytes of the message in an answer to MSG.GET. */
+export function dataOf(body: Json): Uint8Array {
+  const { data } = objectAt(body, 'message');
+  return Buffer.from(typeof data === 'string' ? data : '', 'base64');
 }
 
 export function objectAt(body: Json, field: string): Json {

@@ -17,13 +17,16 @@ import type {
   PurgeOutcome,
   RequestOutcome,
   SlotOutcome,
+  Snapshots,
 } from '../ports.ts';
 import { fullnessOf } from './account.ts';
 import { watchConnection, type RefusalHeard } from './connection.ts';
 import { reasonOf } from './errors.ts';
 import {
   callApi,
+  dataOf,
   inDomain,
+  isFault,
   numberAt,
   objectAt,
   readOutcome,
@@ -32,9 +35,10 @@ import {
 } from './jetstream-api.ts';
 import { fence, type NatsLog } from './log.ts';
 import { RequestMux } from './request-mux.ts';
-import { NatsSnapshots, type NatsSnapshotsOptions } from './snapshots.ts';
+import { natsSnapshots } from './snapshot-parts.ts';
+import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import { boundsOf, purgeUpTo } from './stream-bounds.ts';
-import type { StreamConfig, StreamPlacement } from './stream-config.ts';
+import type { StreamConfig, StreamWish } from './stream-config.ts';
 
 /** No stream can have this name, nor this end: a message that asks for them is stored nowhere, however late it comes. */
 const neverStored = {
@@ -46,19 +50,17 @@ const rehearsalTimeoutMs = 2_000;
 const payloadBytesMin = 64 * 1024;
 
 export interface NatsLedgerConnectionOptions {
-  readonly stream: string;
-  readonly subject: string;
+  readonly wish: StreamWish;
   readonly inboxPrefix?: string;
   readonly jetstreamDomain?: string;
-  readonly snapshots: Pick<NatsSnapshotsOptions, 'subjects' | 'mayCreate' | 'random'> & {
-    readonly bytesMax?: number;
-    readonly placement?: StreamPlacement;
-  };
+  readonly snapshots: SnapshotSubjects;
+  /** Whether a save creates the stream of the snapshots. */
+  readonly mayCreate: boolean;
   readonly log: NatsLog;
   /** The stream's configuration, each time that the broker says it along with the bounds. */
-  readonly onConfig?: (config: StreamConfig) => void;
+  readonly onConfig: (config: StreamConfig) => void;
   /** Each thing that the broker's permissions forbid. */
-  readonly refused?: RefusalHeard;
+  readonly refused: RefusalHeard;
 }
 
 export class NatsLedgerConnection implements LedgerConnection {
@@ -72,7 +74,7 @@ export class NatsLedgerConnection implements LedgerConnection {
   readonly #stream: string;
   readonly #subject: string;
   readonly #onConfig: (config: StreamConfig) => void;
-  readonly snapshots: NatsSnapshots;
+  readonly snapshots: Snapshots;
   readonly #listeners: (() => void)[] = [];
   #isClosed = false;
   #hasBroken = false;
@@ -82,9 +84,9 @@ export class NatsLedgerConnection implements LedgerConnection {
   constructor(nc: NatsConnection, options: NatsLedgerConnectionOptions) {
     this.#nc = nc;
     this.#log = options.log;
-    this.#stream = options.stream;
-    this.#subject = options.subject;
-    this.#onConfig = options.onConfig ?? (() => undefined);
+    this.#stream = options.wish.stream;
+    this.#subject = options.wish.subject;
+    this.#onConfig = options.onConfig;
     this.#mux = new RequestMux(nc, options);
     this.request = inDomain((message, done) => this.#mux.request(message, done), options.jetstreamDomain);
     this.snapshots = this.#snapshotsOf(options);
@@ -100,7 +102,7 @@ export class NatsLedgerConnection implements LedgerConnection {
       const isOfAccount = subject.endsWith('.API.INFO');
       this.#isAccountHidden ||= isOfAccount;
       // Whoever writes the ledger tells why it cannot.
-      return isOfAccount || subject === this.#subject ? 'handled' : (options.refused?.(refusal) ?? 'open');
+      return isOfAccount || subject === this.#subject ? 'handled' : options.refused(refusal);
     });
   }
 
@@ -135,7 +137,7 @@ export class NatsLedgerConnection implements LedgerConnection {
         const answer = readOutcome(outcome);
         if (answer.kind === 'answer')
           done(`the broker takes what it must refuse: ${JSON.stringify(answer.body)}`);
-        else if (answer.kind === 'fault' && answer.fault === 'otherStream') this.#lookAtAccount(done);
+        else if (isFault(answer, 'otherStream')) this.#lookAtAccount(done);
         else done(whyNot(answer));
       },
       failed: done,
@@ -173,17 +175,14 @@ export class NatsLedgerConnection implements LedgerConnection {
     });
   }
 
-  #snapshotsOf({ snapshots, log }: NatsLedgerConnectionOptions): NatsSnapshots {
-    const { subjects, mayCreate, random, ...size } = snapshots;
-    const { stream, all: subject } = subjects;
-    return new NatsSnapshots({
+  #snapshotsOf({ snapshots: subjects, wish, mayCreate, log }: NatsLedgerConnectionOptions): Snapshots {
+    return natsSnapshots({
       mayCreate,
-      random,
       subjects,
       log,
       request: this.request,
       // As many copies as the ledger has: once that is purged, there is nothing else.
-      wish: () => ({ stream, subject, replicas: this.replicas, ...size }),
+      wish: () => ({ ...wish, stream: subjects.stream, subject: subjects.all, replicas: this.replicas }),
       payloadBytesMax: () => this.#nc.info?.max_payload ?? payloadBytesMin,
     });
   }
@@ -215,14 +214,9 @@ export class NatsLedgerConnection implements LedgerConnection {
   #readSlot(sequence: number, done: (outcome: SlotOutcome) => void, mayAskAgain: boolean): void {
     const call = { verb: `STREAM.MSG.GET.${this.#stream}`, body: { seq: sequence } };
     callApi(this.request, call, (outcome) => {
-      if (outcome.kind === 'answer') {
-        const data = objectAt(outcome.body, 'message')['data'];
-        done({ kind: 'entry', data: Buffer.from(typeof data === 'string' ? data : '', 'base64') });
-      } else if (outcome.kind === 'fault' && outcome.fault === 'messageMissing') {
-        this.#whyMissing(sequence, done, mayAskAgain);
-      } else {
-        done({ kind: 'unavailable', reason: whyNot(outcome) });
-      }
+      if (outcome.kind === 'answer') done({ kind: 'entry', data: dataOf(outcome.body) });
+      else if (isFault(outcome, 'messageMissing')) this.#whyMissing(sequence, done, mayAskAgain);
+      else done({ kind: 'unavailable', reason: whyNot(outcome) });
     });
   }
 

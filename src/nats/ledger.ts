@@ -176,18 +176,14 @@ export class NatsLedger implements Ledger {
   }
 
   async #open(): Promise<OpenOutcome> {
-    const { address, wish, mayCreate, random, snapshots, log } = this.#options;
+    const { address, wish, mayCreate } = this.#options;
     const nc = await connectNats(address, null);
-    const { stream, subject, replicas: _, ...likeTheLedger } = wish;
     const { inboxPrefix, jetstreamDomain } = address;
-    const refusal = refusalOf(stream);
+    const refusal = refusalOf(wish.stream);
     const connection = new NatsLedgerConnection(nc, {
-      stream,
-      subject,
-      log,
+      ...this.#options,
       onConfig: (config) => this.#saw(nc.info?.version, config),
       refused: refusal.heard,
-      snapshots: { subjects: snapshots, mayCreate, random, ...likeTheLedger },
       ...(inboxPrefix === undefined ? {} : { inboxPrefix }),
       ...(jetstreamDomain === undefined ? {} : { jetstreamDomain }),
     });

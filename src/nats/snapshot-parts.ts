@@ -1,146 +1,129 @@
-/**
- * The parts of snapshots as messages of their stream: what is there, reading one, storing one, removing some. Every
- * promise settles, and none rejects: each request has a time limit, and ends with its connection.
- */
-import type { RequestOutcome, Unavailable } from '../ports.ts';
+/** The parts of snapshots as messages of a JetStream stream of their own, over one ledger connection (ADR 0010). */
+import type { Snapshots, Unavailable } from '../ports.ts';
+import { snapshotBytesMax } from '../snapshots/manifest.ts';
+import type { PartsFound, PartStore, SnapshotPart, StoredPart } from '../snapshots/parts.ts';
+import { SnapshotProtocol } from '../snapshots/protocol.ts';
+import { answerTo, available, GivenUp, run, type Steps } from '../steps.ts';
+import { realClock } from './clock.ts';
 import { reasonOf } from './errors.ts';
 import {
+  askJetStream,
   callApi,
+  dataOf,
+  isFault,
   objectAt,
-  readOutcome,
   whyNot,
-  type ApiOutcome,
   type Json,
   type SendRequest,
 } from './jetstream-api.ts';
+import { fence, type NatsLog } from './log.ts';
+import { realRandom } from './random.ts';
 import type { SnapshotSubjects } from './snapshot-subjects.ts';
+import type { StreamWish } from './stream-config.ts';
+import { setUpStream } from './stream-setup.ts';
 
 /** For one part, which may be half as large as the broker takes. */
 const partTimeoutMs = 10_000;
+/** Small enough that others on the connection do not wait long for one. */
+const chunkBytesMax = 512 * 1024;
 
-/** What the stream holds under one name. */
-export interface Held {
-  readonly name: string;
-  readonly hasManifest: boolean;
-  /** How many different chunks. */
-  readonly chunks: number;
-  /** The highest index among them; -1 without any. */
-  readonly lastChunk: number;
+export interface NatsSnapshotsOptions {
+  readonly request: SendRequest;
+  readonly subjects: SnapshotSubjects;
+  /** How the stream should be configured. The first save creates it; each connection's first save verifies it. */
+  readonly wish: () => StreamWish;
+  readonly mayCreate: boolean;
+  readonly payloadBytesMax: () => number;
+  readonly log: NatsLog;
 }
 
-export type PartsFound =
-  | {
-      readonly kind: 'found';
-      readonly held: readonly Held[];
-      /** The broker's wall clock, milliseconds; null when it does not say. */
-      readonly nowMs: number | null;
-    }
-  | Unavailable;
+export function natsSnapshots(options: NatsSnapshotsOptions): Snapshots {
+  return new SnapshotProtocol(new SnapshotParts(options), {
+    clock: realClock,
+    random: realRandom,
+    log: options.log,
+    bytesMax: snapshotBytesMax,
+    // A reader gets a chunk in base64, a third longer, which must fit as well.
+    chunkBytes: () => Math.min(chunkBytesMax, Math.max(1, Math.floor(options.payloadBytesMax() / 2))),
+  });
+}
 
-export type PartRead =
-  | {
-      readonly kind: 'part';
-      readonly data: Uint8Array;
-      /** When the broker stored it, by its wall clock, milliseconds; null when it does not say. */
-      readonly atMs: number | null;
-    }
-  | { readonly kind: 'missing' }
-  | Unavailable;
+export class SnapshotParts implements PartStore {
+  readonly #options: NatsSnapshotsOptions;
 
-export type PartDone = { readonly kind: 'done' } | Unavailable;
-
-export class SnapshotParts {
-  readonly #request: SendRequest;
-  readonly #subjects: SnapshotSubjects;
-
-  constructor(request: SendRequest, subjects: SnapshotSubjects) {
-    this.#request = request;
-    this.#subjects = subjects;
+  constructor(options: NatsSnapshotsOptions) {
+    this.#options = options;
   }
 
-  /** Nothing is found where there is no stream. `filter`: a subject with wildcards. */
-  async find(filter: string): Promise<PartsFound> {
-    const outcome = await this.#call(`STREAM.INFO.${this.#subjects.stream}`, { subjects_filter: filter });
-    if (isMissing(outcome)) return { kind: 'found', held: [], nowMs: null };
-    if (outcome.kind !== 'answer') return { kind: 'unavailable', reason: whyNot(outcome) };
-    const counts = objectAt(objectAt(outcome.body, 'state'), 'subjects');
-    const subjects = Object.keys(counts);
-    const total = outcome.body['total'];
+  *prepare(): Steps<void> {
+    const { request, wish, mayCreate, log } = this.#options;
+    const setup = { request, wish: wish(), hasJetStream: true, mayCreate, isMissingFinal: false };
+    const outcome = available(yield* answerTo(setUpStream.bind(null, setup)));
+    if (outcome.kind === 'ready') return;
+    log.error({ err: outcome.error }, 'snapshots cannot be saved');
+    throw new GivenUp(outcome.error.message);
+  }
+
+  *find(name?: string): Steps<PartsFound> {
+    const { subjects } = this.#options;
+    const filter = name === undefined ? subjects.all : subjects.parts(name);
+    const info = (yield* this.#call('INFO', { subjects_filter: filter })) ?? {};
+    const listed = Object.keys(objectAt(objectAt(info, 'state'), 'subjects'));
+    const { total, ts } = info;
     // The broker lists 100,000 at most; what is not listed must not be taken for gone.
-    if (typeof total === 'number' && total > subjects.length) {
-      return { kind: 'unavailable', reason: `the store has ${total} parts, more than the broker lists` };
-    }
-    return { kind: 'found', held: this.#byName(subjects), nowMs: timeOf(outcome.body['ts']) };
+    if (typeof total === 'number' && total > listed.length)
+      throw new GivenUp(`the store has ${total} parts, more than the broker lists`);
+    return { parts: listed.flatMap((subject) => subjects.partOf(subject) ?? []), nowMs: timeOf(ts) };
   }
 
-  async read(subject: string): Promise<PartRead> {
-    const outcome = await this.#call(`STREAM.MSG.GET.${this.#subjects.stream}`, { last_by_subj: subject });
-    if (isMissing(outcome)) return { kind: 'missing' };
-    if (outcome.kind !== 'answer') return { kind: 'unavailable', reason: whyNot(outcome) };
-    const { data, time } = objectAt(outcome.body, 'message');
-    return {
-      kind: 'part',
-      data: Buffer.from(typeof data === 'string' ? data : '', 'base64'),
-      atMs: timeOf(time),
-    };
+  *read(part: SnapshotPart): Steps<StoredPart | null> {
+    const body = yield* this.#call('MSG.GET', { last_by_subj: this.#subjectOf(part) });
+    return body === null ? null : { data: dataOf(body), atMs: timeOf(objectAt(body, 'message')['time']) };
   }
 
-  /** Once: a part that is there already is not stored again, and that is no success. */
-  store(subject: string, data: Uint8Array): Promise<PartDone> {
+  *store(part: SnapshotPart, data: Uint8Array): Steps<void> {
+    const { request, subjects } = this.#options;
     const headers = { 'Nats-Expected-Last-Subject-Sequence': '0' };
-    return new Promise((resolve) => {
-      const end = (outcome: RequestOutcome): void => {
-        const answer = readOutcome(outcome);
-        if (answer.kind !== 'answer') resolve({ kind: 'unavailable', reason: whyNot(answer) });
-        else if (answer.body['stream'] === this.#subjects.stream) resolve({ kind: 'done' });
-        else resolve({ kind: 'unavailable', reason: `stored elsewhere: ${JSON.stringify(answer.body)}` });
-      };
-      try {
-        this.#request({ subject, data, headers, timeoutMs: partTimeoutMs }, end);
-      } catch (error) {
-        resolve({ kind: 'unavailable', reason: reasonOf(error) });
-      }
-    });
+    const message = { subject: this.#subjectOf(part), data, headers, timeoutMs: partTimeoutMs };
+    const answer = yield* answerTo(askJetStream.bind(null, request, message));
+    if (answer.kind !== 'answer') throw new GivenUp(whyNot(answer));
+    if (answer.body['stream'] !== subjects.stream)
+      throw new GivenUp(`stored elsewhere: ${JSON.stringify(answer.body)}`);
   }
 
-  /** `filter`: a subject, perhaps with wildcards. Nothing there is as good as removed. */
-  async remove(filter: string): Promise<PartDone> {
-    const outcome = await this.#call(`STREAM.PURGE.${this.#subjects.stream}`, { filter });
-    if (outcome.kind === 'answer' || isMissing(outcome)) return { kind: 'done' };
-    return { kind: 'unavailable', reason: whyNot(outcome) };
+  *remove(name: string, which: 'manifest' | 'all'): Steps<void> {
+    const { subjects } = this.#options;
+    yield* this.#call('PURGE', { filter: which === 'all' ? subjects.parts(name) : subjects.manifest(name) });
   }
 
-  #call(verb: string, body: Json): Promise<ApiOutcome> {
-    return new Promise((resolve) =>
-      callApi(this.#request, { verb, body, timeoutMs: partTimeoutMs }, resolve),
-    );
+  run<T>(steps: Steps<T>, done: (outcome: T | Unavailable) => void): void {
+    const { log } = this.#options;
+    run(caught(steps), (outcome) => queueMicrotask(() => fence(log, 'snapshots', () => done(outcome))));
   }
 
-  #byName(subjects: readonly string[]): Held[] {
-    const held = new Map<string, Held>();
-    for (const subject of subjects) {
-      const part = this.#subjects.partOf(subject);
-      if (part === null) continue;
-      const { name, chunk } = part;
-      const { hasManifest, chunks, lastChunk } = held.get(name) ?? {
-        hasManifest: false,
-        chunks: 0,
-        lastChunk: -1,
-      };
-      held.set(
-        name,
-        chunk === null
-          ? { name, hasManifest: true, chunks, lastChunk }
-          : { name, hasManifest, chunks: chunks + 1, lastChunk: Math.max(lastChunk, chunk) },
-      );
-    }
-    return [...held.values()];
+  /** Null: there is no such stream or message. */
+  *#call(verb: string, body: Json): Steps<Json | null> {
+    const { request, subjects } = this.#options;
+    const call = { verb: `STREAM.${verb}.${subjects.stream}`, body, timeoutMs: partTimeoutMs };
+    const outcome = yield* answerTo(callApi.bind(null, request, call));
+    if (outcome.kind === 'answer') return outcome.body;
+    if (isFault(outcome, 'streamMissing') || isFault(outcome, 'messageMissing')) return null;
+    throw new GivenUp(whyNot(outcome));
+  }
+
+  #subjectOf({ name, chunk }: SnapshotPart): string {
+    const { subjects } = this.#options;
+    return chunk === null ? subjects.manifest(name) : subjects.chunk(name, chunk);
   }
 }
 
-function isMissing(outcome: ApiOutcome): boolean {
-  if (outcome.kind !== 'fault') return false;
-  return outcome.fault === 'streamMissing' || outcome.fault === 'messageMissing';
+/** Whatever is thrown, as when there is no memory for a snapshot, the caller gets an outcome. */
+function* caught<T>(steps: Steps<T>): Steps<T | Unavailable> {
+  try {
+    return yield* steps;
+  } catch (error) {
+    return { kind: 'unavailable', reason: reasonOf(error) };
+  }
 }
 
 function timeOf(value: unknown): number | null {

@@ -3,6 +3,7 @@
  * A snapshot's name is one token, `<sequence>-<random>`; its parts are `<name>.manifest` and `<name>.<chunk>`,
  * chunks counted from 0.
  */
+import { sequenceOf, type SnapshotPart } from '../snapshots/parts.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 
 export interface SnapshotSubjects {
@@ -17,13 +18,6 @@ export interface SnapshotSubjects {
   partOf(subject: string): SnapshotPart | null;
 }
 
-export interface SnapshotPart {
-  readonly name: string;
-  /** Null: the manifest. */
-  readonly chunk: number | null;
-}
-
-const nameForm = /^(\d{1,15})-[A-Za-z0-9]{1,64}$/;
 const partForm = /^([^.]+)\.(?:(manifest)|(\d{1,9}))$/;
 
 /** Throws INVALID for a fleet's name that is none. */
@@ -43,10 +37,4 @@ export function snapshotSubjectsOf(fleet: string): SnapshotSubjects {
       return { name, chunk: match?.[3] === undefined ? null : Number(match[3]) };
     },
   };
-}
-
-/** The sequence that a snapshot is named by; null for what is no name of one. */
-export function sequenceOf(name: string): number | null {
-  const digits = nameForm.exec(name)?.[1];
-  return digits === undefined ? null : Number(digits);
 }

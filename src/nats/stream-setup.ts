@@ -4,7 +4,7 @@
  */
 import { ConclaveError } from '../domain/errors.ts';
 import { jetStreamMissing } from './errors.ts';
-import { callApi, objectAt, whyNot, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
+import { callApi, isFault, objectAt, whyNot, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
 import { newStreamConfig, streamMismatch, type StreamConfig, type StreamWish } from './stream-config.ts';
 
 export type SetupOutcome =
@@ -28,13 +28,13 @@ export function setUpStream(setup: StreamSetup, done: (outcome: SetupOutcome) =>
   const { stream } = wish;
   const look = (mayCreate: boolean): void =>
     callApi(request, { verb: `STREAM.INFO.${stream}` }, (outcome) => {
-      if (mayCreate && outcome.kind === 'fault' && outcome.fault === 'streamMissing') create();
+      if (mayCreate && isFault(outcome, 'streamMissing')) create();
       else done(judge(outcome, setup));
     });
   const create = (): void =>
     callApi(request, { verb: `STREAM.CREATE.${stream}`, body: newStreamConfig(wish) }, (outcome) => {
       // Somebody else created it meanwhile, perhaps differently.
-      if (outcome.kind === 'fault' && outcome.fault === 'streamExists') look(false);
+      if (isFault(outcome, 'streamExists')) look(false);
       else done(judge(outcome, setup));
     });
   look(setup.mayCreate);
@@ -48,7 +48,7 @@ function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
   }
   if (outcome.kind === 'noResponders' && !setup.hasJetStream)
     return { kind: 'broken', error: jetStreamMissing() };
-  if (outcome.kind === 'fault' && outcome.fault === 'streamMissing' && setup.isMissingFinal) {
+  if (isFault(outcome, 'streamMissing') && setup.isMissingFinal) {
     const error = new ConclaveError(
       'NOT_FOUND',
       `there is no stream ${setup.wish.stream}: nobody has led this fleet`,
@@ -60,7 +60,7 @@ function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
     if (error !== null) return { kind: 'broken', error };
   }
   const reason = whyNot(outcome);
-  const isMissing = outcome.kind === 'fault' && outcome.fault === 'streamMissing';
+  const isMissing = isFault(outcome, 'streamMissing');
   return isMissing ? { kind: 'unavailable', reason, isMissing } : { kind: 'unavailable', reason };
 }
 

@@ -84,7 +84,8 @@ export class SimulatedHost {
       random: random.fork(`bus/${fleet}`),
       inboxPrefix,
     });
-    const ledger = new LedgerClient({ process, cable, bus, ledger: this.#parts.ledger(fleet) });
+    const parts = { process, cable, bus, clock, random: random.fork(`snapshots/${fleet}`) };
+    const ledger = new LedgerClient({ ...parts, ledger: this.#parts.ledger(fleet) });
     const made: Ports = { clock, random: random.fork(`fleet/${fleet}`), bus, ledger };
     ports.set(fleet, { ports: made, bus, ledger });
     return made;

@@ -1,14 +1,13 @@
 /** The store of snapshots on a real broker: its stream, its parts, and what only a broker can do to them. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { LedgerConnection, SaveOutcome } from '../../src/ports.ts';
+import type { LedgerConnection, SaveOutcome, Snapshots, Unavailable } from '../../src/ports.ts';
 import type { SendRequest } from '../../src/nats/jetstream-api.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { startPrivateServer } from '../../src/nats/private-server.ts';
-import { realRandom } from '../../src/nats/random.ts';
-import { contentHash } from '../../src/nats/snapshot-manifest.ts';
-import { SnapshotParts } from '../../src/nats/snapshot-parts.ts';
-import { leftoversOf, surveySnapshots } from '../../src/nats/snapshot-survey.ts';
-import { NatsSnapshots } from '../../src/nats/snapshots.ts';
+import { natsSnapshots, SnapshotParts, type NatsSnapshotsOptions } from '../../src/nats/snapshot-parts.ts';
+import { leftoversOf, surveySnapshots } from '../../src/snapshots/survey.ts';
+import { attempt, run, type Steps } from '../../src/steps.ts';
+import { hashOf } from '../../src/wire/entry.ts';
 import { binary, withServer } from '../support/nats-server.ts';
 import { startRawServer } from '../support/raw-server.ts';
 import { makeNatsWorld, type NatsWorld } from './nats-world.ts';
@@ -35,7 +34,16 @@ const streams = (): Promise<string[]> =>
   });
 
 /** The store over the bus's requests, each of which `before` sees first and may hold back. */
-async function storeBehind(before: (subject: string) => Promise<void>): Promise<NatsSnapshots> {
+async function storeBehind(before: (subject: string) => Promise<void>): Promise<Snapshots> {
+  return natsSnapshots(await optionsBehind(before));
+}
+
+const partStore = async () => new SnapshotParts(await optionsBehind(() => Promise.resolve()));
+
+const outcomeOf = <T>(steps: Steps<T>) =>
+  new Promise<T | Unavailable>((resolve) => run(attempt(steps), resolve));
+
+async function optionsBehind(before: (subject: string) => Promise<void>): Promise<NatsSnapshotsOptions> {
   const bus = await world.bus('a');
   const request: SendRequest = (message, done) => {
     void before(message.subject).then(() => bus.request(message, done));
@@ -45,18 +53,10 @@ async function storeBehind(before: (subject: string) => Promise<void>): Promise<
   const wish = () => ({ stream: subjects.stream, subject: subjects.all, bytesMax: world.ledgerBytesMax });
   const log = { warn: () => undefined, error: () => undefined };
   const payloadBytesMax = () => bus.payloadBytesMax;
-  return new NatsSnapshots({
-    request,
-    subjects,
-    wish,
-    mayCreate: true,
-    payloadBytesMax,
-    random: realRandom,
-    log,
-  });
+  return { request, subjects, wish, mayCreate: true, payloadBytesMax, log };
 }
 
-const saveWith = (store: NatsSnapshots, data: Uint8Array): Promise<SaveOutcome> =>
+const saveWith = (store: Snapshots, data: Uint8Array): Promise<SaveOutcome> =>
   new Promise((resolve) => store.saveSnapshot({ sequence: 1, data }, resolve));
 
 describe('the stream of the snapshots', () => {
@@ -141,7 +141,7 @@ describe('a snapshot', () => {
   it('whose manifest was written over is not listed, and is corrupt', async () => {
     const data = noise(LARGE);
     const name = await saved(world, ledger, { sequence: 1, data });
-    const whole = { v: 1, sequence: 1, bytes: LARGE, chunkBytes: CHUNK, hash: await contentHash(data) };
+    const whole = { v: 1, sequence: 1, bytes: LARGE, chunkBytes: CHUNK, hash: hashOf(data) };
     const forgeries = [{ sequence: 2 }, { v: 2 }, { bytes: 1e15 }, { bytes: LARGE + 1e6 }, { chunkBytes: 0 }];
     for (const body of ['{', ...forgeries.map((change) => JSON.stringify({ ...whole, ...change }))]) {
       await world.manage((manager) => manager.jetstream().publish(world.snapshots.manifest(name), body));
@@ -153,10 +153,11 @@ describe('a snapshot', () => {
   it('has each part once: a second one is not stored', async () => {
     const data = noise(LARGE);
     const name = await saved(world, ledger, { sequence: 1, data });
-    const bus = await world.bus('a');
-    const parts = new SnapshotParts(bus.request.bind(bus), world.snapshots);
-    for (const subject of [world.snapshots.chunk(name, 0), world.snapshots.manifest(name)]) {
-      expect(await parts.store(subject, bytes('another'))).toMatchObject({ kind: 'unavailable' });
+    const parts = await partStore();
+    for (const chunk of [0, null]) {
+      expect(await outcomeOf(parts.store({ name, chunk }, bytes('another')))).toMatchObject({
+        kind: 'unavailable',
+      });
     }
     const loaded = await load(world, ledger, name);
     expect(loaded.kind === 'snapshot' && Buffer.compare(loaded.data, data)).toBe(0);
@@ -232,18 +233,16 @@ describe('an incomplete snapshot', () => {
       await js.publish(world.snapshots.chunk('7-left', 0), 'x');
       await js.publish(world.snapshots.chunk('7-left', 1), 'x');
     });
-    const bus = await world.bus('a');
-    const { snapshots: subjects } = world;
-    const store = { parts: new SnapshotParts(bus.request.bind(bus), subjects), subjects };
-    const survey = await surveySnapshots(store);
-    if (survey.kind === 'unavailable') throw new Error(survey.reason);
+    const store = await partStore();
+    const survey = await outcomeOf(surveySnapshots(store));
+    if ('reason' in survey) throw new Error(survey.reason);
     expect(survey.nowMs).not.toBeNull();
-    const after = (ms: number): Promise<string[]> =>
-      leftoversOf(store, { ...survey, nowMs: (survey.nowMs ?? 0) + ms }, 32);
+    const after = (ms: number) =>
+      outcomeOf(leftoversOf(store, { ...survey, nowMs: (survey.nowMs ?? 0) + ms }));
     expect(await after(0)).toEqual([]);
     expect(await after(590_000)).toEqual([]);
     expect(await after(600_001)).toEqual(['7-left']);
-    expect(await leftoversOf(store, { ...survey, nowMs: null }, 32)).toEqual([]);
+    expect(await outcomeOf(leftoversOf(store, { ...survey, nowMs: null }))).toEqual([]);
   });
 
   it('is not removed by looking', async () => {

@@ -209,9 +209,9 @@ export const reading: readonly Mutant[] = [
     breaksAlso: [12],
     breaks:
       'a writer that does not hear that its snapshot is whole removes it, though another process counts on it',
-    file: 'src/nats/snapshots.ts',
-    find: 'if (unshown === null) return',
-    replace: 'if (unshown !== null) await this.#dropUnseen(name);\n    else return',
+    file: 'src/snapshots/protocol.ts',
+    find: 'if (unshown === undefined) return',
+    replace: 'if (unshown !== undefined) yield* this.#dropUnseen(name);\n    else return',
     tests: of(
       'conformance/nats',
       'whose last part was stored and not acknowledged stay, as others may count on them',
@@ -233,9 +233,9 @@ export const reading: readonly Mutant[] = [
     rule: '3.7',
     breaksAlso: [12],
     breaks: 'a snapshot is used without a look at its hash',
-    file: 'src/nats/snapshot-load.ts',
-    find: 'if ((await contentHash(data)) === read.manifest.hash)',
-    replace: 'if ((await contentHash(data)) !== null)',
+    file: 'src/snapshots/protocol.ts',
+    find: 'if ((yield* contentHash(data, clock)) === manifest.hash)',
+    replace: 'if ((yield* contentHash(data, clock)) !== null)',
     tests: of('conformance/nats', 'of which a byte was changed are corrupt'),
   },
   {

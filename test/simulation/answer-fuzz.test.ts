@@ -7,7 +7,7 @@
 import { expect, test } from 'vitest';
 import { snapshotOf } from '../../src/domain/snapshot.ts';
 import type { AgentId } from '../../src/domain/ids.ts';
-import { decodeManifest, encodeManifest } from '../../src/nats/snapshot-manifest.ts';
+import { decodeManifest, encodeManifest } from '../../src/snapshots/manifest.ts';
 import type { Bus, Headers, Incoming } from '../../src/ports.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { restoredFrom } from '../../src/runtime/ledger/snapshot-loader.ts';

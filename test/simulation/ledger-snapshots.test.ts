@@ -65,7 +65,7 @@ describe('a snapshot', () => {
   );
 
   it.each([
-    ['a chunk', 3, { parts: 1, isListed: false }],
+    ['a chunk', 6, { parts: 1, isListed: false }],
     ['the manifest', 7, { parts: 8, isListed: true }],
   ])('of which %s lands after its writer gave up is whole, or not visible', (_, stored, left) => {
     const { world, ledger, a } = setUp();
@@ -99,6 +99,21 @@ describe('a snapshot', () => {
     expect(list(world, a.connection)).toEqual([]);
     world.setFaults({});
     expect(list(world, a.connection)).toHaveLength(1);
+  });
+
+  it('that is old is no leftover because a broker that lags does not find its manifest', () => {
+    const { world, ledger, a } = setUp();
+    const { snapshots: shelf } = ledger;
+    save(a.connection, 5);
+    world.runFor(700_000);
+    const part = shelf.part.bind(shelf);
+    shelf.part = () => {
+      shelf.part = part;
+      return null;
+    };
+    save(a.connection, 6);
+    world.runFor(1_000);
+    expect(shelf.complete.map(({ sequence }) => sequence)).toEqual([5, 6]);
   });
 
   it('cannot be saved, listed or dropped while the broker has no leader', () => {

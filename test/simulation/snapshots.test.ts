@@ -400,11 +400,11 @@ test('snapshots of another ledger keep its successor neither from starting nor s
   const { snapshots } = ledger;
   ledger.stream.recreate();
   // As if an earlier release had begun the new one, which did not ask.
-  const read = snapshots.read.bind(snapshots);
-  snapshots.read = (look) => look([]);
+  const find = snapshots.find.bind(snapshots);
+  snapshots.find = () => ({ parts: [], nowMs: null });
   const fleet = anew(stage, ['y', 'z']);
   await stage.world.advance(8_000);
-  snapshots.read = read;
+  snapshots.find = find;
   const client = fleet.client('client-2');
   const done = async (tasks: number): Promise<void> => {
     for (let i = 0; i < tasks; i++)

@@ -41,7 +41,7 @@ test.each(passes)(
 );
 
 /** A look at what is there, or what is gone; what was stored is looked at in the end, and read back. */
-const save = ['look', 'sweep', 'chunk', 'manifest', 'look'];
+const save = ['look', 'chunk', 'manifest', 'look'];
 
 /** Without the number of a chunk; the same one after the other is one, and the look that ends a save begins the next. */
 function phasesOf(deaths: readonly string[]): string[] {
@@ -114,23 +114,21 @@ async function diesAt(stage: Stage, nth: number): Promise<string | null> {
 /** `mayPass`: asked of each request to the store of snapshots, and of each purge. */
 function intercept(ledger: SimulatedLedger, mayPass: (step: string) => boolean): () => void {
   const { snapshots: shelf } = ledger;
-  const [receive, sweep, read, remove, purge] = [
+  const [receive, read, remove, purge] = [
     shelf.receive.bind(shelf),
-    shelf.sweep.bind(shelf),
     shelf.read.bind(shelf),
     shelf.remove.bind(shelf),
     ledger.purge.bind(ledger),
   ];
   shelf.receive = (request) => {
-    const { part } = request;
-    if (mayPass(part.kind === 'chunk' ? `chunk ${part.index}` : 'manifest')) receive(request);
+    const { chunk } = request;
+    if (mayPass(chunk === null ? 'manifest' : `chunk ${chunk}`)) receive(request);
   };
-  shelf.sweep = () => (mayPass('sweep') ? sweep() : null);
   shelf.read = (look) => (mayPass('look') ? read(look) : null);
-  shelf.remove = (name) => (mayPass('drop') ? remove(name) : null);
+  shelf.remove = (name, which) => (mayPass('drop') ? remove(name, which) : null);
   ledger.purge = (upTo) => (mayPass('purge') ? purge(upTo) : null);
   return () => {
-    Object.assign(shelf, { receive, sweep, read, remove });
+    Object.assign(shelf, { receive, read, remove });
     Object.assign(ledger, { purge });
   };
 }

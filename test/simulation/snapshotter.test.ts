@@ -5,6 +5,7 @@ import { settingsFrom } from '../../src/domain/settings.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import type { SnapshotShelf } from '../../src/simulation/broker/snapshot-shelf.ts';
+import { decodeManifest, encodeManifest } from '../../src/snapshots/manifest.ts';
 import { Stage } from './behaviours/stage.ts';
 import { snapshotterOf } from './support/snapshotters.ts';
 import { watchPurges, type AskedPurge } from './support/purges.ts';
@@ -117,8 +118,7 @@ const breakages: readonly (readonly [string, (shelf: SnapshotShelf) => () => voi
     (shelf) => {
       const receive = shelf.receive.bind(shelf);
       shelf.receive = (request) => {
-        const { part } = request;
-        receive(part.kind === 'chunk' ? { ...request, part: { ...part, data: other(part.data) } } : request);
+        receive(request.chunk === null ? request : { ...request, data: other(request.data) });
       };
       return () => (shelf.receive = receive);
     },
@@ -126,9 +126,9 @@ const breakages: readonly (readonly [string, (shelf: SnapshotShelf) => () => voi
   [
     'loses a chunk',
     (shelf) => {
-      const chunk = shelf.chunk.bind(shelf);
-      shelf.chunk = () => null;
-      return () => (shelf.chunk = chunk);
+      const part = shelf.part.bind(shelf);
+      shelf.part = (which) => (which.chunk === null ? part(which) : null);
+      return () => (shelf.part = part);
     },
   ],
   [
@@ -137,15 +137,13 @@ const breakages: readonly (readonly [string, (shelf: SnapshotShelf) => () => voi
       const receive = shelf.receive.bind(shelf);
       const hash = createHash('sha256');
       shelf.receive = (request) => {
-        const { part } = request;
-        if (part.kind === 'chunk') {
-          const data = other(part.data);
+        const manifest = request.chunk === null ? decodeManifest(request.data) : null;
+        if (manifest === null) {
+          const data = other(request.data);
           hash.update(data);
-          receive({ ...request, part: { ...part, data } });
-        } else {
-          const manifest = { ...part.manifest, hash: hash.copy().digest('hex') };
-          receive({ ...request, part: { ...part, manifest } });
-        }
+          receive({ ...request, data });
+        } else
+          receive({ ...request, data: encodeManifest({ ...manifest, hash: hash.copy().digest('hex') }) });
       };
       return () => (shelf.receive = receive);
     },
@@ -185,15 +183,15 @@ test('a snapshot that is not found after it was saved is no reason to purge, nor
   const reasons: unknown[] = [];
   const warn = (fields: object): void => void reasons.push((fields as { reason?: unknown }).reason);
   const snapshotter = snapshotterOf(stage, { settings: patient, log: { ...silentLog, warn } });
-  const manifest = shelf.manifest.bind(shelf);
-  shelf.manifest = () => null;
+  const part = shelf.part.bind(shelf);
+  shelf.part = () => null;
   snapshotter.start();
   snapshotter.urge();
   await stage.until('it says so', () => reasons.length > 0);
   expect(String(reasons[0])).toContain('was saved, and is not found');
   expect(ledger.first).toBe(1);
   expect(shelf.complete).toHaveLength(1);
-  shelf.manifest = manifest;
+  shelf.part = part;
   await stage.until('the purge', () => ledger.first > 1);
   snapshotter.close();
 });

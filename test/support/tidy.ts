@@ -12,12 +12,14 @@ export type Files = ReadonlyMap<string, string>;
 export type Rule = (files: Files) => string[];
 
 const anything = ['actors/', 'src/', 'node:', 'npm:'];
+const belowAdapters = ['src/steps.ts', 'src/snapshots/'];
 const belowSdk = ['src/domain/', 'actors/', 'src/ports.ts', 'src/wire/', 'src/runtime/'];
 
 const belowRuntime = [
   'src/domain/',
   'actors/',
   'src/ports.ts',
+  'src/steps.ts',
   'src/wire/',
   'npm:xstate',
   'type:pino',
@@ -42,6 +44,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/domain/': [],
   'actors/': ['src/domain/', 'npm:xstate'],
   'src/ports.ts': ['src/domain/', 'actors/'],
+  'src/steps.ts': ['src/ports.ts'],
+  'src/snapshots/': ['src/ports.ts', 'src/steps.ts', 'node:crypto'],
   'src/wire/': [
     'src/domain/',
     'actors/',
@@ -54,8 +58,16 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/runtime/': belowRuntime,
   ...rooms('election', 'leader', ['reads', 'agent'], 'ledger', 'heartbeats', 'messaging'),
-  'src/nats/': ['src/domain/', 'src/ports.ts', 'src/wire/', 'npm:nats', 'npm:pino', 'node:'],
-  'src/simulation/': [...belowSdk, 'src/sdk/', 'npm:xstate', 'type:pino', 'node:crypto'],
+  'src/nats/': [
+    'src/domain/',
+    'src/ports.ts',
+    'src/wire/',
+    ...belowAdapters,
+    'npm:nats',
+    'npm:pino',
+    'node:',
+  ],
+  'src/simulation/': [...belowSdk, ...belowAdapters, 'src/sdk/', 'npm:xstate', 'type:pino', 'node:crypto'],
   'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
   'src/mcp/': [...belowSdk, 'src/nats/', 'src/sdk/', 'npm:@modelcontextprotocol/server', 'node:'],
   'src/http/': [...belowSdk, 'src/nats/', 'src/sdk/', 'src/mcp/', 'npm:', 'node:'],

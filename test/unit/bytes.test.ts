@@ -9,7 +9,7 @@ import { violations } from '../../src/domain/invariants.ts';
 import { slackBytesOf } from '../../src/domain/retention.ts';
 import { defaultSettings } from '../../src/domain/settings.ts';
 import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
-import { snapshotBytesMax } from '../../src/nats/snapshot-manifest.ts';
+import { snapshotBytesMax } from '../../src/snapshots/manifest.ts';
 import { decodeTrusted, encode } from '../../src/wire/codec.ts';
 import { passed, watched } from './drops.ts';
 import { accept, Harness, proposalOf, refusalOf, taskOf } from './harness.ts';

@@ -20,7 +20,7 @@ import { heldForPast, unneeded, type Bounds } from './kept-past.ts';
 import type { Log } from '../messaging/log.ts';
 import type { Replica } from './replica.ts';
 import type { Roster } from '../heartbeats/roster.ts';
-import { answerTo, available, GivenUp, run, type Steps } from './steps.ts';
+import { answerTo, attempt, available, GivenUp, run, type Steps } from '../../steps.ts';
 import { KEPT, pointOf, StoredSnapshots, type Point, type Sorted } from './stored-snapshots.ts';
 
 export interface SnapshotterOptions {
@@ -109,8 +109,8 @@ export class Snapshotter {
       this.#connection = outcome.connection;
       if (this.#isClosed) this.#end(null);
       else
-        run(this.#shorten(outcome.connection, isStuck), (reason) => {
-          this.#end(reason);
+        run(attempt(this.#shorten(outcome.connection, isStuck)), (failed) => {
+          this.#end(failed === undefined || failed.reason === '' ? null : failed.reason);
         });
     });
   }
@@ -140,7 +140,7 @@ export class Snapshotter {
   }
 
   /** One pass; what ends it early is thrown. */
-  *#shorten(connection: LedgerConnection, isStuck: boolean): Steps<void> {
+  *#shorten(connection: LedgerConnection, isStuck: boolean): Steps<undefined> {
     if (isStuck && !(yield* this.#isFull(connection))) return;
     this.#isUrged ||= isStuck;
     const { snapshots } = available(yield* answerTo(listIn(connection)));

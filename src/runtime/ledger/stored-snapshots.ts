@@ -6,7 +6,7 @@ import type { Restored } from '../../domain/snapshot.ts';
 import type { Snapshots, StoredSnapshot } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
 import { restoredFrom } from './snapshot-loader.ts';
-import { answerTo, available, GivenUp, type Steps } from './steps.ts';
+import { answerTo, available, GivenUp, type Steps } from '../../steps.ts';
 
 /** Good ones that are to be relied on. */
 export const KEPT = 2;

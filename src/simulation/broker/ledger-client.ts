@@ -4,16 +4,12 @@ import type { Ledger, LedgerFollower, OpenOutcome, Subscription } from '../../po
 import type { SimulatedBus } from './bus.ts';
 import type { Cable } from '../engine/cable.ts';
 import { SimulatedFollower } from './follower.ts';
-import { SimulatedLedgerConnection } from './ledger-connection.ts';
-import type { SimulatedLedger } from './ledger.ts';
+import { SimulatedLedgerConnection, type ConnectionParts } from './ledger-connection.ts';
 import type { Link } from '../engine/link.ts';
-import type { SimulatedProcess } from '../engine/process.ts';
 
-export interface LedgerParts {
-  readonly process: SimulatedProcess;
+export interface LedgerParts extends ConnectionParts {
   readonly cable: Cable;
   readonly bus: SimulatedBus;
-  readonly ledger: SimulatedLedger;
 }
 
 export class LedgerClient implements Ledger {
@@ -62,7 +58,7 @@ export class LedgerClient implements Ledger {
         else if (answer !== 'ready') end({ kind: 'broken', error: answer });
         else if (this.#isClosed) unavailable('closed');
         else if (!isOver) {
-          connection = new SimulatedLedgerConnection({ process, ledger, link });
+          connection = new SimulatedLedgerConnection(this.#parts, link);
           this.#open.add(connection);
           this.#broker = ledger.broker;
           end({ kind: 'opened', connection });

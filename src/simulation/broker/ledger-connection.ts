@@ -6,16 +6,30 @@ import type {
   AppendOutcome,
   BoundsOutcome,
   LedgerConnection,
+  Ports,
   PurgeOutcome,
   SlotOutcome,
+  Snapshots,
+  Unavailable,
 } from '../../ports.ts';
+import { silentLog } from '../../runtime/messaging/log.ts';
+import type { PartStore } from '../../snapshots/parts.ts';
+import { SnapshotProtocol } from '../../snapshots/protocol.ts';
+import { answerTo, attempt, available, run, type Steps } from '../../steps.ts';
 import type { SimulatedLedger } from './ledger.ts';
 import type { Link } from '../engine/link.ts';
 import type { SimulatedProcess } from '../engine/process.ts';
 import type { Scheduled } from '../engine/scheduler.ts';
-import { SnapshotClient } from './snapshot-client.ts';
 import type { PartOutcome } from './snapshot-shelf.ts';
 import { digest } from '../engine/trace.ts';
+
+export interface ConnectionParts extends Pick<Ports, 'clock' | 'random'> {
+  readonly process: SimulatedProcess;
+  readonly ledger: SimulatedLedger;
+}
+
+/** What the broker does with a question. An answer of null is never sent. */
+type Arrive<T> = (answer: (outcome: T | null) => void) => void;
 
 interface Waiting {
   readonly timeout: Scheduled;
@@ -26,16 +40,18 @@ export class SimulatedLedgerConnection implements LedgerConnection {
   readonly #process: SimulatedProcess;
   readonly #ledger: SimulatedLedger;
   readonly #link: Link;
-  readonly snapshots: SnapshotClient;
+  readonly snapshots: Snapshots;
   readonly #waiting = new Set<Waiting>();
-  #listeners: (() => void)[] = [];
+  readonly #listeners: (() => void)[] = [];
   #isClosed = false;
 
-  constructor(of: { process: SimulatedProcess; ledger: SimulatedLedger; link: Link }) {
-    this.#process = of.process;
-    this.#ledger = of.ledger;
-    this.#link = of.link;
-    this.snapshots = this.#snapshotsOn(of.ledger);
+  constructor({ process, ledger, clock, random }: ConnectionParts, link: Link) {
+    this.#process = process;
+    this.#ledger = ledger;
+    this.#link = link;
+    const { snapshotBytesMax: bytesMax, snapshotChunkBytes } = process.laws.constants;
+    const options = { clock, random, log: silentLog, bytesMax, chunkBytes: () => snapshotChunkBytes };
+    this.snapshots = new SnapshotProtocol(this.#partStore(), options);
   }
 
   get isClosed(): boolean {
@@ -110,32 +126,43 @@ export class SimulatedLedgerConnection implements LedgerConnection {
     this.#end(reason);
   }
 
-  #snapshotsOn({ snapshots: shelf }: SimulatedLedger): SnapshotClient {
-    const { hostId, laws } = this.#process;
-    return new SnapshotClient({
-      process: this.#process,
-      shelf,
-      ask: (ask, done) => this.#read(ask, done),
-      send: ({ name, part }, done) =>
-        this.#ask<PartOutcome>({
-          timeoutMs: laws.constants.answerTimeoutMs,
-          done,
-          failed: (reason) => ({ kind: 'unavailable', reason }),
-          arrive: (answer) => shelf.receive({ hostId, name, part, answer }),
+  #partStore(): PartStore {
+    const shelf = this.#ledger.snapshots;
+    const { hostId } = this.#process;
+    return {
+      find: (name) => this.#look(() => shelf.find(name)),
+      read: (part) => this.#look(() => shelf.part(part)),
+      store: (part, bytes) => {
+        const data = new Uint8Array(bytes);
+        return this.#change((answer) => shelf.receive({ ...part, hostId, data, answer }));
+      },
+      remove: (name, which) => this.#change((answer) => answer(shelf.remove(name, which))),
+      run: (steps, done) =>
+        run(attempt(steps), (outcome) => {
+          this.#record(`snapshot request ${outcome.kind}`);
+          this.#process.runSoon(() => done(outcome));
         }),
-    });
+    };
   }
 
-  #read<T>(read: () => T | null, done: (outcome: T | { kind: 'unavailable'; reason: string }) => void): void {
-    this.#ask<T | { kind: 'unavailable'; reason: string }>({
-      timeoutMs: this.#process.laws.constants.answerTimeoutMs,
-      done,
-      failed: (reason) => ({ kind: 'unavailable', reason }),
-      arrive: (answer) => {
-        const outcome = read();
-        if (outcome !== null) answer(outcome);
-      },
-    });
+  *#look<T>(look: () => T): Steps<T> {
+    type Seen = { readonly kind: 'seen'; readonly value: T } | Unavailable;
+    const read = () => this.#ledger.snapshots.read<Seen>(() => ({ kind: 'seen', value: look() }));
+    return available(yield* answerTo<Seen>((done) => this.#read(read, done))).value;
+  }
+
+  *#change(arrive: Arrive<PartOutcome>): Steps<void> {
+    available(yield* answerTo<PartOutcome>((done) => this.#request(arrive, done)));
+  }
+
+  #read<T>(read: () => T | null, done: (outcome: NoInfer<T> | Unavailable) => void): void {
+    this.#request<T>((answer) => answer(read()), done);
+  }
+
+  #request<T>(arrive: Arrive<T>, done: (outcome: NoInfer<T> | Unavailable) => void): void {
+    const timeoutMs = this.#process.laws.constants.answerTimeoutMs;
+    const failed = (reason: string): Unavailable => ({ kind: 'unavailable', reason });
+    this.#ask<T | Unavailable>({ timeoutMs, done, failed, arrive });
   }
 
   /** Sends a question; `done` hears the first answer, or what `failed` makes of a timeout or a lost link. */
@@ -143,7 +170,7 @@ export class SimulatedLedgerConnection implements LedgerConnection {
     readonly timeoutMs: number;
     readonly done: (outcome: T) => void;
     readonly failed: (reason: string) => T;
-    readonly arrive: (answer: (outcome: T) => void) => void;
+    readonly arrive: Arrive<T>;
   }): void {
     const { laws } = this.#process;
     const { failed, done } = question;
@@ -159,15 +186,15 @@ export class SimulatedLedgerConnection implements LedgerConnection {
     const waiting: Waiting = { timeout, fail: (reason) => end(failed(reason)) };
     this.#waiting.add(waiting);
     this.#link.send(() => {
-      question.arrive((outcome) => this.#link.toClient.send(() => end(outcome)));
+      question.arrive((outcome) => {
+        if (outcome !== null) this.#link.toClient.send(() => end(outcome));
+      });
     });
   }
 
   #end(reason: string): void {
     for (const waiting of [...this.#waiting]) waiting.fail(reason);
-    const listeners = this.#listeners;
-    this.#listeners = [];
-    for (const listen of listeners) listen();
+    for (const listen of this.#listeners.splice(0)) listen();
   }
 
   #record(what: string): void {

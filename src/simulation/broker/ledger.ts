@@ -5,23 +5,15 @@
  */
 import type { Broker } from '../../domain/durability.ts';
 import { ConclaveError } from '../../domain/errors.ts';
-import type { AppendOutcome, BoundsOutcome, PurgeOutcome, SlotOutcome } from '../../ports.ts';
+import type { AppendOutcome, BoundsOutcome, PurgeOutcome, SlotOutcome, Unavailable } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
-import type { SeededRandom } from '../engine/random.ts';
+import { Hazards, take, type Whose } from './hazards.ts';
 import { SnapshotShelf } from './snapshot-shelf.ts';
-import { Stream, type StoredEntry } from './stream.ts';
+import { Stream, type Append, type StoredEntry } from './stream.ts';
 
-export interface AppendRequest {
+export interface AppendRequest extends Append {
   readonly hostId: string;
-  readonly data: Uint8Array;
-  readonly expectedLast: number;
-  readonly answer: (outcome: AppendOutcome) => void;
 }
-
-/** undefined: any host. */
-type Whose = string | undefined;
-
-const LANDS_LATE_MS = { min: 500, max: 60_000 };
 
 export class SimulatedLedger {
   readonly fleet: string;
@@ -29,19 +21,25 @@ export class SimulatedLedger {
   /** The fleet's snapshots; without a leader of the stream nobody answers for them either. */
   readonly snapshots: SnapshotShelf;
   readonly #laws: Laws;
-  readonly #random: SeededRandom;
+  readonly #hazards: Hazards;
   readonly #holds: Whose[] = [];
-  readonly #swallows: Whose[] = [];
   #held: AppendRequest[] = [];
   #exists = false;
   #broken: Error | null = null;
 
   constructor(of: { fleet: string; laws: Laws }) {
-    this.fleet = of.fleet;
-    this.stream = new Stream({ name: of.fleet, laws: of.laws });
-    this.snapshots = new SnapshotShelf({ ...of, isSilent: () => this.stream.isSilent });
-    this.#laws = of.laws;
-    this.#random = of.laws.random.fork(`ledger/${of.fleet}`);
+    const { fleet, laws } = of;
+    const stream = new Stream({ name: fleet, laws });
+    this.fleet = fleet;
+    this.stream = stream;
+    this.snapshots = new SnapshotShelf(stream, laws);
+    this.#laws = laws;
+    this.#hazards = new Hazards({
+      label: `ledger/${fleet}`,
+      laws,
+      stream,
+      leaderless: 'the stream has no leader',
+    });
   }
 
   /** False until somebody has opened a connection: opening creates the stream. */
@@ -98,7 +96,7 @@ export class SimulatedLedger {
 
   /** The next append (of that host) that is stored is not acknowledged. */
   swallowNextAck(hostId?: string): void {
-    this.#swallows.push(hostId);
+    this.#hazards.swallows.push(hostId);
   }
 
   /** Removes every entry below `sequence`, as compaction does. */
@@ -128,12 +126,12 @@ export class SimulatedLedger {
 
   /** Nothing more can be stored until `freeDisk`. */
   fillDisk(): void {
-    this.#record('disk full');
+    this.#hazards.record('disk full');
     this.stream.limitBytes(this.stream.bytes);
   }
 
   freeDisk(): void {
-    this.#record('disk free');
+    this.#hazards.record('disk free');
     this.stream.limitBytes(this.#laws.constants.ledgerBytesMax);
   }
 
@@ -157,81 +155,50 @@ export class SimulatedLedger {
 
   /** An append arrives from a connection. */
   receive(append: AppendRequest): void {
-    const { faults, scheduler } = this.#laws;
     if (take(this.#holds, append.hostId)) {
-      this.#record(`holds an append of ${append.hostId}`);
+      this.#hazards.record(`holds an append of ${append.hostId}`);
       this.#held.push(append);
-    } else if (faults.strikes('appendLost')) this.#record(`lost an append of ${append.hostId}`);
-    else if (faults.strikes('appendDelayed')) {
-      const lateMs = faults.within('appendDelayed', LANDS_LATE_MS);
-      this.#record(`an append of ${append.hostId} is ${lateMs.toFixed(0)} ms late`);
-      scheduler.after(lateMs, () => this.#propose(append));
-    } else if (faults.strikes('notStored')) append.answer({ kind: 'notStored' });
-    else this.#propose(append);
+    } else {
+      this.#hazards.write(`an append of ${append.hostId}`, {
+        land: () => this.#propose(append),
+        notStored: () => append.answer({ kind: 'notStored' }),
+      });
+    }
   }
 
   /** null: no answer will ever come. */
   readSlot(sequence: number): SlotOutcome | null {
-    return this.#whyUnreadable(() => this.stream.slot(sequence));
+    return this.#hazards.read(() => this.stream.slot(sequence));
   }
 
   readBounds(): BoundsOutcome | null {
-    return this.#whyUnreadable(() => this.stream.bounds());
+    return this.#hazards.read(() => this.stream.bounds());
   }
 
   /** Finds only what a broker says without writing. */
-  rehearse(): { readonly kind: 'stores' } | { readonly kind: 'unavailable'; readonly reason: string } | null {
-    return this.#whyUnreadable(() => ({ kind: 'stores' }));
+  rehearse(): { readonly kind: 'stores' } | Unavailable | null {
+    return this.#hazards.read(() => ({ kind: 'stores' }));
   }
 
   /** Removes the entries up to `upTo`, never the last; done or not, the answer may be lost. */
   purge(upTo: number): PurgeOutcome | null {
-    if (this.stream.isSilent) return this.#nobody();
-    const isUnheard = this.#laws.faults.strikes('readUnavailable');
-    if (isUnheard && this.#random.next() < 0.5) return this.#nobody();
-    const { last } = this.stream;
-    if (upTo >= last) return { kind: 'refused', last };
-    this.stream.purgeBelow(upTo + 1);
-    return isUnheard ? this.#nobody() : { kind: 'purged', first: this.stream.first };
+    return this.#hazards.remove<PurgeOutcome>(() => {
+      const { last } = this.stream;
+      if (upTo >= last) return { kind: 'refused', last };
+      this.stream.purgeBelow(upTo + 1);
+      return { kind: 'purged', first: this.stream.first };
+    });
   }
 
   #propose(append: AppendRequest): void {
     if (this.#laws.faults.strikes('failOver')) this.stream.failOver();
-    if (this.stream.isSilent) return this.#meetNobody(append);
     const { hostId, data, expectedLast } = append;
     const answer = (outcome: AppendOutcome): void => {
-      if (outcome.kind === 'stored' && this.#isAckLost(hostId)) {
-        this.#record(`lost the acknowledgement of ${outcome.sequence} to ${hostId}`);
+      if (outcome.kind === 'stored' && this.#hazards.isAckLost(hostId)) {
+        this.#hazards.record(`lost the acknowledgement of ${outcome.sequence} to ${hostId}`);
       } else append.answer(outcome);
     };
-    this.stream.propose({ data, expectedLast, answer });
+    if (!this.stream.isSilent) this.stream.propose({ data, expectedLast, answer });
+    else if (this.#hazards.nobody() !== null) answer({ kind: 'notStored' });
   }
-
-  /** Without a leader nobody subscribes to the stream's subject, or somebody does who says nothing. */
-  #meetNobody(append: AppendRequest): void {
-    if (this.#random.next() < 0.5) append.answer({ kind: 'notStored' });
-  }
-
-  #isAckLost(hostId: string): boolean {
-    return take(this.#swallows, hostId) || this.#laws.faults.strikes('ackLost');
-  }
-
-  #whyUnreadable<T>(read: () => T): T | { kind: 'unavailable'; reason: string } | null {
-    if (!this.stream.isSilent && !this.#laws.faults.strikes('readUnavailable')) return read();
-    return this.#nobody();
-  }
-
-  #nobody(): { kind: 'unavailable'; reason: string } | null {
-    return this.#random.next() < 0.5 ? { kind: 'unavailable', reason: 'the stream has no leader' } : null;
-  }
-
-  #record(what: string): void {
-    this.#laws.trace.record(`ledger/${this.fleet}`, what);
-  }
-}
-
-function take(whose: Whose[], hostId: string): boolean {
-  const place = whose.findIndex((one) => one === undefined || one === hostId);
-  if (place >= 0) whose.splice(place, 1);
-  return place >= 0;
 }

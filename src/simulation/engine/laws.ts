@@ -1,4 +1,5 @@
 /** What every part of one simulated world shares: its time, its chance, its faults, its trace and its constants. */
+import { snapshotBytesMax } from '../../snapshots/manifest.ts';
 import type { Faults } from './faults.ts';
 import type { Range, SeededRandom } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
@@ -52,7 +53,7 @@ export const defaultConstants: Constants = {
   answerTimeoutMs: 2_000,
   payloadBytesMax: 1_048_576,
   ledgerBytesMax: 1_073_741_824,
-  snapshotBytesMax: 268_435_456,
+  snapshotBytesMax,
   snapshotChunkBytes: 16_384,
   ledgerReplicas: 1,
   wallStartMs: 1_750_000_000_000,

@@ -1,5 +1,7 @@
 /** The last part of a snapshot to be stored, as JSON: how large the whole is, how it was cut, and its hash. */
 import { createHash } from 'node:crypto';
+import type { Clock } from '../ports.ts';
+import type { Steps } from '../steps.ts';
 
 /** Largest snapshot. */
 export const snapshotBytesMax = 256 * 1024 ** 2;
@@ -46,10 +48,10 @@ export function decodeManifest(data: Uint8Array): Manifest | null {
 }
 
 /** SHA-256, hexadecimal; other work of the process goes on in between. */
-export async function contentHash(data: Uint8Array): Promise<string> {
+export function* contentHash(data: Uint8Array, clock: Clock): Steps<string> {
   const hash = createHash('sha256');
   for (let at = 0; at < data.length; at += hashedBytes) {
-    if (at > 0) await new Promise<void>((resolve) => setImmediate(resolve));
+    if (at > 0) yield (done) => clock.setTimeout(() => done(null), 0);
     hash.update(data.subarray(at, at + hashedBytes));
   }
   return hash.digest('hex');

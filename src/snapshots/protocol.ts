@@ -1,0 +1,174 @@
+/**
+ * The Snapshots port over a store of parts: the same steps on NATS and in the simulation (ADR 0010).
+ *
+ * Invariants:
+ * - The manifest is stored after the last chunk is acknowledged, and a save looks again after it: a sweep that took
+ *   its chunks meanwhile is found out.
+ * - What is removed goes manifest first.
+ * - A save takes less time than leftovers are left alone.
+ */
+import type {
+  Clock,
+  DropOutcome,
+  ListOutcome,
+  LoadOutcome,
+  Random,
+  SaveOutcome,
+  Snapshots,
+} from '../ports.ts';
+import { attempt, GivenUp, inLanes, type Steps } from '../steps.ts';
+import { chunkCount, contentHash, encodeManifest, type Manifest } from './manifest.ts';
+import { LANES, sequenceOf, type PartStore } from './parts.ts';
+import { byName, isWhole, leftoversOf, readManifest, surveySnapshots } from './survey.ts';
+
+/** A save or a load that takes longer is given up. */
+const TIMEOUT_MS = 120_000;
+
+export interface SnapshotProtocolOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: { warn(fields: object, message: string): void };
+  /** Largest snapshot. */
+  readonly bytesMax: number;
+  readonly chunkBytes: () => number;
+}
+
+type NewSnapshot = Parameters<Snapshots['saveSnapshot']>[0];
+
+/** A snapshot on its way to the store, or from it. */
+interface Transfer {
+  readonly name: string;
+  readonly data: Uint8Array;
+  readonly manifest: Manifest;
+  readonly startedAt: number;
+}
+
+/** A chunk is not as its manifest says. */
+class BadChunk extends Error {}
+
+export class SnapshotProtocol implements Snapshots {
+  readonly #store: PartStore;
+  readonly #options: SnapshotProtocolOptions;
+  #isPrepared = false;
+
+  constructor(store: PartStore, options: SnapshotProtocolOptions) {
+    this.#store = store;
+    this.#options = options;
+  }
+
+  saveSnapshot(snapshot: NewSnapshot, done: (outcome: SaveOutcome) => void): void {
+    this.#store.run(this.#save(snapshot), done);
+  }
+
+  listSnapshots(done: (outcome: ListOutcome) => void): void {
+    this.#store.run(this.#list(), done);
+  }
+
+  loadSnapshot(name: string, done: (outcome: LoadOutcome) => void): void {
+    this.#store.run(this.#load(name), done);
+  }
+
+  dropSnapshot(name: string, done: (outcome: DropOutcome) => void): void {
+    this.#store.run(this.#drop(name), done);
+  }
+
+  *#save({ sequence, data }: NewSnapshot): Steps<SaveOutcome> {
+    const { clock, random, bytesMax, chunkBytes } = this.#options;
+    if (data.length > bytesMax) return { kind: 'tooLarge', bytesMax };
+    const startedAt = clock.now();
+    if (!this.#isPrepared && this.#store.prepare !== undefined) yield* this.#store.prepare();
+    this.#isPrepared = true;
+    yield* this.#sweep();
+    const name = `${sequence}-${random.id()}`;
+    const hash = yield* contentHash(data, clock);
+    const manifest = { sequence, bytes: data.length, chunkBytes: chunkBytes(), hash };
+    const unwritten = yield* attempt(this.#writeChunks({ name, data, manifest, startedAt }));
+    if (unwritten !== undefined) yield* this.#dropUnseen(name);
+    const unshown = unwritten ?? (yield* attempt(this.#show(name, manifest)));
+    if (unshown === undefined) return { kind: 'saved', name, hash };
+    // The store may be gone, or another: looked at again before the next save.
+    this.#isPrepared = false;
+    return unshown;
+  }
+
+  *#sweep(): Steps<void> {
+    const survey = yield* surveySnapshots(this.#store);
+    for (const name of yield* leftoversOf(this.#store, survey)) {
+      this.#options.log.warn({ snapshot: name }, 'an incomplete snapshot is removed');
+      yield* this.#drop(name);
+    }
+  }
+
+  *#writeChunks(transfer: Transfer): Steps<undefined> {
+    const { name, startedAt } = transfer;
+    yield* this.#eachChunk(transfer, (chunk, bytes) => this.#store.store({ name, chunk }, bytes));
+    this.#giveUpIfLate(startedAt);
+  }
+
+  *#dropUnseen(name: string): Steps<void> {
+    const dropped = yield* attempt(this.#drop(name));
+    if (dropped.kind === 'dropped') return;
+    this.#options.log.warn({ snapshot: name, reason: dropped.reason }, 'an incomplete snapshot stays behind');
+  }
+
+  /** From here on others may see it and count on it, whatever is heard: it is not dropped any more. */
+  *#show(name: string, manifest: Manifest): Steps<undefined> {
+    yield* this.#store.store({ name, chunk: null }, encodeManifest(manifest));
+    const { parts } = yield* this.#store.find(name);
+    if (!byName(parts).some((held) => isWhole(held, manifest)))
+      throw new GivenUp('parts of it were removed while it was being saved');
+  }
+
+  *#list(): Steps<ListOutcome> {
+    const { complete } = yield* surveySnapshots(this.#store);
+    return { kind: 'snapshots', snapshots: complete };
+  }
+
+  *#load(name: string): Steps<LoadOutcome> {
+    if (sequenceOf(name) === null) return { kind: 'missing' };
+    const read = yield* readManifest(this.#store, name);
+    if (read.kind !== 'manifest') return read;
+    const { manifest } = read;
+    const { clock } = this.#options;
+    const data = new Uint8Array(manifest.bytes);
+    const transfer = { name, data, manifest, startedAt: clock.now() };
+    try {
+      yield* this.#eachChunk(transfer, (chunk, into) => this.#readChunk(name, chunk, into));
+    } catch (error) {
+      if (!(error instanceof BadChunk)) throw error;
+      // Somebody may have dropped it meanwhile.
+      const again = yield* readManifest(this.#store, name);
+      return again.kind === 'manifest' ? { kind: 'corrupt', reason: error.message } : again;
+    }
+    if ((yield* contentHash(data, clock)) === manifest.hash) return { kind: 'snapshot', data };
+    return { kind: 'corrupt', reason: 'its bytes have another hash than it was saved under' };
+  }
+
+  *#readChunk(name: string, chunk: number, into: Uint8Array): Steps<void> {
+    const read = yield* this.#store.read({ name, chunk });
+    if (read === null) throw new BadChunk(`its chunk ${chunk} is gone`);
+    if (read.data.length !== into.length) throw new BadChunk(`its chunk ${chunk} has another length`);
+    into.set(read.data);
+  }
+
+  *#drop(name: string): Steps<DropOutcome> {
+    if (sequenceOf(name) === null) return { kind: 'dropped' };
+    yield* this.#store.remove(name, 'manifest');
+    yield* this.#store.remove(name, 'all');
+    return { kind: 'dropped' };
+  }
+
+  /** `step` gets the index of each chunk, and its stretch of the data. */
+  #eachChunk(transfer: Transfer, step: (chunk: number, bytes: Uint8Array) => Steps<void>): Steps<void> {
+    const { data, manifest, startedAt } = transfer;
+    return inLanes(Array(chunkCount(manifest)).keys(), LANES, (chunk) => {
+      this.#giveUpIfLate(startedAt);
+      return step(chunk, data.subarray(chunk * manifest.chunkBytes, (chunk + 1) * manifest.chunkBytes));
+    });
+  }
+
+  #giveUpIfLate(startedAt: number): void {
+    if (this.#options.clock.now() - startedAt < TIMEOUT_MS) return;
+    throw new GivenUp(`not done within ${TIMEOUT_MS} ms`);
+  }
+}
