@@ -403,8 +403,8 @@ export const tasks: readonly Behaviour[] = [
     id: 'T11',
     says: 'the ledger goes back a day, so that the past can be looked at',
     file: 'src/runtime/ledger/kept-past.ts',
-    line: 'if (at !== undefined && at < before) look(rest, next);',
-    instead: 'if (at !== undefined) look(rest, next);',
+    line: 'if (at !== undefined && at < before) upTo = next;',
+    instead: 'if (at !== undefined) upTo = next;',
     tests: of(
       'test/simulation/kept-past.test.ts',
       'the ledger goes as far back as it is to be kept, and what is older goes',
@@ -414,8 +414,8 @@ export const tasks: readonly Behaviour[] = [
     id: 'T11',
     says: 'or half of its byte limit, if that is less',
     file: 'src/runtime/ledger/kept-past.ts',
-    line: 'else done(isTooLarge ? next : upTo);',
-    instead: 'else done(upTo);',
+    line: 'else return isTooLarge ? next : upTo;',
+    instead: 'else return upTo;',
     tests: of(
       'test/simulation/kept-past.test.ts',
       'a ledger that takes more than half of what it may is shortened, however young it is',

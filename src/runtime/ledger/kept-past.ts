@@ -3,6 +3,7 @@
  * newest, for the past to start from. The ledger's safety rests on those two, and on nothing here.
  */
 import type { BoundsOutcome, LedgerConnection, StoredSnapshot } from '../../ports.ts';
+import { answerTo, type Steps } from '../../steps.ts';
 import { decodeEntry } from '../../wire/entry.ts';
 
 export type Bounds = Extract<BoundsOutcome, { readonly kind: 'bounds' }>;
@@ -35,25 +36,20 @@ export function heldForPast(
  * Tells up to which entry nobody needs the ledger any more: the last of the points behind which it goes on with an entry
  * from before `before`, and one more point while it takes too much room. 0: all of it is needed.
  */
-export function unneeded(
+export function* unneeded(
   connection: Pick<LedgerConnection, 'readSlot'>,
   of: { readonly points: readonly number[]; readonly before: number; readonly bounds: Bounds },
-  done: (upTo: number) => void,
-): void {
+): Steps<number> {
   const { before, bounds } = of;
   const isTooLarge = bounds.bytes > LEDGER_SHARE * bounds.bytesMax;
-  const look = ([next, ...rest]: readonly number[], upTo: number): void => {
-    if (next === undefined) done(upTo);
-    else if (next < bounds.first) look(rest, upTo);
-    else {
-      connection.readSlot(next + 1, (slot) => {
-        const at = slot.kind === 'entry' ? decodeEntry(slot.data)?.at : undefined;
-        if (at !== undefined && at < before) look(rest, next);
-        else done(isTooLarge ? next : upTo);
-      });
-    }
-  };
-  look(of.points, 0);
+  let upTo = 0;
+  for (const next of of.points.filter((point) => point >= bounds.first)) {
+    const slot = yield* answerTo(connection.readSlot.bind(connection, next + 1));
+    const at = slot.kind === 'entry' ? decodeEntry(slot.data)?.at : undefined;
+    if (at !== undefined && at < before) upTo = next;
+    else return isTooLarge ? next : upTo;
+  }
+  return upTo;
 }
 
 function bytesOf(snapshots: readonly StoredSnapshot[]): number {

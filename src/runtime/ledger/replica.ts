@@ -16,7 +16,7 @@ import type { Charts } from '../../domain/transitions.ts';
 import type { Clock, Ledger, Random, Subscription } from '../../ports.ts';
 import { decodeEntry, hashOf } from '../../wire/entry.ts';
 import type { Log } from '../messaging/log.ts';
-import { loadNewest } from './snapshot-loader.ts';
+import { loadNewest, type Loaded } from './snapshot-loader.ts';
 
 export interface ReplicaOptions {
   readonly clock: Clock;
@@ -207,16 +207,9 @@ export class Replica {
       this.#break(`ledger entry ${first} is not an entry of a known version`);
       return;
     }
-    this.#following?.close();
-    this.#following = null;
-    this.#isAdopting = true;
-    const { ledger, log } = this.#options;
-    loadNewest({ ledger, genesis, log }, (loaded) => {
-      this.#isAdopting = false;
-      // While a claim is under way nothing may be applied past its slot.
-      if (this.#isBroken || !this.#shouldFollow) return;
+    this.#loadNewest(genesis, (loaded) => {
       if (loaded.kind === 'unavailable') {
-        log.debug({ reason: loaded.reason }, 'no snapshot can be read now');
+        this.#options.log.debug({ reason: loaded.reason }, 'no snapshot can be read now');
         this.#followLater();
       } else if (loaded.kind === 'none' || loaded.restored.state.sequence + 1 < first)
         this.#adoptLater(first);
@@ -233,15 +226,22 @@ export class Replica {
   #lookAhead(genesis: string): void {
     // What a candidate reads slot by slot is not followed.
     if (this.#following === null) return;
-    this.#following.close();
+    this.#loadNewest(genesis, (loaded) => {
+      if (loaded.kind === 'restored') this.#adopt(loaded.restored);
+      else this.follow();
+    });
+  }
+
+  /** Follows nothing meanwhile. `use` is called only if the replica is still to follow. */
+  #loadNewest(genesis: string, use: (loaded: Loaded) => void): void {
+    this.#following?.close();
     this.#following = null;
     this.#isAdopting = true;
     const { ledger, log } = this.#options;
     loadNewest({ ledger, genesis, log }, (loaded) => {
       this.#isAdopting = false;
-      if (this.#isBroken || !this.#shouldFollow) return;
-      if (loaded.kind === 'restored') this.#adopt(loaded.restored);
-      else this.follow();
+      // While a claim is under way nothing may be applied past its slot.
+      if (!this.#isBroken && this.#shouldFollow) use(loaded);
     });
   }
 

@@ -3,7 +3,8 @@
  * those of its predecessor beside it. Owns the connection that it is read over.
  */
 import { restore, type Restored } from '../../domain/snapshot.ts';
-import type { Ledger, LedgerConnection, StoredSnapshot } from '../../ports.ts';
+import type { Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
+import { answerTo, attempt, available, run, type Steps } from '../../steps.ts';
 import { decodeTrusted } from '../../wire/codec.ts';
 import type { Log } from '../messaging/log.ts';
 
@@ -12,7 +13,7 @@ export type Loaded =
   /** All were looked at: none can be used. */
   | { readonly kind: 'none' }
   /** Not to be known now. */
-  | { readonly kind: 'unavailable'; readonly reason: string };
+  | Unavailable;
 
 interface Wanted {
   readonly genesis: string;
@@ -31,37 +32,30 @@ export function loadNewest(
       return;
     }
     const { connection } = outcome;
-    const end = (loaded: Loaded): void => {
+    run(attempt(newestIn(connection.snapshots, wanted)), (loaded) => {
       connection.close();
       done(loaded);
-    };
-    connection.snapshots.listSnapshots((listed) => {
-      if (listed.kind === 'unavailable') end(listed);
-      else firstUsable(connection, [...listed.snapshots].reverse(), wanted, end);
     });
   });
 }
 
-/** In this order. */
-function firstUsable(
-  connection: LedgerConnection,
-  [next, ...others]: readonly StoredSnapshot[],
-  wanted: Wanted,
-  done: (loaded: Loaded) => void,
-): void {
-  if (next === undefined) {
-    done({ kind: 'none' });
-    return;
+function* newestIn(store: Snapshots, wanted: Wanted): Steps<Loaded> {
+  for (const stored of (yield* listOf(store)).toReversed()) {
+    const restored = yield* readBack(store, stored, wanted.log);
+    if (restored?.state.genesis === wanted.genesis) return { kind: 'restored', restored };
   }
-  connection.snapshots.loadSnapshot(next.name, (loaded) => {
-    if (loaded.kind === 'unavailable') {
-      done(loaded);
-      return;
-    }
-    const restored = loaded.kind === 'snapshot' ? restoredFrom(loaded.data, next, wanted.log) : null;
-    if (restored?.state.genesis === wanted.genesis) done({ kind: 'restored', restored });
-    else firstUsable(connection, others, wanted, done);
-  });
+  return { kind: 'none' };
+}
+
+/** Oldest first. */
+export function* listOf(store: Snapshots): Steps<readonly StoredSnapshot[]> {
+  return available(yield* answerTo(store.listSnapshots.bind(store))).snapshots;
+}
+
+/** Null: it is gone, corrupt, or cannot be restored. */
+export function* readBack(store: Snapshots, stored: StoredSnapshot, log: Log): Steps<Restored | null> {
+  const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, stored.name)));
+  return loaded.kind === 'snapshot' ? restoredFrom(loaded.data, stored, log) : null;
 }
 
 /** Null: it is not what its name says, or of a version that is not known here. */

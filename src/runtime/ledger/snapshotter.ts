@@ -13,7 +13,7 @@
 import { snapshotOf } from '../../domain/snapshot.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Settings } from '../../domain/settings.ts';
-import type { Clock, Ledger, LedgerConnection, Snapshots, StoredSnapshot, TimerHandle } from '../../ports.ts';
+import type { Clock, Ledger, LedgerConnection, StoredSnapshot, TimerHandle } from '../../ports.ts';
 import { encode } from '../../wire/codec.ts';
 import { decodeEntry, hashOf } from '../../wire/entry.ts';
 import { heldForPast, unneeded, type Bounds } from './kept-past.ts';
@@ -21,6 +21,7 @@ import type { Log } from '../messaging/log.ts';
 import type { Replica } from './replica.ts';
 import type { Roster } from '../heartbeats/roster.ts';
 import { answerTo, attempt, available, GivenUp, run, type Steps } from '../../steps.ts';
+import { listOf } from './snapshot-loader.ts';
 import { KEPT, pointOf, StoredSnapshots, type Point, type Sorted } from './stored-snapshots.ts';
 
 export interface SnapshotterOptions {
@@ -143,7 +144,7 @@ export class Snapshotter {
   *#shorten(connection: LedgerConnection, isStuck: boolean): Steps<undefined> {
     if (isStuck && !(yield* this.#isFull(connection))) return;
     this.#isUrged ||= isStuck;
-    const { snapshots } = available(yield* answerTo(listIn(connection)));
+    const snapshots = yield* listOf(connection.snapshots);
     this.#noteNewest(snapshots);
     if (!this.#isUrged && !this.#isDue()) return;
     if (this.#failures > 0 && snapshots.length > KEPT) yield* this.#makeRoom(connection, snapshots);
@@ -246,7 +247,7 @@ export class Snapshotter {
     connection: LedgerConnection,
     genesis: string,
   ): Steps<{ readonly older: Point | undefined; readonly held: readonly StoredSnapshot[] }> {
-    const { snapshots } = available(yield* answerTo(listIn(connection)));
+    const snapshots = yield* listOf(connection.snapshots);
     this.#stored.listed(snapshots);
     const held = yield* this.#hold(connection, snapshots);
     const found = yield* this.#sort(connection, { genesis, snapshots, held });
@@ -294,7 +295,7 @@ export class Snapshotter {
     const { replica, settings } = this.#options;
     if (this.#isUrged || settings.ledgerKeptMs === 0) return Infinity;
     const before = replica.state.at - settings.ledgerKeptMs;
-    return yield* answerTo<number>(unneeded.bind(null, connection, { points, before, bounds }));
+    return yield* unneeded(connection, { points, before, bounds });
   }
 
   #note(sequence: number): void {
@@ -317,8 +318,4 @@ export class Snapshotter {
     this.#connection = null;
     this.#isBusy = false;
   }
-}
-
-function listIn({ snapshots }: LedgerConnection): Snapshots['listSnapshots'] {
-  return snapshots.listSnapshots.bind(snapshots);
 }

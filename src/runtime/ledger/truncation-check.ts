@@ -8,10 +8,11 @@
 import { ConclaveError } from '../../domain/errors.ts';
 import { found, type Streak } from '../../domain/streak.ts';
 import type { Clock, LedgerConnection, StoredSnapshot } from '../../ports.ts';
+import { answerTo, attempt, run, type Steps } from '../../steps.ts';
 import { decodeEntry } from '../../wire/entry.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { Log } from '../messaging/log.ts';
-import { restoredFrom } from './snapshot-loader.ts';
+import { listOf, readBack } from './snapshot-loader.ts';
 
 export interface TruncationCheckOptions {
   readonly clock: Clock;
@@ -24,12 +25,10 @@ export interface TruncationCheckOptions {
 
 type Done = (isClear: boolean) => void;
 
-/** A look at the ledger and at those of its snapshots that are beyond its end, newest first. */
-interface Look {
-  readonly connection: LedgerConnection;
-  readonly last: number;
-  readonly done: Done;
-}
+/** `lost`: this snapshot is of entries beyond `last`. `unread`: the ledger itself did not answer. */
+type Verdict =
+  | { readonly kind: 'clear' | 'unread' }
+  | { readonly kind: 'lost'; readonly snapshot: StoredSnapshot; readonly last: number };
 
 export class TruncationCheck {
   readonly #options: TruncationCheckOptions;
@@ -47,73 +46,43 @@ export class TruncationCheck {
       done(true);
       return;
     }
+    run(attempt(this.#judge(connection)), (verdict) => {
+      if (verdict.kind === 'clear') this.#isClear = true;
+      if (verdict.kind === 'unavailable') this.#unavailable(verdict.reason, done);
+      else if (verdict.kind === 'lost') this.#isLost(verdict.snapshot, verdict.last, done);
+      else done(verdict.kind === 'clear');
+    });
+  }
+
+  /** Looks at the snapshots that are beyond the ledger's end, newest first. */
+  *#judge(connection: LedgerConnection): Steps<Verdict> {
+    const { log } = this.#options;
     // First the snapshots: what is taken meanwhile is of entries that are there.
-    connection.snapshots.listSnapshots((listed) => {
-      if (listed.kind === 'unavailable') {
-        this.#unavailable(listed.reason, done);
-        return;
-      }
-      connection.readBounds((bounds) => {
-        if (bounds.kind === 'unavailable') {
-          done(false);
-          return;
-        }
-        const { last } = bounds;
-        const beyond = listed.snapshots.filter(({ sequence }) => sequence > last).reverse();
-        this.#hear({ connection, last, done }, beyond);
-      });
-    });
-  }
-
-  #hear(look: Look, [next, ...others]: readonly StoredSnapshot[]): void {
-    const { connection, done } = look;
-    if (next === undefined) {
-      this.#isClear = true;
-      done(true);
-      return;
-    }
-    connection.snapshots.loadSnapshot(next.name, (loaded) => {
-      if (loaded.kind === 'unavailable') {
-        this.#unavailable(loaded.reason, done);
-        return;
-      }
+    const snapshots = yield* listOf(connection.snapshots);
+    const bounds = yield* answerTo(connection.readBounds.bind(connection));
+    if (bounds.kind === 'unavailable') return { kind: 'unread' };
+    const { last } = bounds;
+    for (const snapshot of snapshots.filter(({ sequence }) => sequence > last).reverse()) {
+      const restored = yield* readBack(connection.snapshots, snapshot, log);
       // One that cannot be read proves nothing.
-      const restored = loaded.kind === 'snapshot' ? restoredFrom(loaded.data, next, this.#options.log) : null;
-      if (restored === null) this.#hear(look, others);
-      else if (look.last === 0) this.#isLost(next, look);
-      else this.#compare(look, { snapshot: next, genesis: restored.state.genesis, others });
-    });
-  }
-
-  /**
-   * Finds out whether the snapshot is of this ledger or of one that it replaced. In the second case there is nothing to
-   * go back to, and an operator has to look.
-   */
-  #compare(
-    look: Look,
-    of: {
-      readonly snapshot: StoredSnapshot;
-      readonly genesis: string;
-      readonly others: readonly StoredSnapshot[];
-    },
-  ): void {
-    const { snapshot, genesis, others } = of;
-    look.connection.readSlot(look.last, (slot) => {
-      if (slot.kind === 'unavailable') look.done(false);
+      if (restored === null) continue;
+      if (last === 0) return { kind: 'lost', snapshot, last };
+      const { genesis } = restored.state;
+      const slot = yield* answerTo(connection.readSlot.bind(connection, last));
+      if (slot.kind === 'unavailable') return { kind: 'unread' };
       // Nothing where the ledger says that it ends: its end is lost, too, or hidden for a while.
-      else if (slot.kind !== 'entry' || decodeEntry(slot.data)?.genesis === genesis)
-        this.#isLost(snapshot, look);
-      else {
-        this.#options.log.error(
-          { snapshot: snapshot.name, genesis },
-          'a snapshot of another ledger lies beside this one: was the ledger replaced?',
-        );
-        this.#hear(look, others);
-      }
-    });
+      if (slot.kind !== 'entry' || decodeEntry(slot.data)?.genesis === genesis)
+        return { kind: 'lost', snapshot, last };
+      // There is nothing to go back to, and an operator has to look.
+      log.error(
+        { snapshot: snapshot.name, genesis },
+        'a snapshot of another ledger lies beside this one: was the ledger replaced?',
+      );
+    }
+    return { kind: 'clear' };
   }
 
-  #isLost(snapshot: StoredSnapshot, { last, done }: Look): void {
+  #isLost(snapshot: StoredSnapshot, last: number, done: Done): void {
     const { clock, log, patienceMs, onBroken } = this.#options;
     const now = clock.now();
     this.#lost = found(this.#lost, { now, gapMsMax: patienceMs });
