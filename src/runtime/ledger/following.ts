@@ -8,7 +8,6 @@ import type { Incarnation } from '../../domain/ids.ts';
 import type { Settings } from '../../domain/settings.ts';
 import type { Charts } from '../../domain/transitions.ts';
 import type { Ports } from '../../ports.ts';
-import { CatchUp, type CatchUpOptions } from './catch-up.ts';
 import { LedgerTime } from './ledger-time.ts';
 import type { Log } from '../messaging/log.ts';
 import { Replica } from './replica.ts';
@@ -19,8 +18,11 @@ export interface FollowingOptions {
   readonly charts: Charts;
   readonly incarnation: Incarnation;
   readonly log: Log;
-  readonly measure: CatchUpOptions['measure'];
+  /** Asks the stream's leader for its last sequence, again until it is told. */
+  readonly measure: (done: (last: number) => void) => void;
+  /** How far the stream is, is known now. */
   readonly onMeasured: () => void;
+  /** Once after each beginning. */
   readonly onCaughtUp: () => void;
   /** A term has begun, perhaps some entries ago. */
   readonly onTermStarted: (term: number, isOwn: boolean) => void;
@@ -38,7 +40,9 @@ export class Following {
   readonly replica: Replica;
   readonly ledgerTime: LedgerTime;
   readonly #options: FollowingOptions;
-  readonly #catchUp: CatchUp;
+  /** Last sequence when it began: later entries are seen to arrive, the others are replayed. Null: not known yet. */
+  #startedBehind: number | null = null;
+  #wasCaughtUp = false;
 
   constructor(options: FollowingOptions) {
     this.#options = options;
@@ -56,26 +60,28 @@ export class Following {
       lossPatienceMs: settings.appendResignReplicatedMs,
       snapshotEntries: settings.snapshotEntries,
     });
-    this.#catchUp = new CatchUp({
-      ...options,
-      sequence: () => this.replica.state.sequence,
-      onDone: options.onCaughtUp,
-    });
   }
 
   /** It has read everything that was there when it began. */
   get isCaughtUp(): boolean {
-    return this.#catchUp.isDone;
+    return this.#startedBehind !== null && this.replica.state.sequence >= this.#startedBehind;
   }
 
   begin(): void {
     this.replica.follow();
-    this.#catchUp.begin();
+    this.beginAgain();
   }
 
   /** The replica replays from nothing: until it is where the stream is now, it knows no leader. */
   beginAgain(): void {
-    this.#catchUp.begin();
+    const { measure, onMeasured } = this.#options;
+    this.#startedBehind = null;
+    this.#wasCaughtUp = false;
+    measure((last) => {
+      this.#startedBehind = last;
+      this.#noteCaughtUp();
+      onMeasured();
+    });
   }
 
   /** Says so again while it is so: whoever is told may not have been able to heed it. */
@@ -84,11 +90,17 @@ export class Following {
     if (this.replica.state.removed.has(incarnation)) onRemoved();
   }
 
+  #noteCaughtUp(): void {
+    if (this.#wasCaughtUp || !this.isCaughtUp) return;
+    this.#wasCaughtUp = true;
+    this.#options.onCaughtUp();
+  }
+
   #entered(entry: Entry, sequence: number): void {
     const { incarnation, onWritten, onTermStarted, onProgress, onHandover } = this.#options;
-    this.#catchUp.look();
+    this.#noteCaughtUp();
     this.noteRemoval();
-    const isLive = this.#catchUp.isLive(sequence);
+    const isLive = this.#startedBehind !== null && sequence > this.#startedBehind;
     this.ledgerTime.hear(entry.at, isLive);
     if (isLive) onWritten();
     if (entry.events[0]?.type === 'term.started') {
@@ -104,7 +116,7 @@ export class Following {
   #adopted(): void {
     const { state } = this.replica;
     this.ledgerTime.hear(state.at, false);
-    this.#catchUp.look();
+    this.#noteCaughtUp();
     this.noteRemoval();
     this.#options.onTermStarted(state.term, state.leader?.incarnation === this.#options.incarnation);
   }
