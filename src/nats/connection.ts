@@ -4,6 +4,7 @@
  * (DESIGN §3 rule 8).
  */
 import { ErrorCode, Events, type ConnectionOptions, type NatsConnection, type Status } from 'nats';
+import { given } from '../domain/fields.ts';
 import type { BusStatus } from '../ports.ts';
 import { libraryAuth, type LibraryAuth, type NatsAuth } from './credentials.ts';
 import { codeOf, connectError, farewellOf, isRefusal } from './errors.ts';
@@ -63,18 +64,8 @@ export interface ReadyAddress extends LibraryAuth, Omit<NatsAddress, keyof NatsA
 /** Throws INVALID for a login that cannot be used. */
 export function readyAddress(address: NatsAddress): ReadyAddress {
   const { servers, login, isTls } = serverUrls(address.servers);
-  const {
-    fleet,
-    role,
-    id,
-    inboxPrefix,
-    jetstreamDomain,
-    connection,
-    connect,
-    servers: _,
-    ...given
-  } = address;
-  const auth = libraryAuth(hasLogin(given) ? given : { ...given, ...login });
+  const { fleet, role, id, inboxPrefix, jetstreamDomain, connection, connect, servers: _, ...ways } = address;
+  const auth = libraryAuth(hasLogin(ways) ? ways : { ...ways, ...login });
   return {
     ...(isTls ? { tls: {} } : {}),
     ...auth,
@@ -82,10 +73,7 @@ export function readyAddress(address: NatsAddress): ReadyAddress {
     fleet,
     role,
     id,
-    ...(inboxPrefix === undefined ? {} : { inboxPrefix }),
-    ...(jetstreamDomain === undefined ? {} : { jetstreamDomain }),
-    ...(connection === undefined ? {} : { connection }),
-    ...(connect === undefined ? {} : { connect }),
+    ...given({ inboxPrefix, jetstreamDomain, connection, connect }),
   };
 }
 

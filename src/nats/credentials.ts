@@ -11,6 +11,7 @@ import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { jwtAuthenticator, nkeyAuthenticator, type Authenticator, type ConnectionOptions } from 'nats';
 import { invalidField, type ConclaveError } from '../domain/errors.ts';
+import { given } from '../domain/fields.ts';
 import { reasonOf } from './errors.ts';
 import { looksSecret } from './secret-text.ts';
 
@@ -42,8 +43,7 @@ const ways: readonly Way[] = ['authenticator', 'token', 'user', 'creds', 'nkey']
 
 /** Throws `INVALID` that names the option, and the file where one is meant. */
 export function libraryAuth(auth: NatsAuth): LibraryAuth {
-  const given = ways.filter((way) => auth[way] !== undefined);
-  const [first, second] = given;
+  const [first, second] = ways.filter((way) => auth[way] !== undefined);
   if (first !== undefined && second !== undefined)
     throw invalidField(second, `must not be given with ${first}: only one way to log in counts`);
   if (auth.pass !== undefined && auth.user === undefined) throw invalidField('pass', 'needs a user');
@@ -51,33 +51,27 @@ export function libraryAuth(auth: NatsAuth): LibraryAuth {
     throw invalidField('jwt', 'needs the nkey that it was made for');
   const { authenticator = authenticatorOf(auth), token, user, pass, tls } = auth;
   checkTls(tls);
-  return {
-    ...(authenticator === undefined ? {} : { authenticator }),
-    ...(token === undefined ? {} : { token }),
-    ...(user === undefined ? {} : { user }),
-    ...(pass === undefined ? {} : { pass }),
-    ...(tls === undefined ? {} : { tls }),
-  };
+  return given({ authenticator, token, user, pass, tls });
 }
 
 function authenticatorOf({ creds, nkey, jwt }: NatsAuth): Authenticator | undefined {
   if (creds !== undefined) {
-    const read = rereading({ field: 'creds', given: creds, isText: isCreds, parse: credsIn });
+    const read = rereading({ field: 'creds', source: creds, isText: isCreds, parse: credsIn });
     return (nonce) => {
       const { jwt: token, seed } = read();
       return jwtAuthenticator(token, seed)(nonce);
     };
   }
   if (nkey === undefined) return undefined;
-  const read = rereading({ field: 'nkey', given: nkey, isText: isSeed, parse: seedIn });
+  const read = rereading({ field: 'nkey', source: nkey, isText: isSeed, parse: seedIn });
   return (nonce) =>
     jwt === undefined ? nkeyAuthenticator(read())(nonce) : jwtAuthenticator(jwt, read())(nonce);
 }
 
 interface Secret<T> {
   readonly field: string;
-  readonly given: string;
-  /** Whether `given` is the thing itself, and no path. */
+  readonly source: string;
+  /** Whether `source` is the thing itself, and no path. */
   readonly isText: (text: string) => boolean;
   /** Null: it is none. */
   readonly parse: (text: string) => T | null;
@@ -99,15 +93,15 @@ function rereading<T>(secret: Secret<T>): () => T {
   };
 }
 
-function readSecret<T>({ field, given, isText, parse }: Secret<T>): T {
+function readSecret<T>({ field, source, isText, parse }: Secret<T>): T {
   const what = field === 'creds' ? 'a user JWT and its seed' : "a user's seed (SU…)";
-  if (isText(given)) {
-    const found = parse(given);
+  if (isText(source)) {
+    const found = parse(source);
     if (found === null) throw invalidField(field, `must hold ${what}`);
     return found;
   }
-  const found = parse(fileText(field, given));
-  if (found === null) throw invalidField(field, `names ${fileNamed(given)}, which does not hold ${what}`);
+  const found = parse(fileText(field, source));
+  if (found === null) throw invalidField(field, `names ${fileNamed(source)}, which does not hold ${what}`);
   return found;
 }
 

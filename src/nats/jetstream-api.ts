@@ -107,7 +107,7 @@ export function numberAt(body: Json, field: string): number | null {
   return typeof value === 'number' && Number.isSafeInteger(value) ? value : null;
 }
 
-function parseObject(data: Uint8Array): Json | null {
+export function parseObject(data: Uint8Array): Json | null {
   try {
     const value: unknown = JSON.parse(decoder.decode(data));
     return isRecord(value) ? value : null;

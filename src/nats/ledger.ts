@@ -5,6 +5,7 @@
 import type { Bus, Clock, Ledger, LedgerFollower, OpenOutcome, Random, Subscription } from '../ports.ts';
 import type { Broker, Fsync } from '../domain/durability.ts';
 import { ConclaveError } from '../domain/errors.ts';
+import { given } from '../domain/fields.ts';
 import { found, type Streak } from '../domain/streak.ts';
 import { brokerOf, lacksJetStream } from './broker.ts';
 import { connectNats, type ReadyAddress, type RefusalHeard } from './connection.ts';
@@ -184,8 +185,7 @@ export class NatsLedger implements Ledger {
       ...this.#options,
       onConfig: (config) => this.#saw(nc.info?.version, config),
       refused: refusal.heard,
-      ...(inboxPrefix === undefined ? {} : { inboxPrefix }),
-      ...(jetstreamDomain === undefined ? {} : { jetstreamDomain }),
+      ...given({ inboxPrefix, jetstreamDomain }),
     });
     // A server that we only pass through need not have it.
     const hasJetStream = this.#hasOpened || jetstreamDomain !== undefined || nc.info?.jetstream === true;

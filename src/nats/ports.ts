@@ -1,6 +1,7 @@
 /** All four ports on one NATS server or cluster: the only place of this folder that puts the parts together. */
 import type { ServerInfo } from 'nats';
 import type { Fsync } from '../domain/durability.ts';
+import { given } from '../domain/fields.ts';
 import type { Ports } from '../ports.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { NatsBus } from './bus.ts';
@@ -53,19 +54,10 @@ export interface NatsPorts extends Ports {
  * when one refuses the credentials, NATS_TOO_OLD.
  */
 export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPorts> {
-  const {
-    fleet,
-    replicas,
-    ledgerBytesMax,
-    placement,
-    mayCreate = true,
-    fsync,
-    log,
-    refused,
-    ...given
-  } = options;
+  const { replicas, ledgerBytesMax, placement, mayCreate = true, fsync, log, refused, ...where } = options;
+  const { fleet } = where;
   const { stream, ledger: subject } = subjectsOf(fleet);
-  const address = readyAddress({ ...given, fleet });
+  const address = readyAddress(where);
   const { connection } = address;
   const redial = connection === undefined ? new Redial({ clock: realClock, random: realRandom }) : null;
   const nc = await inTurn(() =>
@@ -76,20 +68,12 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
   const bus = new NatsBus(nc, {
     log,
     isBrought: connection !== undefined,
-    ...(inboxPrefix === undefined ? {} : { inboxPrefix }),
-    ...(refused === undefined ? {} : { refused }),
+    ...given({ inboxPrefix, refused }),
   });
-  const wish = {
-    stream,
-    subject,
-    ...(replicas === undefined ? {} : { replicas }),
-    ...(ledgerBytesMax === undefined ? {} : { bytesMax: ledgerBytesMax }),
-    ...(placement === undefined ? {} : { placement }),
-  };
+  const wish = { stream, subject, ...given({ replicas, bytesMax: ledgerBytesMax, placement }) };
   const snapshots = snapshotSubjectsOf(fleet);
   const parts = { bus, clock: realClock, random: realRandom, log };
-  const known = fsync === undefined ? {} : { fsync };
-  const ledger = new NatsLedger({ ...parts, ...known, address, wish, snapshots, mayCreate });
+  const ledger = new NatsLedger({ ...parts, ...given({ fsync }), address, wish, snapshots, mayCreate });
   return {
     clock: realClock,
     random: realRandom,

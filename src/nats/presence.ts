@@ -7,6 +7,7 @@
  */
 import { isRecord } from '../domain/fields.ts';
 import type { SubscriberPresence, PresenceQuestion, RequestOutcome } from '../ports.ts';
+import { parseObject } from './jetstream-api.ts';
 import type { RequestMux } from './request-mux.ts';
 
 export const connectionsSubject = '$SYS.REQ.ACCOUNT.PING.CONNZ';
@@ -16,7 +17,6 @@ const connectionsMax = 1_024;
 const questionsMax = 32;
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 
 export class PresenceQuestions {
   readonly #mux: RequestMux;
@@ -37,7 +37,7 @@ export class PresenceQuestions {
     if (this.#isForbidden || this.#open.size >= questionsMax) return null;
     const { subject, timeoutMs } = question;
     const judge = (outcome: RequestOutcome): SubscriberPresence =>
-      outcome.kind === 'reply' ? presenceIn(parsed(outcome.data), question) : 'unknown';
+      outcome.kind === 'reply' ? presenceIn(parseObject(outcome.data), question) : 'unknown';
     const filter = { filter_subject: subject, subscriptions: true, limit: connectionsMax };
     const data = encoder.encode(JSON.stringify(filter));
     const asked = { ...question };
@@ -65,7 +65,8 @@ export function listenersOf(
 ): void {
   const names = new Set<string>();
   const hear = (outcome: RequestOutcome): void => {
-    const connections = outcome.kind === 'reply' ? at(at(parsed(outcome.data), 'data'), 'connections') : null;
+    const connections =
+      outcome.kind === 'reply' ? at(at(parseObject(outcome.data), 'data'), 'connections') : null;
     if (!Array.isArray(connections)) return;
     for (const each of connections) names.add(nameOf(each));
   };
@@ -111,13 +112,4 @@ function presenceIn(
 
 function at(value: unknown, field: string): unknown {
   return isRecord(value) ? value[field] : undefined;
-}
-
-function parsed(data: Uint8Array): unknown {
-  try {
-    return JSON.parse(decoder.decode(data));
-  } catch {
-    // Whatever else answers there proves nothing.
-    return null;
-  }
 }

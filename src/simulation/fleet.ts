@@ -1,6 +1,7 @@
 /** Whole fleets in a simulated world: nodes on hosts, clients, and what everybody can see of them. */
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
 import type { Profile } from '../domain/events.ts';
+import { given } from '../domain/fields.ts';
 import type { AgentId } from '../domain/ids.ts';
 import { settingsFrom, type Settings } from '../domain/settings.ts';
 import type { Handler } from '../runtime/agent/attempts.ts';
@@ -36,12 +37,12 @@ export interface SimulatedFleetOptions {
 export class SimulatedFleet implements Victims {
   readonly world: SimulatedWorld;
   readonly name: string;
+  readonly settings: Settings;
   /** What runs now, by host. */
   readonly nodes = new Map<string, FleetNode>();
   /** By host: agents that have ended by themselves, and why; null: they left as they were told to. */
   readonly ended = new Map<string, string | null>();
   readonly #options: SimulatedFleetOptions;
-  readonly #settings: Settings;
   /** Hosts whose process has ended in order. */
   readonly #gone = new Set<string>();
   readonly #known = new Map<string, { readonly id: string; readonly options: SimulatedAgentOptions }>();
@@ -50,11 +51,7 @@ export class SimulatedFleet implements Victims {
     this.world = world;
     this.name = options.fleet ?? DEFAULT_FLEET;
     this.#options = options;
-    this.#settings = settingsFrom({ ...options.settings });
-  }
-
-  get settings(): Settings {
-    return this.#settings;
+    this.settings = settingsFrom({ ...options.settings });
   }
 
   /** Starts an agent in a process of its own. */
@@ -76,16 +73,14 @@ export class SimulatedFleet implements Victims {
     const node = new FleetNode({
       ports: host.ports(this.name, subjects.replies(id as AgentId)),
       subjects,
-      settings: this.#settings,
+      settings: this.settings,
       id: id as AgentId,
       profile,
       handlers: trackedHandlers(this.world, options.handlers ?? {}),
       vote: options.vote === undefined ? null : trackedVote(this.world, options.vote),
       version: '0.0.0',
-      ...(options.joinTimeoutMs === undefined ? {} : { joinTimeoutMs: options.joinTimeoutMs }),
       log: this.#options.log?.(id) ?? silentLog,
-      ...(charts === undefined ? {} : { charts }),
-      ...(rank === undefined ? {} : { rank }),
+      ...given({ charts, rank, joinTimeoutMs: options.joinTimeoutMs }),
       onEnded: (problem) => {
         this.ended.set(hostId, problem?.code ?? null);
         this.nodes.delete(hostId);

@@ -122,7 +122,7 @@ export class SimulatedBroker implements Acceptor {
     }
     const interested = this.#listenersOf(message.subject);
     if (interested.length === 0) {
-      if (message.replyTo !== null) this.#answerNoResponders(from, message.replyTo);
+      if (message.replyTo !== null) this.#answer(from, message.replyTo, null);
       return;
     }
     for (const subscription of interested) this.#copy(from, subscription, message);
@@ -139,25 +139,18 @@ export class SimulatedBroker implements Acceptor {
     return this.#muted.get(`${link.process.hostId} ${subject}`) ?? null;
   }
 
-  #answerNoResponders(from: Link, replyTo: string): void {
-    this.#answer(from, { subject: replyTo, data: NOTHING, headers: {}, replyTo: null, isNoResponders: true });
-  }
-
   #answerPresence(from: Link, { data, replyTo }: Message): void {
     if (replyTo === null) return;
     const subject = decoder.decode(data);
     const isThere = this.#listenersOf(subject).some((each) => each.subject === subject);
     const found: SubscriberPresence = isThere ? 'there' : 'gone';
-    this.#answer(from, {
-      subject: replyTo,
-      data: encoder.encode(found),
-      headers: {},
-      replyTo: null,
-      isNoResponders: false,
-    });
+    this.#answer(from, replyTo, encoder.encode(found));
   }
 
-  #answer(from: Link, answer: Message): void {
+  /** The broker's own answer. Null: no responders. */
+  #answer(from: Link, subject: string, data: Uint8Array | null): void {
+    const isNoResponders = data === null;
+    const answer = { subject, data: data ?? NOTHING, headers: {}, replyTo: null, isNoResponders };
     for (const subscription of this.#interest.match(answer.subject)) {
       if (subscription.link === from) this.#copy(from, subscription, answer);
     }

@@ -207,7 +207,7 @@ export class Stream {
   #refusal(append: Append): AppendOutcome {
     const sequence = append.expectedLast + 1;
     const entry = this.#entries[sequence - this.#first];
-    const isOurs = entry !== undefined && isSame(entry.data, append.data);
+    const isOurs = entry !== undefined && Buffer.compare(entry.data, append.data) === 0;
     if (isOurs && this.#laws.faults.strikes('ackRepeated')) return { kind: 'stored', sequence };
     return { kind: 'refused' };
   }
@@ -215,8 +215,4 @@ export class Stream {
   #record(what: string): void {
     this.#laws.trace.record(`ledger/${this.name}`, what);
   }
-}
-
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, place) => byte === b[place]);
 }
