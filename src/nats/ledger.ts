@@ -5,6 +5,7 @@
 import type { Bus, Clock, Ledger, LedgerFollower, OpenOutcome, Random, Subscription } from '../ports.ts';
 import type { Broker, Fsync } from '../domain/durability.ts';
 import { ConclaveError } from '../domain/errors.ts';
+import { given } from '../domain/fields.ts';
 import { found, type Streak } from '../domain/streak.ts';
 import { brokerOf, lacksJetStream } from './broker.ts';
 import { connectNats, type ReadyAddress, type RefusalHeard } from './connection.ts';
@@ -176,20 +177,15 @@ export class NatsLedger implements Ledger {
   }
 
   async #open(): Promise<OpenOutcome> {
-    const { address, wish, mayCreate, random, snapshots, log } = this.#options;
+    const { address, wish, mayCreate } = this.#options;
     const nc = await connectNats(address, null);
-    const { stream, subject, replicas: _, ...likeTheLedger } = wish;
     const { inboxPrefix, jetstreamDomain } = address;
-    const refusal = refusalOf(stream);
+    const refusal = refusalOf(wish.stream);
     const connection = new NatsLedgerConnection(nc, {
-      stream,
-      subject,
-      log,
+      ...this.#options,
       onConfig: (config) => this.#saw(nc.info?.version, config),
       refused: refusal.heard,
-      snapshots: { subjects: snapshots, mayCreate, random, ...likeTheLedger },
-      ...(inboxPrefix === undefined ? {} : { inboxPrefix }),
-      ...(jetstreamDomain === undefined ? {} : { jetstreamDomain }),
+      ...given({ inboxPrefix, jetstreamDomain }),
     });
     // A server that we only pass through need not have it.
     const hasJetStream = this.#hasOpened || jetstreamDomain !== undefined || nc.info?.jetstream === true;

@@ -13,14 +13,15 @@
 import { snapshotOf } from '../../domain/snapshot.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Settings } from '../../domain/settings.ts';
-import type { Clock, Ledger, LedgerConnection, Snapshots, StoredSnapshot, TimerHandle } from '../../ports.ts';
+import type { Clock, Ledger, LedgerConnection, StoredSnapshot, TimerHandle } from '../../ports.ts';
 import { encode } from '../../wire/codec.ts';
 import { decodeEntry, hashOf } from '../../wire/entry.ts';
 import { heldForPast, unneeded, type Bounds } from './kept-past.ts';
 import type { Log } from '../messaging/log.ts';
 import type { Replica } from './replica.ts';
 import type { Roster } from '../heartbeats/roster.ts';
-import { answerTo, available, GivenUp, run, type Steps } from './steps.ts';
+import { answerTo, attempt, available, GivenUp, run, type Steps } from '../../steps.ts';
+import { listOf } from './snapshot-loader.ts';
 import { KEPT, pointOf, StoredSnapshots, type Point, type Sorted } from './stored-snapshots.ts';
 
 export interface SnapshotterOptions {
@@ -47,7 +48,7 @@ export const LEDGER_FULL_SHARE = 0.8;
 /** A snapshot is also due after so many bytes of entries: whoever starts has to read them. */
 const SNAPSHOT_BYTES = 67_108_864;
 /** And after so many completed tasks for each of `snapshotEntries`: like tasks take hardly any bytes, but time to replay. */
-const TASKS_PER_ENTRY = 30;
+const SNAPSHOT_TASKS_PER_ENTRY = 30;
 /** Nobody leads for so many looks: perhaps because the ledger is full. */
 const VACANT_LOOKS = 3;
 /** Each waits for so much more than the one before it. */
@@ -109,8 +110,8 @@ export class Snapshotter {
       this.#connection = outcome.connection;
       if (this.#isClosed) this.#end(null);
       else
-        run(this.#shorten(outcome.connection, isStuck), (reason) => {
-          this.#end(reason);
+        run(attempt(this.#shorten(outcome.connection, isStuck)), (failed) => {
+          this.#end(failed === undefined || failed.reason === '' ? null : failed.reason);
         });
     });
   }
@@ -127,7 +128,7 @@ export class Snapshotter {
     const entries = replica.committedSequence - this.#sequence;
     const bytes = replica.bytes - this.#bytes;
     const completed = replica.state.counts.outcomes.completed - this.#completed;
-    if (completed >= TASKS_PER_ENTRY * settings.snapshotEntries * patience) return true;
+    if (completed >= SNAPSHOT_TASKS_PER_ENTRY * settings.snapshotEntries * patience) return true;
     return entries >= settings.snapshotEntries * patience || bytes >= SNAPSHOT_BYTES * patience;
   }
 
@@ -140,10 +141,10 @@ export class Snapshotter {
   }
 
   /** One pass; what ends it early is thrown. */
-  *#shorten(connection: LedgerConnection, isStuck: boolean): Steps<void> {
+  *#shorten(connection: LedgerConnection, isStuck: boolean): Steps<undefined> {
     if (isStuck && !(yield* this.#isFull(connection))) return;
     this.#isUrged ||= isStuck;
-    const { snapshots } = available(yield* answerTo(listIn(connection)));
+    const snapshots = yield* listOf(connection.snapshots);
     this.#noteNewest(snapshots);
     if (!this.#isUrged && !this.#isDue()) return;
     if (this.#failures > 0 && snapshots.length > KEPT) yield* this.#makeRoom(connection, snapshots);
@@ -246,7 +247,7 @@ export class Snapshotter {
     connection: LedgerConnection,
     genesis: string,
   ): Steps<{ readonly older: Point | undefined; readonly held: readonly StoredSnapshot[] }> {
-    const { snapshots } = available(yield* answerTo(listIn(connection)));
+    const snapshots = yield* listOf(connection.snapshots);
     this.#stored.listed(snapshots);
     const held = yield* this.#hold(connection, snapshots);
     const found = yield* this.#sort(connection, { genesis, snapshots, held });
@@ -294,7 +295,7 @@ export class Snapshotter {
     const { replica, settings } = this.#options;
     if (this.#isUrged || settings.ledgerKeptMs === 0) return Infinity;
     const before = replica.state.at - settings.ledgerKeptMs;
-    return yield* answerTo<number>(unneeded.bind(null, connection, { points, before, bounds }));
+    return yield* unneeded(connection, { points, before, bounds });
   }
 
   #note(sequence: number): void {
@@ -317,8 +318,4 @@ export class Snapshotter {
     this.#connection = null;
     this.#isBusy = false;
   }
-}
-
-function listIn({ snapshots }: LedgerConnection): Snapshots['listSnapshots'] {
-  return snapshots.listSnapshots.bind(snapshots);
 }
