@@ -5,7 +5,7 @@ import { AgentsSchema, ByIdSchema, NothingSchema, ProposalsSchema, TasksSchema }
 import { unpacked } from '../wire/packed.ts';
 import { Type } from '../wire/schema.ts';
 import { closed, type OutcomeView } from '../wire/views.ts';
-import { toolOf, type Desk, type Tool } from './tool.ts';
+import { pick, toolOf, type Desk, type Tool } from './tool.ts';
 import { shapes } from './views.ts';
 
 /** Clients give a tool a minute. */
@@ -38,13 +38,7 @@ export const readingTools: readonly Tool[] = [
     description: 'Agents, what they can do, and how many of their slots are in use.',
     hints,
     takes: Type.Object(
-      {
-        state: AgentsSchema.properties.state,
-        capability: AgentsSchema.properties.capability,
-        text: AgentsSchema.properties.text,
-        cursor,
-        limit,
-      },
+      { ...pick(AgentsSchema.properties, 'state', 'capability', 'text'), cursor, limit },
       closed,
     ),
     says: {

@@ -71,38 +71,29 @@ function add(server: McpServer, tool: Tool, desk: Desk): void {
     const { [CLIENT_CAPABILITIES_META_KEY]: now } = (mcpReq.envelope ?? {}) as Envelope;
     // eslint-disable-next-line @typescript-eslint/no-deprecated -- Older clients say it once, when they connect.
     const canAsk = hasForms(now ?? server.server.getClientCapabilities());
-    return answerTo({ tool, desk, given, mcpReq, canAsk });
+    try {
+      const question = await tool.question(desk, given);
+      const objection = question === null ? null : objectionTo(question, mcpReq, canAsk);
+      if (objection !== null) return objection;
+      const structuredContent = await tool.run(desk, given, mcpReq.signal);
+      return { content: [{ type: 'text', text: JSON.stringify(structuredContent) }], structuredContent };
+    } catch (error) {
+      return refusal(wordsFor(error));
+    }
   });
 }
 
-async function answerTo({
-  tool,
-  desk,
-  given,
-  mcpReq,
-  canAsk,
-}: {
-  readonly tool: Tool;
-  readonly desk: Desk;
-  readonly given: unknown;
-  readonly mcpReq: ServerContext['mcpReq'];
-  /** The client can put a question to a person. */
-  readonly canAsk: boolean;
-}): Promise<CallToolResult | InputRequiredResult> {
-  try {
-    const question = await tool.question(desk, given);
-    if (question !== null) {
-      if (!canAsk) return refusal('FORBIDDEN: a person has to agree to this, and this client cannot ask one');
-      const answer = inputResponse(mcpReq.inputResponses, question.about);
-      if (answer.kind !== 'elicit') return asking(question);
-      if (answer.action !== 'accept' || answer.content?.['agree'] !== true)
-        return refusal('FORBIDDEN: the person who was asked does not agree');
-    }
-    const structuredContent = await tool.run(desk, given, mcpReq.signal);
-    return { content: [{ type: 'text', text: JSON.stringify(structuredContent) }], structuredContent };
-  } catch (error) {
-    return refusal(wordsFor(error));
-  }
+/** Null: a person has agreed. `canAsk`: the client can put a question to one. */
+function objectionTo(
+  question: Question,
+  { inputResponses }: ServerContext['mcpReq'],
+  canAsk: boolean,
+): CallToolResult | InputRequiredResult | null {
+  if (!canAsk) return refusal('FORBIDDEN: a person has to agree to this, and this client cannot ask one');
+  const answer = inputResponse(inputResponses, question.about);
+  if (answer.kind !== 'elicit') return asking(question);
+  const agrees = answer.action === 'accept' && answer.content?.['agree'] === true;
+  return agrees ? null : refusal('FORBIDDEN: the person who was asked does not agree');
 }
 
 function wordsFor(error: unknown): string {

@@ -1,4 +1,5 @@
 /** What a tool is: what a model reads of it, what it may be given, and what it does. */
+import type { ToolAnnotations } from '@modelcontextprotocol/server';
 import { shapeOf, type JsonSchema, type Shape } from '../wire/naming.ts';
 import type { Static, TSchema } from '../wire/schema.ts';
 import type { AnswerTo, ApiVerb } from '../wire/verbs.ts';
@@ -29,12 +30,7 @@ export interface Question {
 interface Row<Given> {
   readonly name: string;
   readonly description: string;
-  readonly hints: {
-    readonly readOnlyHint?: boolean;
-    readonly destructiveHint?: boolean;
-    readonly idempotentHint?: boolean;
-    readonly openWorldHint?: boolean;
-  };
+  readonly hints: ToolAnnotations;
   /** `signal`: nobody waits for the answer any more. */
   readonly run: (desk: Desk, given: Given, signal: AbortSignal) => Promise<object>;
 }
@@ -72,4 +68,9 @@ export function toolOf<Takes extends TSchema>({
     question: (desk, given) => question(desk, read(given)),
     run: async (desk, given, signal) => gives.outward(await run(desk, read(given), signal)) as object,
   };
+}
+
+/** Some fields of a schema, in this order. Unlike `Type.Pick` it makes no copies: differences find a schema by its identity. */
+export function pick<T, Name extends keyof T>(fields: T, ...names: readonly Name[]): Pick<T, Name> {
+  return Object.fromEntries(names.map((name) => [name, fields[name]])) as Pick<T, Name>;
 }

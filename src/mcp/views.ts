@@ -14,113 +14,44 @@ import {
   TasksPageSchema,
   TaskViewSchema,
 } from '../wire/views.ts';
+import { pick } from './tool.ts';
 import { isUntrusted } from './untrusted.ts';
 
 const status = StatusViewSchema.properties;
-const agent = AgentViewSchema.properties;
 const task = TaskViewSchema.properties;
 const proposal = ProposalViewSchema.properties;
 const explanation = ExplanationViewSchema.properties;
+const { total, next } = TasksPageSchema.properties;
+const page = { total: Type.Integer(described('how many fit')), next };
 
 const StatusSchema = Type.Object(
-  {
-    fleet: status.fleet,
-    health: status.health,
-    reasons: status.reasons,
-    leader: status.leader,
-    term: status.term,
-    agents: status.agents,
-    pauses: status.pauses,
-    tasks: status.tasks,
-    proposals: status.proposals,
-  },
+  pick(status, 'fleet', 'health', 'reasons', 'leader', 'term', 'agents', 'pauses', 'tasks', 'proposals'),
   closed,
 );
-
-const AgentsSchema = Type.Object(
-  {
-    agents: Type.Array(
-      Type.Object(
-        {
-          id: agent.id,
-          state: agent.state,
-          isLeader: agent.isLeader,
-          capabilities: agent.capabilities,
-          handles: agent.handles,
-          slots: agent.slots,
-          running: agent.running,
-        },
-        closed,
-      ),
-    ),
-    total: Type.Integer(described('how many fit')),
-    next: TasksPageSchema.properties.next,
-  },
+const AgentSchema = Type.Object(
+  pick(AgentViewSchema.properties, 'id', 'state', 'isLeader', 'capabilities', 'handles', 'slots', 'running'),
   closed,
 );
-
 const ListedTaskSchema = Type.Object(
   {
-    id: task.id,
-    type: task.type,
-    status: task.status,
-    priority: task.priority,
-    target: task.target,
-    agent: task.agent,
-    attempt: task.attempt,
-    proposal: task.proposal,
-    submittedAt: task.submittedAt,
-    endedAt: task.endedAt,
+    ...pick(task, 'id', 'type', 'status', 'priority', 'target'),
+    ...pick(task, 'agent', 'attempt', 'proposal', 'submittedAt', 'endedAt'),
   },
   closed,
 );
-
-const TasksSchema = Type.Object(
-  {
-    tasks: Type.Array(ListedTaskSchema),
-    total: TasksPageSchema.properties.total,
-    next: TasksPageSchema.properties.next,
-  },
-  closed,
-);
-
 const ExplainedSchema = Type.Object(
   {
     ...ListedTaskSchema.properties,
     why: explanation.text,
-    payload: task.payload,
-    result: task.result,
-    error: task.error,
-    progress: task.progress,
-    attempts: task.attempts,
-    agents: explanation.agents,
-    agentsTotal: explanation.agentsTotal,
+    ...pick(task, 'payload', 'result', 'error', 'progress', 'attempts'),
+    ...pick(explanation, 'agents', 'agentsTotal'),
   },
   closed,
 );
-
-const ProposalsSchema = Type.Object(
+const ProposalSchema = Type.Object(
   {
-    proposals: Type.Array(
-      Type.Object(
-        {
-          id: proposal.id,
-          type: proposal.type,
-          description: proposal.description,
-          data: proposal.data,
-          proposer: proposal.proposer,
-          status: proposal.status,
-          task: proposal.task,
-          deadlineAt: proposal.deadlineAt,
-          tally: proposal.tally,
-          ballots: proposal.ballots,
-          people: proposal.people,
-        },
-        closed,
-      ),
-    ),
-    total: Type.Integer(described('how many fit')),
-    next: TasksPageSchema.properties.next,
+    ...pick(proposal, 'id', 'type', 'description', 'data', 'proposer'),
+    ...pick(proposal, 'status', 'task', 'deadlineAt', 'tally', 'ballots', 'people'),
   },
   closed,
 );
@@ -137,7 +68,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [ProgressViewSchema, untrustedFields('note')],
   [AttemptViewSchema, untrustedFields('error')],
   [OutcomeViewSchema, untrustedFields('result', 'error')],
-  [ProposalsSchema.properties.proposals.items, untrustedFields('description', 'data')],
+  [ProposalSchema, untrustedFields('description', 'data')],
   [proposal.ballots.items, ballots],
   [proposal.people.anyOf[0].properties.ballots.items, ballots],
 ]);
@@ -146,9 +77,9 @@ const shape = (schema: object): Shape => shapeOf(schema, differences);
 
 export const shapes = {
   status: shape(StatusSchema),
-  agents: shape(AgentsSchema),
-  tasks: shape(TasksSchema),
+  agents: shape(Type.Object({ agents: Type.Array(AgentSchema), ...page }, closed)),
+  tasks: shape(Type.Object({ tasks: Type.Array(ListedTaskSchema), total, next }, closed)),
   explained: shape(ExplainedSchema),
   outcome: shape(OutcomeViewSchema),
-  proposals: shape(ProposalsSchema),
+  proposals: shape(Type.Object({ proposals: Type.Array(ProposalSchema), ...page }, closed)),
 };

@@ -6,7 +6,7 @@ import { Type } from '../wire/schema.ts';
 import { closed, TaskViewSchema } from '../wire/views.ts';
 import { shapeOf } from '../wire/naming.ts';
 import type { Grants } from './grants.ts';
-import { toolOf, type Tool } from './tool.ts';
+import { pick, toolOf, type Tool } from './tool.ts';
 
 const { id: Id } = ByIdSchema.properties;
 const Key = Type.String({ minLength: 1, maxLength: 255 });
@@ -27,7 +27,6 @@ export function writingTools({ submit, hasApproval, propose, cancel, voter }: Gr
 }
 
 function submitTool(types: Grants['submit'], hasApproval: boolean): Tool {
-  const { type, payload, target, priority, requiredCapabilities, delayMs } = TaskSchema.properties;
   const votes = hasApproval ? ' It runs when the fleet has approved it by vote.' : '';
   return toolOf({
     name: 'submit_task',
@@ -36,12 +35,8 @@ function submitTool(types: Grants['submit'], hasApproval: boolean): Tool {
     takes: Type.Object(
       {
         key: Key,
-        type: types === '*' ? type : Type.Enum([...types]),
-        payload,
-        target,
-        priority,
-        requiredCapabilities,
-        delayMs,
+        type: types === '*' ? TaskSchema.properties.type : Type.Enum([...types]),
+        ...pick(TaskSchema.properties, 'payload', 'target', 'priority', 'requiredCapabilities', 'delayMs'),
         needsApproval: Type.Optional(Type.Boolean()),
       },
       closed,
@@ -66,20 +61,12 @@ function submitTool(types: Grants['submit'], hasApproval: boolean): Tool {
   });
 }
 
-const proposed = ProposeSchema.properties;
 const proposeTool = toolOf({
   name: 'propose',
   description: 'Opens a vote of the fleet, or of people. The same `key` never opens a second one.',
   hints: { readOnlyHint: false, destructiveHint: false, idempotentHint: true },
   takes: Type.Object(
-    {
-      key: Key,
-      type: proposed.type,
-      description: proposed.description,
-      data: proposed.data,
-      timeoutMs: proposed.timeoutMs,
-      people: proposed.people,
-    },
+    { key: Key, ...pick(ProposeSchema.properties, 'type', 'description', 'data', 'timeoutMs', 'people') },
     closed,
   ),
   says: {
