@@ -1,8 +1,8 @@
-/** Questions and answers between two threads, in both directions over one port. */
+/** Calls of methods between two threads, in both directions over one port. */
 import { errorOf, problemOf, type Problem } from '../../domain/errors.ts';
 
 type Message =
-  | { readonly kind: 'question'; readonly id: number; readonly question: unknown }
+  | { readonly kind: 'question'; readonly id: number; readonly method: string; readonly args: unknown[] }
   | { readonly kind: 'answer'; readonly id: number; readonly answer: unknown }
   | { readonly kind: 'problem'; readonly id: number; readonly problem: Problem };
 
@@ -17,16 +17,19 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-export class PortCalls {
+type Method = (...args: unknown[]) => Promise<unknown>;
+
+/** `Remote`: the object that answers on the other side. All of its methods return promises. */
+export class PortCalls<Remote> {
   readonly #port: Port;
-  readonly #answer: (question: unknown) => Promise<unknown>;
+  readonly #local: object;
   readonly #waiting = new Map<number, Waiting>();
   #asked = 0;
 
-  /** `answer`: what the other side asks. */
-  constructor(port: Port, answer: (question: unknown) => Promise<unknown>) {
+  /** `local` answers what the other side asks. */
+  constructor(port: Port, local: object) {
     this.#port = port;
-    this.#answer = answer;
+    this.#local = local;
     port.on('message', (message: Message) => {
       this.#heard(message);
     });
@@ -38,12 +41,12 @@ export class PortCalls {
   }
 
   /** Plain data, and bytes; the same comes back. Throws what was thrown there, as a `ConclaveError`. */
-  ask(question: unknown): Promise<unknown> {
+  ask(method: keyof Remote & string, args: unknown[]): Promise<unknown> {
     this.#asked += 1;
     const id = this.#asked;
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { resolve, reject });
-      this.#send({ kind: 'question', id, question });
+      this.#port.postMessage({ kind: 'question', id, method, args });
     });
   }
 
@@ -56,12 +59,13 @@ export class PortCalls {
   #heard(message: Message): void {
     const { id } = message;
     if (message.kind === 'question') {
-      void this.#answer(message.question).then(
+      const method = Reflect.get(this.#local, message.method) as Method;
+      void method.apply(this.#local, message.args).then(
         (answer) => {
-          this.#send({ kind: 'answer', id, answer });
+          this.#port.postMessage({ kind: 'answer', id, answer });
         },
         (error: unknown) => {
-          this.#send({ kind: 'problem', id, problem: problemOf(error) });
+          this.#port.postMessage({ kind: 'problem', id, problem: problemOf(error) });
         },
       );
       return;
@@ -70,9 +74,5 @@ export class PortCalls {
     this.#waiting.delete(id);
     if (message.kind === 'answer') waiting?.resolve(message.answer);
     else waiting?.reject(errorOf(message.problem));
-  }
-
-  #send(message: Message): void {
-    this.#port.postMessage(message);
   }
 }

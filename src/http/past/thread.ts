@@ -5,37 +5,11 @@
  */
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import { ConclaveError } from '../../domain/errors.ts';
-import type { Clock, StoredSnapshot, TimerHandle } from '../../ports.ts';
-import type { HistoryQuery } from '../../runtime/reads/past/chronicle.ts';
-import type { LookName, Looks } from '../../runtime/reads/past/looks.ts';
-import {
-  Past,
-  type EntriesQuery,
-  type PastOutcome,
-  type Unseen,
-  type When,
-} from '../../runtime/reads/past/past.ts';
-import type { Ends, PastSource } from '../../runtime/reads/past/source.ts';
-import type { EntryView, HistoryView } from '../../wire/history.ts';
+import type { Clock, TimerHandle } from '../../ports.ts';
+import { Past } from '../../runtime/reads/past/past.ts';
+import type { PastSource } from '../../runtime/reads/past/source.ts';
 import { PAST_IDLE_MS, PAST_QUESTIONS_MAX } from '../limits.ts';
 import { PortCalls } from './port-calls.ts';
-
-/** What the server asks the thread. */
-type PastQuestion =
-  | {
-      readonly kind: 'look';
-      readonly when: When;
-      readonly name: LookName;
-      readonly asked: Looks[LookName]['asked'];
-    }
-  | { readonly kind: 'history'; readonly query: HistoryQuery }
-  | { readonly kind: 'entries'; readonly query: EntriesQuery };
-
-/** What the thread asks the server. */
-type SourceQuestion =
-  | { readonly kind: 'ends' | 'snapshots' }
-  | { readonly kind: 'snapshot'; readonly name: string }
-  | { readonly kind: 'entries'; readonly from: number; readonly to: number };
 
 /** What a thread of ours is started with. */
 interface Role {
@@ -46,7 +20,7 @@ interface Role {
 const ROLE = 'conclave-past';
 interface Running {
   readonly worker: Worker;
-  readonly calls: PortCalls;
+  readonly calls: PortCalls<Past>;
 }
 
 export interface PastThreadOptions {
@@ -80,33 +54,25 @@ export class PastThread {
   }
 
   /** What there was to see. Throws `LIMIT_REACHED`, `LEDGER_BROKEN`, `NO_NATS`, as all of these do. */
-  look<L extends LookName>(
-    when: When,
-    name: L,
-    asked: Looks[L]['asked'],
-  ): Promise<PastOutcome<Looks[L]['answer']>> {
-    return this.#ask({ kind: 'look', when, name, asked }) as Promise<PastOutcome<Looks[L]['answer']>>;
-  }
-
-  history(query: HistoryQuery): Promise<HistoryView> {
-    return this.#ask({ kind: 'history', query }) as Promise<HistoryView>;
-  }
-
-  entries(query: EntriesQuery): Promise<readonly EntryView[] | Unseen> {
-    return this.#ask({ kind: 'entries', query }) as Promise<readonly EntryView[] | Unseen>;
-  }
+  readonly look = this.#remote('look');
+  readonly history = this.#remote('history');
+  readonly entries = this.#remote('entries');
 
   async close(): Promise<void> {
     await this.#running?.worker.terminate();
     if (this.#idle !== null) this.#clock.clearTimeout(this.#idle);
   }
 
-  async #ask(question: PastQuestion): Promise<unknown> {
+  #remote<Name extends keyof Past>(method: Name): Past[Name] {
+    return ((...args: unknown[]) => this.#ask(method, args)) as Past[Name];
+  }
+
+  async #ask(method: keyof Past, args: unknown[]): Promise<unknown> {
     const { calls } = (this.#running ??= this.#start());
     if (calls.waiting >= PAST_QUESTIONS_MAX)
       throw new ConclaveError('LIMIT_REACHED', `${PAST_QUESTIONS_MAX} questions about the past wait already`);
     try {
-      return await calls.ask(question);
+      return await calls.ask(method, args);
     } finally {
       this.#endWhenIdle();
     }
@@ -128,7 +94,7 @@ export class PastThread {
   #start(): Running {
     const role: Role = { role: ROLE, fleet: this.#fleet };
     const worker = new Worker(new URL(import.meta.url), { workerData: role });
-    const calls = new PortCalls(worker, (question) => answerFrom(this.#source, question as SourceQuestion));
+    const calls = new PortCalls<Past>(worker, this.#source);
     const end = (error: Error): void => {
       if (this.#running?.worker === worker) this.#running = null;
       calls.end(error);
@@ -143,45 +109,18 @@ export class PastThread {
   }
 }
 
-function answerFrom(source: PastSource, question: SourceQuestion): Promise<unknown> {
-  switch (question.kind) {
-    case 'ends':
-      return source.ends();
-    case 'snapshots':
-      return source.snapshots();
-    case 'snapshot':
-      return source.snapshot(question.name);
-    case 'entries':
-      return source.entries(question);
-  }
-}
-
-/** The server's source, as the thread sees it. */
-function sourceOver(ask: (question: SourceQuestion) => Promise<unknown>): PastSource {
-  return {
-    ends: () => ask({ kind: 'ends' }) as Promise<Ends>,
-    snapshots: () => ask({ kind: 'snapshots' }) as Promise<readonly StoredSnapshot[]>,
-    snapshot: (name) => ask({ kind: 'snapshot', name }) as Promise<Uint8Array | null>,
-    entries: (range) => ask({ kind: 'entries', ...range }) as Promise<readonly Uint8Array[] | null>,
-  };
-}
-
-function answerOf(past: Past, question: PastQuestion): Promise<unknown> {
-  switch (question.kind) {
-    case 'look':
-      return past.look(question.when, question.name, question.asked);
-    case 'history':
-      return past.history(question.query);
-    case 'entries':
-      return past.entries(question.query);
-  }
-}
-
 function isOurs(data: unknown): data is Role {
   return typeof data === 'object' && data !== null && 'role' in data && data.role === ROLE;
 }
 
 if (parentPort !== null && isOurs(workerData)) {
-  const calls: PortCalls = new PortCalls(parentPort, (question) => answerOf(past, question as PastQuestion));
-  const past = new Past({ source: sourceOver((question) => calls.ask(question)), fleet: workerData.fleet });
+  const remote = <Name extends keyof PastSource>(method: Name): PastSource[Name] =>
+    ((...args: unknown[]) => calls.ask(method, args)) as PastSource[Name];
+  const source: PastSource = {
+    ends: remote('ends'),
+    snapshots: remote('snapshots'),
+    snapshot: remote('snapshot'),
+    entries: remote('entries'),
+  };
+  const calls = new PortCalls<PastSource>(parentPort, new Past({ source, fleet: workerData.fleet }));
 }
