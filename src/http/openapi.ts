@@ -9,7 +9,7 @@ import { VERSION } from '../sdk/version.ts';
 import { SEQUENCE_HEADER } from './headers.ts';
 import type { JsonSchema } from '../wire/naming.ts';
 import { PROBLEM_TYPE } from './problem.ts';
-import { asOf, shapes } from './schemas.ts';
+import { asOf, exactly, shapes } from './schemas.ts';
 
 const problemSchema: JsonSchema = {
   type: 'object',
@@ -24,15 +24,10 @@ const problemSchema: JsonSchema = {
     errors: {
       type: 'array',
       description: 'every bad field',
-      items: {
-        type: 'object',
-        required: ['field', 'message'],
-        properties: {
-          field: { type: 'string', description: 'where it is, as you named it' },
-          message: { type: 'string', description: 'what is wrong with it' },
-        },
-        additionalProperties: false,
-      },
+      items: exactly({
+        field: { type: 'string', description: 'where it is, as you named it' },
+        message: { type: 'string', description: 'what is wrong with it' },
+      }),
     },
     request_id: { type: 'string', description: 'stands in the log of the server' },
   },
@@ -47,7 +42,7 @@ function dated(schema: JsonSchema): JsonSchema {
   };
 }
 
-const components: Readonly<Record<string, JsonSchema>> = {
+const components = {
   Task: dated(shapes.task.schema),
   Explanation: dated(shapes.explanation.schema),
   Proposal: dated(shapes.proposal.schema),
@@ -59,10 +54,7 @@ const components: Readonly<Record<string, JsonSchema>> = {
   Problem: problemSchema,
 };
 
-export type ComponentName =
-  'Task' | 'Explanation' | 'Proposal' | 'Agent' | 'Status' | 'Overview' | 'History' | 'Machine' | 'Problem';
-
-export function ref(name: ComponentName): JsonSchema {
+export function ref(name: keyof typeof components): JsonSchema {
   return { $ref: `${name}#` };
 }
 
@@ -75,7 +67,7 @@ export function written(name: 'Task' | 'Proposal', id: string): JsonSchema & { r
     type: 'object',
     description: `without most fields if this server has not read it yet: then ask for it by ${id}`,
     required: [id, 'as_of'],
-    properties: { ...components[name]?.properties },
+    properties: { ...components[name].properties },
   };
 }
 

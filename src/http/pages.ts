@@ -4,7 +4,7 @@ import { AgentsPageSchema, ProposalsPageSchema, TasksPageSchema } from '../wire/
 import { atParameter, timeParameter } from './moment-query.ts';
 import { shapeOf, type Difference, type JsonSchema } from '../wire/naming.ts';
 import { ref } from './openapi.ts';
-import { asOf } from './schemas.ts';
+import { asOf, exactly, says, someOf } from './schemas.ts';
 
 const consistent: JsonSchema = {
   type: 'boolean',
@@ -17,7 +17,6 @@ const moment = {
   time: timeParameter('the fleet as it was at this time'),
 };
 
-const says = (description: string): Difference => ({ description });
 const paging = {
   skip: says('leaves out so many; 0 if not said'),
   limit: says('items on the page; 50 if not said'),
@@ -27,7 +26,7 @@ const paging = {
 
 export const queries = {
   /** The query of a request for one thing. */
-  one: queryOf({ type: 'object', properties: {}, additionalProperties: false }, {}),
+  one: queryOf(someOf({}), {}),
   tasks: queryOf(TasksSchema, {
     type: says('tasks of this type'),
     status: says('tasks that stand there; open: all that have not ended'),
@@ -59,10 +58,11 @@ export const pages = {
   agents: pageOf(ref('Agent'), AgentsPageSchema.properties, {}),
 };
 
+export const idParameter: JsonSchema = { type: 'string', minLength: 1, maxLength: 63, description: 'its id' };
+
 /** The path parameters of a request for one thing. */
 export function byId(field: string): JsonSchema {
-  const id: JsonSchema = { type: 'string', minLength: 1, maxLength: 63, description: 'its id' };
-  return { type: 'object', properties: { [field]: id }, required: [field], additionalProperties: false };
+  return exactly({ [field]: idParameter });
 }
 
 function queryOf(schema: object, descriptions: Readonly<Record<string, Difference>>): JsonSchema {

@@ -75,7 +75,7 @@ export function statusOf(code: HttpCode): number {
 }
 
 export function documentOf(error: unknown, requestId: string): ProblemDocument {
-  const { code, detail, errors } = toldOf(error);
+  const { code, detail, errors = [] } = toldOf(error);
   const status = statusOf(code);
   return {
     type: `urn:conclave:problem:${code.toLowerCase().replaceAll('_', '-')}`,
@@ -101,21 +101,15 @@ export function sendProblem(reply: FastifyReply, request: FastifyRequest, error:
 interface Told {
   readonly code: HttpCode;
   readonly detail: string;
-  readonly errors: readonly FieldProblem[];
+  readonly errors?: readonly FieldProblem[];
 }
 
 function toldOf(error: unknown): Told {
-  if (error instanceof HttpError) return { code: error.code, detail: error.message, errors: [] };
+  if (error instanceof HttpError) return { code: error.code, detail: error.message };
   if (error instanceof ConclaveError && error.code !== 'INTERNAL') {
     return { code: error.code, detail: error.message, errors: error.fields };
   }
-  return (
-    ofFramework(error) ?? {
-      code: 'INTERNAL',
-      detail: 'the log has it, under the id of this request',
-      errors: [],
-    }
-  );
+  return ofFramework(error) ?? { code: 'INTERNAL', detail: 'the log has it, under the id of this request' };
 }
 
 /** What Fastify refuses by itself; undefined: not of that kind. */
@@ -123,15 +117,11 @@ function ofFramework(error: unknown): Told | undefined {
   if (!(error instanceof Error) || error instanceof ConclaveError) return undefined;
   const { code, statusCode } = error as { readonly code?: unknown; readonly statusCode?: unknown };
   if (code === 'FST_ERR_CTP_INVALID_MEDIA_TYPE') {
-    return {
-      code: 'UNSUPPORTED_MEDIA_TYPE',
-      detail: 'send JSON, with Content-Type: application/json',
-      errors: [],
-    };
+    return { code: 'UNSUPPORTED_MEDIA_TYPE', detail: 'send JSON, with Content-Type: application/json' };
   }
   if (code === 'FST_ERR_CTP_BODY_TOO_LARGE') {
-    return { code: 'TOO_LARGE', detail: `a body has at most ${BODY_BYTES_MAX} bytes`, errors: [] };
+    return { code: 'TOO_LARGE', detail: `a body has at most ${BODY_BYTES_MAX} bytes` };
   }
   if (typeof statusCode !== 'number' || statusCode < 400 || statusCode >= 500) return undefined;
-  return { code: 'INVALID', detail: error.message, errors: [] };
+  return { code: 'INVALID', detail: error.message };
 }

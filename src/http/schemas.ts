@@ -10,15 +10,14 @@ import { OverviewSchema } from '../wire/overview.ts';
 import {
   AgentViewSchema,
   AsOfSchema,
-  AttemptViewSchema,
   ElectionViewSchema,
   ProposalViewSchema,
   StatusViewSchema,
   TaskViewSchema,
 } from '../wire/views.ts';
-import { shapeOf, type Difference, type Differences, type JsonSchema } from '../wire/naming.ts';
+import { shapeOf, type Difference, type Differences, type JsonSchema, type Shape } from '../wire/naming.ts';
 
-const says = (description: string): Difference => ({ description });
+export const says = (description: string): Difference => ({ description });
 
 /** Seconds where people count in seconds; the wire has milliseconds. */
 const timeoutSeconds: Difference = {
@@ -112,11 +111,12 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [ElectionViewSchema.properties.candidates.items, { id: { name: 'agent_id' } }],
 ]);
 
-const shape = (schema: object): ReturnType<typeof shapeOf> => shapeOf(schema, differences);
+/** All of them are objects. */
+const shape = (schema: object) =>
+  shapeOf(schema, differences) as { readonly outward: (value: object) => object } & Shape;
 
 export const shapes = {
   task: shape(TaskViewSchema),
-  attempt: shape(AttemptViewSchema),
   explanation: shape(ExplanationViewSchema),
   proposal: shape(ProposalViewSchema),
   agent: shape(AgentViewSchema),
@@ -133,6 +133,16 @@ export const shapes = {
   ballotInput: shape(VoteSchema),
   bulkInput: shape(BulkSchema),
 };
+
+/** An object that has all of these fields, and no others. */
+export function exactly(properties: Readonly<Record<string, JsonSchema>>): JsonSchema {
+  return { type: 'object', required: Object.keys(properties), properties, additionalProperties: false };
+}
+
+/** A query that may have these parameters, and no others. */
+export function someOf(properties: Readonly<Record<string, JsonSchema>>): JsonSchema {
+  return { type: 'object', properties, additionalProperties: false };
+}
 
 export const asOf = AsOfSchema as object as JsonSchema;
 

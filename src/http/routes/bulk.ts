@@ -1,6 +1,7 @@
 /** Many tasks cancelled or retried by one request: the leader is asked for step after step, so the caller need not. */
 import type { FastifyInstance } from 'fastify';
 import type { BulkChange } from '../../domain/decide-bulk.ts';
+import { given } from '../../domain/fields.ts';
 import { inSteps, type BulkOptions, type TaskSelection } from '../../sdk/bulk.ts';
 import type { Backend } from '../backend.ts';
 import { fieldPath } from '../../wire/naming.ts';
@@ -39,15 +40,11 @@ export function addBulkRoutes(app: FastifyInstance, { writes, reads, freshKey }:
       async (request, reply) => {
         const { dryRun, before, ...selection } = shapes.bulkInput.inward(request.body) as BulkOptions &
           TaskSelection;
-        const options = {
-          ...(dryRun === undefined ? {} : { dryRun }),
-          ...(before === undefined ? {} : { before }),
-        };
         const ask = (body: object): Promise<object> =>
           writes.write({ request, reply }, change, { ...body, key: freshKey() }, (field) =>
             fieldPath(shapes.bulkInput, field),
           );
-        return reads.answer(reply, await inSteps(ask, selection, options));
+        return reads.answer(reply, await inSteps(ask, selection, given({ dryRun, before })));
       },
     );
   };

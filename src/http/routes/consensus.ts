@@ -1,30 +1,26 @@
 /** Votes: propose, list, look at, and cast the ballot of an outside voter. */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { noProposal } from '../../domain/decide-proposals.ts';
-import { ConclaveError } from '../../domain/errors.ts';
-import type { BallotMessage, ProposalsQuery, ProposeMessage } from '../../wire/messages.ts';
-import type { ProposalsPage, ProposalView } from '../../wire/views.ts';
+import type { BallotMessage, ProposeMessage } from '../../wire/messages.ts';
+import type { ProposalsPage } from '../../wire/views.ts';
 import { actorOf, isOwnWord } from '../auth.ts';
 import type { Backend } from '../backend.ts';
-import { inputHeaders, readHeaders } from '../header-schemas.ts';
+import { inputHeaders } from '../header-schemas.ts';
 import { DECISION_GRACE_MS, DECISION_WAIT_MS } from '../limits.ts';
 import { answers, problems, ref, written } from '../openapi.ts';
 import { byId, pages, queries } from '../pages.ts';
 import { fieldPath } from '../../wire/naming.ts';
-import { asOf, examples, shapes } from '../schemas.ts';
+import { addItem, addView } from '../read-route.ts';
+import { asOf, exactly, examples, shapes, someOf } from '../schemas.ts';
 import { keysOf } from '../writes.ts';
 
 const path = '/coordination/consensus';
-const waitQuery = {
-  type: 'object',
-  properties: {
-    wait: {
-      type: 'boolean',
-      description: `answers when it is decided, or after ${DECISION_WAIT_MS / 1_000} s, as it is then`,
-    },
+const waitQuery = someOf({
+  wait: {
+    type: 'boolean',
+    description: `answers when it is decided, or after ${DECISION_WAIT_MS / 1_000} s, as it is then`,
   },
-  additionalProperties: false,
-};
+});
 interface ById {
   readonly Params: { readonly proposal_id: string };
 }
@@ -36,6 +32,7 @@ export function addConsensusRoutes(app: FastifyInstance, backend: Backend): void
 }
 
 function addPropose(app: FastifyInstance, backend: Backend): void {
+  const { reads, writes, queries, freshKey } = backend;
   app.post<{ Body: object; Querystring: { readonly wait?: boolean } }>(
     `${path}/propose`,
     {
@@ -58,24 +55,16 @@ function addPropose(app: FastifyInstance, backend: Backend): void {
       },
     },
     async (request, reply) => {
-      const id = await opened(backend, request, reply);
+      const body = shapes.proposalInput.inward(request.body) as ProposeMessage;
+      const proposer = actorOf(request, 'proposer', body.proposer, 'http');
+      const message = { ...body, proposer, ...keysOf(request, freshKey) };
+      const fieldOf = (field: string): string => fieldPath(shapes.proposalInput, field);
+      const { id } = await writes.write<{ id: string }>({ request, reply }, 'propose', message, fieldOf);
       void reply.code(201).header('Location', `${path}/proposals/${id}`);
       if (request.query.wait === true) await decided(backend, request, id);
-      return backend.reads.answer(reply, shown(backend.queries.proposal(id)) ?? { proposal_id: id });
+      return reads.answer(reply, shapes.proposal.outward(queries.proposal(id) ?? { id }));
     },
   );
-}
-
-async function opened(
-  { writes, freshKey }: Backend,
-  request: FastifyRequest<{ Body: object }>,
-  reply: FastifyReply,
-): Promise<string> {
-  const body = shapes.proposalInput.inward(request.body) as ProposeMessage;
-  const proposer = actorOf(request, 'proposer', body.proposer, 'http');
-  const message = { ...body, proposer, ...keysOf(request, freshKey) };
-  const fieldOf = (field: string): string => fieldPath(shapes.proposalInput, field);
-  return (await writes.write<{ id: string }>({ request, reply }, 'propose', message, fieldOf)).id;
 }
 
 /** Waits until the own copy says so, for a bounded time. */
@@ -87,45 +76,23 @@ async function decided({ queries, until }: Backend, request: FastifyRequest, id:
 }
 
 function addLooks(app: FastifyInstance, { reads }: Backend): void {
-  app.get<{ Querystring: ProposalsQuery }>(
-    `${path}/proposals`,
-    {
-      preHandler: (request) => reads.prepare(request),
-      schema: {
-        operationId: 'listProposals',
-        tags: ['consensus'],
-        summary: 'List proposals',
-        headers: readHeaders,
-        querystring: queries.proposals,
-        response: {
-          200: answers('a page of them', pages.proposals),
-          ...problems(404, 410),
-        },
-      },
-    },
-    (request, reply) =>
-      reads.show({ request, reply }, { look: 'proposals', asked: request.query, bodyOf: pageBody }),
-  );
-  app.get<ById>(
-    `${path}/proposals/:proposal_id`,
-    {
-      preHandler: (request) => reads.prepare(request),
-      schema: {
-        operationId: 'getProposal',
-        tags: ['consensus'],
-        summary: 'Look at a proposal, with its tally and ballots',
-        headers: readHeaders,
-        params: byId('proposal_id'),
-        querystring: queries.one,
-        response: { 200: answers('the proposal', ref('Proposal')), ...problems(404, 410) },
-      },
-    },
-    (request, reply) => {
-      const { proposal_id: id } = request.params;
-      const bodyOf = (proposal: ProposalView | null): object => shown(proposal) ?? missing(id);
-      return reads.show({ request, reply }, { look: 'proposal', asked: id, bodyOf });
-    },
-  );
+  addView(app, reads, `${path}/proposals`, {
+    operationId: 'listProposals',
+    tags: ['consensus'],
+    summary: 'List proposals',
+    querystring: queries.proposals,
+    gives: answers('a page of them', pages.proposals),
+    look: 'proposals',
+    bodyOf: pageBody,
+  });
+  addItem(app, reads, `${path}/proposals/:proposal_id`, {
+    operationId: 'getProposal',
+    tags: ['consensus'],
+    summary: 'Look at a proposal, with its tally and ballots',
+    gives: answers('the proposal', ref('Proposal')),
+    look: 'proposal',
+    missing: noProposal,
+  });
 }
 
 function pageBody({ proposals, total, next, byStatus }: ProposalsPage): object {
@@ -133,22 +100,13 @@ function pageBody({ proposals, total, next, byStatus }: ProposalsPage): object {
   return { items, total, next_cursor: next, statistics: { by_status: byStatus } };
 }
 
-function missing(id: string): never {
-  throw new ConclaveError('NOT_FOUND', noProposal(id));
-}
-
-const cast = {
-  type: 'object',
-  required: ['proposal_id', 'voter', 'decision', 'reason', 'as_of'],
-  properties: {
-    proposal_id: { type: 'string', description: 'what was voted on' },
-    voter: { type: 'string', description: 'who' },
-    decision: { type: 'string', description: 'what' },
-    reason: { anyOf: [{ type: 'string' }, { type: 'null' }], description: 'why' },
-    as_of: asOf,
-  },
-  additionalProperties: false,
-};
+const cast = exactly({
+  proposal_id: { type: 'string', description: 'what was voted on' },
+  voter: { type: 'string', description: 'who' },
+  decision: { type: 'string', description: 'what' },
+  reason: { anyOf: [{ type: 'string' }, { type: 'null' }], description: 'why' },
+  as_of: asOf,
+});
 
 function addBallots(app: FastifyInstance, { reads, writes, hasTokens }: Backend): void {
   const { required = [], ...ballot } = shapes.ballotInput.schema;
@@ -183,8 +141,4 @@ function addBallots(app: FastifyInstance, { reads, writes, hasTokens }: Backend)
       return reads.answer(reply, { proposal_id: proposal, voter, decision, reason: reason ?? null });
     },
   );
-}
-
-function shown(proposal: ProposalView | null): object | null {
-  return proposal === null ? null : (shapes.proposal.outward(proposal) as object);
 }

@@ -4,18 +4,16 @@ import { ConclaveError } from '../../domain/errors.ts';
 import { TERMS_MAX } from '../../domain/state.ts';
 import { look, type ElectionLook } from '../../runtime/reads/past/looks.ts';
 import type { Backend } from '../backend.ts';
-import { readHeaders } from '../header-schemas.ts';
 import { ELECTION_WAIT_MS } from '../limits.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
 import { answers, problems } from '../openapi.ts';
-import { queries } from '../pages.ts';
-import { asOf, shapes } from '../schemas.ts';
+import { addView } from '../read-route.ts';
+import { asOf, exactly, shapes } from '../schemas.ts';
 
 const path = '/coordination/election';
 const { properties: status = {} } = shapes.status.schema;
 const { properties: election = {} } = shapes.election.schema;
 
-const properties: Readonly<Record<string, JsonSchema>> = {
+const electionSchema = exactly({
   has_leader: status['has_leader'] ?? {},
   leader_id: status['leader'] ?? {},
   term: status['term'] ?? {},
@@ -31,31 +29,17 @@ const properties: Readonly<Record<string, JsonSchema>> = {
     description: `who led when: the latest ${TERMS_MAX} terms, oldest first`,
   },
   as_of: asOf,
-};
-const electionSchema: JsonSchema = {
-  type: 'object',
-  required: Object.keys(properties),
-  properties,
-  additionalProperties: false,
-};
+});
 
 export function addElectionRoutes(app: FastifyInstance, backend: Backend): void {
-  const { reads } = backend;
-  app.get(
-    path,
-    {
-      preHandler: (request) => reads.prepare(request),
-      schema: {
-        operationId: 'getElection',
-        tags: ['election'],
-        summary: 'Who leads, and how the last election went',
-        headers: readHeaders,
-        querystring: queries.one,
-        response: { 200: answers('the last election', electionSchema), ...problems(404, 410) },
-      },
-    },
-    (request, reply) => reads.show({ request, reply }, { look: 'election', asked: null, bodyOf: electionOf }),
-  );
+  addView(app, backend.reads, path, {
+    operationId: 'getElection',
+    tags: ['election'],
+    summary: 'Who leads, and how the last election went',
+    gives: answers('the last election', electionSchema),
+    look: 'election',
+    bodyOf: electionOf,
+  });
   addTrigger(app, backend);
 }
 

@@ -3,46 +3,36 @@ import type { FastifyInstance } from 'fastify';
 import { ledgerCharts, processCharts, type MachineView } from '../../wire/machines.ts';
 import type { OverviewView } from '../../wire/overview.ts';
 import type { Backend } from '../backend.ts';
-import { readHeaders } from '../header-schemas.ts';
 import { machineThen } from '../machines.ts';
 import { whenOf } from '../moment-query.ts';
-import { answers, problems, ref } from '../openapi.ts';
-import { byId, queries } from '../pages.ts';
-import { shapes } from '../schemas.ts';
+import { answers, ref } from '../openapi.ts';
+import { idParameter } from '../pages.ts';
+import { reading } from '../read-route.ts';
+import { exactly, shapes } from '../schemas.ts';
 
 interface ByKindAndId {
   readonly Params: { readonly kind: MachineView['kind']; readonly id: string };
 }
 
-const { properties, ...one } = byId('id');
-const params = {
-  ...one,
-  required: ['kind', 'id'],
-  properties: {
-    kind: { type: 'string', enum: [...processCharts, ...ledgerCharts], description: 'which chart' },
-    ...properties,
-  },
-};
+const params = exactly({
+  kind: { type: 'string', enum: [...processCharts, ...ledgerCharts], description: 'which chart' },
+  id: idParameter,
+});
 
 export function addMachineRoutes(app: FastifyInstance, { reads, machines }: Backend): void {
   app.get<ByKindAndId>(
     '/coordination/machines/:kind/:id',
-    {
-      preHandler: (request) => reads.prepare(request),
-      schema: {
-        operationId: 'getMachine',
-        tags: ['status'],
-        summary: 'Where a statechart stands, and its latest moves',
-        headers: readHeaders,
-        params,
-        querystring: queries.one,
-        response: { 200: answers('the chart', ref('Machine')), ...problems(404, 410) },
-      },
-    },
+    reading(reads, {
+      operationId: 'getMachine',
+      tags: ['status'],
+      summary: 'Where a statechart stands, and its latest moves',
+      params,
+      gives: answers('the chart', ref('Machine')),
+    }),
     async (request, reply) => {
       const { kind, id } = request.params;
       const machine = await machines.look(kind, id);
-      const outward = (view: MachineView): object => shapes.machine.outward(view) as object;
+      const { outward } = shapes.machine;
       if (whenOf(request.query) === null) return reads.answer(reply, outward(machine));
       // The overview says which entry was the last one then, and when it was written.
       const bodyOf = (then: OverviewView): object => outward(machineThen(machine, then));

@@ -5,11 +5,12 @@ import { WORK_PATTERN } from '../../domain/pauses.ts';
 import type { Backend } from '../backend.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
 import { answers, problems, ref } from '../openapi.ts';
-import { asOf, shapes } from '../schemas.ts';
+import { idParameter } from '../pages.ts';
+import { asOf, exactly, shapes, someOf } from '../schemas.ts';
 
 const reason = { type: 'string', maxLength: 1_024, description: 'why; it stands in the ledger' };
 const why: JsonSchema = {
-  anyOf: [{ type: 'object', properties: { reason }, additionalProperties: false }, { type: 'null' }],
+  anyOf: [someOf({ reason }), { type: 'null' }],
   examples: [{ reason: 'its disk is replaced' }],
 };
 
@@ -30,7 +31,7 @@ function addOrder(
   const field = /:(\w+)/.exec(path)?.[1] ?? 'name';
   const name =
     tag === 'agents'
-      ? { type: 'string', minLength: 1, maxLength: 63, description: 'its id' }
+      ? idParameter
       : {
           type: 'string',
           pattern: WORK_PATTERN,
@@ -50,12 +51,7 @@ function addOrder(
       operationId,
       tags: [tag],
       summary: of.order.does,
-      params: {
-        type: 'object',
-        properties: { [field]: name },
-        required: [field],
-        additionalProperties: false,
-      },
+      params: exactly({ [field]: name }),
       ...(method === 'DELETE' ? {} : { body: why }),
       response: {
         200: answers(of.order.done, tag === 'agents' ? { anyOf: [ref('Agent'), gone] } : gone),
@@ -66,7 +62,7 @@ function addOrder(
       const id = request.params[field] ?? '';
       await writes.write({ request, reply }, of.verb, { id, key: freshKey(), ...request.body });
       const agent = tag === 'agents' ? queries.agent(id) : null;
-      return reads.answer(reply, agent === null ? { [field]: id } : (shapes.agent.outward(agent) as object));
+      return reads.answer(reply, agent === null ? { [field]: id } : shapes.agent.outward(agent));
     },
   });
 }

@@ -8,25 +8,21 @@ import type { KnownTokens } from '../known-tokens.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
 import { answers, onlyProblems } from '../openapi.ts';
 import { HttpError } from '../problem.ts';
+import { exactly } from '../schemas.ts';
 import { setSession } from '../session-cookie.ts';
 import { seal } from '../session.ts';
 import { identify, scopes, type Identity, type TokenEntry } from '../tokens.ts';
 
 const path = '/coordination/session';
 
-const view: JsonSchema = {
-  type: 'object',
-  required: ['name', 'scopes', 'has_tokens'],
-  properties: {
-    name: {
-      anyOf: [{ type: 'string' }, { type: 'null' }],
-      description: 'the name of the token; null: there is none',
-    },
-    scopes: { type: 'array', items: { enum: scopes }, description: 'what the caller may do' },
-    has_tokens: { type: 'boolean', description: 'whether this server asks for a token' },
+const view = exactly({
+  name: {
+    anyOf: [{ type: 'string' }, { type: 'null' }],
+    description: 'the name of the token; null: there is none',
   },
-  additionalProperties: false,
-};
+  scopes: { type: 'array', items: { enum: scopes }, description: 'what the caller may do' },
+  has_tokens: { type: 'boolean', description: 'whether this server asks for a token' },
+});
 
 const credentials: JsonSchema = {
   type: 'object',

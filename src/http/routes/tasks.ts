@@ -1,31 +1,27 @@
 /** Tasks: submit one or many, list, look at, cancel, retry. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { noTask } from '../../domain/decide-tasks.ts';
-import { ConclaveError } from '../../domain/errors.ts';
 import type { TaskInput } from '../../sdk/task.ts';
-import { isTraceparent, type TasksQuery } from '../../wire/messages.ts';
-import type { ExplanationView } from '../../wire/explanation.ts';
-import type { TasksPage, TaskView } from '../../wire/views.ts';
+import { isTraceparent } from '../../wire/messages.ts';
+import type { TasksPage } from '../../wire/views.ts';
 import type { Backend } from '../backend.ts';
 import { IDEMPOTENCY_HEADER } from '../headers.ts';
 import { answers, problems, ref, written } from '../openapi.ts';
 import { byId, pages, queries } from '../pages.ts';
-import { inputHeaders, readHeaders } from '../header-schemas.ts';
+import { inputHeaders } from '../header-schemas.ts';
 import { fieldPath } from '../../wire/naming.ts';
-import { examples, shapes } from '../schemas.ts';
+import { addItem, addView } from '../read-route.ts';
+import { exactly, examples, shapes } from '../schemas.ts';
 import { compileEither } from '../validation.ts';
-import { keysOf, ownKey, type Exchange } from '../writes.ts';
+import { keysOf, ownKey } from '../writes.ts';
 
 const path = '/coordination/tasks';
 const oneTask = { ...shapes.taskInput.schema, title: 'one task' };
 const manyTasks = {
   title: 'many tasks, all or nothing',
-  type: 'object',
-  required: ['tasks'],
-  properties: {
+  ...exactly({
     tasks: { type: 'array', minItems: 1, items: shapes.taskInput.schema, description: 'at most 1,000' },
-  },
-  additionalProperties: false,
+  }),
 };
 const changed = written('Task', 'task_id');
 const created = {
@@ -48,7 +44,6 @@ interface ById {
 export function addTaskRoutes(app: FastifyInstance, backend: Backend): void {
   addSubmit(app, backend);
   addLooks(app, backend);
-  addExplanation(app, backend);
   addCancel(app, backend);
   addRetry(app, backend);
 }
@@ -87,7 +82,7 @@ function addSubmit(app: FastifyInstance, { writes, reads, queries, freshKey }: B
       if ('tasks' in body) return reads.answer(reply, { task_ids: ids });
       const id = ids[0] ?? '';
       void reply.header('Location', `${path}/${id}`);
-      return reads.answer(reply, shown(queries.task(id)) ?? { task_id: id });
+      return reads.answer(reply, shapes.task.outward(queries.task(id) ?? { id }));
     },
   );
 }
@@ -111,80 +106,38 @@ function fieldOf(field: string, isMany: boolean): string {
 }
 
 function addLooks(app: FastifyInstance, { reads }: Backend): void {
-  app.get<{ Querystring: TasksQuery }>(
-    path,
-    {
-      preHandler: (request) => reads.prepare(request),
-      schema: {
-        operationId: 'listTasks',
-        tags: ['tasks'],
-        summary: 'List tasks',
-        headers: readHeaders,
-        querystring: queries.tasks,
-        response: {
-          200: answers('a page of them', pages.tasks),
-          ...problems(404, 410),
-        },
-      },
-    },
-    (request, reply) =>
-      reads.show({ request, reply }, { look: 'tasks', asked: request.query, bodyOf: pageBody }),
-  );
-  app.get<ById>(
-    `${path}/:task_id`,
-    {
-      preHandler: (request) => reads.prepare(request),
-      schema: {
-        operationId: 'getTask',
-        tags: ['tasks'],
-        summary: 'Look at a task, with its attempts',
-        headers: readHeaders,
-        params: byId('task_id'),
-        querystring: queries.one,
-        response: { 200: answers('the task', ref('Task')), ...problems(404, 410) },
-      },
-    },
-    (request, reply) => {
-      const { task_id: id } = request.params;
-      const bodyOf = (task: TaskView | null): object => shown(task) ?? missing(id);
-      return reads.show({ request, reply }, { look: 'task', asked: id, bodyOf });
-    },
-  );
+  addView(app, reads, path, {
+    operationId: 'listTasks',
+    tags: ['tasks'],
+    summary: 'List tasks',
+    querystring: queries.tasks,
+    gives: answers('a page of them', pages.tasks),
+    look: 'tasks',
+    bodyOf: pageBody,
+  });
+  addItem(app, reads, `${path}/:task_id`, {
+    operationId: 'getTask',
+    tags: ['tasks'],
+    summary: 'Look at a task, with its attempts',
+    gives: answers('the task', ref('Task')),
+    look: 'task',
+    missing: noTask,
+  });
+  addItem(app, reads, `${path}/:task_id/explanation`, {
+    operationId: 'explainTask',
+    tags: ['tasks'],
+    summary: 'Why a task stands where it stands',
+    description:
+      'While it waits: for each agent, what keeps it from taking the task, and what would change that.',
+    gives: answers('the explanation', ref('Explanation')),
+    look: 'explanation',
+    missing: noTask,
+  });
 }
 
 function pageBody({ tasks, total, next, byStatus, byType }: TasksPage): object {
   const items = tasks.map((task) => shapes.task.outward(task));
   return { items, total, next_cursor: next, statistics: { by_status: byStatus, by_type: byType } };
-}
-
-function missing(id: string): never {
-  throw new ConclaveError('NOT_FOUND', noTask(id));
-}
-
-function addExplanation(app: FastifyInstance, { reads }: Backend): void {
-  app.get<ById>(
-    `${path}/:task_id/explanation`,
-    {
-      preHandler: (request) => reads.prepare(request),
-      schema: {
-        operationId: 'explainTask',
-        tags: ['tasks'],
-        summary: 'Why a task stands where it stands',
-        description:
-          'While it waits: for each agent, what keeps it from taking the task, and what would change that.',
-        headers: readHeaders,
-        params: byId('task_id'),
-        querystring: queries.one,
-        response: { 200: answers('the explanation', ref('Explanation')), ...problems(404, 410) },
-      },
-    },
-    (request, reply) => {
-      const { task_id: id } = request.params;
-      const bodyOf = (explanation: ExplanationView | null): object =>
-        explanation === null ? missing(id) : (shapes.explanation.outward(explanation) as object);
-      return reads.show({ request, reply }, { look: 'explanation', asked: id, bodyOf });
-    },
-  );
 }
 
 function addCancel(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
@@ -214,17 +167,12 @@ function addCancel(app: FastifyInstance, { writes, reads, queries, freshKey }: B
       });
       const task = queries.task(id);
       void reply.code((task?.status ?? status) === 'cancelled' ? 200 : 202);
-      return reads.answer(reply, shown(task) ?? { task_id: id });
+      return reads.answer(reply, shapes.task.outward(task ?? { id }));
     },
   );
 }
 
-function addRetry(app: FastifyInstance, backend: Backend): void {
-  const { writes, reads, queries, freshKey } = backend;
-  const retry = async (exchange: Exchange, id: string): Promise<object> => {
-    await writes.write(exchange, 'retry', { id, key: freshKey() });
-    return reads.answer(exchange.reply, shown(queries.task(id)) ?? { task_id: id });
-  };
+function addRetry(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
   app.post<ById>(
     `${path}/:task_id/retry`,
     {
@@ -237,10 +185,10 @@ function addRetry(app: FastifyInstance, backend: Backend): void {
         response: { 200: answers('waits again', changed), ...problems(404, 409, 413, 415) },
       },
     },
-    (request, reply) => retry({ request, reply }, request.params.task_id),
+    async (request, reply) => {
+      const { task_id: id } = request.params;
+      await writes.write({ request, reply }, 'retry', { id, key: freshKey() });
+      return reads.answer(reply, shapes.task.outward(queries.task(id) ?? { id }));
+    },
   );
-}
-
-function shown(task: TaskView | null): object | null {
-  return task === null ? null : (shapes.task.outward(task) as object);
 }
