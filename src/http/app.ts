@@ -6,8 +6,6 @@ import cors from '@fastify/cors';
 import helmet from '@fastify/helmet';
 import Fastify, { type FastifyError, type FastifyInstance } from 'fastify';
 import type { Socket } from 'node:net';
-import type { Log } from '../runtime/messaging/log.ts';
-import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import { guardOrigin, guardScopes, type Access } from './auth.ts';
 import type { Backend } from './backend.ts';
 import { serveConsole } from './console.ts';
@@ -21,7 +19,7 @@ import {
   SLOW_REQUEST_LOOK_MS,
   URL_LENGTH_MAX,
 } from './limits.ts';
-import type { LiveEvents } from './live-events.ts';
+import { liveRoutes, type LiveSources } from './live-events.ts';
 import type { Metrics } from './metrics.ts';
 import { entryIn } from './moment-query.ts';
 import { describeApi } from './openapi.ts';
@@ -41,6 +39,7 @@ import { addProbes } from './routes/probes.ts';
 import { addSessionRoutes } from './routes/session.ts';
 import { addStatusRoutes } from './routes/status.ts';
 import { addTaskRoutes } from './routes/tasks.ts';
+import { addSocketRoutes } from './sockets.ts';
 import { refuseUnknownRoutes } from './unknown-route.ts';
 import { compileCheck, readJsonOnly } from './validation.ts';
 
@@ -52,19 +51,14 @@ const bare = {
   'Referrer-Policy': 'no-referrer',
 };
 
-export interface AppOptions extends Access {
+export interface AppOptions extends Access, LiveSources {
   readonly backend: Backend;
-  readonly readReplica: ReadReplica;
-  readonly log: Log;
   readonly requestsPerSecond: number;
   readonly metrics: Metrics;
-  readonly events: Pick<LiveEvents, 'register'>;
-  /** Folder of the web page; null: there is none. */
-  readonly console: string | null;
 }
 
 export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
-  const { log, readReplica, metrics, publicUrl } = options;
+  const { log, publicUrl } = options;
   const app = Fastify({
     bodyLimit: BODY_BYTES_MAX,
     http: {
@@ -98,20 +92,19 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
     return sent;
   });
   readJsonOnly(app);
-  lineUp(app, { log, readReplica, heard: (request) => metrics.observeRequest(request) });
+  lineUp(app, options);
   await guard(app, options);
   refuseUnknownRoutes(app);
   await describeApi(app, { hasTokens: options.tokens !== null, path: publicUrl?.path ?? '' });
   if (publicUrl !== null && publicUrl.path !== '') publishBelow(app, publicUrl.path);
   // First: an upgrade to a socket is refused only where the routes came after it.
-  await options.events.register(app);
+  await addSocketRoutes(app, options.clock, liveRoutes(options));
   addRoutes(app, options);
   addProbes(app, options);
-  if (options.console !== null)
-    await serveConsole(app, options.console, (request) => {
-      const mayLook = options.tokens === null || request.identity?.scopes.includes('read') === true;
-      options.backend.past.prepare(mayLook ? entryIn(request.query) : null);
-    });
+  await serveConsole(app, (request) => {
+    const mayLook = options.tokens === null || request.identity?.scopes.includes('read') === true;
+    options.backend.past.prepare(mayLook ? entryIn(request.query) : null);
+  });
   return app;
 }
 

@@ -29,17 +29,14 @@ const folders = ['../console', '../../dist/console'].map((each) =>
   fileURLToPath(new URL(each, import.meta.url)),
 );
 
-/** Where the built page is; null: it was not built. Its sources, which lie beside these, have no assets. */
-export function consoleFolder(): string | null {
-  return folders.find((each) => existsSync(`${each}/assets`)) ?? null;
-}
-
-/** Adds a route for each file of the folder, and `/` for its `index.html`. `opened`: somebody opens the page. */
+/** Adds a route for each file of the page, if it was built, and `/` for its `index.html`. `opened`: somebody opens the page. */
 export async function serveConsole(
   app: FastifyInstance,
-  root: string,
   opened: (request: FastifyRequest) => void,
 ): Promise<void> {
+  // Its sources, which lie beside these, have no assets.
+  const root = folders.find((each) => existsSync(`${each}/assets`));
+  if (root === undefined) return;
   await app.register(async (files) => {
     files.addHook('onRoute', (route) => {
       route.config = { ...route.config, scope: 'open' };

@@ -3,10 +3,9 @@
  * is about to do. Owns the sockets: how many there are, whether they are alive, and their end. What one of them is
  * sent is `event-stream.ts`.
  *
- * Who may not listen is refused before the upgrade, with a problem document: a foreign page (403), a bad query (400).
+ * Who may not listen is refused before the upgrade, with a problem document: a foreign page (403, by `auth.ts`), a bad query (400).
  */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { ConclaveError, invalidField } from '../domain/errors.ts';
+import type { FastifyRequest } from 'fastify';
 import type { Clock, Subscription, TimerHandle } from '../ports.ts';
 import type { ElectionNews } from '../runtime/reads/election-watch.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
@@ -14,10 +13,7 @@ import { hearsayJson } from './event-json.ts';
 import type { EventLog } from './event-log.ts';
 import { eventQueryOf, eventQuerySchema, type EventQuery } from './event-query.ts';
 import { EventStream, type StreamLimits } from './event-stream.ts';
-import { upgradeAnswers } from './openapi.ts';
-import { sendProblem } from './problem.ts';
-import { closeCodes, type Socket } from './sockets.ts';
-import type { Upgrades } from './upgrades.ts';
+import { closeCodes, type Socket, type SocketRoute } from './sockets.ts';
 
 export const EVENTS_PATH = '/coordination/events';
 
@@ -45,9 +41,7 @@ export interface EventsOptions {
   readonly clock: Clock;
   /** News that are not in the ledger, as an `ElectionWatch` hears them. Called once. */
   readonly onNews: (listen: (news: ElectionNews) => void) => Subscription;
-  readonly isAllowedOrigin: (origin: string | undefined, host: string | undefined) => boolean;
   readonly counts: SocketCounts;
-  readonly upgrades: Upgrades;
   readonly limits?: Partial<EventLimits>;
 }
 
@@ -71,15 +65,8 @@ export function newSocketCounts(): SocketCounts {
   return { open: 0, sent: 0, slow: 0, refused: 0 };
 }
 
-/** Adds the route, after `acceptSockets`. Hooks that were added before it run before the upgrade. */
-export function registerEvents(app: FastifyInstance, options: EventsOptions): void {
-  const sockets = new EventSockets(options);
-  app.addHook('preClose', (done) => {
-    sockets.close();
-    done();
-  });
-  app.route({
-    method: 'GET',
+export function eventsRoute(options: EventsOptions): SocketRoute {
+  return {
     url: EVENTS_PATH,
     schema: {
       tags: ['events'],
@@ -87,55 +74,21 @@ export function registerEvents(app: FastifyInstance, options: EventsOptions): vo
       summary: 'Follow what the fleet does (WebSocket)',
       description: 'An upgrade to a WebSocket.',
       querystring: eventQuerySchema,
-      response: upgradeAnswers,
     },
-    // `refuseBadQuery` has done it.
+    // `preValidation` has done it.
     validatorCompiler: () => () => true,
-    onRequest: (request, reply, done) => {
-      refuseForeign(options, request, reply, done);
+    preValidation: (request, _reply, done) => {
+      queryOf(request);
+      done();
     },
-    preValidation: (request, reply, done) => {
-      refuseBadQuery(request, reply, done);
-    },
-    handler: (request, reply) =>
-      sendProblem(
-        reply.header('Upgrade', 'websocket'),
-        request,
-        invalidField('upgrade', 'must be websocket: this is an event stream'),
-      ),
-    wsHandler: (socket, request) => {
-      options.upgrades.accept(request.raw.socket);
-      sockets.add(socket, eventQueryOf(queryOf(request)));
-    },
-  });
+    advice: 'this is an event stream',
+    sockets: new EventSockets(options),
+  };
 }
 
-function refuseForeign(
-  { isAllowedOrigin }: EventsOptions,
-  request: FastifyRequest,
-  reply: FastifyReply,
-  done: () => void,
-): void {
-  const { origin, host } = request.headers;
-  if (isAllowedOrigin(origin, host)) done();
-  else {
-    const message = `pages of ${origin ?? ''} may not follow this fleet`;
-    sendProblem(reply, request, new ConclaveError('FORBIDDEN', message));
-  }
-}
-
-function refuseBadQuery(request: FastifyRequest, reply: FastifyReply, done: () => void): void {
-  try {
-    eventQueryOf(queryOf(request));
-  } catch (error) {
-    sendProblem(reply, request, error);
-    return;
-  }
-  done();
-}
-
-function queryOf(request: FastifyRequest): Readonly<Record<string, unknown>> {
-  return request.query as Readonly<Record<string, unknown>>;
+/** Throws `INVALID`. */
+function queryOf(request: FastifyRequest): EventQuery {
+  return eventQueryOf(request.query as Readonly<Record<string, unknown>>);
 }
 
 /** All listeners of one server. */
@@ -161,12 +114,12 @@ class EventSockets {
     this.#schedulePing();
   }
 
-  add(socket: Socket, query: EventQuery): void {
+  add(socket: Socket, request: FastifyRequest): void {
     const { log, clock, readReplica, counts } = this.#options;
     const stream = new EventStream({
       socket,
       log,
-      query,
+      query: queryOf(request),
       clock,
       limits: this.#limits,
       asOf: () => readReplica.asOf,

@@ -1,71 +1,31 @@
-/** What one server tells while it happens, put together: events that are kept, news that are heard, the fleet as it is. */
-import type { FastifyInstance } from 'fastify';
-import type { Ports } from '../ports.ts';
-import { ElectionWatch, type ElectionNews } from '../runtime/reads/election-watch.ts';
-import type { Log } from '../runtime/messaging/log.ts';
-import type { ReadReplica } from '../runtime/reads/read-replica.ts';
+/** What one server tells while it happens: the fleet as it is, what happens in words, events, and news that are heard. */
+import type { Bus } from '../ports.ts';
+import { ElectionWatch } from '../runtime/reads/election-watch.ts';
 import type { Subjects } from '../wire/subjects.ts';
-import { EventLog } from './event-log.ts';
-import { newSocketCounts, registerEvents, type SocketCounts } from './event-socket.ts';
-import { isAllowedOrigin } from './origin.ts';
-import { registerLive } from './overview-socket.ts';
-import { registerRecent } from './recent-socket.ts';
-import { acceptSockets } from './sockets.ts';
+import type { EventLog } from './event-log.ts';
+import { eventsRoute, type EventsOptions, type SocketCounts } from './event-socket.ts';
+import { overviewRoute, type LiveOptions } from './overview-socket.ts';
+import { recentRoute } from './recent-socket.ts';
+import type { SocketRoute } from './sockets.ts';
 
-export interface LiveEvents {
+export interface LiveSources extends LiveOptions {
+  readonly bus: Bus;
+  readonly subjects: Subjects;
+  readonly events: EventLog;
   readonly counts: SocketCounts;
-  readonly log: EventLog;
-  /** Adds the routes of all WebSockets. */
-  register(app: FastifyInstance): Promise<void>;
-  close(): void;
 }
 
-/** Before the read replica starts, so that nothing is missed. */
-export function liveEvents(of: {
-  readonly ports: Pick<Ports, 'bus' | 'clock'>;
-  readonly readReplica: ReadReplica;
-  readonly subjects: Subjects;
-  readonly origins: readonly string[];
-  readonly log: Log;
-}): LiveEvents {
-  const { ports, readReplica, subjects, origins } = of;
-  const { clock } = ports;
-  const counts = newSocketCounts();
-  const log = new EventLog({ readReplica });
-  const listeners = new Set<(news: ElectionNews) => void>();
-  const watch = new ElectionWatch({
-    ...ports,
-    subjects,
-    rejections: readReplica.rejections,
-    term: () => readReplica.state.term,
-    onNews: (news) => {
-      readReplica.hearElection(news);
-      for (const listen of listeners) listen(news);
-    },
-  });
-  return {
-    counts,
-    log,
-    async register(app) {
-      const upgrades = await acceptSockets(app, clock);
-      registerLive(app, { readReplica, clock, log: of.log, upgrades });
-      registerRecent(app, { readReplica, clock, log: of.log, upgrades });
-      registerEvents(app, {
-        readReplica,
-        log,
-        clock,
-        upgrades,
-        onNews: (listen) => {
-          listeners.add(listen);
-          return { close: () => listeners.delete(listen) };
-        },
-        isAllowedOrigin: (origin, host) => isAllowedOrigin(origin, host, origins),
-        counts,
-      });
-    },
-    close: () => {
-      watch.close();
-      log.close();
-    },
-  };
+export function liveRoutes(sources: LiveSources): SocketRoute[] {
+  const { readReplica, events } = sources;
+  const onNews: EventsOptions['onNews'] = (listen) =>
+    new ElectionWatch({
+      ...sources,
+      rejections: readReplica.rejections,
+      term: () => readReplica.state.term,
+      onNews: (news) => {
+        readReplica.hearElection(news);
+        listen(news);
+      },
+    });
+  return [overviewRoute(sources), recentRoute(sources), eventsRoute({ ...sources, log: events, onNews })];
 }

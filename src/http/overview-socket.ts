@@ -2,27 +2,22 @@
  * `GET /coordination/live`, a WebSocket: the fleet on one page, whenever it has changed. Made from this server's own copy
  * of the ledger and the heartbeats that it hears, so no agent notices how many look.
  */
-import type { FastifyInstance } from 'fastify';
 import type { Clock } from '../ports.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import type { OverviewView } from '../wire/overview.ts';
 import { Digest } from './digest.ts';
-import { addDigestRoute } from './digest-route.ts';
 import { shapes } from './schemas.ts';
-import type { Upgrades } from './upgrades.ts';
+import type { SocketRoute } from './sockets.ts';
 
 export interface LiveOptions {
-  readonly readReplica: Pick<ReadReplica, 'isCaughtUp' | 'queries'>;
+  readonly readReplica: ReadReplica;
   readonly clock: Clock;
   readonly log: Log;
-  readonly upgrades: Upgrades;
 }
 
-/** Adds the route, after `acceptSockets`. */
-export function registerLive(app: FastifyInstance, options: LiveOptions): void {
-  const digest = new Digest({ ...options, make: overviewMaker(options.readReplica) });
-  addDigestRoute(app, {
+export function overviewRoute(options: LiveOptions): SocketRoute {
+  return {
     url: '/coordination/live',
     schema: {
       tags: ['status'],
@@ -31,14 +26,13 @@ export function registerLive(app: FastifyInstance, options: LiveOptions): void {
       description:
         'An upgrade to a WebSocket. Sends `{"kind":"overview","overview":…}` when the fleet has changed, at most 4 times a second, and else `{"kind":"beat"}` at least once a second.',
     },
-    digest,
-    upgrades: options.upgrades,
-    once: '/coordination/overview',
-  });
+    advice: 'GET /coordination/overview answers once',
+    sockets: new Digest({ ...options, make: overviewMaker(options.readReplica) }),
+  };
 }
 
 /** Gives the same text until something but ages has changed. */
-function overviewMaker(readReplica: LiveOptions['readReplica']): () => string | null {
+function overviewMaker(readReplica: ReadReplica): () => string | null {
   let shown = '';
   let text: string | null = null;
   return () => {

@@ -2,29 +2,20 @@
  * `GET /coordination/recent`, a WebSocket: what happens, in words, for people who watch. Made once for all of them, and
  * not at all while nobody does. Programs that must miss nothing follow `/coordination/events`.
  */
-import type { FastifyInstance } from 'fastify';
 import type { Subscription } from '../ports.ts';
-import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import { RecentLines } from '../runtime/reads/recent-lines.ts';
 import { Digest } from './digest.ts';
-import { addDigestRoute } from './digest-route.ts';
 import type { LiveOptions } from './overview-socket.ts';
 import { shapes } from './schemas.ts';
-
-type Watched = Pick<ReadReplica, 'isCaughtUp' | 'state' | 'onEntry' | 'onGap'>;
-
-export interface RecentOptions extends Omit<LiveOptions, 'readReplica'> {
-  readonly readReplica: Watched;
-}
+import type { SocketRoute } from './sockets.ts';
 
 /** Nobody has asked for so long: nobody looks any more. */
 const UNSEEN_MS = 5_000;
 
-/** Adds the route, after `acceptSockets`. */
-export function registerRecent(app: FastifyInstance, options: RecentOptions): void {
+export function recentRoute(options: LiveOptions): SocketRoute {
   const recent = new Watch(options);
   const digest = new Digest({ ...options, make: () => recent.text() });
-  addDigestRoute(app, {
+  return {
     url: '/coordination/recent',
     schema: {
       tags: ['events'],
@@ -33,26 +24,27 @@ export function registerRecent(app: FastifyInstance, options: RecentOptions): vo
       description:
         'An upgrade to a WebSocket. Sends `{"kind":"recent","recent":…}` with the latest lines when there are new ones, at most 4 times a second, and else `{"kind":"beat"}` at least once a second. Where much happens, what is ordinary is counted and not listed.',
     },
-    digest,
-    upgrades: options.upgrades,
-    once: '/coordination/entries',
-  });
-  app.addHook('preClose', (done) => {
-    recent.rest();
-    done();
-  });
+    advice: 'GET /coordination/entries answers once',
+    sockets: {
+      add: (socket) => digest.add(socket),
+      close: () => {
+        digest.close();
+        recent.rest();
+      },
+    },
+  };
 }
 
 /** Listens to the ledger from the first question on, until there has been none for a while. */
 class Watch {
-  readonly #options: RecentOptions;
+  readonly #options: LiveOptions;
   #lines: RecentLines | null = null;
   #subscriptions: readonly Subscription[] = [];
   #askedAt = 0;
   #shown = -1;
   #text: string | null = null;
 
-  constructor(options: RecentOptions) {
+  constructor(options: LiveOptions) {
     this.#options = options;
   }
 

@@ -8,6 +8,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Log } from '../runtime/messaging/log.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import { REQUEST_ID_HEADER, SEQUENCE_HEADER } from './headers.ts';
+import type { Metrics } from './metrics.ts';
 
 /** The caller's id for it, if it is a sane one, else a random one. */
 export function requestIdOf(request: Pick<IncomingMessage, 'headers'>): string {
@@ -15,21 +16,12 @@ export function requestIdOf(request: Pick<IncomingMessage, 'headers'>): string {
   return typeof given === 'string' && /^[A-Za-z0-9_-]{1,64}$/.test(given) ? given : randomUUID();
 }
 
-/** Hears of each request that was answered. */
-export type RequestListener = (request: {
-  readonly method: string;
-  /** As it was declared, without what varies; null: there is none. */
-  readonly route: string | null;
-  readonly status: number;
-  readonly durationMs: number;
-}) => void;
-
 /** Before all other hooks. */
 export function lineUp(
   app: FastifyInstance,
-  of: { readonly log: Log; readonly readReplica: ReadReplica; readonly heard: RequestListener },
+  of: { readonly log: Log; readonly readReplica: ReadReplica; readonly metrics: Metrics },
 ): void {
-  const { log, readReplica, heard } = of;
+  const { log, readReplica, metrics } = of;
   app.addHook('onRequest', (request, reply, done) => {
     void reply.header(REQUEST_ID_HEADER, request.id);
     done();
@@ -41,10 +33,11 @@ export function lineUp(
   });
   app.addHook('onResponse', (request, reply, done) => {
     const route = request.routeOptions.url ?? null;
-    heard({ method: request.method, route, status: reply.statusCode, durationMs: reply.elapsedTime });
+    const { statusCode: status, elapsedTime: durationMs } = reply;
+    metrics.observeRequest({ method: request.method, route, status, durationMs });
     const line = lineOf(request, reply);
     // A 503 says "not now" to whoever asks, a probe perhaps, every second.
-    if (reply.statusCode >= 500 && reply.statusCode !== 503) log.warn(line, 'request failed');
+    if (status >= 500 && status !== 503) log.warn(line, 'request failed');
     else log.debug(line, 'request');
     done();
   });

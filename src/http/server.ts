@@ -17,13 +17,13 @@ import { defaultLog } from '../sdk/log.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { buildApp } from './app.ts';
 import { untilSeen, type Backend } from './backend.ts';
+import { EventLog } from './event-log.ts';
+import { newSocketCounts } from './event-socket.ts';
 import { CATCH_UP_LOOK_MS, CATCH_UP_WAIT_MS, REQUESTS_PER_SECOND, WRITE_PATIENCE_MS } from './limits.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { KnownTokens } from './known-tokens.ts';
-import { liveEvents, type LiveEvents } from './live-events.ts';
-import { consoleFolder } from './console.ts';
 import { MachineViews } from './machines.ts';
-import { createMetrics, type Metrics } from './metrics.ts';
+import { createMetrics } from './metrics.ts';
 import { checkHttp, type HttpOptions, type HttpServer } from './options.ts';
 import { LedgerSource } from './past/ledger-source.ts';
 import { PastThread } from './past/thread.ts';
@@ -31,39 +31,27 @@ import { publicUrlOf } from './public-url.ts';
 import { readsOf } from './reads.ts';
 import { writesOf } from './writes.ts';
 
-interface Parts {
-  readonly ports: NatsPorts;
-  readonly readReplica: ReadReplica;
-  readonly caller: Caller;
-  readonly events: LiveEvents;
-  readonly metrics: Metrics;
-  readonly machines: MachineViews;
-  readonly past: Historian;
-}
-
-/** Who makes the past, and what it is made from. */
-interface Historian {
-  readonly thread: PastThread;
-  readonly source: LedgerSource;
-}
-
 export async function serve(options: HttpOptions): Promise<HttpServer> {
   checkHttp(options);
   const log = options.log ?? defaultLog('http');
   const address = addressOf(options, { role: 'http', id: realRandom.id(), log });
   const ports = await openNatsPorts({ ...address, mayCreate: false });
-  const parts = partsOn(ports, options, log);
+  const { close: closeParts, ...parts } = partsOn(ports, options, log);
   const tokens = options.tokens === undefined ? null : new KnownTokens(options.tokens);
   let app: FastifyInstance | undefined;
   const close = once(async () => {
     await app?.close();
-    await parts.past.thread.close();
-    for (const part of [parts.past.source, parts.events, parts.metrics, parts.readReplica, parts.caller])
-      part.close();
+    await closeParts();
     await ports.close();
   });
   try {
-    app = await appOver(parts, { ...options, tokens }, log);
+    app = await buildApp({
+      ...parts,
+      tokens,
+      origins: options.origins ?? [],
+      publicUrl: options.publicUrl === undefined ? null : publicUrlOf(options.publicUrl),
+      requestsPerSecond: options.requestsPerSecond ?? REQUESTS_PER_SECOND,
+    });
     parts.readReplica.start();
     const url = await listen(app, options);
     await caughtUp(parts.readReplica, ports.clock);
@@ -75,7 +63,8 @@ export async function serve(options: HttpOptions): Promise<HttpServer> {
 }
 
 /** All that hears the ledger does so from its first entry: nothing is started here. */
-function partsOn(ports: NatsPorts, options: HttpOptions, log: Log): Parts {
+function partsOn(ports: NatsPorts, options: HttpOptions, log: Log) {
+  const { bus, clock, ledger, random } = ports;
   const subjects = subjectsOf(options.fleet ?? DEFAULT_FLEET);
   const settings = settingsFrom({ ...options.settings });
   const readReplica = new ReadReplica({ ...ports, subjects, settings, log });
@@ -86,65 +75,34 @@ function partsOn(ports: NatsPorts, options: HttpOptions, log: Log): Parts {
     trouble: () => readReplica.cutOffBy,
     timeoutMs: options.timeoutMs ?? WRITE_PATIENCE_MS,
   });
-  const { origins = [], publicUrl } = options;
-  const allowed = publicUrl === undefined ? origins : [publicUrlOf(publicUrl).origin, ...origins];
-  const events = liveEvents({ ports, readReplica, subjects, origins: allowed, log });
-  const { log: kept, counts } = events;
-  const metrics = createMetrics({
-    readReplica,
-    log: kept,
-    counts,
-    status: () => readReplica.queries.status(),
-  });
-  const machines = new MachineViews({ bus: ports.bus, readReplica, subjects });
-  const past = historianOf(ports, readReplica, subjects.fleet);
-  return { ports, readReplica, caller, events, metrics, machines, past };
-}
-
-function historianOf({ ledger, clock }: NatsPorts, readReplica: ReadReplica, fleet: string): Historian {
+  const { queries } = readReplica;
+  const events = new EventLog({ readReplica });
+  const counts = newSocketCounts();
+  const metrics = createMetrics({ readReplica, log: events, counts, status: () => queries.status() });
   const source = new LedgerSource({ ledger, genesis: () => readReplica.state.genesis });
-  return { source, thread: new PastThread({ source, fleet, clock }) };
+  const past = new PastThread({ source, fleet: subjects.fleet, clock });
+  const writes = writesOf({ caller, readReplica });
+  const backend: Backend = {
+    queries,
+    writes,
+    past,
+    reads: readsOf({ readReplica, writes, past }),
+    machines: new MachineViews({ bus, readReplica, subjects }),
+    hasTokens: options.tokens !== undefined,
+    freshKey: () => random.id(),
+    until: (request, timeoutMs, look) => untilSeen({ clock, readReplica, request, timeoutMs }, look),
+  };
+  const close = async (): Promise<void> => {
+    await past.close();
+    for (const part of [source, events, metrics, readReplica, caller]) part.close();
+  };
+  return { bus, clock, log, subjects, readReplica, events, counts, metrics, backend, close };
 }
 
 function setterOf(known: KnownTokens | null): HttpServer['setTokens'] {
   return (tokens) => {
     if (known === null) throw invalidField('tokens', 'cannot be set: this server was started without any');
     known.replace(tokens);
-  };
-}
-
-function appOver(
-  parts: Parts,
-  options: Omit<HttpOptions, 'tokens'> & { readonly tokens: KnownTokens | null },
-  log: Log,
-): Promise<FastifyInstance> {
-  const { readReplica, events, metrics } = parts;
-  return buildApp({
-    backend: backendOf(parts, options.tokens !== null),
-    readReplica,
-    log,
-    tokens: options.tokens,
-    origins: options.origins ?? [],
-    publicUrl: options.publicUrl === undefined ? null : publicUrlOf(options.publicUrl),
-    requestsPerSecond: options.requestsPerSecond ?? REQUESTS_PER_SECOND,
-    metrics,
-    events,
-    console: consoleFolder(),
-  });
-}
-
-function backendOf({ ports, readReplica, caller, machines, past }: Parts, hasTokens: boolean): Backend {
-  const { clock, random } = ports;
-  const writes = writesOf({ writer: caller, readReplica });
-  return {
-    queries: readReplica.queries,
-    hasTokens,
-    writes,
-    machines,
-    past: past.thread,
-    reads: readsOf({ readReplica, writes, past: past.thread }),
-    freshKey: () => random.id(),
-    until: (request, timeoutMs, look) => untilSeen({ clock, readReplica, request, timeoutMs }, look),
   };
 }
 

@@ -3,8 +3,11 @@
  * without a word. What is sent over one is for its route to say.
  */
 import websocket from '@fastify/websocket';
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify';
+import { invalidField } from '../domain/errors.ts';
 import type { Clock } from '../ports.ts';
+import { upgradeAnswers } from './openapi.ts';
+import { sendProblem } from './problem.ts';
 import { Upgrades } from './upgrades.ts';
 
 /** Close codes that are ours; 4400–4499 as HTTP has them. */
@@ -37,8 +40,20 @@ const UNANSWERED_MAX = 2;
 /** A socket that was told to close is ended when its other side has not answered for this long. */
 const CLOSE_PATIENCE_MS = 5_000;
 
-/** Before the routes that have sockets; each of them accepts its own upgrades. */
-export async function acceptSockets(app: FastifyInstance, clock: Clock): Promise<Upgrades> {
+export interface SocketRoute extends RouteShorthandOptions {
+  readonly url: string;
+  /** Said to whoever asks without an upgrade. */
+  readonly advice: string;
+  /** Takes each new socket, and is closed with the server. */
+  readonly sockets: { add(socket: Socket, request: FastifyRequest): void; close(): void };
+}
+
+/** Before all other routes. Hooks that were added earlier run before an upgrade. */
+export async function addSocketRoutes(
+  app: FastifyInstance,
+  clock: Clock,
+  routes: readonly SocketRoute[],
+): Promise<void> {
   const upgrades = new Upgrades(app, clock);
   await app.register(websocket, {
     options: { maxPayload: INBOUND_BYTES_MAX, perMessageDeflate: false },
@@ -48,10 +63,23 @@ export async function acceptSockets(app: FastifyInstance, clock: Clock): Promise
     },
     preClose: (done) => {
       upgrades.close();
+      for (const { sockets } of routes) sockets.close();
       done();
     },
   });
-  return upgrades;
+  for (const { advice, sockets, schema, ...route } of routes) {
+    const refusal = invalidField('upgrade', `must be websocket: ${advice}`);
+    app.route({
+      ...route,
+      method: 'GET',
+      schema: { ...schema, response: upgradeAnswers },
+      handler: (request, reply) => sendProblem(reply.header('Upgrade', 'websocket'), request, refusal),
+      wsHandler: (socket, request) => {
+        upgrades.accept(request.raw.socket);
+        sockets.add(socket, request);
+      },
+    });
+  }
 }
 
 /** The other side of a socket. */

@@ -7,7 +7,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { invalidField, renamed } from '../domain/errors.ts';
 import type { Headers } from '../ports.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
-import type { Answer, AskOptions } from '../sdk/caller.ts';
+import type { Answer, AskOptions, Caller } from '../sdk/caller.ts';
 import { WIRE_REQUEST_ID_HEADER } from '../wire/messages.ts';
 import { callerHeader } from '../wire/subjects.ts';
 import type { ApiVerb } from '../wire/verbs.ts';
@@ -16,11 +16,6 @@ import { OWN_WRITE_WAIT_MS } from './limits.ts';
 
 /** Longest idempotency key that the fleet takes. */
 const KEY_LENGTH_MAX = 255;
-
-/** Whoever asks the leader. */
-export interface Writer {
-  ask(verb: ApiVerb, body: object, options?: AskOptions): Promise<Answer>;
-}
 
 export interface Exchange {
   readonly request: FastifyRequest;
@@ -44,17 +39,17 @@ export interface Writes {
   barrier(request: FastifyRequest): Promise<number>;
 }
 
-export function writesOf(parts: { readonly writer: Writer; readonly readReplica: ReadReplica }): Writes {
-  const { writer, readReplica } = parts;
+export function writesOf(parts: { readonly caller: Caller; readonly readReplica: ReadReplica }): Writes {
+  const { caller, readReplica } = parts;
   const ask = (request: FastifyRequest, verb: ApiVerb, body: object, as: AskOptions = {}): Promise<Answer> =>
-    writer.ask(verb, body, { headers: headersOf(request), ...as });
+    caller.ask(verb, body, { headers: headersOf(request), ...as });
   return {
     ask,
     async write<T>(
       { request, reply, person }: Exchange,
       verb: ApiVerb,
       body: object,
-      fieldOf: FieldOf = asGiven,
+      fieldOf: FieldOf = (field) => field,
     ) {
       const as = person === undefined ? {} : { person };
       const { value, sequence } = await ask(request, verb, body, as).catch((error: unknown) => {
@@ -74,8 +69,6 @@ export function writesOf(parts: { readonly writer: Writer; readonly readReplica:
 function headersOf({ id, identity }: FastifyRequest): Headers {
   return { [WIRE_REQUEST_ID_HEADER]: id, ...(identity === null ? {} : { [callerHeader]: identity.name }) };
 }
-
-const asGiven: FieldOf = (field) => field;
 
 /** The caller's own key, or the server's for the repeats of this one call. */
 export function keysOf(

@@ -3,10 +3,11 @@ import type { AddressInfo } from 'node:net';
 import Fastify from 'fastify';
 import { WebSocket, type ClientOptions } from 'ws';
 import { settingsFrom } from '../../src/domain/settings.ts';
+import { guardOrigin } from '../../src/http/auth.ts';
 import { EventLog, type EventLogOptions } from '../../src/http/event-log.ts';
-import { registerEvents, newSocketCounts, type EventLimits } from '../../src/http/event-socket.ts';
-import { isAllowedOrigin } from '../../src/http/origin.ts';
-import { acceptSockets } from '../../src/http/sockets.ts';
+import { eventsRoute, newSocketCounts, type EventLimits } from '../../src/http/event-socket.ts';
+import { sendProblem } from '../../src/http/problem.ts';
+import { addSocketRoutes } from '../../src/http/sockets.ts';
 import { realClock } from '../../src/nats/clock.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { ElectionWatch } from '../../src/runtime/reads/election-watch.ts';
@@ -45,14 +46,14 @@ export async function startEventServer(options: {
   const counts = newSocketCounts();
   const app = Fastify();
   app.setSerializerCompiler(() => JSON.stringify);
-  registerEvents(app, {
-    upgrades: await acceptSockets(app, realClock),
+  app.setErrorHandler((error, request, reply) => sendProblem(reply, request, error));
+  guardOrigin(app, { tokens: null, origins: ['https://allowed.example'], publicUrl: null });
+  const route = eventsRoute({
     readReplica,
     log,
     clock: realClock,
     counts,
     limits,
-    isAllowedOrigin: (origin, host) => isAllowedOrigin(origin, host, ['https://allowed.example']),
     onNews: (onNews) =>
       new ElectionWatch({
         ...ports,
@@ -62,6 +63,7 @@ export async function startEventServer(options: {
         onNews,
       }),
   });
+  await addSocketRoutes(app, realClock, [route]);
   options.beforeStart?.({ readReplica, log, counts });
   readReplica.start();
   await app.listen({ port: 0, host: '127.0.0.1' });
