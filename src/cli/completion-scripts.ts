@@ -48,12 +48,9 @@ function bashScript(commands: readonly CommandWords[]): string {
 
 /** After an option that takes a value. */
 function bashValue({ name }: CommandWords, { name: option, value }: OptionWords): string {
-  const reply = {
-    words: `COMPREPLY=($(compgen -W '${wordList(value).join(' ')}' -- "$current"))`,
-    path: 'COMPREPLY=($(compgen -f -- "$current"))',
-    free: 'COMPREPLY=()',
-  }[value.kind];
-  return `    ${name}:${option}) ${reply}; return ;;`;
+  const choices = value === 'path' ? '-f' : `-W '${wordList(value).join(' ')}'`;
+  const reply = value === 'free' ? '' : `$(compgen ${choices} -- "$current")`;
+  return `    ${name}:${option}) COMPREPLY=(${reply}); return ;;`;
 }
 
 function zshScript(commands: readonly CommandWords[]): string {
@@ -93,14 +90,8 @@ function zshOption({ name, description, takesValue, value }: OptionWords): strin
 }
 
 function zshAction(value: ValueWords): string {
-  switch (value.kind) {
-    case 'words':
-      return `(${value.words.join(' ')})`;
-    case 'path':
-      return '_files';
-    case 'free':
-      return ' ';
-  }
+  if (value === 'free') return ' ';
+  return value === 'path' ? '_files' : `(${value.join(' ')})`;
 }
 
 /** Within quotes, and where colons and brackets end a description. */
@@ -133,8 +124,7 @@ function under({ name }: CommandWords): string {
 }
 
 function fishOption({ name, description, takesValue, value }: OptionWords): string {
-  const action =
-    value.kind === 'path' ? ' -F' : value.kind === 'words' ? ` -a '${value.words.join(' ')}'` : '';
+  const action = value === 'path' ? ' -F' : value === 'free' ? '' : ` -a '${value.join(' ')}'`;
   return `-l ${name.slice(2)}${takesValue ? ` -r${action}` : ''} -d ${fishText(description)}`;
 }
 
@@ -143,7 +133,7 @@ function fishText(text: string): string {
 }
 
 function wordList(value: ValueWords): readonly string[] {
-  return value.kind === 'words' ? value.words : [];
+  return typeof value === 'string' ? [] : value;
 }
 
 function optionNames(command: CommandWords | undefined): string[] {

@@ -12,10 +12,7 @@ export interface OptionWords {
 }
 
 /** What may stand there: one of some words, a path, or what nobody can guess. */
-export type ValueWords =
-  | { readonly kind: 'words'; readonly words: readonly string[] }
-  | { readonly kind: 'path' }
-  | { readonly kind: 'free' };
+export type ValueWords = readonly string[] | 'path' | 'free';
 
 export interface CommandWords {
   /** Empty for the program itself. */
@@ -40,19 +37,14 @@ function wordsOf(command: Command, name: string): CommandWords {
       ...command.options.filter(({ long }) => long !== undefined && !internal.has(long)).map(optionOf),
       help,
     ],
-    argument: argument === undefined ? { kind: 'free' } : valueOf(argument.name(), argument),
+    argument: argument === undefined ? 'free' : valueOf(argument.name(), argument),
   };
 }
 
 /** What `conclave up` says to its own agents. Other hidden ones, like those of logging in, are for people too. */
 const internal: ReadonlySet<string> = new Set(['--demo', '--own-server']);
 
-const help: OptionWords = {
-  name: '--help',
-  description: 'show the help',
-  takesValue: false,
-  value: { kind: 'free' },
-};
+const help: OptionWords = { name: '--help', description: 'show the help', takesValue: false, value: 'free' };
 
 function optionOf(option: Option): OptionWords {
   const placeholder = /<(.*)>/.exec(option.flags)?.[1] ?? '';
@@ -65,7 +57,5 @@ function optionOf(option: Option): OptionWords {
 }
 
 function valueOf(placeholder: string, of: Option | Argument): ValueWords {
-  const words = of.argChoices ?? choicesOf(of.parseArg);
-  if (words !== undefined) return { kind: 'words', words };
-  return ['file', 'folder'].includes(placeholder) ? { kind: 'path' } : { kind: 'free' };
+  return choicesOf(of.parseArg) ?? (['file', 'folder'].includes(placeholder) ? 'path' : 'free');
 }
