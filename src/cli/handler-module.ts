@@ -10,24 +10,22 @@ import { oneLine } from './values.ts';
 /** What an agent does. */
 export interface HandlerSet {
   readonly tasks: Readonly<Record<string, Handler>>;
-  readonly vote?: VoteHandler;
+  readonly vote?: VoteHandler | undefined;
 }
 
 /** Throws bad input when the module cannot be loaded, or does not export what an agent needs. */
 export async function handlersOfModule(path: string): Promise<HandlerSet> {
-  const exported = await load(path);
-  const { tasks, vote } = exported;
-  if (!isHandlers(tasks)) {
-    const which = wrongIn(tasks);
+  const { tasks, vote } = await load(path);
+  const which = wrongIn(tasks);
+  if (which !== null) {
     throw invalidField(
       'module',
       `must export \`tasks\`: a record of functions by task type${which} (${path})`,
     );
   }
-  if (vote === undefined) return { tasks };
-  if (!isVoteHandler(vote))
+  if (vote !== undefined && typeof vote !== 'function')
     throw invalidField('module', `must export \`vote\` as a function, or not at all (${path})`);
-  return { tasks, vote };
+  return { tasks, vote } as HandlerSet;
 }
 
 async function load(path: string): Promise<Readonly<Record<string, unknown>>> {
@@ -39,25 +37,12 @@ async function load(path: string): Promise<Readonly<Record<string, unknown>>> {
   }
 }
 
-function isHandlers(value: unknown): value is Readonly<Record<string, Handler>> {
-  if (typeof value !== 'object' || value === null) return false;
-  const entries = Object.entries(value);
-  return (
-    entries.length > 0 &&
-    entries.every(([type, handler]) => (type === '*' || isName(type)) && typeof handler === 'function')
-  );
-}
-
-/** The first that is wrong, to be told. */
-function wrongIn(tasks: unknown): string {
+/** The first that is wrong, to be told; null: all are handlers. */
+function wrongIn(tasks: unknown): string | null {
   if (typeof tasks !== 'object' || tasks === null) return '';
   for (const [type, handler] of Object.entries(tasks)) {
     if (typeof handler !== 'function') return `; tasks.${type} is none`;
     if (type !== '*' && !isName(type)) return `; ${JSON.stringify(type)} is not 1–63 of A-Z a-z 0-9 _ -`;
   }
-  return '; it is empty';
-}
-
-function isVoteHandler(value: unknown): value is VoteHandler {
-  return typeof value === 'function';
+  return Object.keys(tasks).length === 0 ? '; it is empty' : null;
 }

@@ -17,8 +17,6 @@ interface Options {
   readonly ownServer?: boolean;
 }
 
-type LedgerOptions = Pick<JoinOptions, 'replicas' | 'ledgerPlacement'>;
-
 /** Joining takes a fraction of a second where somebody leads. */
 const REMARK_AFTER_MS = 5_000;
 
@@ -94,8 +92,10 @@ async function agent(options: Options, command: Command): Promise<void> {
     electable: configuration.value('agent.electable'),
     labels: configuration.value('agent.labels'),
     arePrefixesPinned: configuration.value('agent.arePrefixesPinned'),
-    settings: configuration.settings,
-    ...ledgerOptionsOf(configuration),
+    ...given({
+      replicas: configuration.value('agent.replicas'),
+      ledgerPlacement: placementOf(configuration),
+    }),
     ...(options.ownServer === true ? { fsyncSource: 'started' } : {}),
     ...given({ vote: handlers.vote }),
     tasks: handlers.tasks,
@@ -116,15 +116,11 @@ async function agent(options: Options, command: Command): Promise<void> {
   await joined.ended;
 }
 
-function ledgerOptionsOf(configuration: Configuration): LedgerOptions {
-  const replicas = configuration.value('agent.replicas');
+function placementOf(configuration: Configuration): JoinOptions['ledgerPlacement'] {
   const cluster = configuration.value('agent.ledgerCluster');
   const tags = configuration.given('agent.ledgerTags');
   const isPlaced = cluster !== undefined || tags !== undefined;
-  return {
-    ...given({ replicas }),
-    ...(isPlaced ? { ledgerPlacement: given({ cluster, tags }) } : {}),
-  };
+  return isPlaced ? given({ cluster, tags }) : undefined;
 }
 
 function idOf(configuration: Configuration): string {
