@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { Interrupt } from '../interrupt.ts';
 import { printItem } from '../output.ts';
 import { sharedOptionsOf } from '../shared-options.ts';
+import { within } from '../time-limit.ts';
 import type { Frame } from '../watch/frame.ts';
 
 const help = `
@@ -88,11 +89,5 @@ async function show(overview: () => Frame['overview'], interrupt: Interrupt): Pr
 
 /** False at once when it is interrupted. */
 async function goesOn(interrupt: Interrupt, ms: number): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
-  const waited = new Promise<true>((resolve) => {
-    timer = setTimeout(resolve, ms, true);
-  });
-  const isOver = (await interrupt.or(waited)) === undefined;
-  clearTimeout(timer);
-  return !isOver;
+  return (await within(ms, interrupt.happened)) === null;
 }

@@ -2,7 +2,7 @@
  * What the checks of `conclave doctor` look at: one connection, what was asked of the broker and of the fleet over it
  * before the checks began, and what was heard meanwhile. Each question is asked once and waits for a bounded time.
  */
-import type { Settings } from '../../domain/settings.ts';
+import { settingsFrom, type Settings } from '../../domain/settings.ts';
 import type { PermissionViolation } from '../../nats/connection.ts';
 import { readOutcome, type ApiOutcome } from '../../nats/jetstream-api.ts';
 import type { NatsPorts } from '../../nats/ports.ts';
@@ -36,54 +36,38 @@ export interface Diagnostics {
   readonly beats: readonly Beat[];
 }
 
-export interface DiagnosticsOptions {
-  readonly ports: Diagnostics['ports'];
-  readonly fleet: string;
-  readonly settings: Settings;
-  readonly refusals: readonly PermissionViolation[];
-  /** How long one question waits. */
-  readonly timeoutMs: number;
-  /** How long heartbeats are listened to. */
-  readonly listenMs: number;
-}
+/** How long one question waits. */
+const QUESTION_MS = 2_000;
 
-export async function diagnose(options: DiagnosticsOptions): Promise<Diagnostics> {
-  const { ports, fleet, settings, refusals, timeoutMs, listenMs } = options;
+/** `listenMs`: how long heartbeats are listened to. */
+export async function diagnose(
+  ports: Diagnostics['ports'],
+  of: Pick<Diagnostics, 'refusals'> & { readonly fleet: string; readonly listenMs: number },
+): Promise<Diagnostics> {
+  const { fleet, refusals, listenMs } = of;
   const subjects = subjectsOf(fleet);
-  const listening = listen(options, subjects);
-  const client = new Fleet(ports, fleet, { timeoutMs });
-  const api = (verb: string): Promise<ApiOutcome> => ask(ports, `$JS.API.${verb}`, timeoutMs);
+  const parts = { ports, subjects, settings: settingsFrom(), refusals };
+  const listening = listen(parts);
+  const client = new Fleet(ports, fleet, { timeoutMs: QUESTION_MS });
+  const api = (verb: string): Promise<ApiOutcome> => ask(ports, `$JS.API.${verb}`);
   const ledgerStream = await api(`STREAM.INFO.${subjects.stream}`);
   const wallAtLedger = ports.clock.wallNow();
-  const user = await ask(ports, '$SYS.REQ.USER.INFO', timeoutMs);
+  const user = await ask(ports, '$SYS.REQ.USER.INFO');
   const wallAt = { ledgerStream: wallAtLedger, user: ports.clock.wallNow() };
   const [snapshotStream, account, status, agents] = await Promise.all([
     api(`STREAM.INFO.${snapshotSubjectsOf(fleet).stream}`),
     api('INFO'),
-    asked(client.status({ timeoutMs })),
+    asked(client.status({ timeoutMs: QUESTION_MS })),
     asked(client.agents()),
   ]);
   const beats = await listening.end(listenMs);
   await client.close();
-  return {
-    ports,
-    subjects,
-    settings,
-    refusals,
-    ledgerStream,
-    snapshotStream,
-    account,
-    user,
-    wallAt,
-    status,
-    agents,
-    beats,
-  };
+  return { ...parts, ledgerStream, snapshotStream, account, user, wallAt, status, agents, beats };
 }
 
 /** Also of what is no JetStream: the answers have the same form. */
-async function ask(ports: Diagnostics['ports'], subject: string, timeoutMs: number): Promise<ApiOutcome> {
-  return readOutcome(await request(ports, subject, timeoutMs));
+async function ask(ports: Diagnostics['ports'], subject: string): Promise<ApiOutcome> {
+  return readOutcome(await request(ports, subject, QUESTION_MS));
 }
 
 /** One message, and what came of it. */
@@ -110,7 +94,11 @@ interface Listening {
   end(afterMs: number): Promise<readonly Beat[]>;
 }
 
-function listen({ ports, settings }: DiagnosticsOptions, subjects: Subjects): Listening {
+function listen({
+  ports,
+  settings,
+  subjects,
+}: Pick<Diagnostics, 'ports' | 'settings' | 'subjects'>): Listening {
   const { clock, bus } = ports;
   const beats = new Map<string, Beat>();
   const rejections = new Rejections(clock, silentLog);
@@ -121,16 +109,12 @@ function listen({ ports, settings }: DiagnosticsOptions, subjects: Subjects): Li
   // Also heard by nobody here, but a subscription that is refused is told.
   const events = bus.subscribe(subjects.event('>'), () => undefined);
   return {
-    end: (afterMs) =>
-      new Promise((resolve) => {
-        clock.setTimeout(
-          () => {
-            roster.close();
-            events.close();
-            resolve([...beats.values()]);
-          },
-          Math.max(0, afterMs - roster.listeningMs),
-        );
-      }),
+    async end(afterMs) {
+      const leftMs = Math.max(0, afterMs - roster.listeningMs);
+      await new Promise<void>((resolve) => clock.setTimeout(resolve, leftMs));
+      roster.close();
+      events.close();
+      return [...beats.values()];
+    },
   };
 }

@@ -3,7 +3,6 @@
  * a second or two, listening lasts as long as it was given, and a check that takes longer is left as unknown.
  */
 import { DEFAULT_FLEET } from '../../sdk/defaults.ts';
-import { settingsFrom } from '../../domain/settings.ts';
 import { realClock } from '../../nats/clock.ts';
 import type { PermissionViolation } from '../../nats/connection.ts';
 import { openNatsPorts } from '../../nats/ports.ts';
@@ -12,6 +11,7 @@ import type { Clock } from '../../ports.ts';
 import { silentLog } from '../../runtime/messaging/log.ts';
 import { addressOf } from '../../sdk/connect.ts';
 import { connectNames, checkConnect, type ConnectOptions } from '../../sdk/options.ts';
+import { within } from '../time-limit.ts';
 import {
   checkClock,
   checkLedgerTime,
@@ -34,7 +34,6 @@ export interface ExamineOptions extends ConnectOptions {
   readonly clock?: Clock;
 }
 
-const QUESTION_MS = 2_000;
 const READING_MS = 10_000;
 
 /** Throws what connecting throws; whatever else goes wrong is a finding. */
@@ -53,15 +52,7 @@ export async function examine(options: ExamineOptions): Promise<Finding[]> {
   try {
     const { bus, random, serverInfo } = ports;
     const parts = { bus, clock, random, serverInfo };
-    const settings = settingsFrom();
-    const diagnostics = await diagnose({
-      ports: parts,
-      fleet,
-      settings,
-      refusals,
-      timeoutMs: QUESTION_MS,
-      listenMs,
-    });
+    const diagnostics = await diagnose(parts, { fleet, refusals, listenMs });
     return await checksOf(diagnostics, options);
   } finally {
     await ports.close();
@@ -92,16 +83,7 @@ async function checksOf(diagnostics: Diagnostics, options: ConnectOptions): Prom
 }
 
 async function inTime(work: Promise<Finding[]>, check: string): Promise<Finding[]> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<Finding[]>((resolve) => {
-    const found = `not known within ${READING_MS / 1_000} s`;
-    timer = setTimeout(() => {
-      resolve([
-        unknown(check, found, 'run the doctor nearer to the server, or again when it has less to do'),
-      ]);
-    }, READING_MS);
-  });
-  const findings = await Promise.race([work, late]);
-  clearTimeout(timer);
-  return findings;
+  const found = `not known within ${READING_MS / 1_000} s`;
+  const advice = 'run the doctor nearer to the server, or again when it has less to do';
+  return (await within(READING_MS, work)) ?? [unknown(check, found, advice)];
 }

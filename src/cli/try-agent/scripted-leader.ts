@@ -56,6 +56,7 @@ export type SentReport = ReportMessage['reports'][number];
 export type TriedOutcome = { readonly kind: 'reply'; readonly reply: InboxReply } | RequestOutcome;
 
 export const LEADER_TERM = 7;
+const voice = { term: LEADER_TERM, sequence: 1 };
 const ORDERS_MS = 1_000;
 
 const joinDoor = doorFor(JoinSchema) as Door<JoinMessage>;
@@ -182,7 +183,6 @@ export class ScriptedLeader {
   #hear<T>(verb: AgentVerb, door: Door<T>, take: (heard: Received<T>, format: Format) => unknown): void {
     const subscription = this.#bus.subscribe(this.#subjects.agent(verb, this.#agent), (message) => {
       const admitted = door.admit(message.data, message.headers);
-      const voice = { term: LEADER_TERM, sequence: 1 };
       if (admitted.kind === 'bad') {
         this.#refuse(verb, admitted.problem, message.data);
         if (message.replyTo !== null) refuse(message, admitted.problem, voice);
@@ -203,7 +203,6 @@ export class ScriptedLeader {
       return;
     }
     if (given === null) return;
-    const voice = { term: LEADER_TERM, sequence: 1 };
     if ('problem' in given) refuse(message, given.problem, voice);
     else answer(message, given.value, voice);
     this.#show('leader', `answer to ${verb}`, 'problem' in given ? given.problem : given.value);

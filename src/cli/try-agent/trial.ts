@@ -6,6 +6,7 @@ import type { AgentId } from '../../domain/ids.ts';
 import type { NatsBus } from '../../nats/bus.ts';
 import type { InboxMessage, JoinMessage, WorkMessage } from '../../wire/messages.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
+import { within } from '../time-limit.ts';
 import {
   LEADER_TERM,
   ScriptedLeader,
@@ -53,7 +54,7 @@ export const SILENCE_MS = 250;
 
 export class Trial {
   readonly #options: TrialOptions;
-  readonly #waiting = new Set<() => void>();
+  readonly #waiting: (() => void)[] = [];
   #leader: ScriptedLeader | null = null;
   #process: TriedProcess | null = null;
   /** What it said first; null: it has not been let in. */
@@ -89,7 +90,6 @@ export class Trial {
 
   /** Starts a process whose joins stay unanswered, and gives the first of them. */
   async arrival(): Promise<Received<JoinMessage>> {
-    this.end();
     this.#start();
     this.leader.manner.join = () => null;
     return this.until('join', () => this.leader.joins[0], START_MS);
@@ -97,7 +97,6 @@ export class Trial {
 
   /** Starts a new process, which is let in at once. */
   async fresh(): Promise<void> {
-    this.end();
     this.#start();
     const first = await this.until('join', () => this.leader.joins[0], START_MS);
     this.#join = asJoin(first.value);
@@ -208,30 +207,21 @@ export class Trial {
   }
 
   #start(): void {
+    this.end();
     const { bus, url, command, env } = this.#options;
     // A fleet of its own: what the process before has left on the way does not arrive here.
     this.#fleets += 1;
     const subjects = subjectsOf(`trial_${this.#fleets}`);
-    const onMessage = (): void => this.#changed();
+    const onMessage = (): void => {
+      for (const look of this.#waiting.splice(0)) look();
+    };
     this.#leader = new ScriptedLeader({ bus, subjects, agent, onMessage });
     const told = { NATS_URL: url, CONCLAVE_FLEET: subjects.fleet, CONCLAVE_AGENT_ID: agent };
     this.#process = new TriedProcess(command, { env: { ...env, ...told }, onEnd: onMessage });
   }
 
-  #changed(): void {
-    for (const look of [...this.#waiting]) look();
-  }
-
-  #change(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const look = (): void => {
-        clearTimeout(timer);
-        this.#waiting.delete(look);
-        resolve();
-      };
-      const timer = setTimeout(look, ms);
-      this.#waiting.add(look);
-    });
+  async #change(ms: number): Promise<void> {
+    await within(ms, new Promise<void>((resolve) => this.#waiting.push(resolve)));
   }
 }
 

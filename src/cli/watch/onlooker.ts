@@ -7,7 +7,6 @@ import { ReadReplica } from '../../runtime/reads/read-replica.ts';
 import { addressOf } from '../../sdk/connect.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
-import { loggerOf } from '../logger.ts';
 import type { SharedOptions } from '../shared-options.ts';
 
 export interface Onlooker {
@@ -17,12 +16,9 @@ export interface Onlooker {
 
 /** Throws `NO_NATS` and `FORBIDDEN`. */
 export async function lookOn(shared: SharedOptions): Promise<Onlooker> {
-  const log = loggerOf(shared, 'watch');
-  const address = addressOf(await connectOptionsOf(shared, 'watch'), {
-    role: 'watch',
-    id: realRandom.id(),
-    log,
-  });
+  const options = await connectOptionsOf(shared, 'watch');
+  const { log } = options;
+  const address = addressOf(options, { role: 'watch', id: realRandom.id(), log });
   const ports = await openNatsPorts({ ...address, mayCreate: false });
   const subjects = subjectsOf(shared.fleet);
   const readReplica = new ReadReplica({
