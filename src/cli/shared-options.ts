@@ -6,16 +6,14 @@
 import { Option, type Command } from 'commander';
 import { given } from '../domain/fields.ts';
 import type { Settings } from '../domain/settings.ts';
-import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../sdk/defaults.ts';
 import type { ConnectOptions } from '../sdk/options.ts';
 import { configurationOf, type Configuration } from './config/configuration.ts';
-import { keys, logLevels, type KeyPath, type ValueOf } from './config/keys.ts';
-import { layersOfLine, readLayers, type CommandLine, type Given } from './config/layers.ts';
-import { sourceText } from './config/source.ts';
+import { keyAt, keys, logLevels, type KeyPath, type ValueOf } from './config/keys.ts';
+import { layersOfLine, readLayers, type CommandLine } from './config/layers.ts';
+import { sourceText, type Given } from './config/source.ts';
 import { remark } from './output.ts';
 import { list, text, type Parser } from './values.ts';
 
-export { logLevels } from './config/keys.ts';
 const HEADING = 'Options of every command:';
 const LOGIN_HEADING = 'Log in to NATS, as the NATS command does:';
 
@@ -41,157 +39,78 @@ export interface SharedOptions {
   readonly loginSources: Readonly<Record<string, string>>;
 }
 
-interface Definition {
-  readonly flags: string;
-  readonly description: string;
-  /** The key that it sets; none: it says how to run, and not with what. */
-  readonly key?: KeyPath;
-  readonly parse?: Parser<unknown>;
-  readonly shownDefault?: string;
-  /** Shown in the program's own help alone. */
-  readonly isLogin?: boolean;
-}
+/** An option sets a key of the configuration. One that only says how to run has a parser instead, or null if it is a switch. */
+type Definition = readonly [meaning: KeyPath | Parser<unknown> | null, flags: string, description: string];
 
-const definitions: readonly Definition[] = [
-  {
-    flags: '--servers <urls>',
-    description: 'NATS to connect to, comma-separated',
-    key: 'servers',
-    shownDefault: DEFAULT_SERVERS,
-  },
-  { flags: '--fleet <name>', description: 'which fleet', key: 'fleet', shownDefault: DEFAULT_FLEET },
-  {
-    flags: '--timeout <ms>',
-    description: 'how long to go on trying while nobody leads or answers',
-    key: 'timeoutMs',
-    shownDefault: String(keys.timeoutMs.fallback),
-  },
-  { flags: '--json', description: 'print JSON: one document, or a line per item for streams' },
-  {
-    flags: '--log-level <level>',
-    description: `what is logged to standard error: ${logLevels.join(', ')}`,
-    key: 'logLevel',
-    shownDefault: keys.logLevel.fallback,
-  },
-  {
-    flags: '--config <file>',
-    description: 'the configuration; see conclave config',
-    parse: text('config', { min: 1, max: 4_096 }),
-  },
-  {
-    flags: '--set <key=value>',
-    description: 'one key of it; may be repeated',
-    parse: list(text('set', { min: 1, max: 65_536 })) as Parser<unknown>,
-  },
-  {
-    flags: '--context <name>',
-    description: 'of the NATS command (default: the selected one)',
-    key: 'context',
-    isLogin: true,
-  },
-  { flags: '--no-context', description: 'do without', isLogin: true },
-  { flags: '--user <name>', description: 'name, or a token', key: 'nats.user', isLogin: true },
-  {
-    flags: '--password <text>',
-    description: 'better given by the environment',
-    key: 'nats.password',
-    isLogin: true,
-  },
-  {
-    flags: '--token <text>',
-    description: 'better given by the environment',
-    key: 'nats.token',
-    isLogin: true,
-  },
-  {
-    flags: '--creds <file>',
-    description: 'credentials: a JWT and its seed',
-    key: 'nats.creds',
-    isLogin: true,
-  },
-  { flags: '--nkey <file>', description: 'seed of an nkey', key: 'nats.nkey', isLogin: true },
-  { flags: '--tlscert <file>', description: 'certificate to show', key: 'nats.tlsCert', isLogin: true },
-  { flags: '--tlskey <file>', description: 'its private key', key: 'nats.tlsKey', isLogin: true },
-  {
-    flags: '--tlsca <file>',
-    description: 'authorities that may sign for the server',
-    key: 'nats.tlsCa',
-    isLogin: true,
-  },
-  {
-    flags: '--tlsfirst',
-    description: 'TLS before the server has greeted',
-    key: 'nats.tlsFirst',
-    isLogin: true,
-  },
-  {
-    flags: '--js-domain <name>',
-    description: 'JetStream domain of the ledger',
-    key: 'nats.jetstreamDomain',
-    isLogin: true,
-  },
-  {
-    flags: '--inbox-prefix <text>',
-    description: 'of reply subjects',
-    key: 'nats.inboxPrefix',
-    isLogin: true,
-  },
-  { flags: '--no-login', description: 'only what stands on this command line', isLogin: true },
+const generalOptions: readonly Definition[] = [
+  ['servers', '--servers <urls>', 'NATS to connect to, comma-separated'],
+  ['fleet', '--fleet <name>', 'which fleet'],
+  ['timeoutMs', '--timeout <ms>', 'how long to go on trying while nobody leads or answers'],
+  [null, '--json', 'print JSON: one document, or a line per item for streams'],
+  ['logLevel', '--log-level <level>', `what is logged to standard error: ${logLevels.join(', ')}`],
+  [text('config', { min: 1, max: 4_096 }), '--config <file>', 'the configuration; see conclave config'],
+  [list(text('set', { min: 1, max: 65_536 })), '--set <key=value>', 'one key of it; may be repeated'],
+];
+
+/** Shown in the program's own help alone. */
+const loginOptions: readonly Definition[] = [
+  ['context', '--context <name>', 'of the NATS command (default: the selected one)'],
+  [null, '--no-context', 'do without'],
+  ['nats.user', '--user <name>', 'name, or a token'],
+  ['nats.password', '--password <text>', 'better given by the environment'],
+  ['nats.token', '--token <text>', 'better given by the environment'],
+  ['nats.creds', '--creds <file>', 'credentials: a JWT and its seed'],
+  ['nats.nkey', '--nkey <file>', 'seed of an nkey'],
+  ['nats.tlsCert', '--tlscert <file>', 'certificate to show'],
+  ['nats.tlsKey', '--tlskey <file>', 'its private key'],
+  ['nats.tlsCa', '--tlsca <file>', 'authorities that may sign for the server'],
+  ['nats.tlsFirst', '--tlsfirst', 'TLS before the server has greeted'],
+  ['nats.jetstreamDomain', '--js-domain <name>', 'JetStream domain of the ledger'],
+  ['nats.inboxPrefix', '--inbox-prefix <text>', 'of reply subjects'],
+  [null, '--no-login', 'only what stands on this command line'],
 ];
 
 /** The key that an option sets. */
 const keyOfOption = new WeakMap<Option, KeyPath>();
 
-/** An option of a command that sets a key of the configuration, and takes what the key takes. */
-function keyOption(path: KeyPath, flags: string, description: string): Option {
+/** One that sets a key takes what the key takes. */
+function optionOf([meaning, flags, description]: Definition): Option {
   const option = new Option(flags, description);
-  keyOfOption.set(option, path);
-  if (!option.required && !option.optional) return option;
-  const { shape } = keys[path] as { readonly shape: ShapeOfOption };
-  const field = option.name();
+  if (meaning === null) return option;
+  if (typeof meaning === 'function') return option.argParser(meaning);
+  keyOfOption.set(option, meaning);
+  if (!option.required) return option;
+  const { parse, parseOption = parse } = keyAt(meaning).shape;
   // An option that may be repeated gets what came before as well.
-  return option.argParser(shape.parseOption?.(field) ?? shape.parse(field));
+  return option.argParser(parseOption(option.name()));
 }
 
-/** Several of them: key, flags, description. */
-export function addKeyOptions(
-  command: Command,
-  options: readonly (readonly [path: KeyPath, flags: string, description: string])[],
-): Command {
-  for (const option of options) command.addOption(keyOption(...option));
+/** A command's own options that set keys of the configuration. */
+export function addKeyOptions(command: Command, definitions: readonly Definition[]): Command {
+  for (const definition of definitions) command.addOption(optionOf(definition));
   return command;
-}
-
-interface ShapeOfOption {
-  readonly parse: (field: string) => Parser<unknown>;
-  readonly parseOption?: (field: string) => (text: string, before: unknown) => unknown;
 }
 
 /** The program's own. */
 export function addProgramOptions(program: Command): void {
-  for (const definition of definitions) {
-    const option = optionOf(definition);
-    if (definition.shownDefault !== undefined) option.default(undefined, definition.shownDefault);
-    program.addOption(definition.isLogin === true ? option.helpGroup(LOGIN_HEADING) : option);
-  }
+  for (const definition of generalOptions) addShared(program, optionOf(definition));
+  for (const definition of loginOptions) addShared(program, optionOf(definition).helpGroup(LOGIN_HEADING));
 }
 
 /** Gives them to every command of the program; an option of the same name that a command has keeps its meaning. */
 export function addSharedOptions(program: Command): void {
   for (const command of program.commands) {
-    for (const definition of definitions) {
-      const option = optionOf(definition).helpGroup(HEADING);
-      if (command.options.some(({ long }) => long === option.long)) continue;
-      command.addOption(definition.isLogin === true ? option.hideHelp() : option);
-    }
+    for (const definition of generalOptions) addShared(command, optionOf(definition).helpGroup(HEADING));
+    for (const definition of loginOptions)
+      addShared(command, optionOf(definition).helpGroup(HEADING).hideHelp());
     command.addHelpText('after', '\nHow to log in to NATS: conclave --help');
   }
 }
 
-function optionOf({ flags, description, key, parse }: Definition): Option {
-  const option = key === undefined ? new Option(flags, description) : keyOption(key, flags, description);
+function addShared(command: Command, option: Option): void {
+  if (command.options.some(({ long }) => long === option.long)) return;
   shared.add(option);
-  return parse === undefined ? option : option.argParser(parse);
+  command.addOption(option);
 }
 
 /** To be told from a command's own option of the same name. */

@@ -81,7 +81,7 @@ export function choicesOf(parser: object | undefined): readonly string[] | undef
 }
 
 /** For an option that may be repeated. */
-export function list<T>(parse: Parser<T>): (text: string, before: readonly T[] | undefined) => readonly T[] {
+export function list<T>(parse: Parser<T>): (text: string, before?: readonly T[]) => readonly T[] {
   return withChoices(choicesOf(parse), (text: string, before: readonly T[] = []) => [...before, parse(text)]);
 }
 

@@ -3,10 +3,10 @@ import type { Command } from 'commander';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { invalidField } from '../../domain/errors.ts';
-import { makeFolder } from '../../nats/make-folder.ts';
+import { withFolder } from '../named-files.ts';
 import { printAnswer } from '../output.ts';
 import { sharedOptionsOf } from '../shared-options.ts';
-import { codeOf, oneOf } from '../values.ts';
+import { oneOf } from '../values.ts';
 
 const chartNames = ['agent', 'coordinator', 'election', 'member', 'proposal', 'task'] as const;
 type ChartName = (typeof chartNames)[number];
@@ -54,12 +54,7 @@ async function written(charts: readonly ChartName[], format: Format, dir: string
   for (const chart of charts) {
     const file = join(dir, `${chart}.${endings[format]}`);
     const text = await drawn(chart, format);
-    try {
-      makeFolder(dir);
-      writeFileSync(file, text);
-    } catch (error) {
-      throw invalidField('dir', `must be a folder that can be written to (${codeOf(error)})`, error);
-    }
+    withFolder(dir, () => writeFileSync(file, text));
     files.push(file);
   }
   return files;

@@ -3,10 +3,9 @@ import type { Command } from 'commander';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { invalidField } from '../../domain/errors.ts';
-import { makeFolder } from '../../nats/make-folder.ts';
+import { withFolder } from '../named-files.ts';
 import { printAnswer } from '../output.ts';
 import { sharedOptionsOf } from '../shared-options.ts';
-import { codeOf } from '../values.ts';
 
 export function addSchema(program: Command): void {
   program
@@ -30,12 +29,7 @@ async function schema(
     return `${JSON.stringify({ ...draft, ...messageSchemas.get(title) }, null, 2)}\n`;
   };
   if (dir !== undefined) {
-    try {
-      makeFolder(dir);
-      for (const each of names) writeFileSync(join(dir, `${each}.json`), textOf(each));
-    } catch (error) {
-      throw invalidField('dir', `must be a folder that can be written to (${codeOf(error)})`, error);
-    }
+    for (const each of names) withFolder(dir, () => writeFileSync(join(dir, `${each}.json`), textOf(each)));
   } else if (name === undefined) printAnswer(isJson, names, () => names.join('\n'));
   else if (messageSchemas.has(name)) process.stdout.write(textOf(name));
   else throw invalidField('message', `must be one of ${names.join(', ')}`);

@@ -1,17 +1,16 @@
 /** `conclave serve`: the HTTP API of a fleet, until Ctrl-C. */
 import type { Command } from 'commander';
-import { readFileSync, watchFile } from 'node:fs';
+import { watchFile } from 'node:fs';
 import { given } from '../../domain/fields.ts';
-import { invalidField } from '../../domain/errors.ts';
 import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
 import type { HttpServer } from '../../http/options.ts';
 import { tokensFrom, type TokenEntry } from '../../http/tokens.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';
+import { readNamed } from '../named-files.ts';
 import { printItem } from '../output.ts';
 import { addKeyOptions, configurationFor, sharedOptionsOf } from '../shared-options.ts';
-import { codeOf } from '../values.ts';
 
 /** How often the file of tokens is looked at. Asking works where messages of the file system do not: on network drives, say. */
 const TOKENS_LOOK_MS = 1_000;
@@ -49,7 +48,6 @@ async function serve(_options: object, command: Command): Promise<void> {
     origins: configuration.value('http.origins'),
     requestsPerSecond: configuration.value('http.requestsPerSecond'),
     timeoutMs: configuration.value('http.timeoutMs'),
-    settings: configuration.settings,
     ...given({ publicUrl: configuration.given('http.publicUrl') }),
   };
   const { startHttpServer } = await import('../../http/start.ts');
@@ -81,11 +79,5 @@ function followTokens(path: string, starting: Promise<HttpServer>, log: Log): vo
 }
 
 function tokensOf(path: string): readonly TokenEntry[] {
-  let content: string;
-  try {
-    content = readFileSync(path, 'utf8');
-  } catch (error) {
-    throw invalidField('tokens', `names the file ${path}, which cannot be read (${codeOf(error)})`, error);
-  }
-  return tokensFrom(content);
+  return tokensFrom(readNamed('tokens', path));
 }

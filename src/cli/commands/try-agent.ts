@@ -6,7 +6,7 @@ import { endingSignals, exitCodeOfSignal } from '../../sdk/signals.ts';
 import { configurationFor, sharedOptionsOf } from '../shared-options.ts';
 import type { Result } from '../try-agent/run-checks.ts';
 import type { ShownMessage } from '../try-agent/scripted-leader.ts';
-import { list, text, type Parser } from '../values.ts';
+import { list, text } from '../values.ts';
 import { invalidField } from '../../domain/errors.ts';
 
 interface Options {
@@ -26,11 +26,7 @@ export function addTryAgent(program: Command): void {
     .command('try-agent')
     .description('try whether your own agent, in any language, keeps the rules of a fleet')
     .argument('<command...>', 'starts the agent; write -- before it')
-    .option(
-      '--check <id>',
-      'only this one, as K7; may be repeated',
-      list(text('check', { min: 1, max: 3 })) as Parser<unknown>,
-    )
+    .option('--check <id>', 'only this one, as K7; may be repeated', list(text('check', { min: 1, max: 3 })))
     .addHelpText('after', help)
     .action(tryAgent);
 }

@@ -7,8 +7,8 @@ import { settingsFrom, type Settings } from '../../domain/settings.ts';
 import { nearName } from '../../wire/unknown-name.ts';
 import { variableNames } from '../environment.ts';
 import { isKeyPath, keyAt, keyPaths, loginPaths, variablesOf, type KeyPath, type ValueOf } from './keys.ts';
-import type { Given, Layer, Layers } from './layers.ts';
-import { sourceText, withPlace } from './source.ts';
+import type { Layers } from './layers.ts';
+import { sourceText, withPlace, type Given, type Layer } from './source.ts';
 
 export interface Configuration {
   /** The default, where nothing was given. */

@@ -2,7 +2,6 @@
  * The configuration file: its values with their lines. YAML, of which JSON is a part. Every mistake in
  * it is named at once, with file, line, key, what is allowed, and the key that was perhaps meant.
  */
-import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { Check } from '../../wire/schema.ts';
 import {
@@ -17,24 +16,19 @@ import {
 } from 'yaml';
 import { ConclaveError, invalidField, invalidFields, type FieldProblem } from '../../domain/errors.ts';
 import { nearName, unknownText } from '../../wire/unknown-name.ts';
-import { codeOf, oneLine } from '../values.ts';
+import { readNamed } from '../named-files.ts';
+import { oneLine } from '../values.ts';
 import { expanded } from './folders.ts';
 import { isKeyPath, keyAt, keyPaths, type KeyPath } from './keys.ts';
-import { type Source } from './source.ts';
-
-export interface FileValue {
-  readonly value: unknown;
-  readonly source: Source;
-}
-export type FileValues = ReadonlyMap<KeyPath, FileValue>;
+import type { Given, Layer } from './source.ts';
 
 /** More keys than a line should list. */
 const LISTED_MAX = 16;
 
 /** Throws bad input that names everything that is wrong. */
-export function readConfigFile(file: string): FileValues {
+export function readConfigFile(file: string): Layer {
   const lines = new LineCounter();
-  const document = parseDocument(textOf(file), { lineCounter: lines, prettyErrors: false });
+  const document = parseDocument(readNamed('config', file), { lineCounter: lines, prettyErrors: false });
   const broken = document.errors[0];
   if (broken !== undefined) {
     const { line } = lines.linePos(broken.pos[0]);
@@ -46,7 +40,7 @@ export function readConfigFile(file: string): FileValues {
   const reading: Reading = { file, document, lines, values: new Map(), problems: [] };
   const { contents } = document;
   if (isMap(contents)) readMap(reading, contents.items, '');
-  else if (contents !== null && !(isScalar(contents) && contents.value === null))
+  else if (!isNothing(contents))
     throw invalidField(
       'config',
       `names the file ${file}, which must be a map of keys (fleet, servers, nats, agent, …)`,
@@ -55,19 +49,11 @@ export function readConfigFile(file: string): FileValues {
   return reading.values;
 }
 
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    throw invalidField('config', `names the file ${file}, which cannot be read (${codeOf(error)})`, error);
-  }
-}
-
 interface Reading {
   readonly file: string;
   readonly document: Document;
   readonly lines: LineCounter;
-  readonly values: Map<KeyPath, FileValue>;
+  readonly values: Map<KeyPath, Given>;
   readonly problems: FieldProblem[];
 }
 

@@ -78,7 +78,7 @@ const general = {
     nats('NATS_URL'),
   ),
   context: optional(
-    words({ max: 255 }),
+    words(255),
     'Name or path of a context of the `nats` command. Default: the selected one.',
     nats('NATS_CONTEXT'),
   ),
@@ -106,29 +106,25 @@ const general = {
 
 const login = {
   'nats.user': optional(
-    words({ max: 1_024 }),
+    words(1_024),
     'Name to log in with. Without a password, it is a token.',
     nats('NATS_USER'),
   ),
   'nats.password': optional(
-    words({ max: 1_024 }),
+    words(1_024),
     'Password of that name.',
     nats('NATS_PASSWORD', { isSecret: true }),
   ),
-  'nats.token': optional(
-    words({ max: 4_096 }),
-    'Token to log in with.',
-    nats('NATS_TOKEN', { isSecret: true }),
-  ),
+  'nats.token': optional(words(4_096), 'Token to log in with.', nats('NATS_TOKEN', { isSecret: true })),
   'nats.creds': optional(path, 'Credentials file to log in with: a JWT and its seed.', nats('NATS_CREDS')),
   'nats.nkey': optional(path, 'File with the seed of an nkey to log in with.', nats('NATS_NKEY')),
   'nats.jwt': optional(
-    words({ max: 65_536 }),
+    words(65_536),
     'JWT of a user, with `nats.seed` or `nats.nkey`.',
     nats('NATS_JWT', { isSecret: true }),
   ),
   'nats.seed': optional(
-    words({ max: 1_024 }),
+    words(1_024),
     'Seed of an nkey to log in with.',
     nats('NATS_SEED', { isSecret: true }),
   ),
@@ -145,11 +141,11 @@ const login = {
     "Start TLS before the server's greeting. The server must be configured for it.",
   ),
   'nats.jetstreamDomain': optional(
-    words({ max: 255 }),
+    words(255),
     "JetStream domain of the ledger, if it is not the server's own.",
   ),
   'nats.inboxPrefix': optional(
-    words({ max: 255 }),
+    words(255),
     'Prefix of reply subjects, if your permissions require one. Agents have their own.',
   ),
 };
@@ -158,11 +154,7 @@ const agent = {
   'agent.id': optional(nameText, 'Unique in the fleet.'),
   'agent.capabilities': set(many(nameText, 'names'), [], 'What the agent can do.'),
   'agent.priority': set(
-    fraction({
-      allowed: 'a number from -1000000 to 1000000',
-      schema: { minimum: -1_000_000, maximum: 1_000_000 },
-      isAllowed: (value) => Math.abs(value) <= 1_000_000,
-    }),
+    fraction('a number from -1000000 to 1000000', { minimum: -1_000_000, maximum: 1_000_000 }),
     0,
     'Elections prefer agents with a higher priority. Also the weight in votes by priority.',
   ),
@@ -177,18 +169,15 @@ const agent = {
     unit: 'copies',
   }),
   'agent.ledgerCluster': optional(
-    words({ max: 255 }),
+    words(255),
     'NATS cluster of the ledger, if this agent creates it. Default: the cluster that it is connected to.',
   ),
   'agent.ledgerTags': set(
-    many(words({ max: 255 }), 'texts'),
+    many(words(255), 'texts'),
     [],
     'Tags of the servers that hold the ledger, if this agent creates it.',
   ),
-  'agent.health': optional(
-    words({ max: 255 }),
-    'Port, or address and port, for the probes /healthz and /readyz.',
-  ),
+  'agent.health': optional(words(255), 'Port, or address and port, for the probes /healthz and /readyz.'),
   'agent.arePrefixesPinned': set(
     flag,
     false,
@@ -203,7 +192,7 @@ const http = {
     'Port of the HTTP API. If it is in use and you have not asked for it, `conclave up` takes a free one.',
   ),
   'http.host': set(
-    words({ max: 255 }),
+    words(255),
     DEFAULT_HTTP_HOST,
     'Address to listen on. If other machines can reach it, you need tokens.',
   ),
@@ -238,16 +227,8 @@ const up = {
   'up.dir': optional(path, 'Folder for its data. Default: a temporary one, removed at the end.'),
 };
 
-const aboveZero = fraction({
-  allowed: 'a number above 0',
-  schema: { exclusiveMinimum: 0 },
-  isAllowed: (value) => value > 0,
-});
-const zeroOrMore = fraction({
-  allowed: 'a number of 0 or more',
-  schema: { minimum: 0 },
-  isAllowed: (value) => value >= 0,
-});
+const aboveZero = fraction('a number above 0', { exclusiveMinimum: 0 });
+const zeroOrMore = fraction('a number of 0 or more', { minimum: 0 });
 
 type SettingPath = `settings.${keyof Settings}`;
 

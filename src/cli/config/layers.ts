@@ -8,13 +8,7 @@ import { variable } from '../environment.ts';
 import { findConfigFile } from './folders.ts';
 import { isKeyPath, keyAt, keyPaths, variablesOf, type KeyPath } from './keys.ts';
 import { readContext, selectedContext, type NatsContext } from './nats-context.ts';
-import { located, type Source } from './source.ts';
-
-export interface Given {
-  readonly value: unknown;
-  readonly source: Source;
-}
-export type Layer = ReadonlyMap<KeyPath, Given>;
+import { located, type Given, type Layer } from './source.ts';
 
 /** What stands on the command line. */
 export interface CommandLine {

@@ -9,12 +9,10 @@ import { isRecord } from '../../domain/fields.ts';
 import { codeOf } from '../values.ts';
 import { configFolder, expanded } from './folders.ts';
 import { keyAt, type KeyPath } from './keys.ts';
-import { located, type Source } from './source.ts';
+import { located, type Given, type Layer, type Source } from './source.ts';
 
 export interface NatsContext {
-  readonly name: string;
-  readonly file: string;
-  readonly values: ReadonlyMap<KeyPath, { readonly value: unknown; readonly source: Source }>;
+  readonly values: Layer;
   /** Fields that would matter, and that Conclave does not understand. */
   readonly warnings: readonly string[];
 }
@@ -55,10 +53,10 @@ export function readContext(name: string): NatsContext {
   const file = fileOf(name);
   const content = parsed(name, file);
   const source: Source = { kind: 'context', context: basename(name, '.json'), file };
-  const values = new Map<KeyPath, { value: unknown; source: Source }>();
+  const values = new Map<KeyPath, Given>();
   for (const [field, path] of Object.entries(fields)) {
     const given = content[field];
-    if (given === undefined || given === null || given === '' || given === false) continue;
+    if (!hasContent(given)) continue;
     const value = located(`${field} of context ${name}, ${file}`, () => valueOf(path, given));
     values.set(path, { value, source });
   }
@@ -67,7 +65,7 @@ export function readContext(name: string): NatsContext {
     .map(
       (field) => `context ${name} has ${field}, which is not understood here and does not count (${file})`,
     );
-  return { name, file, values, warnings };
+  return { values, warnings };
 }
 
 function fileOf(name: string): string {

@@ -41,16 +41,13 @@ export function whole(range: { readonly min: number; readonly max: number }): Va
   };
 }
 
-export function fraction(of: {
-  readonly allowed: string;
-  readonly schema: object;
-  readonly isAllowed: (value: number) => boolean;
-}): ValueShape<number> {
-  return {
-    allowed: of.allowed,
-    schema: { type: 'number', ...of.schema },
-    parse: (field) => decimal(field, of.allowed, of.isAllowed),
-  };
+export function fraction(
+  allowed: string,
+  bounds: { readonly minimum?: number; readonly exclusiveMinimum?: number; readonly maximum?: number },
+): ValueShape<number> {
+  const { minimum = -Infinity, exclusiveMinimum = -Infinity, maximum = Infinity } = bounds;
+  const fits = (value: number): boolean => value >= minimum && value > exclusiveMinimum && value <= maximum;
+  return { allowed, schema: { type: 'number', ...bounds }, parse: (field) => decimal(field, allowed, fits) };
 }
 
 export const flag: ValueShape<boolean> = {
@@ -63,16 +60,16 @@ export const flag: ValueShape<boolean> = {
   },
 };
 
-export function words(limits: { readonly min?: number; readonly max: number }): ValueShape<string> {
-  const { min = 1, max } = limits;
+/** A text of 1 to `max` characters. */
+export function words(max: number): ValueShape<string> {
   return {
-    allowed: `a text of ${min} to ${max} characters`,
-    schema: { type: 'string', minLength: min, maxLength: max },
-    parse: (field) => text(field, { min, max }),
+    allowed: `a text of 1 to ${max} characters`,
+    schema: { type: 'string', minLength: 1, maxLength: max },
+    parse: (field) => text(field, { min: 1, max }),
   };
 }
 
-export const path: ValueShape<string> = { ...words({ max: 4_096 }), allowed: 'a path', isPath: true };
+export const path: ValueShape<string> = { ...words(4_096), allowed: 'a path', isPath: true };
 
 export function choice<const T extends string | number>(options: readonly T[]): ValueShape<T> {
   const texts = options.map(String);

@@ -1,5 +1,6 @@
 /** Where a value of the configuration came from, and bad ones with their place. */
 import { ConclaveError, invalidFields } from '../../domain/errors.ts';
+import type { KeyPath } from './keys.ts';
 
 export type Source =
   | { readonly kind: 'default' }
@@ -7,6 +8,12 @@ export type Source =
   | { readonly kind: 'variable'; readonly variable: string }
   | { readonly kind: 'file'; readonly file: string; readonly line: number }
   | { readonly kind: 'context'; readonly context: string; readonly file: string };
+
+export interface Given {
+  readonly value: unknown;
+  readonly source: Source;
+}
+export type Layer = ReadonlyMap<KeyPath, Given>;
 
 export function sourceText(source: Source): string {
   switch (source.kind) {

@@ -1,0 +1,23 @@
+/** Files and folders that an option names. One that cannot be used is bad input. */
+import { readFileSync } from 'node:fs';
+import { invalidField } from '../domain/errors.ts';
+import { makeFolder } from '../nats/make-folder.ts';
+import { codeOf } from './values.ts';
+
+export function readNamed(field: string, file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (error) {
+    throw invalidField(field, `names the file ${file}, which cannot be read (${codeOf(error)})`, error);
+  }
+}
+
+/** Makes the folder of --dir if it is missing, then lets `write` use it. */
+export function withFolder(dir: string, write: () => void): void {
+  try {
+    makeFolder(dir);
+    write();
+  } catch (error) {
+    throw invalidField('dir', `must be a folder that can be written to (${codeOf(error)})`, error);
+  }
+}
