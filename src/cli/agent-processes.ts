@@ -37,7 +37,7 @@ function isFromAgent(message: unknown): message is ParentMessage {
 }
 
 export class AgentProcesses {
-  readonly #running = new Map<ChildProcess, AgentProcess>();
+  readonly #running = new Set<ChildProcess>();
   readonly #options: AgentProcessesOptions;
   #isStopping = false;
 
@@ -65,9 +65,8 @@ export class AgentProcesses {
     });
     // Whoever does not wait for it must not be killed by it.
     joined.catch(() => undefined);
-    const started = { id, pid: child.pid ?? 0, joined };
-    this.#running.set(child, started);
-    return started;
+    this.#running.add(child);
+    return { id, pid: child.pid ?? 0, joined };
   }
 
   get count(): number {
@@ -77,7 +76,7 @@ export class AgentProcesses {
   /** All leave in good order; who has not gone in time is killed. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    const children = [...this.#running.keys()];
+    const children = [...this.#running];
     const ends = children.map((child) => once(child, 'exit'));
     for (const child of children) child.kill('SIGTERM');
     const force = setTimeout(() => {
@@ -89,6 +88,6 @@ export class AgentProcesses {
 
   kill(): void {
     this.#isStopping = true;
-    for (const child of this.#running.keys()) child.kill('SIGKILL');
+    for (const child of this.#running) child.kill('SIGKILL');
   }
 }

@@ -2,10 +2,10 @@
 import { memberOf, proposalOf, taskOf, type Entry, type LedgerEvent } from '../domain/events.ts';
 
 /** The thing that somebody follows through the ledger. */
-export type Subject =
-  | { readonly kind: 'task'; readonly id: string }
-  | { readonly kind: 'agent'; readonly id: string }
-  | { readonly kind: 'proposal'; readonly id: string };
+export interface Subject {
+  readonly kind: 'task' | 'agent' | 'proposal';
+  readonly id: string;
+}
 
 /** The entry's head is no event, but whoever leads is an agent: only a term's beginning and end are about it. */
 export function isAbout(event: LedgerEvent, entry: Entry, { kind, id }: Subject): boolean {

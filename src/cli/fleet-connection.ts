@@ -1,16 +1,37 @@
 /** A command's connection to its fleet. Loaded only when a command needs it: help and bad input answer at once. */
+import type { Command } from 'commander';
 import type { ConnectOptions, Fleet } from '../index.ts';
 import { withPlace } from './config/source.ts';
 import { ConclaveError } from '../domain/errors.ts';
 import type { Log } from '../runtime/messaging/log.ts';
-import type { SharedOptions } from './shared-options.ts';
+import { printAnswer } from './output.ts';
+import { sharedOptionsOf, type SharedOptions } from './shared-options.ts';
+
+/** What a command works with while it is connected. */
+export interface Connected {
+  readonly fleet: Fleet;
+  readonly shared: SharedOptions;
+  /** Prints the answer: the document with --json, else the text. */
+  readonly print: (document: unknown, text: () => string) => void;
+}
+
+/** The action of a command that needs its fleet from start to end. `act` also gets its arguments and options. */
+export function onFleet<Args extends unknown[]>(act: (connected: Connected, ...args: Args) => Promise<void>) {
+  return function (this: Command, ...args: Args): Promise<void> {
+    return withFleet(this, (connected) => act(connected, ...args));
+  };
+}
 
 /** Connects, lets `use` do its work, and closes. Throws what either throws. */
-export async function withFleet<T>(shared: SharedOptions, use: (fleet: Fleet) => Promise<T>): Promise<T> {
+export async function withFleet(
+  command: Command,
+  use: (connected: Connected) => Promise<void>,
+): Promise<void> {
+  const shared = sharedOptionsOf(command);
   const { connectFleet } = await import('../sdk/connect.ts');
   const fleet = await connectFleet(await connectOptionsOf(shared, 'conclave'));
   try {
-    return await use(fleet);
+    await use({ fleet, shared, print: (document, text) => printAnswer(shared.isJson, document, text) });
   } finally {
     await fleet.close();
   }

@@ -1,31 +1,24 @@
 /** The nats-server of `conclave up`: on the port that people expect, if it is free. */
 import { accessSync, constants } from 'node:fs';
 import { createServer } from 'node:net';
-import { ConclaveError, invalidField } from '../domain/errors.ts';
-import { makeFolder } from '../nats/make-folder.ts';
+import { ConclaveError } from '../domain/errors.ts';
 import { startPrivateServer, type PrivateServer } from '../nats/private-server.ts';
+import type { Configuration } from './config/configuration.ts';
 import { loggerOf } from './logger.ts';
+import { withFolder } from './named-files.ts';
 import type { SharedOptions } from './shared-options.ts';
-import { codeOf } from './values.ts';
 
 export const DEFAULT_PORT = 4_222;
 
-export interface LocalServerOptions {
-  readonly port?: number;
-  readonly dir?: string;
-  /** The nats-server to run. */
-  readonly binary?: string;
-  readonly shared: SharedOptions;
-}
-
 /** Throws bad input for a folder that is none, `NATS_SERVER_FAILED` for a port in use, or what the server throws. */
-export async function startLocalServer({
-  port,
-  dir,
-  binary,
-  shared,
-}: LocalServerOptions): Promise<PrivateServer> {
-  if (dir !== undefined) prepareFolder(dir);
+export async function startLocalServer(
+  configuration: Configuration,
+  shared: SharedOptions,
+): Promise<PrivateServer> {
+  const port = configuration.value('up.port');
+  const dir = configuration.value('up.dir');
+  const binary = configuration.value('natsServer');
+  if (dir !== undefined) withFolder(dir, () => accessSync(dir, constants.W_OK));
   if (port !== undefined && !(await isFree(port))) {
     throw new ConclaveError(
       'NATS_SERVER_FAILED',
@@ -49,15 +42,6 @@ export async function onUsualPort<Server>(
   } catch (error) {
     if (await isFree(usual)) throw error;
     return start();
-  }
-}
-
-function prepareFolder(dir: string): void {
-  try {
-    makeFolder(dir);
-    accessSync(dir, constants.W_OK);
-  } catch (error) {
-    throw invalidField('dir', `must be a folder that can be written to (${codeOf(error)})`, error);
   }
 }
 

@@ -1,22 +1,19 @@
 /** A bar on the terminal while many things are waited for; nothing where nobody looks. */
 import { SingleBar } from 'cli-progress';
 
-export interface ProgressBar {
-  step(): void;
+interface Progress {
+  /** One more is done. Gives back what it is given. */
+  readonly count: <T>(done: T) => T;
   /** For who counts elsewhere: so many are done, of so many. */
   readonly show: (done: number, total: number) => void;
-  end(): void;
 }
 
-const nothing: ProgressBar = { step: () => undefined, show: () => undefined, end: () => undefined };
-
-export function progressOf(options: {
-  readonly total: number;
-  readonly isQuiet: boolean;
-  /** What is counted. */
-  readonly of?: string;
-}): ProgressBar {
-  if (options.isQuiet || !process.stderr.isTTY) return nothing;
+/** The bar is there until the work ends. `of`: what is counted. */
+export async function withProgress<T>(
+  options: { readonly total: number; readonly isQuiet: boolean; readonly of?: string },
+  work: (progress: Progress) => Promise<T>,
+): Promise<T> {
+  if (options.isQuiet || !process.stderr.isTTY) return work({ count: (done) => done, show: () => undefined });
   const bar = new SingleBar({
     stream: process.stderr,
     format: `{bar} {value}/{total} ${options.of ?? ''}`,
@@ -25,16 +22,14 @@ export function progressOf(options: {
     clearOnComplete: true,
   });
   bar.start(options.total, 0);
-  return {
-    step: () => {
+  return work({
+    count: (done) => {
       bar.increment();
+      return done;
     },
     show: (done, total) => {
       if (bar.getTotal() !== total) bar.setTotal(total);
       bar.update(done);
     },
-    end: () => {
-      bar.stop();
-    },
-  };
+  }).finally(() => bar.stop());
 }

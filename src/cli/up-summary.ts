@@ -1,35 +1,29 @@
 /** What `conclave up` says when the fleet runs: where it is, who leads, and what to try. */
+import type { HttpServer } from '../http/options.ts';
+import type { PrivateServer } from '../nats/private-server.ts';
+import type { AgentProcess } from './agent-processes.ts';
+import type { Configuration } from './config/configuration.ts';
+import { loginPaths } from './config/keys.ts';
 import { DEFAULT_PORT } from './local-server.ts';
 import { DEFAULT_HTTP_PORT } from '../http/default-port.ts';
 import { colors } from './output.ts';
 import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../sdk/defaults.ts';
 
-export interface Summary {
-  readonly document: object;
-  readonly text: string;
-}
-
 export function summaryOf(of: {
-  readonly fleet: string;
-  readonly server: {
-    readonly url: string;
-    readonly version: string;
-    readonly storeDir: string;
-    readonly pid: number;
-  };
-  readonly agents: readonly { readonly id: string; readonly pid: number }[];
+  readonly configuration: Configuration;
+  readonly server: PrivateServer;
+  readonly started: readonly AgentProcess[];
   readonly leader: { readonly id: string; readonly term: number };
-  /** Commands would log in somehow, and here they must not. */
-  readonly needsNoLogin: boolean;
-  readonly isTemporary: boolean;
-  /** Nobody asked for this port: the usual one was in use. */
-  readonly isFallback: boolean;
-  /** Address of the HTTP API; null: it is not served. */
-  readonly http: string | null;
-  /** Nobody asked for its port: the usual one was in use. */
-  readonly isHttpFallback: boolean;
-}): Summary {
-  const { fleet, server, agents, leader, needsNoLogin, isTemporary, isFallback, http, isHttpFallback } = of;
+  readonly http: HttpServer | undefined;
+}): { readonly document: object; readonly text: string } {
+  const { configuration, server, leader } = of;
+  const fleet = configuration.value('fleet');
+  const agents = of.started.map(({ id, pid }) => ({ id, pid }));
+  const http = of.http?.url ?? null;
+  const isTemporary = !configuration.isGiven('up.dir');
+  // Nobody asked for another port: the usual one was in use.
+  const isFallback = !configuration.isGiven('up.port') && server.port !== DEFAULT_PORT;
+  const isHttpFallback = !configuration.isGiven('http.port') && of.http?.port !== DEFAULT_HTTP_PORT;
   const { url, version, storeDir, pid } = server;
   const document = {
     kind: 'up',
@@ -59,9 +53,7 @@ export function summaryOf(of: {
     `${colors.bold('fleet')}        ${fleet}: ${colors.green(leader.id)} leads, term ${leader.term}`,
     '',
     'Try in another terminal:',
-    ...tries({ fleet, url, needsNoLogin, leaderPid: agents.find(({ id }) => id === leader.id)?.pid }).map(
-      (line) => `  ${line}`,
-    ),
+    ...tries(configuration, url, agents.find(({ id }) => id === leader.id)?.pid).map((line) => `  ${line}`),
     ...(http === null ? [] : curls(http).map((line) => `  ${line}`)),
     '',
     'Ctrl-C ends all of it.',
@@ -70,18 +62,19 @@ export function summaryOf(of: {
 }
 
 /** The options that a command needs to find this fleet, with a space before; empty by default. */
-export function addressWords(of: {
-  readonly servers: readonly string[];
-  readonly fleet: string;
-  readonly needsNoLogin: boolean;
-}): string {
-  const { servers, fleet, needsNoLogin } = of;
-  const isDefault = servers.length === 1 && servers[0] === DEFAULT_SERVERS;
+export function addressWords(configuration: Configuration, url: string): string {
+  const fleet = configuration.value('fleet');
+  const needsNoLogin = isElsewhere(configuration);
   return [
-    ...(isDefault && !needsNoLogin ? [] : [` --servers ${servers.join()}`]),
+    ...(url === DEFAULT_SERVERS && !needsNoLogin ? [] : [` --servers ${url}`]),
     ...(fleet === DEFAULT_FLEET ? [] : [` --fleet ${fleet}`]),
     ...(needsNoLogin ? [' --no-context --no-login'] : []),
   ].join('');
+}
+
+/** Whether other commands would go to another server, log in, or look in another domain. Here they must not. */
+function isElsewhere(configuration: Configuration): boolean {
+  return ['servers' as const, ...loginPaths].some((path) => configuration.isGiven(path));
 }
 
 function curls(http: string): string[] {
@@ -97,14 +90,9 @@ function curls(http: string): string[] {
   ];
 }
 
-function tries(of: {
-  readonly fleet: string;
-  readonly url: string;
-  readonly needsNoLogin: boolean;
-  readonly leaderPid: number | undefined;
-}): string[] {
-  const { fleet, url, needsNoLogin, leaderPid } = of;
-  const where = addressWords({ servers: [url], fleet, needsNoLogin });
+function tries(configuration: Configuration, url: string, leaderPid: number | undefined): string[] {
+  const where = addressWords(configuration, url);
+  const needsNoLogin = isElsewhere(configuration);
   const isNatsDefault = url === DEFAULT_SERVERS && !needsNoLogin;
   const nats = isNatsDefault ? 'nats' : `nats -s ${url}${needsNoLogin ? ' --no-context' : ''}`;
   return [
@@ -112,7 +100,7 @@ function tries(of: {
     `conclave submit scan --payload '{"path":"/etc"}' --wait${where}`,
     `conclave propose policy_change --data '{"threshold":0.95}' --wait${where}`,
     `${nats} sub 'conclave.>'`,
-    `${nats} req conclave.${fleet}.api.submit '{"type":"echo"}'`,
+    `${nats} req conclave.${configuration.value('fleet')}.api.submit '{"type":"echo"}'`,
     ...(leaderPid === undefined
       ? []
       : [`kill -9 ${leaderPid}   # the leader: another one takes over; then \`conclave verify${where}\``]),

@@ -4,9 +4,8 @@ import { duration } from '../../domain/duration.ts';
 import type { Command } from 'commander';
 import type { AgentFilter, AgentView } from '../../index.ts';
 import { memberStates } from '../../wire/states.ts';
-import { withFleet } from '../fleet-connection.ts';
-import { colors, printAnswer, rounded, tableOf, type Cell } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { onFleet, type Connected } from '../fleet-connection.ts';
+import { colors, rounded, tableOf, type Cell } from '../output.ts';
 import { name, oneOf } from '../values.ts';
 
 export function addAgents(program: Command): void {
@@ -15,32 +14,27 @@ export function addAgents(program: Command): void {
     .description('list agents')
     .option('--state <state>', `one of ${memberStates.join(', ')}`, oneOf('state', memberStates))
     .option('--capability <name>', 'that have it', name('capability'))
-    .action(list);
+    .action(onFleet(list));
 }
 
-async function list(options: AgentFilter, command: Command): Promise<void> {
-  const shared = sharedOptionsOf(command);
-  await withFleet(shared, async (fleet) => {
-    const { state, capability } = options;
-    const agents = await fleet.agents(given({ state, capability }));
-    const titles = [
-      'id',
-      'state',
-      'leads',
-      'score',
-      'priority',
-      'health',
-      'load',
-      'slots',
-      'done',
-      'heard',
-      'capabilities',
-      'handles',
-    ];
-    printAnswer(shared.isJson, agents, () =>
-      agents.length === 0 ? 'no agents' : tableOf(titles, byId(agents).map(rowOf)),
-    );
-  });
+async function list({ fleet, print }: Connected, options: AgentFilter): Promise<void> {
+  const { state, capability } = options;
+  const agents = await fleet.agents(given({ state, capability }));
+  const titles = [
+    'id',
+    'state',
+    'leads',
+    'score',
+    'priority',
+    'health',
+    'load',
+    'slots',
+    'done',
+    'heard',
+    'capabilities',
+    'handles',
+  ];
+  print(agents, () => (agents.length === 0 ? 'no agents' : tableOf(titles, byId(agents).map(rowOf))));
 }
 
 function byId(agents: readonly AgentView[]): AgentView[] {

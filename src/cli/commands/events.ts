@@ -1,11 +1,10 @@
 /** `conclave events`: what the fleet commits, as it happens. At most once: who must not miss anything reads the ledger. */
 import type { Command } from 'commander';
 import { eventPatternOf, type EventPattern } from '../../wire/event-kinds.ts';
-import { withFleet } from '../fleet-connection.ts';
+import { onFleet, type Connected } from '../fleet-connection.ts';
 import { isWanted, subjectOf, type EventFilter } from '../event-filter.ts';
 import { Interrupt } from '../interrupt.ts';
 import { clipped, colors, printItem, remark } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
 import { integer, list, name } from '../values.ts';
 
 interface Options {
@@ -27,29 +26,26 @@ export function addEvents(program: Command): void {
     .option('--agent <id>', 'what is about this agent or voter; may be repeated', list(name('agent')))
     .option('--count <n>', 'end after so many', integer('count', { min: 1 }))
     .addHelpText('after', help)
-    .action(follow);
+    .action(onFleet(follow));
 }
 
 async function follow(
+  { fleet, shared }: Connected,
   kinds: readonly EventPattern[],
   { count = Infinity, type = [], agent = [] }: Options,
-  command: Command,
 ): Promise<void> {
-  const shared = sharedOptionsOf(command);
   const filter: EventFilter = { kinds: kinds.length === 0 ? ['>'] : kinds, types: type, agents: agent };
-  await withFleet(shared, async (fleet) => {
-    await new Promise<void>((resolve) => {
-      let seen = 0;
-      fleet.onEvent(subjectOf(filter), (item, of, where) => {
-        if (seen >= count || !isWanted(of, item, filter)) return;
-        seen += 1;
-        printItem(shared.isJson, { kind: of, ...where, item }, () => lineOf(of, item, where.at));
-        if (seen >= count) resolve();
-      });
-      const what = filter.kinds.join(', ');
-      if (!shared.isJson) remark(`following ${what} of fleet ${shared.fleet}; Ctrl-C ends it`);
-      void new Interrupt().happened.then(resolve);
+  await new Promise<void>((resolve) => {
+    let seen = 0;
+    fleet.onEvent(subjectOf(filter), (item, of, where) => {
+      if (seen >= count || !isWanted(of, item, filter)) return;
+      seen += 1;
+      printItem(shared.isJson, { kind: of, ...where, item }, () => lineOf(of, item, where.at));
+      if (seen >= count) resolve();
     });
+    const what = filter.kinds.join(', ');
+    if (!shared.isJson) remark(`following ${what} of fleet ${shared.fleet}; Ctrl-C ends it`);
+    void new Interrupt().happened.then(resolve);
   });
 }
 

@@ -1,9 +1,8 @@
 /** `conclave explain`: why a task stands where it stands, and what keeps each agent from taking it. */
 import type { Command } from 'commander';
 import type { ExplanationView } from '../../index.ts';
-import { withFleet } from '../fleet-connection.ts';
-import { printAnswer, tableOf, type Cell } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { onFleet, type Connected } from '../fleet-connection.ts';
+import { tableOf, type Cell } from '../output.ts';
 import { text } from '../values.ts';
 
 export function addExplain(program: Command): void {
@@ -11,15 +10,12 @@ export function addExplain(program: Command): void {
     .command('explain')
     .description('say why a task waits, for each agent too, or how it goes')
     .argument('<id>', 'of the task', text('id', { min: 1, max: 63 }))
-    .action(explain);
+    .action(onFleet(explain));
 }
 
-async function explain(id: string, _options: object, command: Command): Promise<void> {
-  const shared = sharedOptionsOf(command);
-  await withFleet(shared, async (fleet) => {
-    const explanation = await fleet.explain(id);
-    printAnswer(shared.isJson, explanation, () => textOf(explanation));
-  });
+async function explain({ fleet, print }: Connected, id: string): Promise<void> {
+  const explanation = await fleet.explain(id);
+  print(explanation, () => textOf(explanation));
 }
 
 function textOf({ id, status, text, agents, agentsLeftOut }: ExplanationView): string {

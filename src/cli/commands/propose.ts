@@ -3,11 +3,10 @@ import type { Command } from 'commander';
 import { given } from '../../domain/fields.ts';
 import type { Weighting } from '../../domain/events.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { withFleet } from '../fleet-connection.ts';
-import { printAnswer, remark } from '../output.ts';
+import { onFleet, type Connected } from '../fleet-connection.ts';
+import { remark } from '../output.ts';
 import { addPeopleOptions, peopleOf, type PeopleOptions } from '../people-options.ts';
 import { proposalText } from '../proposal-text.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
 import { decimal, json, list, milliseconds, name, oneOf, text } from '../values.ts';
 
 interface Options extends PeopleOptions {
@@ -53,26 +52,23 @@ export function addPropose(program: Command): void {
       'after',
       '\nThe --timeout of every command (how long to go on trying) stands before the word propose here.',
     )
-    .action(propose);
+    .action(onFleet(propose));
 }
 
-async function propose(type: string, options: Options, command: Command): Promise<void> {
-  const shared = sharedOptionsOf(command);
+async function propose({ fleet, shared, print }: Connected, type: string, options: Options): Promise<void> {
   const { description, data, quorum, timeout, weighting, voter, proposer, wait = false } = options;
   const input = {
     type,
     ...given({ description, data, quorum, timeoutMs: timeout, weighting, voters: voter, proposer }),
     ...peopleOf(options),
   };
-  await withFleet(shared, async (fleet) => {
-    const id = await fleet.openProposal(input);
-    if (!wait) {
-      printAnswer(shared.isJson, { id }, () => id);
-      return;
-    }
-    if (!shared.isJson) remark(`proposal ${id} is open`);
-    const result = await fleet.decision(id);
-    if (!result.approved) process.exitCode = exitCodes.failed;
-    printAnswer(shared.isJson, result, () => proposalText(result.proposal));
-  });
+  const id = await fleet.openProposal(input);
+  if (!wait) {
+    print({ id }, () => id);
+    return;
+  }
+  if (!shared.isJson) remark(`proposal ${id} is open`);
+  const result = await fleet.decision(id);
+  if (!result.approved) process.exitCode = exitCodes.failed;
+  print(result, () => proposalText(result.proposal));
 }

@@ -9,7 +9,7 @@ import { isAbout, type Subject } from '../event-subject.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { colors, factsOf, printAnswer, printItem, remark } from '../output.ts';
-import { progressOf } from '../progress.ts';
+import { withProgress } from '../progress.ts';
 import { proposalText } from '../proposal-text.ts';
 import { sharedOptionsOf, type SharedOptions } from '../shared-options.ts';
 import { integer, name, text } from '../values.ts';
@@ -96,14 +96,10 @@ async function showState(
   subject: Subject | null,
 ): Promise<void> {
   const { replayLedger } = await import('../../sdk/replay.ts');
-  const progress = progressOf({ total: 1, isQuiet: shared.isJson });
-  let replayed: Replayed;
-  try {
-    const options = { ...(await connectOptionsOf(shared, 'replay')), ...given(moment) };
-    replayed = await replayLedger({ ...options, onProgress: progress.show });
-  } finally {
-    progress.end();
-  }
+  const options = { ...(await connectOptionsOf(shared, 'replay')), ...given(moment) };
+  const replayed = await withProgress({ total: 1, isQuiet: shared.isJson }, ({ show }) =>
+    replayLedger({ ...options, onProgress: show }),
+  );
   const { sequence, term, at, problems } = replayed;
   const shown = shownOf(replayed, subject);
   if (problems.length > 0) process.exitCode = exitCodes.failed;
@@ -162,31 +158,21 @@ function agentText(agent: AgentView): string {
 async function showEntries(shared: SharedOptions, span: Span, subject: Subject | null): Promise<void> {
   const { readEntries } = await import('../../sdk/replay.ts');
   const options = { ...(await connectOptionsOf(shared, 'replay')), ...span };
-  await readEntries({
-    ...options,
-    onEntry: (entry, sequence) => {
-      printEntry(shared.isJson, { entry, sequence }, subject);
-    },
-  });
-}
-
-function printEntry(
-  isJson: boolean,
-  { entry, sequence }: { readonly entry: Entry; readonly sequence: number },
-  subject: Subject | null,
-): void {
-  const events =
-    subject === null ? entry.events : entry.events.filter((each) => isAbout(each, entry, subject));
-  if (subject !== null && events.length === 0) return;
-  const { term, leader, at } = entry;
-  printItem(isJson, { sequence, term, leader, at, events }, () => {
-    const head = colors.dim(`${sequence} ${timeOf(at)} term ${term} ${leader}`);
-    // A leader that proves that it leads appends an entry without events.
-    if (events.length === 0) return `${head} –`;
-    const wordsOf = (event: LedgerEvent): string =>
-      sentenceOf(lineOf(event, { entry, sequence }, namesUnknown));
-    return events.map((event) => `${head} ${wordsOf(event)}`).join('\n');
-  });
+  const onEntry = (entry: Entry, sequence: number): void => {
+    const events =
+      subject === null ? entry.events : entry.events.filter((each) => isAbout(each, entry, subject));
+    if (subject !== null && events.length === 0) return;
+    const { term, leader, at } = entry;
+    printItem(shared.isJson, { sequence, term, leader, at, events }, () => {
+      const head = colors.dim(`${sequence} ${timeOf(at)} term ${term} ${leader}`);
+      // A leader that proves that it leads appends an entry without events.
+      if (events.length === 0) return `${head} –`;
+      const wordsOf = (event: LedgerEvent): string =>
+        sentenceOf(lineOf(event, { entry, sequence }, namesUnknown));
+      return events.map((event) => `${head} ${wordsOf(event)}`).join('\n');
+    });
+  };
+  await readEntries({ ...options, onEntry });
 }
 
 function timeOf(ms: number): string {

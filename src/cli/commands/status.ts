@@ -3,30 +3,29 @@ import { duration } from '../../domain/duration.ts';
 import type { Command } from 'commander';
 import type { StatusView, TermView } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { withFleet } from '../fleet-connection.ts';
-import { colors, countsOf, factsOf, printAnswer, rounded, tableOf, type Cell } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { onFleet, type Connected } from '../fleet-connection.ts';
+import { colors, countsOf, factsOf, rounded, tableOf, type Cell } from '../output.ts';
 
 export function addStatus(program: Command): void {
   program
     .command('status')
     .description('health, leader, term, agents, tasks, proposals, recoveries')
     .option('--terms', 'who led when, too: the latest 100 terms')
-    .action(status);
+    .action(onFleet(status));
 }
 
-async function status(options: { readonly terms?: true }, command: Command): Promise<void> {
-  const shared = sharedOptionsOf(command);
-  await withFleet(shared, async (fleet) => {
-    const view = await fleet.status({ timeoutMs: shared.timeoutMs });
-    if (!view.hasLeader) process.exitCode = exitCodes.failed;
-    if (options.terms !== true) {
-      printAnswer(shared.isJson, view, () => statusText(view));
-      return;
-    }
-    const { terms } = await fleet.election();
-    printAnswer(shared.isJson, { ...view, terms }, () => `${statusText(view)}\n\n${termsText(terms)}`);
-  });
+async function status(
+  { fleet, shared, print }: Connected,
+  options: { readonly terms?: true },
+): Promise<void> {
+  const view = await fleet.status({ timeoutMs: shared.timeoutMs });
+  if (!view.hasLeader) process.exitCode = exitCodes.failed;
+  if (options.terms !== true) {
+    print(view, () => statusText(view));
+    return;
+  }
+  const { terms } = await fleet.election();
+  print({ ...view, terms }, () => `${statusText(view)}\n\n${termsText(terms)}`);
 }
 
 function termsText(terms: readonly TermView[]): string {

@@ -7,10 +7,9 @@ import { invalidField } from '../../domain/errors.ts';
 import type { Fleet, OutcomeView, TaskHandle, TaskInput } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { withFleet } from '../fleet-connection.ts';
-import { countsOf, printAnswer, remark, tableOf } from '../output.ts';
+import { countsOf, remark, tableOf } from '../output.ts';
 import { addPeopleOptions, peopleOf, type PeopleOptions } from '../people-options.ts';
-import { progressOf } from '../progress.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { withProgress } from '../progress.ts';
 import { integer, json, list, milliseconds, name, text } from '../values.ts';
 
 interface Options extends PeopleOptions {
@@ -71,18 +70,17 @@ export function addSubmit(program: Command): void {
 }
 
 async function submit(type: string, options: Options, command: Command): Promise<void> {
-  const shared = sharedOptionsOf(command);
   const { count, wait = false } = options;
   if (options.key !== undefined && count > 1)
     throw invalidField('key', 'must not be given with --count: it names one task');
-  await withFleet(shared, async (fleet) => {
+  await withFleet(command, async ({ fleet, shared, print }) => {
     const start = performance.now();
     const handles = await submitAll(fleet, taskOf(type, options), count);
     const ids = handles.map(({ id }) => id);
     const [first = ''] = ids;
     if (!wait) {
       const document = count === 1 ? { id: first } : { ids };
-      printAnswer(shared.isJson, document, () => (count === 1 ? first : ids.join('\n')));
+      print(document, () => (count === 1 ? first : ids.join('\n')));
       return;
     }
     if (count === 1 && !shared.isJson) remark(`task ${first} submitted`);
@@ -93,7 +91,7 @@ async function submit(type: string, options: Options, command: Command): Promise
     );
     if (outcomes.some(({ status }) => status !== 'completed')) process.exitCode = exitCodes.failed;
     const document = count === 1 ? outcomes[0] : { outcomes };
-    printAnswer(shared.isJson, document, () => summaryOf(outcomes, performance.now() - start));
+    print(document, () => summaryOf(outcomes, performance.now() - start));
   });
 }
 
@@ -139,19 +137,10 @@ async function submitAll(fleet: Fleet, task: TaskInput, count: number): Promise<
   return handles;
 }
 
-async function outcomesOf(handles: readonly TaskHandle[], isQuiet: boolean): Promise<OutcomeView[]> {
-  const progress = progressOf({ total: handles.length, isQuiet });
-  try {
-    return await Promise.all(
-      handles.map(async (handle) => {
-        const outcome = await handle.outcome();
-        progress.step();
-        return outcome;
-      }),
-    );
-  } finally {
-    progress.end();
-  }
+function outcomesOf(handles: readonly TaskHandle[], isQuiet: boolean): Promise<OutcomeView[]> {
+  return withProgress({ total: handles.length, isQuiet }, ({ count }) =>
+    Promise.all(handles.map((handle) => handle.outcome().then(count))),
+  );
 }
 
 function summaryOf(outcomes: readonly OutcomeView[], tookMs: number): string {

@@ -6,20 +6,8 @@ import type { ErrorCause } from '../../domain/events.ts';
 import { errorText } from '../../domain/error-text.ts';
 import type { TaskFilter, TaskView } from '../../index.ts';
 import { taskStatuses } from '../../wire/states.ts';
-import { withFleet } from '../fleet-connection.ts';
-import {
-  ago,
-  brief,
-  clipped,
-  countsOf,
-  factsOf,
-  onward,
-  percent,
-  printAnswer,
-  tableOf,
-  type Cell,
-} from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { onFleet, type Connected } from '../fleet-connection.ts';
+import { ago, brief, clipped, countsOf, factsOf, onward, percent, tableOf, type Cell } from '../output.ts';
 import { integer, name, oneOf, text } from '../values.ts';
 
 interface Options extends TaskFilter {
@@ -45,7 +33,7 @@ export function addTasks(program: Command): void {
     .option('--cursor <cursor>', 'go on from a page before', text('cursor', { min: 1, max: 64 }))
     .option('--skip <n>', 'leave out the first ones', integer('skip', { min: 0 }))
     .option('--limit <n>', 'at most so many (default: 50)', integer('limit', { min: 1, max: 500 }))
-    .action(list);
+    .action(onFleet(list));
 }
 
 export function addTask(program: Command): void {
@@ -53,22 +41,19 @@ export function addTask(program: Command): void {
     .command('task')
     .description('show a task with its attempts')
     .argument('<id>', 'of the task', text('id', { min: 1, max: 63 }))
-    .action(show);
+    .action(onFleet(show));
 }
 
-async function list(options: Options, command: Command): Promise<void> {
-  const shared = sharedOptionsOf(command);
-  await withFleet(shared, async (fleet) => {
-    const { status, type, agent, capability, text, newest, cursor, skip, limit } = options;
-    const order = newest === true ? ('newest' as const) : undefined;
-    const filter = given({ status, type, agent, capability, text, order, cursor, skip, limit });
-    const page = await fleet.tasks(filter);
-    const titles = ['id', 'type', 'status', 'priority', 'agent', 'attempt', 'submitted', 'result'];
-    printAnswer(shared.isJson, page, () => {
-      const shown = `${page.tasks.length} of ${page.total ?? 'an unknown number'} shown`;
-      const footer = `${shown}; all tasks: ${countsOf(page.byStatus)}${onward(page.next)}`;
-      return page.tasks.length === 0 ? footer : `${tableOf(titles, page.tasks.map(rowOf))}\n\n${footer}`;
-    });
+async function list({ fleet, print }: Connected, options: Options): Promise<void> {
+  const { status, type, agent, capability, text, newest, cursor, skip, limit } = options;
+  const order = newest === true ? ('newest' as const) : undefined;
+  const filter = given({ status, type, agent, capability, text, order, cursor, skip, limit });
+  const page = await fleet.tasks(filter);
+  const titles = ['id', 'type', 'status', 'priority', 'agent', 'attempt', 'submitted', 'result'];
+  print(page, () => {
+    const shown = `${page.tasks.length} of ${page.total ?? 'an unknown number'} shown`;
+    const footer = `${shown}; all tasks: ${countsOf(page.byStatus)}${onward(page.next)}`;
+    return page.tasks.length === 0 ? footer : `${tableOf(titles, page.tasks.map(rowOf))}\n\n${footer}`;
   });
 }
 
@@ -78,12 +63,9 @@ function rowOf(task: TaskView): Cell[] {
   return [id, type, status, priority, agent, attempt, ago(submittedAt), outcome];
 }
 
-async function show(id: string, _options: object, command: Command): Promise<void> {
-  const shared = sharedOptionsOf(command);
-  await withFleet(shared, async (fleet) => {
-    const task = await fleet.task(id);
-    printAnswer(shared.isJson, task, () => taskText(task));
-  });
+async function show({ fleet, print }: Connected, id: string): Promise<void> {
+  const task = await fleet.task(id);
+  print(task, () => taskText(task));
 }
 
 /** `now`: of which moment it is told. */

@@ -1,10 +1,6 @@
 /** `conclave up`: a whole fleet on this machine — a private nats-server and agents — until Ctrl-C. */
 import type { Command } from 'commander';
-import { given } from '../../domain/fields.ts';
-import type { LocalFleetOptions } from '../local-fleet.ts';
 import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
-import type { Configuration } from '../config/configuration.ts';
-import { loginPaths } from '../config/keys.ts';
 import { addKeyOptions, configurationFor, configurationWords, sharedOptionsOf } from '../shared-options.ts';
 
 interface Options {
@@ -35,27 +31,11 @@ export function addUp(program: Command): void {
 
 async function up({ http }: Options, command: Command): Promise<void> {
   const { runLocalFleet } = await import('../local-fleet.ts');
-  const configuration = configurationFor(command);
-  const options: LocalFleetOptions = {
-    agents: configuration.value('up.agents'),
+  await runLocalFleet({
+    configuration: configurationFor(command),
     // The server is its own, and asks nobody who they are.
     shared: { ...sharedOptionsOf(command), login: {} },
-    needsNoLogin: isElsewhere(configuration),
     words: configurationWords(command),
-    settings: configuration.settings,
     hasHttp: http !== false,
-    ...given({
-      port: configuration.value('up.port'),
-      dir: configuration.value('up.dir'),
-      binary: configuration.value('natsServer'),
-      httpPort: configuration.given('http.port'),
-      requestsPerSecond: configuration.given('http.requestsPerSecond'),
-    }),
-  };
-  await runLocalFleet(options);
-}
-
-/** Whether other commands would go to another server, log in, or look in another domain. */
-function isElsewhere(configuration: Configuration): boolean {
-  return ['servers' as const, ...loginPaths].some((path) => configuration.isGiven(path));
+  });
 }

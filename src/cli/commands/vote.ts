@@ -2,9 +2,7 @@
 import type { Command } from 'commander';
 import { given } from '../../domain/fields.ts';
 import type { Decision } from '../../domain/events.ts';
-import { withFleet } from '../fleet-connection.ts';
-import { printAnswer } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { onFleet, type Connected } from '../fleet-connection.ts';
 import { name, oneOf, text } from '../values.ts';
 
 const decisions = ['approve', 'reject', 'abstain'] as const;
@@ -26,18 +24,16 @@ export function addVote(program: Command): void {
       name('as'),
     )
     .option('--reason <text>', 'kept with the ballot', text('reason', { max: 1_024 }))
-    .action(vote);
+    .action(onFleet(vote));
 }
 
-async function vote(proposal: string, decision: Decision, options: Options, command: Command): Promise<void> {
-  const shared = sharedOptionsOf(command);
+async function vote(
+  { fleet, print }: Connected,
+  proposal: string,
+  decision: Decision,
+  options: Options,
+): Promise<void> {
   const { as: person, reason } = options;
-  await withFleet(shared, async (fleet) => {
-    await fleet.vote({ proposal, person, decision, ...given({ reason }) });
-    printAnswer(
-      shared.isJson,
-      { proposal, voter: person, decision },
-      () => `${person} votes ${decision} on ${proposal}`,
-    );
-  });
+  await fleet.vote({ proposal, person, decision, ...given({ reason }) });
+  print({ proposal, voter: person, decision }, () => `${person} votes ${decision} on ${proposal}`);
 }

@@ -1,13 +1,14 @@
-/** `cancel` and `retry` of many tasks: which are meant, how many there are, and the question before anything is changed. */
+/** `conclave cancel` and `conclave retry`: one task, or many. Many are counted first, and changed after a question. */
 import type { Command } from 'commander';
 import { createInterface } from 'node:readline/promises';
-import { given } from '../domain/fields.ts';
-import type { BulkChange } from '../domain/decide-bulk.ts';
-import { invalidField } from '../domain/errors.ts';
-import type { BulkOptions, BulkResult, Fleet, TaskSelection } from '../index.ts';
-import { taskStatuses } from '../wire/states.ts';
-import { printAnswer, remark } from './output.ts';
-import { integer, name, oneOf, text } from './values.ts';
+import { given } from '../../domain/fields.ts';
+import type { BulkChange } from '../../domain/decide-bulk.ts';
+import { invalidField } from '../../domain/errors.ts';
+import type { BulkOptions, BulkResult, TaskSelection } from '../../index.ts';
+import { taskStatuses } from '../../wire/states.ts';
+import { withFleet, type Connected } from '../fleet-connection.ts';
+import { remark } from '../output.ts';
+import { integer, name, oneOf, text } from '../values.ts';
 
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;
@@ -17,8 +18,32 @@ interface Options extends Omit<TaskSelection, 'ids'> {
 
 const filters = ['status', 'type', 'agent', 'capability', 'text', 'code', 'all'] as const;
 
-export function addManyOptions(command: Command): void {
-  command
+/** A waiting task is cancelled at once; a running one when its handler has stopped. */
+export function addCancel(program: Command): void {
+  addChange(program, 'cancel', 'cancel a task, or many', async ({ fleet, print }, id) => {
+    const status = await fleet.cancel(id);
+    const how = status === 'cancelled' ? 'cancelled' : 'being cancelled: its handler was told to stop';
+    print({ id, status }, () => `task ${id} is ${how}`);
+  });
+}
+
+/** A failed task gets its retries anew. */
+export function addRetry(program: Command): void {
+  addChange(program, 'retry', 'try a failed task again, or many', async ({ fleet, print }, id) => {
+    await fleet.retry(id);
+    print({ id }, () => `task ${id} is tried again`);
+  });
+}
+
+function addChange(
+  program: Command,
+  change: BulkChange,
+  description: string,
+  changeOne: (connected: Connected, id: string) => Promise<void>,
+): void {
+  program
+    .command(change)
+    .description(description)
     .argument('[id]', 'of one task', text('id', { min: 1, max: 63 }))
     .option('--status <status>', 'all that stand there', oneOf('status', taskStatuses))
     .option('--type <type>', 'all of this type', name('type'))
@@ -29,11 +54,17 @@ export function addManyOptions(command: Command): void {
     .option('--all', 'every task')
     .option('--before <sequence>', 'none that an entry after this one changed', integer('before', { min: 0 }))
     .option('--dry-run', 'only say how many')
-    .option('--yes', 'do not ask');
+    .option('--yes', 'do not ask')
+    .action(async (id: string | undefined, options: Options, command: Command) => {
+      checkChoice(id, options);
+      await withFleet(command, (connected) =>
+        id === undefined ? changeMany(connected, change, options) : changeOne(connected, id),
+      );
+    });
 }
 
 /** One is named, or many are said by a filter, before anybody is asked. Throws `INVALID`. */
-export function checkChoice(id: string | undefined, options: object): void {
+function checkChoice(id: string | undefined, options: object): void {
   const first = [...filters, 'before', 'dryRun'].find((key) => key in options);
   if (id !== undefined && first !== undefined)
     throw invalidField(first, 'is for many tasks, and does not go with the id of one');
@@ -41,12 +72,8 @@ export function checkChoice(id: string | undefined, options: object): void {
     throw invalidField('id', 'is missing; for many tasks say which, as with --status, or --all');
 }
 
-export async function changeMany(
-  fleet: Fleet,
-  change: BulkChange,
-  { isJson, options }: { readonly isJson: boolean; readonly options: object },
-): Promise<void> {
-  const { yes, dryRun, before: since, ...rest } = options as Options;
+async function changeMany({ fleet, print }: Connected, change: BulkChange, options: Options): Promise<void> {
+  const { yes, dryRun, before: since, ...rest } = options;
   const selection: TaskSelection = given(
     Object.fromEntries(filters.map((filter) => [filter, rest[filter]])) as TaskSelection,
   );
@@ -54,7 +81,7 @@ export async function changeMany(
     change === 'cancel' ? fleet.cancelMany(selection, how) : fleet.retryMany(selection, how);
   const found = await act({ dryRun: true, ...given({ before: since }) });
   if (dryRun === true) {
-    printAnswer(isJson, found, () => `${tasksOf(found.count)}, as of entry ${found.before}`);
+    print(found, () => `${tasksOf(found.count)}, as of entry ${found.before}`);
     return;
   }
   if (found.count > 0 && yes !== true && !(await isConfirmed(`${tasksOf(found.count)}: ${change}?`))) {
@@ -63,7 +90,7 @@ export async function changeMany(
   }
   const done = found.count === 0 ? found : await act({ before: found.before });
   const past = change === 'cancel' ? 'cancelled, or told to stop' : 'tried again';
-  printAnswer(isJson, done, () => `${tasksOf(done.count)} ${past}`);
+  print(done, () => `${tasksOf(done.count)} ${past}`);
 }
 
 function tasksOf(count: number): string {
