@@ -129,7 +129,7 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): Told {
   }
   const agent = agentOf(event, task);
   // The task's type takes the place of the event's, which is the kind.
-  const item = Object.assign({}, event, agent === null ? { type } : { type, agent });
+  const item = Object.assign({}, event as object, agent === null ? { type } : { type, agent });
   return { kind, item, agent, type };
 }
 
