@@ -25,6 +25,7 @@ import type { VoteHandler } from './agent/ballots.ts';
 import { openDiscovery } from './agent/discovery.ts';
 import type { Condition, Standing } from './agent/heartbeat.ts';
 import { Worker } from './agent/worker.ts';
+import type { AgentSurroundings } from './messaging/surroundings.ts';
 
 /** Every chart that a node runs; a test may take an edge out of one. */
 export interface NodeCharts extends Machines {
@@ -60,9 +61,7 @@ export interface NodeOptions {
 }
 
 /** What the agent and the elector of one process have in common. */
-interface Shared extends NodeOptions {
-  readonly incarnation: Incarnation;
-  readonly rejections: Rejections;
+interface Shared extends NodeOptions, Ports, AgentSurroundings {
   readonly inspector: Inspector;
   /** Somebody who leads, or led, spoke of this term. */
   readonly onTerm: (term: number) => void;
@@ -101,12 +100,10 @@ export class FleetNode {
     this.incarnation = incarnation;
     this.#profile = profile;
     const rejections = new Rejections(ports.clock, log);
-    const inspector = new Inspector({ ...options, ...ports, incarnation, rejections });
-    this.#inspector = inspector;
+    const surroundings = { ...options, ...ports, incarnation, rejections };
+    this.#inspector = new Inspector(surroundings);
     this.#orderWatch = new OrderWatch({
-      ...options,
-      ...ports,
-      rejections,
+      ...surroundings,
       term: () => this.#term,
       // Their term is not taken for known: anybody who may lead can say any, and what came of it would last.
       onOrders: (orders, from) => {
@@ -116,16 +113,14 @@ export class FleetNode {
       },
     });
     const shared: Shared = {
-      ...options,
-      incarnation,
-      rejections,
-      inspector,
+      ...surroundings,
+      inspector: this.#inspector,
       onTerm: (term) => {
         this.#term = Math.max(this.#term, term);
       },
     };
     const presumedMs = (): number => this.worker.heartbeatTimer.toldMs;
-    this.#roster = profile.electable ? new Roster({ ...shared, ...ports, presumedMs }) : null;
+    this.#roster = profile.electable ? new Roster({ ...shared, presumedMs }) : null;
     this.elector = this.#roster === null ? null : this.#createElector(shared, this.#roster);
     this.worker = this.#createWorker(shared);
     this.#bus = ports.bus.onStatus((status) => {

@@ -1,11 +1,10 @@
 /** Hears what the leader tells everybody. What is no event of its subject is counted and skipped. */
 import { problem } from '../domain/errors.ts';
-import type { Bus, Subscription } from '../ports.ts';
-import type { Rejections } from '../runtime/messaging/rejections.ts';
+import type { Subscription } from '../ports.ts';
 import { DEPTH_FORWARDED_MAX } from '../wire/codec.ts';
 import { doorFor } from '../wire/door.ts';
 import { EventMessageSchema, type EventMessage } from '../wire/messages.ts';
-import type { Subjects } from '../wire/subjects.ts';
+import type { Surroundings } from '../runtime/messaging/surroundings.ts';
 
 /** What an event tells, as docs/reference/wire.md lists it for each kind. */
 export type Item = Record<string, unknown>;
@@ -22,11 +21,10 @@ const door = doorFor(EventMessageSchema, DEPTH_FORWARDED_MAX);
 
 /** `kind` may be a pattern: `task.*`, `>`. */
 export function hearEvents(
-  ear: { readonly bus: Bus; readonly subjects: Subjects; readonly rejections: Rejections },
+  { bus, subjects, rejections }: Omit<Surroundings, 'clock'>,
   kind: string,
   onEvent: (event: EventMessage) => void,
 ): Subscription {
-  const { bus, subjects, rejections } = ear;
   return bus.subscribe(subjects.event(kind), ({ subject, data, headers }) => {
     const admitted = door.admit(data, headers);
     if (admitted.kind === 'bad') rejections.count(subject, admitted.problem);

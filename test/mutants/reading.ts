@@ -97,7 +97,7 @@ export const reading: readonly Mutant[] = [
     breaksAlso: [11],
     breaks: 'all ledgers have the same name: one that was made anew is taken for the old one',
     file: 'src/runtime/election/coordinator.ts',
-    find: "genesis: state.genesis === '' ? ports.random.id() : state.genesis,",
+    find: "genesis: state.genesis === '' ? random.id() : state.genesis,",
     replace: "genesis: 'genesis',",
     tests: of('simulation/claims', 'a ledger that is made anew begins under another name'),
   },

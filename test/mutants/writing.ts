@@ -27,7 +27,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/election/coordinator.ts',
     find: 'this.#appender.write(data, slot, (outcome: WriteOutcome) => {',
     replace: `this.#options.replica.receive(slot, data);
-    this.#options.ports.clock.setTimeout(() => this.#actor.send({ type: 'append.committed' }), 0);
+    clock.setTimeout(() => this.#actor.send({ type: 'append.committed' }), 0);
     this.#appender.write(data, slot, (outcome: WriteOutcome) => {`,
     tests: seeds,
   },
@@ -52,9 +52,9 @@ export const writing: readonly Mutant[] = [
       if (state.term > term && state.leader?.id === id) {
         this.#appender.abandon();
         this.#actor.send({ type: 'append.committed' });
-      } else if (this.isClaiming) ports.clock.setTimeout(read, 10);
+      } else if (this.isClaiming) clock.setTimeout(read, 10);
     };
-    ports.clock.setTimeout(read, 10);
+    clock.setTimeout(read, 10);
     const slot = state.sequence + 1;`,
     tests: of(
       'simulation/claims',
@@ -111,7 +111,7 @@ export const writing: readonly Mutant[] = [
     rule: '3.1',
     breaks: 'a term-start does not say how long it took',
     file: 'src/runtime/election/coordinator.ts',
-    find: 'const durationMs = Math.round(ports.clock.now() - claim.since);',
+    find: 'const durationMs = Math.round(clock.now() - claim.since);',
     replace: 'const durationMs = 0;',
     tests: of(
       'simulation/elections',

@@ -453,6 +453,7 @@ test('a candidacy of a term that is over is not heard', () => {
     ...parts,
     id: agent('b'),
     incarnation: life('b-1'),
+    log: silentLog,
     score: () => 1,
     onCandidacy: ({ id }) => heard.push(id),
     onAnswer: none,

@@ -28,7 +28,6 @@ function stage({ knowsTheTime = true } = {}) {
   if (knowsTheTime) ledgerTime.take();
   const candidacy = new Candidacy({
     clock,
-    settings: fleet.settings,
     id: agent('b'),
     incarnation: life('b-1'),
     roster,

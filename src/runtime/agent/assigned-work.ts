@@ -2,31 +2,22 @@
  * What a leader has given an agent to do: attempts to run, their reports on the way back, and votes. Once the agent leaves, new
  * assignments are turned away.
  */
-import type { AgentId, Incarnation, TaskId } from '../../domain/ids.ts';
+import type { TaskId } from '../../domain/ids.ts';
 import type { Settings } from '../../domain/settings.ts';
 import { attemptKey } from '../../domain/state.ts';
-import type { Ports } from '../../ports.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
-import type { Log } from '../messaging/log.ts';
-import type { Rejections } from '../messaging/rejections.ts';
 import { Attempts, type Handler } from './attempts.ts';
 import { Ballots, type VoteHandler } from './ballots.ts';
 import type { Standing } from './heartbeat.ts';
 import { ReportOutbox } from './report-outbox.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
 /** What the agent brings along. */
-export interface WorkOptions {
-  readonly ports: Ports;
-  readonly subjects: Subjects;
+export interface WorkOptions extends AgentSurroundings {
   readonly settings: Settings;
-  readonly id: AgentId;
-  readonly incarnation: Incarnation;
   readonly handlers: Readonly<Record<string, Handler>>;
   readonly vote: VoteHandler | null;
-  readonly rejections: Rejections;
-  readonly log: Log;
   readonly standing: () => Standing;
   readonly onTerm: (term: number) => void;
   /** How many attempts have ended since this process began: counted here, shown by the node. */
@@ -54,10 +45,9 @@ export class AssignedWork {
 
   constructor(options: AssignedWorkOptions) {
     this.#options = options;
-    const { ports, subjects, settings, id, standing, onChanged } = options;
+    const { subjects, settings, id, standing, onChanged } = options;
     this.#reportOutbox = new ReportOutbox({
       ...options,
-      ...ports,
       subject: subjects.agent('report', id),
       onStale: (report) => {
         this.attempts.abort(report.id, report.attempt, 'not assigned to this agent any more');
@@ -69,7 +59,6 @@ export class AssignedWork {
     });
     this.attempts = new Attempts({
       ...options,
-      ...ports,
       resultBytesMax: settings.payloadBytesMax,
       report: (report) => {
         if (report.kind === 'completed' || report.kind === 'failed') options.ended[report.kind] += 1;
@@ -78,7 +67,7 @@ export class AssignedWork {
       // What a leader tells itself is lost with it, unless it is in the ledger.
       recordMs: () => (standing().isLeading ? RESEND_MS : null),
     });
-    this.#ballots = new Ballots({ ...options, ...ports, subject: subjects.agent('ballot', id) });
+    this.#ballots = new Ballots({ ...options, subject: subjects.agent('ballot', id) });
   }
 
   /** Reports that the leader has not answered. */

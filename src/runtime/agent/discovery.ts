@@ -9,10 +9,9 @@ import { mayAnswer } from '../messaging/respond.ts';
 import type { WorkOptions } from './assigned-work.ts';
 import type { Standing } from './heartbeat.ts';
 import type { Worker } from './worker.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-type Shared = 'ports' | 'subjects' | 'rejections' | 'id' | 'incarnation' | 'standing' | 'ended';
-
-export interface DiscoveryOptions extends Pick<WorkOptions, Shared> {
+export interface DiscoveryOptions extends AgentSurroundings, Pick<WorkOptions, 'standing' | 'ended'> {
   /** The package's. */
   readonly version: string;
   readonly term: () => number;
@@ -25,34 +24,31 @@ const PROTOCOL = '1';
 const json = { 'Content-Type': contentTypes.json };
 
 export function openDiscovery(options: DiscoveryOptions): Subscription {
-  const { ports, subjects, rejections, id, incarnation, version, standing, term, worker, ended } = options;
+  const { subjects, rejections, id, incarnation, version, standing, term, worker, ended } = options;
   const { fleet } = subjects;
-  return openMicroService(
-    { ...ports, subjects, rejections },
-    {
-      name: subjects.services.agents,
-      id,
-      version,
-      description: `${id} is an agent of fleet ${fleet}`,
-      metadata: { fleet, agent: id, incarnation, language: 'javascript', protocol: PROTOCOL },
-      endpoints: [
-        {
-          name: 'status',
-          subject: subjects.status(id),
-          handle: (message) => {
-            if (mayAnswer(message, null, options)) message.respond(worker.lastBeat, json);
-          },
+  return openMicroService(options, {
+    name: subjects.services.agents,
+    id,
+    version,
+    description: `${id} is an agent of fleet ${fleet}`,
+    metadata: { fleet, agent: id, incarnation, language: 'javascript', protocol: PROTOCOL },
+    endpoints: [
+      {
+        name: 'status',
+        subject: subjects.status(id),
+        handle: (message) => {
+          if (mayAnswer(message, null, options)) message.respond(worker.lastBeat, json);
         },
-      ],
-      figures: () => ({
-        role: roleOf(standing()),
-        term: term(),
-        running: worker.attempts.count,
-        ...ended,
-        refused: rejections.total,
-      }),
-    },
-  );
+      },
+    ],
+    figures: () => ({
+      role: roleOf(standing()),
+      term: term(),
+      running: worker.attempts.count,
+      ...ended,
+      refused: rejections.total,
+    }),
+  });
 }
 
 function roleOf({ isLeading, isStandby }: Standing): string {

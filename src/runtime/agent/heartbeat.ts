@@ -1,9 +1,9 @@
 /** What an agent says of itself in a heartbeat: of its profile, its condition, and what its process is beside an agent. */
 import type { Profile } from '../../domain/events.ts';
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
-import type { Bus } from '../../ports.ts';
+import type { AgentId } from '../../domain/ids.ts';
 import type { Heartbeat } from '../../wire/messages.ts';
 import type { AppendFigures } from '../ledger/append-times.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
 /** What the agent says of itself beyond its profile. */
 export interface Condition {
@@ -23,8 +23,7 @@ export interface Standing {
 }
 
 /** Whom a heartbeat is about. */
-export interface HeartbeatSource {
-  readonly incarnation: Incarnation;
+export interface HeartbeatSource extends AgentSurroundings {
   readonly profile: () => Profile;
   readonly condition: Condition;
   /** What this process is beside an agent: asked by probes. */
@@ -45,12 +44,9 @@ type Present = Required<
 const DEAF_TOLD_MAX = 256;
 const TROUBLE_CHARS_MAX = 512;
 
-export function heartbeatOf(
-  source: HeartbeatSource,
-  { serverId }: Pick<Bus, 'serverId'>,
-  now: Present,
-): Heartbeat {
+export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const { incarnation, profile, condition, standing, term } = source;
+  const { serverId } = source.bus;
   const { electable, priority } = profile();
   const { isStandby, ledgerAt, trouble } = standing();
   const appends = source.appends();

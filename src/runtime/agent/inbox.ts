@@ -5,23 +5,14 @@
  * It listens while the agent asks to be let in, so that the first work finds it, and is silent until then: another process may
  * hold the id, and be asked whether it is there.
  */
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
-import type { Bus, Incoming, Subscription } from '../../ports.ts';
+import type { Incoming, Subscription } from '../../ports.ts';
 import { DEPTH_FORWARDED_MAX } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import { InboxSchema, type InboxReply, type WorkMessage } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
-import type { Log } from '../messaging/log.ts';
-import type { Rejections } from '../messaging/rejections.ts';
 import { answer, mayAnswer } from '../messaging/respond.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-export interface InboxOptions {
-  readonly bus: Bus;
-  readonly subjects: Subjects;
-  readonly id: AgentId;
-  readonly incarnation: Incarnation;
-  readonly rejections: Rejections;
-  readonly log: Log;
+export interface InboxOptions extends AgentSurroundings {
   readonly standing: () => Pick<InboxReply, 'isLeading' | 'sequence'>;
   /** Highest term that this process has heard of. */
   readonly term: () => number;

@@ -4,19 +4,13 @@
  */
 import { problem, type Problem } from '../../domain/errors.ts';
 import { ledgerTrouble } from '../../domain/health.ts';
-import type { Clock, RequestOutcome, TimerHandle } from '../../ports.ts';
-import type { Log } from '../messaging/log.ts';
+import type { RequestOutcome, TimerHandle } from '../../ports.ts';
+import type { HeartbeatSource } from './heartbeat.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-export interface JoinWaitOptions {
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly fleet: string;
-  /** Whether it could lead itself. */
-  readonly isElectable: () => boolean;
-  /** Why the ledger cannot be used, so that nobody leads; null: it can, as far as this process knows. */
-  readonly trouble: () => string | null;
+export interface JoinWaitOptions extends AgentSurroundings, Pick<HeartbeatSource, 'profile' | 'standing'> {
   /** Null: it waits for as long as it takes. */
-  readonly timeoutMs: number | null;
+  readonly joinTimeoutMs: number | null;
   /** It has waited for that long, for this reason. Retryable. */
   readonly onGivenUp: (why: Problem) => void;
 }
@@ -36,14 +30,17 @@ export class JoinWait {
 
   constructor(options: JoinWaitOptions) {
     this.#options = options;
-    const { clock, timeoutMs } = options;
+    const { clock, joinTimeoutMs } = options;
     this.#startedAt = clock.now();
     this.#warnAfter(FIRST_WARNING_MS);
-    if (timeoutMs === null) return;
+    if (joinTimeoutMs === null) return;
     this.#deadline = clock.setTimeout(() => {
       this.end();
-      options.onGivenUp({ ...this.#why, message: `not let in within ${timeoutMs} ms: ${this.#why.message}` });
-    }, timeoutMs);
+      options.onGivenUp({
+        ...this.#why,
+        message: `not let in within ${joinTimeoutMs} ms: ${this.#why.message}`,
+      });
+    }, joinTimeoutMs);
   }
 
   /** It asked, and was not let in: refused for now, or not answered. */
@@ -60,7 +57,8 @@ export class JoinWait {
   }
 
   #warnAfter(ms: number): void {
-    const { clock, log, fleet } = this.#options;
+    const { clock, log, subjects } = this.#options;
+    const { fleet } = subjects;
     this.#warning = clock.setTimeout(() => {
       const waitedMs = Math.round(clock.now() - this.#startedAt);
       log.warn({ fleet, waitedMs, code: this.#why.code, reason: this.#why.message }, 'not let in yet');
@@ -70,10 +68,11 @@ export class JoinWait {
 
   #reasonOf(silence: Silence): Problem {
     if (silence === 'offline') return problem('NO_NATS', 'the connection to NATS is down');
-    const { fleet, isElectable, trouble } = this.#options;
-    const cause = ledgerTrouble(trouble());
+    const { subjects, profile, standing } = this.#options;
+    const { fleet } = subjects;
+    const cause = ledgerTrouble(standing().trouble);
     if (cause !== null) return problem('NO_LEADER', `nobody leads fleet ${fleet}: ${cause}`);
-    const hope = isElectable()
+    const hope = profile().electable
       ? 'this agent could lead, and has won no election yet'
       : 'this agent is not electable: one that is has to run';
     // A watcher of the join subjects takes the broker's "nobody there" away: then there is only silence.

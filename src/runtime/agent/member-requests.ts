@@ -5,19 +5,15 @@
  */
 import { errorKinds, problem, type Problem } from '../../domain/errors.ts';
 import type { Profile } from '../../domain/events.ts';
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
-import type { Bus, Clock } from '../../ports.ts';
 import { JoinReplySchema, type JoinReply } from '../../wire/answers.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import type { JoinMessage } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import type { Inbox } from './inbox.ts';
 import type { Silence } from './join-wait.ts';
 import { answered, type Answered } from '../messaging/answered.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
-import type { Log } from '../messaging/log.ts';
-import type { Rejections } from '../messaging/rejections.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
 /** What became of a request to be let in. `postponed`: not answered, or refused in a way that may change. */
 export type JoinVerdict =
@@ -25,16 +21,9 @@ export type JoinVerdict =
   | { readonly kind: 'postponed'; readonly by: Problem | Silence }
   | { readonly kind: 'refused'; readonly problem: Problem };
 
-export interface MemberRequestsOptions {
-  readonly clock: Clock;
-  readonly bus: Bus;
-  readonly subjects: Subjects;
-  readonly id: AgentId;
-  readonly incarnation: Incarnation;
+export interface MemberRequestsOptions extends AgentSurroundings {
   readonly inbox: Pick<Inbox, 'listen' | 'ignore'>;
   readonly profile: () => Profile;
-  readonly rejections: Rejections;
-  readonly log: Log;
   /** It is a member now, and can be reached. */
   readonly isActive: () => boolean;
   /** A changed profile is about to be told. */

@@ -7,7 +7,7 @@ import type { AgentEvent, agentMachine } from '../../../actors/agent.ts';
 import { patienceMs } from '../../domain/backoff.ts';
 import { problem as problemWith, type Problem } from '../../domain/errors.ts';
 import { goodbyeMs } from '../../domain/settings.ts';
-import type { Subscription } from '../../ports.ts';
+import type { Subscription, Random } from '../../ports.ts';
 import type { JoinReply } from '../../wire/answers.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { JoinWait } from './join-wait.ts';
@@ -23,6 +23,7 @@ import type { Inspector } from '../messaging/inspector.ts';
 import { nameOf } from '../messaging/chart-record.ts';
 
 export interface WorkerOptions extends WorkOptions, HeartbeatSource {
+  readonly random: Random;
   readonly machine: typeof agentMachine;
   readonly inspector: Inspector;
   /** How long it waits to be let in; null: for as long as it takes. */
@@ -65,7 +66,7 @@ export class Worker {
 
   constructor(options: WorkerOptions) {
     this.#options = options;
-    const { ports, settings, standing } = options;
+    const { clock, bus, settings, standing } = options;
     const isLeading = (): boolean => standing().isLeading;
     this.#work = new AssignedWork({
       ...options,
@@ -84,7 +85,7 @@ export class Worker {
     this.attempts = this.#work.attempts;
     this.#occupancy = this.#createOccupancy();
     this.heartbeatTimer = new HeartbeatTimer({
-      clock: ports.clock,
+      clock,
       ownIntervalMs: settings.heartbeatIntervalMs,
       isLeading,
       beat: () => {
@@ -92,7 +93,6 @@ export class Worker {
       },
     });
     this.#inbox = new Inbox({
-      ...ports,
       ...options,
       onNewLeader: () => {
         this.#work.askAnew();
@@ -102,15 +102,14 @@ export class Worker {
       },
     });
     this.#requests = new MemberRequests({
-      ...ports,
       ...options,
       inbox: this.#inbox,
       isActive: () => this.isActive,
       onUpdate: () => this.heartbeatTimer.now(),
     });
-    this.#actor = createActor(this.#logic(), { clock: ports.clock });
+    this.#actor = createActor(this.#logic(), { clock });
     options.inspector.show('agent', this.#actor);
-    this.#status = ports.bus.onStatus((status) => {
+    this.#status = bus.onStatus((status) => {
       if (status === 'online') this.#tell({ type: 'connection.up' });
       // Perhaps to another server: who watches the leader asks that one about it.
       if (status === 'online' && isLeading()) this.heartbeatTimer.now();
@@ -133,20 +132,9 @@ export class Worker {
   }
 
   start(): void {
-    const { ports, subjects, log, profile, joinTimeoutMs } = this.#options;
-    this.#joinWait = new JoinWait({
-      clock: ports.clock,
-      log,
-      fleet: subjects.fleet,
-      isElectable: () => profile().electable,
-      trouble: () => this.#options.standing().trouble,
-      timeoutMs: joinTimeoutMs,
-      onGivenUp: (why) => {
-        this.#giveUp(why);
-      },
-    });
+    this.#joinWait = new JoinWait({ ...this.#options, onGivenUp: (why) => this.#giveUp(why) });
     this.#actor.start();
-    if (this.#options.ports.bus.isOnline) this.#tell({ type: 'connection.up' });
+    if (this.#options.bus.isOnline) this.#tell({ type: 'connection.up' });
   }
 
   /** Finishes its work or hands it back, and says goodbye; connected or not. */
@@ -214,7 +202,7 @@ export class Worker {
   }
 
   #logic() {
-    const { settings, machine } = this.#options;
+    const { settings, machine, random } = this.#options;
     return machine.provide({
       actions: {
         requestJoin: () => {
@@ -255,7 +243,6 @@ export class Worker {
       },
       delays: {
         joinRetry: () => {
-          const { random } = this.#options.ports;
           const pace = { baseMs: RESEND_MS / 2, maxMs: JOIN_RETRY_MS_MAX };
           return patienceMs({ ...pace, tries: this.#postponed, chance: () => random.next() });
         },
@@ -321,7 +308,7 @@ export class Worker {
 
   #createOccupancy(): Occupancy {
     return new Occupancy({
-      ...this.#options.ports,
+      clock: this.#options.clock,
       load: () => {
         const unanswered = this.#isLeaving('draining') ? this.#work.unanswered : 0;
         return { running: this.attempts.count + unanswered, slots: this.#options.profile().slots };
@@ -331,9 +318,9 @@ export class Worker {
   }
 
   #beat(): void {
-    const { ports, subjects, id } = this.#options;
+    const { bus, subjects, id } = this.#options;
     const { intervalMs, lagMs } = this.heartbeatTimer;
-    const beat = heartbeatOf(this.#options, ports.bus, {
+    const beat = heartbeatOf(this.#options, {
       number: ++this.#beats,
       load: this.load,
       intervalMs,
@@ -343,6 +330,6 @@ export class Worker {
       reportsPending: this.#work.reportsPending,
     });
     this.lastBeat = encode(beat, 'json');
-    ports.bus.publish({ subject: subjects.agent('heartbeat', id), data: this.lastBeat, headers: json });
+    bus.publish({ subject: subjects.agent('heartbeat', id), data: this.lastBeat, headers: json });
   }
 }

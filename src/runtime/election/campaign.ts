@@ -39,7 +39,6 @@ export class Campaign {
     this.#options = options;
     this.#messages = new ElectionMessages({
       ...options,
-      ...options.ports,
       onCandidacy: (from) => {
         this.#rivalStands(from);
       },
@@ -50,7 +49,7 @@ export class Campaign {
         this.#rivalWon(term);
       },
     });
-    this.#actor = createActor(this.#logic(), { clock: options.ports.clock });
+    this.#actor = createActor(this.#logic(), { clock: options.clock });
     options.inspector.show('election', this.#actor);
   }
 
@@ -121,11 +120,11 @@ export class Campaign {
   }
 
   #rivalStands(rival: Candidate): void {
-    const { ports, candidacy, watch } = this.#options;
+    const { clock, candidacy, watch } = this.#options;
     // Whether the leader is gone is for each to find out; a candidacy is only a reason to look now.
     watch.look(true);
     const isBetter = candidacy.yieldsTo(rival);
-    this.tell({ type: 'candidacy', from: rival.id, isBetter, now: ports.clock.now() });
+    this.tell({ type: 'candidacy', from: rival.id, isBetter, now: clock.now() });
   }
 
   #rivalWon(term: number): void {

@@ -3,25 +3,18 @@
  * the better ones go before it. Nothing here is binding; whoever claims still has to win the ledger.
  */
 import type { Candidate, ElectionCause } from '../../domain/events.ts';
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
+import type { AgentId } from '../../domain/ids.ts';
 import { outranks, ranked } from '../../domain/score.ts';
-import type { Settings } from '../../domain/settings.ts';
 import { presentMember, type FleetState } from '../../domain/state.ts';
-import type { Clock } from '../../ports.ts';
 import type { OrdersMessage } from '../../wire/messages.ts';
 import type { LedgerTime } from '../ledger/ledger-time.ts';
-import type { Roster } from '../heartbeats/roster.ts';
+import type { LeaderParts } from '../leader/options.ts';
 
-export interface CandidacyOptions {
-  readonly clock: Clock;
-  readonly settings: Settings;
-  readonly id: AgentId;
-  readonly incarnation: Incarnation;
-  readonly roster: Roster;
+type Shared = 'clock' | 'id' | 'incarnation' | 'roster' | 'score';
+
+export interface CandidacyOptions extends Pick<LeaderParts, Shared> {
   readonly ledgerTime: LedgerTime;
   readonly state: () => FleetState;
-  /** This agent's own score now. */
-  readonly score: () => number;
   /** What a leader ordered last. */
   readonly orders: () => OrdersMessage | null;
   /** Order in which candidates stand; the tests shuffle it. */

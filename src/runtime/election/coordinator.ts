@@ -7,24 +7,17 @@ import type { Claim, coordinatorMachine } from '../../../actors/coordinator.ts';
 import type { electionMachine } from '../../../actors/election.ts';
 import type { memberMachine } from '../../../actors/member.ts';
 import type { Entry, HandoverReason } from '../../domain/events.ts';
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
-import type { Settings } from '../../domain/settings.ts';
-import type { Charts } from '../../domain/transitions.ts';
-import type { BoundsOutcome, Ports, Subscription } from '../../ports.ts';
+import type { BoundsOutcome, Subscription } from '../../ports.ts';
 import { encodeEntry } from '../../wire/entry.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import { causeOf } from './leader-watch.ts';
 import type { LedgerTime } from '../ledger/ledger-time.ts';
-import type { Log } from '../messaging/log.ts';
 import { Leader } from '../leader/leader.ts';
 import { openService } from '../leader/service.ts';
 import { TruncationCheck } from '../ledger/truncation-check.ts';
-import type { Rejections } from '../messaging/rejections.ts';
 import type { Replica } from '../ledger/replica.ts';
-import type { Roster } from '../heartbeats/roster.ts';
 import { Appender, type WriteOutcome } from '../ledger/appender.ts';
-import type { Inspector } from '../messaging/inspector.ts';
 import { nameOf } from '../messaging/chart-record.ts';
+import type { LeaderParts } from '../leader/options.ts';
 
 export interface Machines {
   readonly election: typeof electionMachine;
@@ -32,26 +25,8 @@ export interface Machines {
   readonly member: typeof memberMachine;
 }
 
-/** What whoever may lead brings along: the process, its fleet, and what it knows of the others. */
-export interface CoordinatorParts {
-  readonly ports: Ports;
-  readonly subjects: Subjects;
-  readonly settings: Settings;
-  readonly charts: Charts;
+export interface CoordinatorParts extends LeaderParts {
   readonly machines: Machines;
-  readonly roster: Roster;
-  readonly rejections: Rejections;
-  readonly inspector: Inspector;
-  readonly id: AgentId;
-  readonly incarnation: Incarnation;
-  readonly version: string;
-  /** This agent's own score now. */
-  readonly score: () => number;
-  /** How often agents beat, by what was last ordered. */
-  readonly toldIntervalMs: () => number;
-  readonly log: Log;
-  /** The ledger says that this process was removed. */
-  readonly onRemoved: () => void;
   /** The ledger cannot be used until somebody changes something. */
   readonly onBroken: (error: Error) => void;
 }
@@ -84,14 +59,13 @@ export class Coordinator {
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
-    const { ports, settings, log, onBroken } = options;
-    this.#appender = new Appender({ ...ports, settings, log, onBroken });
+    const { clock, settings } = options;
+    this.#appender = new Appender(options);
     this.#truncationCheck = new TruncationCheck({
       ...options,
-      clock: ports.clock,
       patienceMs: settings.appendResignReplicatedMs,
     });
-    this.#actor = createActor(this.#logic(), { clock: ports.clock });
+    this.#actor = createActor(this.#logic(), { clock });
     options.inspector.show('coordinator', this.#actor);
   }
 
@@ -121,10 +95,10 @@ export class Coordinator {
 
   /** Why the ledger takes no entry from here, or cannot be followed; null: it does, as far as is known. */
   get trouble(): string | null {
-    const { replica, ports } = this.#options;
+    const { replica, ledger } = this.#options;
     // Who leads does not follow.
     if (this.#leader !== null) return this.#leader.trouble;
-    return replica.shortage ?? this.#appender.trouble ?? ports.ledger.trouble;
+    return replica.shortage ?? this.#appender.trouble ?? ledger.trouble;
   }
 
   /** Somebody has just written an entry. */
@@ -161,9 +135,9 @@ export class Coordinator {
 
   /** Asks the stream's leader for its last sequence, again until it is told, and no snapshot speaks against it. */
   measure(done: (last: number) => void): void {
-    const { ports, settings } = this.#options;
+    const { clock, settings } = this.#options;
     const again = (): void => {
-      ports.clock.setTimeout(() => {
+      clock.setTimeout(() => {
         this.measure(done);
       }, settings.probeIntervalMs);
     };
@@ -264,16 +238,16 @@ export class Coordinator {
   }
 
   #appendTermStart(claim: Claim): void {
-    const { ports, id, incarnation } = this.#options;
+    const { clock, random, id, incarnation } = this.#options;
     const { state } = this.#options.replica;
     // What we learn about this slot must come from the appender, not from reading our own id in the ledger.
     this.#options.replica.pause();
     const slot = state.sequence + 1;
     const at = Math.max(state.at, this.#options.ledgerTime.now());
-    const durationMs = Math.round(ports.clock.now() - claim.since);
+    const durationMs = Math.round(clock.now() - claim.since);
     const entry: Entry = {
       v: 1,
-      genesis: state.genesis === '' ? ports.random.id() : state.genesis,
+      genesis: state.genesis === '' ? random.id() : state.genesis,
       term: state.term + 1,
       leader: id,
       incarnation,
@@ -291,7 +265,7 @@ export class Coordinator {
           vacancyMs:
             state.leader === null
               ? durationMs
-              : Math.round(Math.min(at - state.at, ports.clock.now() - claim.ledAt)),
+              : Math.round(Math.min(at - state.at, clock.now() - claim.ledAt)),
         },
       ],
     };
@@ -306,12 +280,11 @@ export class Coordinator {
   }
 
   #beginTerm(): void {
-    const { ports, replica, ledgerTime, id, incarnation, version, log } = this.#options;
+    const { replica, ledgerTime, id, incarnation, log } = this.#options;
     const { state } = replica;
     ledgerTime.take();
     const leader = new Leader({
       ...this.#options,
-      ...ports,
       appender: this.#appender,
       author: { term: state.term, id, incarnation, genesis: state.genesis },
       ledgerNow: () => ledgerTime.now(),
@@ -323,7 +296,7 @@ export class Coordinator {
       },
     });
     this.#leader = leader;
-    this.#service = openService(leader, version);
+    this.#service = openService(leader);
     log.info({ term: state.term, fencingToken: state.fencingToken }, 'leading');
     this.#options.onClaimWon();
     if (this.#termStart !== null) leader.begin(this.#termStart.entry, this.#termStart.slot);

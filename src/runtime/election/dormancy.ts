@@ -7,25 +7,18 @@
  * again, or all would be awake in the end.
  */
 import type { Candidate } from '../../domain/events.ts';
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
+import type { AgentId } from '../../domain/ids.ts';
 import { staggeredMs } from '../../domain/stagger.ts';
-import type { Bus, Clock, Random, Subscription, TimerHandle } from '../../ports.ts';
+import type { Random, Subscription, TimerHandle } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import { AwakeSchema, type AwakeMessage } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import { hear } from '../messaging/hearing.ts';
 import type { OrderWatch } from '../heartbeats/order-watch.ts';
-import type { Rejections } from '../messaging/rejections.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-export interface DormancyOptions {
-  readonly clock: Clock;
+export interface DormancyOptions extends AgentSurroundings {
   readonly random: Random;
-  readonly bus: Bus;
-  readonly subjects: Subjects;
-  readonly rejections: Rejections;
-  readonly id: AgentId;
-  readonly incarnation: Incarnation;
   readonly score: () => number;
   readonly orders: Pick<OrderWatch, 'patienceMs' | 'isLate'>;
   /** Whether the other one would win against this one. */

@@ -1,21 +1,15 @@
 /** What candidates say to each other: `conclave.<fleet>.agent.election.<id>`, JSON. Nothing here is binding. */
 import type { Candidate } from '../../domain/events.ts';
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
+import type { AgentId } from '../../domain/ids.ts';
 import type { FleetState } from '../../domain/state.ts';
-import type { Bus, Subscription } from '../../ports.ts';
+import type { Subscription } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import { ElectionMessageSchema, type ElectionMessage } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import { hear } from '../messaging/hearing.ts';
-import type { Rejections } from '../messaging/rejections.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-export interface ElectionMessagesOptions {
-  readonly bus: Bus;
-  readonly subjects: Subjects;
-  readonly id: AgentId;
-  readonly incarnation: Incarnation;
-  readonly rejections: Rejections;
+export interface ElectionMessagesOptions extends AgentSurroundings {
   readonly score: () => number;
   readonly onCandidacy: (from: Candidate) => void;
   readonly onAnswer: (from: AgentId) => void;

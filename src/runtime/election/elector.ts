@@ -4,7 +4,7 @@
  */
 import type { ElectionCause } from '../../domain/events.ts';
 import type { AgentId } from '../../domain/ids.ts';
-import type { Subscription } from '../../ports.ts';
+import type { Subscription, Ports } from '../../ports.ts';
 import type { OrdersMessage } from '../../wire/messages.ts';
 import { Campaign } from './campaign.ts';
 import { Candidacy, type CandidacyOptions } from './candidacy.ts';
@@ -20,6 +20,7 @@ import type { Replica } from '../ledger/replica.ts';
 import { serveLeaderless } from './leaderless-endpoints.ts';
 
 export interface ElectorOptions extends CoordinatorParts {
+  readonly ports: Ports;
   readonly rank?: CandidacyOptions['rank'];
   readonly orderWatch: OrderWatch;
   /** A member, as far as this process knows. */
@@ -47,18 +48,16 @@ export class Elector {
 
   constructor(options: ElectorOptions) {
     this.#options = options;
-    const { ports, roster, orderWatch } = options;
+    const { roster, orderWatch } = options;
     this.#following = this.#createFollowing();
     this.#candidacy = new Candidacy({
       ...options,
-      clock: ports.clock,
       state: () => this.replica.state,
       ledgerTime: this.ledgerTime,
       orders: () => orderWatch.last,
     });
     this.#dormancy = new Dormancy({
       ...options,
-      ...ports,
       orders: orderWatch,
       yieldsTo: (other) => this.#candidacy.yieldsTo(other),
       onDoubt: () => {
@@ -74,7 +73,6 @@ export class Elector {
     this.#campaign = this.#createCampaign();
     this.#snapshotter = new Snapshotter({
       ...options,
-      ...ports,
       replica: this.replica,
       isLeader: () => this.#coordinator.leader !== null,
       isFollowing: () => !this.#dormancy.isAsleep,
@@ -242,10 +240,9 @@ export class Elector {
   }
 
   #createWatch(): LeaderWatch {
-    const { ports, roster, incarnation } = this.#options;
+    const { roster, incarnation } = this.#options;
     return new LeaderWatch({
       ...this.#options,
-      ...ports,
       serverOf: (id) => roster.serverOf(id),
       state: () => this.replica.state,
       lastEntryAt: () => this.replica.lastEntryAt,
@@ -290,12 +287,11 @@ export class Elector {
 
   /** Follows the ledger, and whoever leads. */
   #follow(): void {
-    const { ports, roster, id } = this.#options;
+    const { roster, id } = this.#options;
     this.#following.begin();
     this.#watch.start();
     this.#leaderlessEndpoints = serveLeaderless({
       ...this.#options,
-      ...ports,
       replica: this.replica,
       // Who has not read the ledger to its end knows of no leader, and of no fleet either.
       isVacant: () => this.isStandby && this.#isVacant(),
@@ -319,7 +315,7 @@ export class Elector {
 
   #vacancy(cause: ElectionCause): void {
     this.#following.noteRemoval();
-    this.#campaign.tell({ type: 'vacancy', cause, now: this.#options.ports.clock.now() });
+    this.#campaign.tell({ type: 'vacancy', cause, now: this.#options.clock.now() });
   }
 
   #couldLead(): boolean {

@@ -3,23 +3,18 @@
  * ledger has no status to show, and says why.
  */
 import { problem } from '../../domain/errors.ts';
-import type { Bus, Clock, Incoming, Ledger, Subscription } from '../../ports.ts';
-import type { Subjects } from '../../wire/subjects.ts';
+import type { Incoming, Ledger, Subscription } from '../../ports.ts';
 import { Queries, type QueriesSource } from '../reads/queries.ts';
 import { ledgerTrouble } from '../../domain/health.ts';
 import type { Replica } from '../ledger/replica.ts';
-import type { Rejections } from '../messaging/rejections.ts';
 import { answer, mayAnswer, refuse, type Voice } from '../messaging/respond.ts';
 import type { Roster } from '../heartbeats/roster.ts';
+import type { Surroundings } from '../messaging/surroundings.ts';
 
-export interface LeaderlessEndpointsOptions {
-  readonly bus: Bus;
-  readonly clock: Clock;
+export interface LeaderlessEndpointsOptions extends Surroundings {
   readonly ledger: Pick<Ledger, 'broker'>;
-  readonly subjects: Subjects;
   readonly replica: Replica;
   readonly roster: Roster;
-  readonly rejections: Rejections;
   readonly isVacant: () => boolean;
   /** Why the ledger cannot be used; null: it can. */
   readonly trouble: () => string | null;
@@ -63,14 +58,8 @@ export function serveLeaderless(options: LeaderlessEndpointsOptions): Subscripti
 }
 
 /** Nobody leads, so hardly an entry comes: a reader is made for a sequence, and not kept in step. */
-function queriesOf({
-  clock,
-  ledger,
-  subjects,
-  replica,
-  roster,
-  trouble,
-}: LeaderlessEndpointsOptions): () => Queries {
+function queriesOf(options: LeaderlessEndpointsOptions): () => Queries {
+  const { clock, ledger, subjects, replica, roster, trouble } = options;
   let made: { readonly queries: Queries; readonly sequence: number } | null = null;
   const source: QueriesSource = {
     fleet: subjects.fleet,

@@ -5,19 +5,14 @@
 import type { AgentId } from '../../domain/ids.ts';
 import { SUSPECT_AFTER_INTERVALS } from '../../domain/failure-detector.ts';
 import type { Settings } from '../../domain/settings.ts';
-import type { Bus, Clock, Subscription } from '../../ports.ts';
+import type { Subscription } from '../../ports.ts';
 import { doorFor } from '../../wire/door.ts';
 import { OrdersSchema, type OrdersMessage } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import { hear } from '../messaging/hearing.ts';
-import type { Rejections } from '../messaging/rejections.ts';
+import type { Surroundings } from '../messaging/surroundings.ts';
 
-export interface OrderWatchOptions {
-  readonly clock: Clock;
-  readonly bus: Bus;
-  readonly subjects: Subjects;
+export interface OrderWatchOptions extends Surroundings {
   readonly settings: Pick<Settings, 'heartbeatIntervalMs' | 'deadAfterIntervals'>;
-  readonly rejections: Rejections;
   /** Highest term that this process has heard of. */
   readonly term: () => number;
   /** `from`: who says so; whether it leads, only the ledger knows. */

@@ -10,16 +10,13 @@ import { scoreOf } from '../../domain/score.ts';
 import type { Settings } from '../../domain/settings.ts';
 import { chooseStandbys, isCrowd, placesFor, type Eligible } from '../../domain/standbys.ts';
 import { isPresent, type FleetState, type Member } from '../../domain/state.ts';
-import type { Bus, Clock, TimerHandle } from '../../ports.ts';
+import type { TimerHandle } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import type { OrdersMessage } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import type { Beat, Roster } from './roster.ts';
+import type { Surroundings } from '../messaging/surroundings.ts';
 
-export interface OrdersOptions {
-  readonly clock: Clock;
-  readonly bus: Bus;
-  readonly subjects: Subjects;
+export interface OrdersOptions extends Surroundings {
   readonly settings: Settings;
   readonly state: FleetState;
   readonly roster: Pick<Roster, 'get'>;

@@ -5,13 +5,12 @@
 import type { Candidate } from '../../domain/events.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import { scoreOf } from '../../domain/score.ts';
-import type { Bus, Clock, Subscription } from '../../ports.ts';
+import type { Subscription } from '../../ports.ts';
 import { doorFor } from '../../wire/door.ts';
 import { HeartbeatSchema, unsaid, type Heartbeat, type HeartbeatMessage } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import { RateLimiter } from '../messaging/rate-limiter.ts';
 import { hear } from '../messaging/hearing.ts';
-import type { Rejections } from '../messaging/rejections.ts';
+import type { Surroundings } from '../messaging/surroundings.ts';
 
 export interface Beat extends Heartbeat {
   readonly id: AgentId;
@@ -29,11 +28,7 @@ const FORGOTTEN_INTERVALS = 10;
 /** Pings of a connection find out within so long that it is dead. */
 const LOSS_NOTICED_MS = 4_000;
 
-export interface RosterOptions {
-  readonly clock: Clock;
-  readonly bus: Bus;
-  readonly subjects: Subjects;
-  readonly rejections: Rejections;
+export interface RosterOptions extends Surroundings {
   /** How often agents beat, for all that is known before any is heard. */
   readonly presumedMs: () => number;
 }

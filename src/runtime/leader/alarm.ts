@@ -2,17 +2,14 @@
  * A leader's alarm clock: sleeps until the next timer of the state is due by ledger time, and takes what is due. What
  * became of a timer is decided elsewhere.
  */
-import type { Settings } from '../../domain/settings.ts';
 import type { FleetState } from '../../domain/state.ts';
 import { Timers, type Timer } from '../../domain/timers.ts';
 import type { LedgerEvent } from '../../domain/events.ts';
-import type { Clock, TimerHandle } from '../../ports.ts';
+import type { TimerHandle } from '../../ports.ts';
+import type { LeaderOptions } from './options.ts';
 
-export interface AlarmOptions {
-  readonly clock: Clock;
+export interface AlarmOptions extends Pick<LeaderOptions, 'clock' | 'settings' | 'ledgerNow'> {
   readonly state: FleetState;
-  readonly settings: Settings;
-  readonly ledgerNow: () => number;
   /** Time of the entry that is open: what is due by it can be decided in it. */
   readonly openAt: () => number;
   /** Something may be due. */

@@ -3,17 +3,13 @@
  * append is in flight at a time; answers and effects wait until the entry that holds the last event applied when
  * they were computed is acknowledged (DESIGN §3).
  */
-import { apply, beginEntry, type Author } from '../../domain/apply.ts';
+import { apply, beginEntry } from '../../domain/apply.ts';
 import { assert } from '../../domain/assert.ts';
 import type { Entry, LedgerEvent } from '../../domain/events.ts';
-import type { Settings } from '../../domain/settings.ts';
-import type { Charts } from '../../domain/transitions.ts';
-import type { Clock } from '../../ports.ts';
 import { encodeEntry } from '../../wire/entry.ts';
-import type { Log } from '../messaging/log.ts';
 import { AppendTimes } from '../ledger/append-times.ts';
-import type { Replica } from '../ledger/replica.ts';
-import type { Appender, WriteOutcome } from '../ledger/appender.ts';
+import type { WriteOutcome } from '../ledger/appender.ts';
+import type { LeaderOptions } from './options.ts';
 
 interface OpenEntry {
   readonly at: number;
@@ -22,16 +18,9 @@ interface OpenEntry {
   readonly waiters: (() => void)[];
 }
 
-export interface CommitterOptions {
-  readonly clock: Clock;
-  readonly replica: Replica;
-  readonly appender: Appender;
-  readonly charts: Charts;
-  readonly settings: Pick<Settings, 'entryBytesMax'>;
-  readonly author: Author;
-  readonly log: Log;
-  /** Ledger time now. */
-  readonly ledgerNow: () => number;
+type Shared = 'clock' | 'replica' | 'appender' | 'charts' | 'settings' | 'author' | 'log' | 'ledgerNow';
+
+export interface CommitterOptions extends Pick<LeaderOptions, Shared> {
   /** Each event, right after it was applied. */
   readonly onApplied: (event: LedgerEvent) => void;
   /** An entry is about to be sent: the last chance to add to it. */

@@ -19,45 +19,20 @@ import {
 import { ledgerTrouble } from '../../domain/health.ts';
 import { Placement } from '../../domain/placement.ts';
 import type { FleetState } from '../../domain/state.ts';
-import type { Charts } from '../../domain/transitions.ts';
-import type { Incoming, Ledger, Random } from '../../ports.ts';
-import type { Subjects } from '../../wire/subjects.ts';
+import type { Incoming } from '../../ports.ts';
 import { Alarm } from './alarm.ts';
 import { Committer } from './committer.ts';
 import { Dispatch } from './dispatch.ts';
 import { Feed } from './feed.ts';
 import { LedgerWatch } from './ledger-watch.ts';
 import type { Liveness } from './liveness.ts';
-import { MemberWatch, type MemberWatchOptions } from './member-watch.ts';
-import type { Log } from '../messaging/log.ts';
+import { MemberWatch } from './member-watch.ts';
 import { Orders } from '../heartbeats/orders.ts';
-import type { Rejections } from '../messaging/rejections.ts';
 import type { Voice } from '../messaging/respond.ts';
-import type { Replica } from '../ledger/replica.ts';
 import { Queries, type QueriesSource } from '../reads/queries.ts';
 import { RequestQueue, type Phase } from './request-queue.ts';
 import { Waits } from './waits.ts';
-
-export interface LeaderOptions extends MemberWatchOptions {
-  readonly random: Random;
-  readonly ledger: Pick<Ledger, 'broker'>;
-  readonly subjects: Subjects;
-  readonly charts: Charts;
-  readonly replica: Replica;
-  readonly rejections: Rejections;
-  /** This agent's own score now. */
-  readonly score: () => number;
-  /** How often agents beat when the term begins, by what was last ordered. */
-  readonly toldIntervalMs: () => number;
-  readonly ledgerNow: () => number;
-  readonly log: Log;
-  /** The ledger is nearly full: somebody should shorten it. */
-  readonly onFull: () => void;
-  /** It is in the ledger that the leader itself was removed. */
-  readonly onRemoved: () => void;
-  /** The leader itself thinks that another should lead. */
-  readonly onResign: (reason: HandoverReason) => void;
-}
+import type { LeaderOptions } from './options.ts';
 
 export class Leader {
   readonly options: LeaderOptions;

@@ -3,20 +3,11 @@
  * it could not. Beyond `LEDGER_FULL_SHARE`, what would make the ledger grow for good is refused, so that what is
  * under way can still be recorded (rule 7).
  */
-import type { Settings } from '../../domain/settings.ts';
-import type { BoundsOutcome, Clock, LedgerConnection, TimerHandle } from '../../ports.ts';
+import type { BoundsOutcome, LedgerConnection, TimerHandle } from '../../ports.ts';
 import { LEDGER_FULL_SHARE } from '../ledger/snapshotter.ts';
-import type { Replica } from '../ledger/replica.ts';
-import type { Appender } from '../ledger/appender.ts';
+import type { LeaderOptions } from './options.ts';
 
-export interface LedgerWatchOptions {
-  readonly clock: Clock;
-  readonly appender: Appender;
-  readonly replica: Pick<Replica, 'bytes' | 'committedSequence' | 'foundEnd' | 'shortage'>;
-  readonly settings: Pick<Settings, 'snapshotLookMs'>;
-  /** Each time that it is found too full. */
-  readonly onFull: () => void;
-}
+type LedgerWatchOptions = Pick<LeaderOptions, 'clock' | 'appender' | 'replica' | 'settings' | 'onFull'>;
 
 /** A ledger in trouble is looked at more often. */
 const TROUBLE_LOOK_MS = 1_000;

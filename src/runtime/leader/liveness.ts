@@ -2,22 +2,18 @@
  * Which members are there, as the leader sees it: a live `member` actor moves by beats, probes and the clock (DESIGN §6).
  * Suspicion stays here; only a death is decided, through `onDead`. What is known of each is a `Presence`.
  */
-import type { memberMachine } from '../../../actors/member.ts';
 import type { MemberEvent } from '../../domain/apply-member.ts';
 import { duration } from '../../domain/duration.ts';
 import { isDeaf, judge } from '../../domain/failure-detector.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Settings } from '../../domain/settings.ts';
-import { isPresent, type FleetState, type Member } from '../../domain/state.ts';
-import type { Clock, Subscription, TimerHandle } from '../../ports.ts';
+import { isPresent, type Member } from '../../domain/state.ts';
+import type { Subscription, TimerHandle } from '../../ports.ts';
 import type { Suspicion } from '../../wire/views.ts';
-import type { Inspector } from '../messaging/inspector.ts';
 import type { Beat } from '../heartbeats/roster.ts';
 import { Presence, type PresenceOptions } from './presence.ts';
 
-export interface LivenessOptions {
-  readonly clock: Clock;
-  readonly state: FleetState;
+export interface LivenessOptions extends PresenceOptions {
   readonly settings: Settings;
   /** How often agents are to beat now. */
   readonly intervalMs: () => number;
@@ -26,8 +22,6 @@ export interface LivenessOptions {
   readonly self: AgentId;
   /** How long ago this process found the broker again when the term begins; Infinity: it has never lost it. */
   readonly reconnectedMs: number;
-  readonly machine: typeof memberMachine;
-  readonly inspector: Inspector;
   /** The previous term ended because too many were silent at once: those still silent now are dead. */
   readonly isAfterCutOff: boolean;
   /** Before each look: whether we could hear anybody now. */

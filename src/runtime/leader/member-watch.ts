@@ -2,39 +2,22 @@
  * What a leader does about its members: it hears their beats, asks them whether they are there, compares what they run
  * with the ledger, and decides their deaths. Who is there, suspect or silent is worked out in `liveness.ts`.
  */
-import type { memberMachine } from '../../../actors/member.ts';
-import type { Author } from '../../domain/apply.ts';
 import { decideDeath } from '../../domain/decide-members.ts';
 import type { HandoverReason } from '../../domain/events.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Placement } from '../../domain/placement.ts';
-import type { Settings } from '../../domain/settings.ts';
 import { isPresent } from '../../domain/state.ts';
-import type { Bus, Clock, Subscription } from '../../ports.ts';
+import type { Subscription } from '../../ports.ts';
 import type { Orders } from '../heartbeats/orders.ts';
-import type { Beat, Roster } from '../heartbeats/roster.ts';
-import type { Appender } from '../ledger/appender.ts';
-import type { Inspector } from '../messaging/inspector.ts';
+import type { Beat } from '../heartbeats/roster.ts';
 import { Liveness } from './liveness.ts';
 import type { Phase } from './request-queue.ts';
 import { reconcile, takeBackUndelivered, type Reconciler } from './reconcile.ts';
-
-export interface MemberWatchOptions {
-  readonly clock: Clock;
-  readonly bus: Bus;
-  readonly settings: Settings;
-  readonly machines: { readonly member: typeof memberMachine };
-  readonly appender: Appender;
-  readonly roster: Roster;
-  readonly inspector: Inspector;
-  readonly author: Author;
-  /** The term is over, or must end: what the ledger said, or what broke. */
-  readonly onOver: (outcome: 'foreign' | 'unresolved') => void;
-}
+import type { LeaderOptions } from './options.ts';
 
 /** What it needs of the leader. */
 export interface WatchingLeader extends Reconciler {
-  readonly options: MemberWatchOptions;
+  readonly options: LeaderOptions;
   readonly orders: Orders;
   readonly placement: Placement;
   readonly phase: Phase;

@@ -5,9 +5,8 @@ import { openAgentEndpoints } from './agent-endpoints.ts';
 import { clientEndpoints } from './client-endpoints.ts';
 import type { Leader } from './leader.ts';
 
-/** `version`: the package's. */
-export function openService(leader: Leader, version: string): Subscription {
-  const { subjects, author, rejections } = leader.options;
+export function openService(leader: Leader): Subscription {
+  const { subjects, author, rejections, version } = leader.options;
   const { id, term } = author;
   const forAgents = openAgentEndpoints(leader);
   const forClients = openMicroService(leader.options, {

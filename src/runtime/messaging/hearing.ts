@@ -3,16 +3,13 @@
  * sender, who is read from the subject; what is refused, and what is above the sender's rate limit, is counted.
  */
 import type { AgentId } from '../../domain/ids.ts';
-import type { Bus, Subscription } from '../../ports.ts';
+import type { Subscription } from '../../ports.ts';
 import type { Door } from '../../wire/door.ts';
-import type { AgentVerb, Subjects } from '../../wire/subjects.ts';
+import type { AgentVerb } from '../../wire/subjects.ts';
 import type { RateLimiter } from './rate-limiter.ts';
-import type { Rejections } from './rejections.ts';
+import type { Surroundings } from './surroundings.ts';
 
-export interface HearingOptions {
-  readonly bus: Bus;
-  readonly subjects: Subjects;
-  readonly rejections: Rejections;
+export interface HearingOptions extends Omit<Surroundings, 'clock'> {
   /** Default: all is looked at. */
   readonly rateLimiter?: RateLimiter;
 }

@@ -4,22 +4,18 @@
  * whom to give the message to: when nobody answers soon, the broker is asked who subscribes.
  */
 import type { AgentId } from '../../domain/ids.ts';
-import type { Bus, Clock, RequestOutcome } from '../../ports.ts';
+import type { RequestOutcome } from '../../ports.ts';
 import { contentTypes, type Format } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import { InboxReplySchema, type InboxReply } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import type { Rejections } from './rejections.ts';
+import type { Surroundings } from './surroundings.ts';
 
 export type InboxOutcome =
   | { readonly kind: 'reply'; readonly reply: InboxReply }
   | Exclude<RequestOutcome, { readonly kind: 'reply' }>;
 
-export interface InboxCaller {
-  readonly clock: Clock;
-  readonly bus: Bus;
-  readonly subjects: Subjects;
-  readonly rejections: Rejections;
+export interface InboxCaller extends Surroundings {
   /** The NATS server that the agent was connected to when it was heard last; null: not known. */
   readonly serverOf: (id: AgentId) => string | null;
 }

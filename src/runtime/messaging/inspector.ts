@@ -4,8 +4,7 @@
  * watcher says so on `conclave.<fleet>.inspect`, and again before its time is up; without one no snapshot is composed or sent.
  */
 import type { AnyActorRef, InspectionEvent } from 'xstate';
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
-import type { Bus, Clock, Incoming, Subscription, TimerHandle } from '../../ports.ts';
+import type { Incoming, Subscription, TimerHandle } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import {
@@ -15,21 +14,9 @@ import {
   type ProcessChart,
 } from '../../wire/machines.ts';
 import { WatchSchema } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import { ChartRecord, nameOf } from './chart-record.ts';
-import type { Log } from './log.ts';
-import type { Rejections } from './rejections.ts';
 import { mayAnswer } from './respond.ts';
-
-export interface InspectorOptions {
-  readonly clock: Clock;
-  readonly bus: Bus;
-  readonly subjects: Subjects;
-  readonly id: AgentId;
-  readonly incarnation: Incarnation;
-  readonly rejections: Rejections;
-  readonly log: Log;
-}
+import type { AgentSurroundings } from './surroundings.ts';
 
 interface Shown {
   readonly chart: ProcessChart | 'member';
@@ -47,7 +34,7 @@ const door = doorFor(WatchSchema);
 const headers = { 'Content-Type': contentTypes.json };
 
 export class Inspector {
-  readonly #options: InspectorOptions;
+  readonly #options: AgentSurroundings;
   readonly #shown = new Set<Shown>();
   readonly #makers = new Set<() => void>();
   readonly #subscriptions: readonly Subscription[];
@@ -57,7 +44,7 @@ export class Inspector {
   #sent = 0;
   #skipped = 0;
 
-  constructor(options: InspectorOptions) {
+  constructor(options: AgentSurroundings) {
     this.#options = options;
     const { bus, subjects, id } = options;
     this.#subscriptions = [

@@ -3,18 +3,10 @@
  * makes such services too. It invents the ids of instances, needs nine subscriptions for what three can hear, and ends the
  * whole service with any one of them.
  */
-import type { Bus, Clock, Endpoint, Headers, Incoming, Subscription } from '../../ports.ts';
+import type { Clock, Endpoint, Headers, Incoming, Subscription } from '../../ports.ts';
 import { encode } from '../../wire/codec.ts';
-import type { Subjects } from '../../wire/subjects.ts';
-import type { Rejections } from './rejections.ts';
 import { mayAnswer } from './respond.ts';
-
-export interface MicroServiceHost {
-  readonly bus: Bus;
-  readonly clock: Clock;
-  readonly subjects: Subjects;
-  readonly rejections: Rejections;
-}
+import type { Surroundings } from './surroundings.ts';
 
 /** All of it is for display, and proves nothing of who says it. */
 export interface MicroService {
@@ -34,7 +26,7 @@ export interface MicroService {
 }
 
 /** Answers at the endpoints and to whoever looks for services, until it is closed. */
-export function openMicroService(host: MicroServiceHost, service: MicroService): Subscription {
+export function openMicroService(host: Surroundings, service: MicroService): Subscription {
   const { bus, clock } = host;
   const { name, id, version, description, metadata, figures } = service;
   const startedAt = new Date(clock.wallNow()).toISOString();

@@ -8,8 +8,7 @@ import type { AgentId } from '../../domain/ids.ts';
 import type { Headers, Incoming } from '../../ports.ts';
 import { contentTypes, encode, formatOf, type Format } from '../../wire/codec.ts';
 import { answerHeaders } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
-import type { Rejections } from './rejections.ts';
+import type { Surroundings } from './surroundings.ts';
 
 /** Where in the ledger whoever answers stands. */
 export interface Voice {
@@ -49,7 +48,7 @@ export function refuse(message: Incoming, problem: Problem, voice: Voice): void 
 export function mayAnswer(
   message: Incoming,
   from: AgentId | null,
-  { subjects, rejections }: { readonly subjects: Subjects; readonly rejections: Rejections },
+  { subjects, rejections }: Surroundings,
 ): boolean {
   if (subjects.isReply(message.replyTo, from)) return true;
   const what = `${message.replyTo ?? ''} is no reply subject${from === null ? '' : ` of ${from}`}`;
