@@ -33,7 +33,7 @@ export const tasks: readonly Behaviour[] = [
     id: 'T1',
     says: 'an over-large payload is refused with the limit',
     file: 'src/runtime/leader/submission.ts',
-    line: 'if (size > payloadBytesMax) return tooLarge(`the payload of task ${i}`, payloadBytesMax, size).problem;',
+    line: 'if (size > payloadBytesMax) return tooLarge(`the payload of task ${i}`, payloadBytesMax, size);',
     tests: of(
       'test/integration/tasks.test.ts',
       'a payload that is too large is refused with the limit, before sending where NATS could not carry it',

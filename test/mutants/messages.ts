@@ -304,17 +304,16 @@ export const messages: readonly Mutant[] = [
     rule: '4, invalid messages',
     breaks: 'an invalid request is not answered',
     file: 'src/runtime/leader/client-endpoints.ts',
-    find: `rejections.count(message.subject, admitted.problem);
-        leader.requestQueue.refuse(message, admitted.problem);`,
-    replace: 'rejections.count(message.subject, admitted.problem);',
+    find: 'else leader.requestQueue.reject(message, admitted.problem);',
+    replace: 'else leader.options.rejections.count(message.subject, admitted.problem);',
     tests: spoken,
   },
   {
     rule: '4, invalid messages',
     breaks: 'an invalid message of an agent is not answered',
     file: 'src/runtime/leader/agent-endpoints.ts',
-    find: 'leader.requestQueue.refuse(message, wrong);',
-    replace: '',
+    find: 'else leader.requestQueue.reject(message,',
+    replace: 'else leader.options.rejections.count(message.subject,',
     tests: of('simulation/late', 'a message of an agent that no entry could hold is refused'),
   },
   {

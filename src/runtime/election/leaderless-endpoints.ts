@@ -10,6 +10,7 @@ import type { Replica } from '../ledger/replica.ts';
 import { answer, mayAnswer, refuse, type Voice } from '../messaging/respond.ts';
 import type { Roster } from '../heartbeats/roster.ts';
 import type { Surroundings } from '../messaging/surroundings.ts';
+import { asOne } from '../messaging/hearing.ts';
 
 export interface LeaderlessEndpointsOptions extends Surroundings {
   readonly ledger: Pick<Ledger, 'broker'>;
@@ -49,12 +50,7 @@ export function serveLeaderless(options: LeaderlessEndpointsOptions): Subscripti
     else if (why !== null && isAlone() && mayAnswer(message, null, options))
       refuse(message, problem('NO_LEADER', why), voice());
   });
-  return {
-    close: () => {
-      trigger.close();
-      status.close();
-    },
-  };
+  return asOne([trigger, status]);
 }
 
 /** Nobody leads, so hardly an entry comes: a reader is made for a sequence, and not kept in step. */

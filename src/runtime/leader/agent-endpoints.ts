@@ -34,6 +34,7 @@ import { bytesOnceStored, storedFrom } from '../../wire/packed.ts';
 import type { AgentVerb } from '../../wire/subjects.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from './leader.ts';
+import type { Request } from './request-queue.ts';
 
 /** Joins, reports and ballots of one agent: more than the busiest one sends. */
 const AGENT_REQUESTS_PER_SECOND_MAX = 2_000;
@@ -45,43 +46,27 @@ const ballotDoor = doorFor(BallotSchema);
 /** The answer when the last token of the subject is not an agent's id. */
 const nobody = problem('INVALID', 'the subject names no agent: an id is 1–63 of A-Z a-z 0-9 _ -');
 
-export function openAgentEndpoints(leader: Leader): Subscription {
-  const { bus, subjects, settings, rejections } = leader.options;
+export function openAgentEndpoints(leader: Leader): Subscription[] {
+  const { bus, subjects, settings } = leader.options;
   const enter = openAdmission(leader, { perSecondMax: AGENT_REQUESTS_PER_SECOND_MAX });
   const serve = <T>(
     verb: AgentVerb,
     door: Door<T>,
-    handle: (from: AgentId, body: T, message: Incoming) => void,
+    handle: (leader: Leader, from: AgentId, body: T, message: Incoming) => void,
   ) =>
     bus.subscribe(subjects.agent(verb, '*'), (message) => {
       const from = subjects.senderOf(message.subject);
       enter(message, from, () => {
         const admitted = admit(door, message, settings.entryBytesMax);
-        if (from !== null && admitted.kind === 'ok') {
-          handle(from, admitted.value, message);
-          return;
-        }
-        const wrong = admitted.kind === 'bad' ? admitted.problem : nobody;
-        rejections.count(message.subject, wrong);
-        leader.requestQueue.refuse(message, wrong);
+        if (admitted.kind === 'ok' && from !== null) handle(leader, from, admitted.value, message);
+        else leader.requestQueue.reject(message, admitted.kind === 'bad' ? admitted.problem : nobody);
       });
     });
-  const subscriptions = [
-    serve('join', joinDoor, (from, body, message) => {
-      join(leader, from, body, message);
-    }),
-    serve('report', reportDoor, (from, body, message) => {
-      report(leader, from, body, message);
-    }),
-    serve('ballot', ballotDoor, (from, body, message) => {
-      ballot(leader, from, body, message);
-    }),
+  return [
+    serve('join', joinDoor, join),
+    serve('report', reportDoor, report),
+    serve('ballot', ballotDoor, ballot),
   ];
-  return {
-    close: () => {
-      for (const subscription of subscriptions) subscription.close();
-    },
-  };
 }
 
 /** What is decided together must fit into one entry. */
@@ -95,41 +80,29 @@ function admit<T>(door: Door<T>, { data, headers }: Incoming, bytesMax: number):
 
 function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming): void {
   const incarnation = body.incarnation as Incarnation;
+  // An agent acts on these answers: only a leader that still leads may give them.
+  const answer = (decide: Request<unknown>['decide']): void => {
+    leader.requestQueue.decide(message, { decide, view: () => joined(leader), isRefusal: () => true });
+  };
   switch (body.kind) {
     case 'join': {
       const request: JoinRequest = { id, incarnation, profile: normal(body.profile) };
       if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);
-      probeHolder(leader, request, (holder) => {
-        leader.requestQueue.decide(message, {
-          decide: (context) => decideJoin(context, request, holder),
-          view: () => joined(leader),
-          isRefusal: always,
-        });
-      });
+      probeHolder(leader, request, (holder) => answer((context) => decideJoin(context, request, holder)));
       break;
     }
     case 'drain':
-      leader.requestQueue.decide(message, {
-        decide: (context) =>
-          presentMember(leader.state, { id, incarnation }) === undefined
-            ? accepted(null)
-            : decideDrain(context, id),
-        view: () => joined(leader),
-        isRefusal: always,
-      });
+      answer((context) =>
+        presentMember(leader.state, { id, incarnation }) === undefined
+          ? accepted(null)
+          : decideDrain(context, id),
+      );
       break;
     case 'leave':
-      leader.requestQueue.decide(message, {
-        decide: (context) => decideLeave(context, { id, incarnation }),
-        view: () => joined(leader),
-        isRefusal: always,
-      });
+      answer((context) => decideLeave(context, { id, incarnation }));
       break;
   }
 }
-
-/** An agent acts on these answers: only a leader that still leads may give them. */
-const always = (): boolean => true;
 
 function joined(leader: Leader): JoinReply {
   const { author, ledgerNow } = leader.options;

@@ -10,16 +10,11 @@ import { nameOf } from './submission.ts';
 /** What one task may take in an entry: its id twice, and the events' names. */
 const TASK_BYTES = 250;
 
-export function changeMany(
-  leader: Leader,
-  message: Incoming,
-  { body, change }: { readonly body: BulkMessage; readonly change: BulkChange },
-): void {
+export function changeMany(leader: Leader, body: BulkMessage, message: Incoming, change: BulkChange): void {
   const { requestQueue, queries, options } = leader;
   const wrong = wrongSelection(body, change);
   if (wrong !== null) {
-    options.rejections.count(message.subject, wrong);
-    requestQueue.refuse(message, wrong);
+    requestQueue.reject(message, wrong);
     return;
   }
   const { before = leader.state.sequence } = body;

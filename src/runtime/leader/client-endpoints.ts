@@ -9,7 +9,6 @@ import {
   decidePropose,
   noProposal,
   type BallotRequest,
-  type ProposalRequest,
 } from '../../domain/decide-proposals.ts';
 import {
   decideCancel,
@@ -35,15 +34,16 @@ import {
 } from '../../wire/messages.ts';
 import { apiVerbs, requestDoor, type ApiVerb, type RequestOf } from '../../wire/verbs.ts';
 import { changeMany } from './bulk.ts';
-import { decidersOf, wrongDeciders } from './deciders.ts';
+import { wrongDeciders } from './deciders.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from './leader.ts';
 import { fitting } from './fitting.ts';
-import { nameOf, readSubmission } from './submission.ts';
+import { nameOf, readSubmission, proposalRequest } from './submission.ts';
 import { answerFormat } from '../messaging/respond.ts';
 import { outcomeView } from '../reads/views.ts';
+import type { Queries } from '../reads/queries.ts';
 
-type Handler<V extends ApiVerb> = (leader: Leader, body: RequestOf<V>, message: Incoming) => void;
+type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
 const nobody = problem('INVALID', 'the subject names no person: a name is 1–63 of A-Z a-z 0-9 _ -');
 
@@ -53,55 +53,22 @@ const CLIENT_REQUESTS_PER_SECOND_MAX = 10_000;
 const CLIENTS_MS_MAX = 800;
 const tooManyWait = problem('LIMIT_REACHED', 'too many tasks are waited for; ask again shortly');
 
-const handlers: { readonly [V in Exclude<ApiVerb, OrderVerb>]: Handler<V> } = {
-  submit: (leader, _, message) => {
-    submit(leader, message);
-  },
-  task: (leader, { id }, message) => {
-    show(leader, message, leader.queries.task(id), noTask(id));
-  },
-  tasks: (leader, filter, message) => {
-    list(leader, message, () => leader.queries.tasks(filter, fitting));
-  },
-  explain: (leader, { id }, message) => {
-    show(leader, message, leader.queries.explain(id), noTask(id));
-  },
-  outcomes: (leader, { ids, waitMs }, message) => {
-    outcomes(leader, ids as TaskId[], waitMs ?? null, message);
-  },
-  cancel: (leader, body, message) => {
-    if (!('id' in body)) {
-      changeMany(leader, message, { body, change: 'cancel' });
-      return;
-    }
-    const { tasks } = leader.state;
-    changeTask(leader, message, body, {
-      decide: decideCancel,
-      again: (id) => ({ status: tasks.get(id)?.status === 'cancelled' ? 'cancelled' : 'cancelling' }),
-    });
-  },
-  retry: (leader, body, message) => {
-    if (!('id' in body)) changeMany(leader, message, { body, change: 'retry' });
-    else changeTask(leader, message, body, { decide: decideRetry, again: () => null });
-  },
-  propose: (leader, body, message) => {
-    propose(leader, body, message);
-  },
-  proposal: (leader, { id }, message) => {
-    show(leader, message, leader.queries.proposal(id), noProposal(id));
-  },
-  proposals: (leader, filter, message) => {
-    list(leader, message, () => leader.queries.proposals(filter, fitting));
-  },
+const handlers: { readonly [V in Exclude<ApiVerb, OrderVerb>]: Handler<RequestOf<V>> } = {
+  submit,
+  task: one('task', noTask),
+  tasks: list((queries, filter) => queries.tasks(filter, fitting)),
+  explain: one('explain', noTask),
+  outcomes,
+  cancel,
+  retry,
+  propose,
+  proposal: one('proposal', noProposal),
+  proposals: list((queries, filter) => queries.proposals(filter, fitting)),
   vote: (leader, ballot, message) => {
     vote(leader, { ...ballot, by: 'client' }, message);
   },
-  agent: (leader, { id }, message) => {
-    show(leader, message, leader.queries.agent(id), noAgent(id));
-  },
-  agents: (leader, filter, message) => {
-    list(leader, message, () => leader.queries.agents(filter, fitting));
-  },
+  agent: one('agent', noAgent),
+  agents: list((queries, filter) => queries.agents(filter, fitting)),
   status: (leader, { terms = false }, message) => {
     const { queries, committer, requestQueue } = leader;
     const view = (): object => (terms ? { ...queries.status(), terms: queries.terms() } : queries.status());
@@ -127,7 +94,7 @@ const ballotDoor = doorFor(BallotSchema);
 
 /** One endpoint for each verb, and one where people vote, each on a subject of their own. */
 export function clientEndpoints(leader: Leader): Endpoint[] {
-  const { subjects, rejections } = leader.options;
+  const { subjects } = leader.options;
   const enter = openAdmission(leader, {
     perSecondMax: CLIENT_REQUESTS_PER_SECOND_MAX,
     busyMsMax: CLIENTS_MS_MAX,
@@ -142,19 +109,15 @@ export function clientEndpoints(leader: Leader): Endpoint[] {
     handle: (message) => {
       enter(message, null, () => {
         const admitted = door?.admit(message.data, message.headers) ?? { kind: 'ok', value: null };
-        if (admitted.kind === 'ok') {
-          handle(admitted.value, message);
-          return;
-        }
-        rejections.count(message.subject, admitted.problem);
-        leader.requestQueue.refuse(message, admitted.problem);
+        if (admitted.kind === 'ok') handle(admitted.value, message);
+        else leader.requestQueue.reject(message, admitted.problem);
       });
     },
   });
   const ofVerb = (verb: ApiVerb): Endpoint =>
     endpoint({ name: verb, subject: subjects.api(verb) }, requestDoors.get(verb) ?? null, (body, message) => {
       if (isOrder(verb)) order(leader, verb, body as OrderMessage, message);
-      else (handlers[verb] as Handler<ApiVerb>)(leader, body as never, message);
+      else handlers[verb](leader, body as never, message);
     });
   return [
     ...apiVerbs.map(ofVerb),
@@ -180,21 +143,24 @@ function order(leader: Leader, verb: OrderVerb, body: OrderMessage, message: Inc
   else change(leader, message, body, { tasks: [], decide, again: () => null });
 }
 
-function changeTask<T extends object | null>(
-  leader: Leader,
-  message: Incoming,
-  body: ChangeMessage,
-  of: {
-    readonly decide: (context: DecisionContext, id: TaskId) => Verdict<T>;
-    readonly again: (id: TaskId) => T;
-  },
-): void {
-  const id = body.id as TaskId;
-  change(leader, message, body, {
-    tasks: [id],
-    decide: (context) => of.decide(context, id),
-    again: () => of.again(id),
-  });
+function cancel(leader: Leader, body: RequestOf<'cancel'>, message: Incoming): void {
+  if ('id' in body) {
+    const id = body.id as TaskId;
+    const { tasks } = leader.state;
+    change(leader, message, body, {
+      tasks: [id],
+      decide: (context) => decideCancel(context, id),
+      again: () => ({ status: tasks.get(id)?.status === 'cancelled' ? 'cancelled' : 'cancelling' }),
+    });
+  } else changeMany(leader, body, message, 'cancel');
+}
+
+function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): void {
+  if ('id' in body) {
+    const id = body.id as TaskId;
+    const decide = (context: DecisionContext): Verdict<null> => decideRetry(context, id);
+    change(leader, message, body, { tasks: [id], decide, again: () => null });
+  } else changeMany(leader, body, message, 'retry');
 }
 
 /** Answers with the id, and with what the decision says. */
@@ -210,18 +176,16 @@ function change<T extends object | null>(
 ): void {
   const name = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide<T>(message, {
-    decide: (context) =>
-      decideOnce(context, name, { tasks: of.tasks, decide: () => of.decide(context), again: of.again }),
+    decide: (context) => decideOnce(context, name, { ...of, decide: () => of.decide(context) }),
     view: (value) => ({ id: body.id, ...value }),
   });
 }
 
-function submit(leader: Leader, message: Incoming): void {
-  const { settings, random, author, rejections } = leader.options;
+function submit(leader: Leader, _: unknown, message: Incoming): void {
+  const { settings, random, author } = leader.options;
   const read = readSubmission(message, { settings, key: () => random.id(), proposer: author.id });
   if (read.kind === 'bad') {
-    rejections.count(message.subject, read.problem);
-    leader.requestQueue.refuse(message, read.problem);
+    leader.requestQueue.reject(message, read.problem);
     return;
   }
   const { request, isMany, bytes: stored } = read.value;
@@ -236,8 +200,7 @@ function submit(leader: Leader, message: Incoming): void {
 }
 
 function propose(leader: Leader, body: ProposeMessage, message: Incoming): void {
-  const { rejections, settings } = leader.options;
-  const { payloadBytesMax } = settings;
+  const { payloadBytesMax } = leader.options.settings;
   if (message.data.length > payloadBytesMax) {
     leader.requestQueue.refuse(
       message,
@@ -247,22 +210,10 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
   }
   const fields = wrongDeciders(body);
   if (fields.length > 0) {
-    const wrong = invalid(fields);
-    rejections.count(message.subject, wrong);
-    leader.requestQueue.refuse(message, wrong);
+    leader.requestQueue.reject(message, invalid(fields));
     return;
   }
-  const request: ProposalRequest = {
-    type: body.type,
-    description: body.description ?? '',
-    data: body.data ?? null,
-    proposer: body.proposer ?? 'client',
-    quorum: body.quorum ?? null,
-    timeoutMs: body.timeoutMs ?? null,
-    weighting: body.weighting ?? 'equal',
-    voters: [...new Set(body.voters ?? [])],
-    ...decidersOf(body),
-  };
+  const request = proposalRequest(body);
   const name = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide(message, {
     // Each proposal names every voter.
@@ -285,8 +236,10 @@ function vote(
   });
 }
 
-/** `waitMs`: how long to wait until one of them has ended; null: shows how they stand. */
-function outcomes(leader: Leader, ids: readonly TaskId[], waitMs: number | null, message: Incoming): void {
+/** `waitMs`: how long to wait until one of them has ended; without it: shows how they stand. */
+function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming): void {
+  const ids = body.ids as TaskId[];
+  const { waitMs = null } = body;
   const { state, waits, requestQueue } = leader;
   const tasks = ids.map((id) => state.tasks.get(id));
   // That a task is unknown may only be said by a leader that still leads.
@@ -304,18 +257,26 @@ function outcomes(leader: Leader, ids: readonly TaskId[], waitMs: number | null,
 }
 
 /** One thing by its id, or `NOT_FOUND`. */
-function show(leader: Leader, message: Incoming, value: object | null, missing: string): void {
-  if (value === null) leader.requestQueue.refuseLater(message, problem('NOT_FOUND', missing));
-  else leader.requestQueue.read(message, () => value, false);
+function one(
+  query: 'task' | 'explain' | 'proposal' | 'agent',
+  missing: (id: string) => string,
+): Handler<{ readonly id: string }> {
+  return ({ queries, requestQueue }, { id }, message) => {
+    const value = queries[query](id);
+    if (value === null) requestQueue.refuseLater(message, problem('NOT_FOUND', missing(id)));
+    else requestQueue.read(message, () => value, false);
+  };
 }
 
 /** A page, or what is wrong with its cursor. */
-function list(leader: Leader, message: Incoming, page: () => object): void {
-  try {
-    const value = page();
-    leader.requestQueue.read(message, () => value, false);
-  } catch (error) {
-    if (!(error instanceof ConclaveError)) throw error;
-    leader.requestQueue.refuse(message, problemOf(error));
-  }
+function list<Filter>(page: (queries: Queries, filter: Filter) => object): Handler<Filter> {
+  return (leader, filter, message) => {
+    try {
+      const value = page(leader.queries, filter);
+      leader.requestQueue.read(message, () => value, false);
+    } catch (error) {
+      if (!(error instanceof ConclaveError)) throw error;
+      leader.requestQueue.refuse(message, problemOf(error));
+    }
+  };
 }

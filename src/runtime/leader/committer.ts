@@ -115,9 +115,17 @@ export class Committer {
     if (size > this.#options.settings.entryBytesMax) this.#open();
   }
 
-  /** Something may have become possible without an event: look again at the next turn. */
+  /**
+   * Looks again after the input that is already waiting, so that one append carries it all. Also for when something may have
+   * become possible without an event.
+   */
   poke(): void {
-    this.#schedule();
+    if (this.#isScheduled || this.#isInFlight) return;
+    this.#isScheduled = true;
+    this.#options.clock.setTimeout(() => {
+      this.#isScheduled = false;
+      this.#send();
+    }, 0);
   }
 
   stop(): void {
@@ -137,18 +145,8 @@ export class Committer {
     const entry: OpenEntry = { at, events: [], inputBytes: 0, waiters: [] };
     this.#queue.push(entry);
     beginEntry(replica.state, { sequence: this.#slot + this.#queue.length - 1, term: author.term, at });
-    this.#schedule();
+    this.poke();
     return entry;
-  }
-
-  /** After the input that is already waiting, so that one append carries it all. */
-  #schedule(): void {
-    if (this.#isScheduled || this.#isInFlight) return;
-    this.#isScheduled = true;
-    this.#options.clock.setTimeout(() => {
-      this.#isScheduled = false;
-      this.#send();
-    }, 0);
   }
 
   #send(): void {

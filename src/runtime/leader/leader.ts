@@ -147,13 +147,13 @@ export class Leader {
     return { term: author.term, sequence: replica.committedSequence };
   }
 
-  /** `asked`: by whom, and why. */
-  context(asked: Asked = {}): DecisionContext {
+  /** `message`: the request that is decided on, if there is one. */
+  context(message?: Incoming): DecisionContext {
     const { random, roster, settings } = this.options;
     return {
       state: this.state,
       settings,
-      asked,
+      asked: message === undefined ? {} : this.#askedBy(message),
       at: this.committer.at,
       chance: () => random.next(),
       healthOf: (id) => roster.healthOf(id),
@@ -169,10 +169,6 @@ export class Leader {
         this.committer.admit(bytes);
       },
     };
-  }
-
-  contextFor(message: Incoming): DecisionContext {
-    return this.context(this.#askedBy(message));
   }
 
   /** Somebody may lead after us: an append will tell. */

@@ -8,6 +8,7 @@ import { problem, type Problem } from '../../domain/errors.ts';
 import type { Incoming } from '../../ports.ts';
 import type { Committer } from './committer.ts';
 import { answer, answerTo, refuse, send, type Voice } from '../messaging/respond.ts';
+import type { Surroundings } from '../messaging/surroundings.ts';
 
 export interface Request<T> {
   readonly decide: (context: DecisionContext) => Verdict<T>;
@@ -23,11 +24,12 @@ export type Phase = 'leading' | 'resigning' | 'over';
 
 /** What requests need of the leader. */
 export interface AnsweringLeader {
+  readonly options: Pick<Surroundings, 'rejections'>;
   readonly committer: Committer;
   readonly phase: Phase;
   readonly voice: Voice;
   /** For what this message asks. */
-  contextFor(message: Incoming): DecisionContext;
+  context(message: Incoming): DecisionContext;
   /** Runs it; what it throws ends the term. */
   guard(what: string, run: () => void): void;
 }
@@ -71,7 +73,7 @@ export class RequestQueue {
     }
     this.#leader.guard('request', () => {
       committer.admit(request.bytes ?? bytes);
-      const verdict = request.decide(this.#leader.contextFor(message));
+      const verdict = request.decide(this.#leader.context(message));
       if (verdict.kind === 'refused') {
         this.refuseLater(message, verdict.problem);
         return;
@@ -119,6 +121,12 @@ export class RequestQueue {
   /** Refuses at once: for what is wrong with the message itself. */
   refuse(message: Incoming, refusal: Problem): void {
     refuse(message, refusal, this.#leader.voice);
+  }
+
+  /** As `refuse`, and the message is counted among those that were turned away at the door. */
+  reject(message: Incoming, wrong: Problem): void {
+    this.#leader.options.rejections.count(message.subject, wrong);
+    this.refuse(message, wrong);
   }
 
   /**

@@ -4,6 +4,7 @@ import { openMicroService } from '../messaging/micro-service.ts';
 import { openAgentEndpoints } from './agent-endpoints.ts';
 import { clientEndpoints } from './client-endpoints.ts';
 import type { Leader } from './leader.ts';
+import { asOne } from '../messaging/hearing.ts';
 
 export function openService(leader: Leader): Subscription {
   const { subjects, author, rejections, version } = leader.options;
@@ -23,10 +24,5 @@ export function openService(leader: Leader): Subscription {
       messagesRefused: rejections.total,
     }),
   });
-  return {
-    close: () => {
-      forAgents.close();
-      forClients.close();
-    },
-  };
+  return asOne([...forAgents, forClients]);
 }

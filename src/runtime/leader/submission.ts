@@ -17,7 +17,7 @@ import type { Settings } from '../../domain/settings.ts';
 import type { Incoming } from '../../ports.ts';
 import { decode, encode, formatOf, type Format } from '../../wire/codec.ts';
 import { digestOf, doorFor, type Admitted } from '../../wire/door.ts';
-import { SubmitManySchema, TaskSchema, type TaskMessage } from '../../wire/messages.ts';
+import { SubmitManySchema, TaskSchema, type TaskMessage, type ProposeMessage } from '../../wire/messages.ts';
 import { bytesOnceStored, storedBytes, storedFrom, unpacked } from '../../wire/packed.ts';
 import { decidersOf, wrongDeciders } from './deciders.ts';
 
@@ -45,7 +45,8 @@ const many = doorFor(SubmitManySchema);
 export function readSubmission(message: Incoming, options: SubmissionOptions): Admitted<Submission> {
   const { data, headers } = message;
   const { entryBytesMax } = options.settings;
-  if (data.length > entryBytesMax) return tooLarge('a submit', entryBytesMax, data.length);
+  if (data.length > entryBytesMax)
+    return { kind: 'bad', problem: tooLarge('a submit', entryBytesMax, data.length) };
   let body: unknown;
   try {
     body = decode(data, headers);
@@ -63,7 +64,7 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   });
   if (fields.length > 0) return { kind: 'bad', problem: invalid(fields.slice(0, PROBLEMS_MAX)) };
   const format = formatOf(data, headers);
-  const tasks = list.tasks.map((task) => taskRequest(task, { format, proposer: options.proposer }));
+  const tasks = list.tasks.map((task) => taskRequest(task, format, options.proposer));
   const payloads = tasks.map((task) => task.payload as string);
   const bytes = bytesOnceStored({ data, format }, payloads) + copiedBytes(tasks);
   const wrong = limitsOf(tasks, bytes, options.settings);
@@ -115,29 +116,19 @@ function limitsOf(
   for (const [i, task] of tasks.entries()) {
     const size = storedBytes(task.payload as string);
     total += size;
-    if (size > payloadBytesMax) return tooLarge(`the payload of task ${i}`, payloadBytesMax, size).problem;
+    if (size > payloadBytesMax) return tooLarge(`the payload of task ${i}`, payloadBytesMax, size);
   }
   const most = Math.max(total, copiedBytes(tasks));
-  return most > entryBytesMax ? tooLarge('a submit', entryBytesMax, most).problem : null;
+  return most > entryBytesMax ? tooLarge('a submit', entryBytesMax, most) : null;
 }
 
-function tooLarge(
-  what: string,
-  bytesMax: number,
-  bytes: number,
-): { readonly kind: 'bad'; readonly problem: Problem } {
-  return {
-    kind: 'bad',
-    problem: problem('TOO_LARGE', `${what} has ${bytes} bytes; at most ${bytesMax} are taken`),
-  };
+function tooLarge(what: string, bytesMax: number, bytes: number): Problem {
+  return problem('TOO_LARGE', `${what} has ${bytes} bytes; at most ${bytesMax} are taken`);
 }
 
-function taskRequest(
-  task: TaskMessage,
-  from: { readonly format: Format; readonly proposer: string },
-): TaskRequest {
+function taskRequest(task: TaskMessage, format: Format, proposer: string): TaskRequest {
   const { traceparent } = task;
-  const untraced = inFull(task, from);
+  const untraced = inFull(task, format, proposer);
   const request = traceparent === undefined ? untraced : { ...untraced, traceparent };
   return task.idempotencyKey === undefined
     ? request
@@ -151,10 +142,7 @@ function comparable({ digest: _, traceparent: __, approval, ...request }: TaskRe
 }
 
 /** With what was left out, and lists without an order in one. */
-function inFull(
-  task: TaskMessage,
-  { format, proposer }: { readonly format: Format; readonly proposer: string },
-): TaskRequest {
+function inFull(task: TaskMessage, format: Format, proposer: string): TaskRequest {
   const payload = storedFrom(task.payload, format);
   return {
     digest: '',
@@ -167,10 +155,7 @@ function inFull(
     runTimeoutMs: task.runTimeoutMs ?? null,
     delayMs: task.delayMs ?? null,
     idempotencyKey: task.idempotencyKey ?? null,
-    approval:
-      task.approval === undefined
-        ? null
-        : approvalRequest(task, task.approval, { payload: unpacked(payload), proposer }),
+    approval: task.approval === undefined ? null : approvalRequest(task, unpacked(payload), proposer),
   };
 }
 
@@ -180,20 +165,24 @@ function inOrder(names: readonly string[] = none): readonly string[] {
   return names.length === 0 ? none : [...new Set(names)].sort();
 }
 
-function approvalRequest(
-  task: TaskMessage,
-  approval: NonNullable<TaskMessage['approval']>,
-  { payload, proposer }: { readonly payload: unknown; readonly proposer: string },
-): ProposalRequest {
+function approvalRequest(task: TaskMessage, payload: unknown, proposer: string): ProposalRequest {
+  const { type = 'task_approval', description = `may a task of type ${task.type} run?` } =
+    task.approval ?? {};
+  const data = { type: task.type, target: task.target ?? null, payload };
+  return proposalRequest({ ...task.approval, type, description, data, proposer });
+}
+
+/** With what was left out. The message must have been checked before. */
+export function proposalRequest(body: ProposeMessage): ProposalRequest {
   return {
-    type: approval.type ?? 'task_approval',
-    description: approval.description ?? `may a task of type ${task.type} run?`,
-    data: { type: task.type, target: task.target ?? null, payload },
-    proposer,
-    quorum: approval.quorum ?? null,
-    timeoutMs: approval.timeoutMs ?? null,
-    weighting: 'equal',
-    voters: [],
-    ...decidersOf(approval),
+    type: body.type,
+    description: body.description ?? '',
+    data: body.data ?? null,
+    proposer: body.proposer ?? 'client',
+    quorum: body.quorum ?? null,
+    timeoutMs: body.timeoutMs ?? null,
+    weighting: body.weighting ?? 'equal',
+    voters: [...new Set(body.voters ?? [])],
+    ...decidersOf(body),
   };
 }

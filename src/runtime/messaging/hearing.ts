@@ -35,3 +35,8 @@ export function hear<T>(
     else rateLimiter.charge(from, look);
   });
 }
+
+/** Closes them all, in this order. */
+export function asOne(subscriptions: readonly Subscription[]): Subscription {
+  return { close: () => subscriptions.forEach((each) => each.close()) };
+}

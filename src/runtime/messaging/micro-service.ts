@@ -7,6 +7,7 @@ import type { Clock, Endpoint, Headers, Incoming, Subscription } from '../../por
 import { encode } from '../../wire/codec.ts';
 import { mayAnswer } from './respond.ts';
 import type { Surroundings } from './surroundings.ts';
+import { asOne } from './hearing.ts';
 
 /** All of it is for display, and proves nothing of who says it. */
 export interface MicroService {
@@ -31,47 +32,31 @@ export function openMicroService(host: Surroundings, service: MicroService): Sub
   const { name, id, version, description, metadata, figures } = service;
   const startedAt = new Date(clock.wallNow()).toISOString();
   const endpoints = service.endpoints.map((endpoint) => new CountedEndpoint(endpoint, clock));
-  const who = { name, id, version, metadata };
+  const stats = (): object[] =>
+    endpoints.map((each, i) => ({ ...each.stats, ...(i === 0 ? { data: figures() } : {}) }));
   const answers = new Map<string, () => object>([
-    ['PING', () => ({ type: 'io.nats.micro.v1.ping_response', ...who })],
+    ['PING', () => ({})],
     [
       'INFO',
-      () => ({
-        type: 'io.nats.micro.v1.info_response',
-        ...who,
-        description,
-        endpoints: endpoints.map(({ place }) => ({ ...place, metadata: null })),
-      }),
+      () => ({ description, endpoints: endpoints.map(({ place }) => ({ ...place, metadata: null })) }),
     ],
-    [
-      'STATS',
-      () => ({
-        type: 'io.nats.micro.v1.stats_response',
-        ...who,
-        started: startedAt,
-        endpoints: endpoints.map((each, i) => ({ ...each.stats, ...(i === 0 ? { data: figures() } : {}) })),
-      }),
-    ],
+    ['STATS', () => ({ started: startedAt, endpoints: stats() })],
   ]);
   const found = (message: Incoming): void => {
     const [, verb = ''] = message.subject.split('.');
     const answer = answers.get(verb);
     if (answer === undefined || !mayAnswer(message, null, host)) return;
-    message.respond(encode(answer(), 'json'));
+    const type = `io.nats.micro.v1.${verb.toLowerCase()}_response`;
+    message.respond(encode({ type, name, id, version, metadata, ...answer() }, 'json'));
   };
-  const subscriptions = [
+  return asOne([
     ...['$SRV.*', `$SRV.*.${name}`, `$SRV.*.${name}.${id}`].map((subject) => bus.subscribe(subject, found)),
     ...endpoints.map((endpoint) =>
       bus.subscribe(endpoint.place.subject, (message) => {
         endpoint.handle(message);
       }),
     ),
-  ];
-  return {
-    close: () => {
-      for (const subscription of subscriptions) subscription.close();
-    },
-  };
+  ]);
 }
 
 class CountedEndpoint {
