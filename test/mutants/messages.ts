@@ -46,8 +46,8 @@ export const messages: readonly Mutant[] = [
     breaksAlso: [19],
     breaks: 'who beats is what the body says, and not the subject',
     file: 'src/runtime/messaging/hearing.ts',
-    find: 'else onSaid(admitted.value, from);',
-    replace: 'else onSaid(admitted.value, (admitted.value as { id?: AgentId }).id ?? from);',
+    find: 'onSaid(said, from);',
+    replace: 'onSaid(said, (said as { id?: AgentId }).id ?? from);',
     tests: of('simulation/late', 'who beats is read from the subject, whatever the body says'),
   },
   {

@@ -73,8 +73,7 @@ function reportOutboxOn(world: SimulatedWorld, onTerm: (term: number) => void = 
   const reportOutbox = new ReportOutbox({
     ...options,
     log: silentLog,
-    onStarted: none,
-    onStale: none,
+    attempts: { abort: none, recorded: none },
     onUnknown: none,
     onAnswered: none,
   });
@@ -342,8 +341,7 @@ test('a report that is refused for good and is no result is dropped, and the log
     incarnation: 'w-1',
     log: { ...silentLog, warn: (fields, message) => said.push({ ...fields, message }) },
     rejections: new Rejections(clock, silentLog),
-    onStarted: none,
-    onStale: none,
+    attempts: { abort: none, recorded: none },
     onUnknown: none,
     onTerm: none,
     onAnswered: none,

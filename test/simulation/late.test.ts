@@ -385,7 +385,12 @@ test('a report that is not answered is sent again, and no more once it is', () =
   });
   world.runFor(50);
   const none = (): void => undefined;
-  const callbacks = { onStale: none, onUnknown: none, onTerm: none, onStarted: none, onAnswered: none };
+  const callbacks = {
+    attempts: { abort: none, recorded: none },
+    onUnknown: none,
+    onTerm: none,
+    onAnswered: none,
+  };
   const reportOutbox = new ReportOutbox({
     clock,
     bus,
@@ -448,16 +453,12 @@ test('orders of a term that is over are not heeded', () => {
 test('a candidacy of a term that is over is not heard', () => {
   const { parts, subjects, say } = ears();
   const heard: string[] = [];
-  const none = (): void => undefined;
   const electionMessages = new ElectionMessages({
     ...parts,
     id: agent('b'),
     incarnation: life('b-1'),
     log: silentLog,
-    score: () => 1,
-    onCandidacy: ({ id }) => heard.push(id),
-    onAnswer: none,
-    onVictory: none,
+    onSaid: (_, from) => heard.push(from),
   });
   electionMessages.open();
   const stands = (id: string, term: number): void =>

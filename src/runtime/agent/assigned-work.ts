@@ -46,17 +46,6 @@ export class AssignedWork {
   constructor(options: AssignedWorkOptions) {
     this.#options = options;
     const { subjects, settings, id, standing, onChanged } = options;
-    this.#reportOutbox = new ReportOutbox({
-      ...options,
-      subject: subjects.agent('report', id),
-      onStale: (report) => {
-        this.attempts.abort(report.id, report.attempt, 'not assigned to this agent any more');
-      },
-      onStarted: (report) => {
-        this.attempts.recorded(report.id, report.attempt);
-      },
-      onAnswered: onChanged,
-    });
     this.attempts = new Attempts({
       ...options,
       resultBytesMax: settings.payloadBytesMax,
@@ -66,6 +55,12 @@ export class AssignedWork {
       },
       // What a leader tells itself is lost with it, unless it is in the ledger.
       recordMs: () => (standing().isLeading ? RESEND_MS : null),
+    });
+    this.#reportOutbox = new ReportOutbox({
+      ...options,
+      subject: subjects.agent('report', id),
+      attempts: this.attempts,
+      onAnswered: onChanged,
     });
     this.#ballots = new Ballots({ ...options, subject: subjects.agent('ballot', id) });
   }

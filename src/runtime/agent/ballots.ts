@@ -1,16 +1,14 @@
 /** An agent's votes: its author's handler is asked once per proposal, the ballot is sent until answered. SPEC V7. */
 import { errorKinds } from '../../domain/errors.ts';
 import type { Decision } from '../../domain/events.ts';
-import type { Bus, Clock } from '../../ports.ts';
 import { BallotReplySchema } from '../../wire/answers.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import type { BallotMessage, VoteRequest } from '../../wire/messages.ts';
 import { answered } from '../messaging/answered.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
-import type { Log } from '../messaging/log.ts';
-import type { Rejections } from '../messaging/rejections.ts';
 import { taskErrorOf } from './task-error.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
 /** What a voter is asked to judge. `data` is what the proposer gave: of a task's approval `{ type, target, payload }`. */
 export type JudgedProposal = Readonly<VoteRequest>;
@@ -26,13 +24,9 @@ export type VoteHandler = (
   proposal: JudgedProposal,
 ) => Decision | ReasonedDecision | Promise<Decision | ReasonedDecision>;
 
-export interface BallotsOptions {
-  readonly clock: Clock;
-  readonly bus: Bus;
+export interface BallotsOptions extends Pick<AgentSurroundings, 'clock' | 'bus' | 'rejections' | 'log'> {
   readonly subject: string;
   readonly vote: VoteHandler | null;
-  readonly rejections: Rejections;
-  readonly log: Log;
 }
 
 const REASON_LENGTH_MAX = 1_024;

@@ -11,16 +11,15 @@ import { doorFor } from '../../wire/door.ts';
 import { InboxSchema, type InboxReply, type WorkMessage } from '../../wire/messages.ts';
 import { answer, mayAnswer } from '../messaging/respond.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
+import type { AssignedWork } from './assigned-work.ts';
 
 export interface InboxOptions extends AgentSurroundings {
   readonly standing: () => Pick<InboxReply, 'isLeading' | 'sequence'>;
   /** Highest term that this process has heard of. */
   readonly term: () => number;
   readonly onTerm: (term: number) => void;
-  /** A leader of a higher term than any before it has spoken: whoever was asked before will not answer. */
-  readonly onNewLeader: () => void;
-  /** For this process, and of the latest term. */
-  readonly onWork: (work: WorkMessage) => void;
+  /** Takes what is for this process and of the latest term, and asks anew when a new leader has spoken. */
+  readonly assignedWork: Pick<AssignedWork, 'take' | 'askAnew'>;
 }
 
 // What the leader forwards stands deeper in its message than it stood in the sender's.
@@ -63,17 +62,13 @@ export class Inbox {
   }
 
   #receive(message: Incoming): void {
-    const { rejections, incarnation, standing, term, onNewLeader } = this.#options;
+    const { rejections, incarnation, standing, term, assignedWork } = this.#options;
     if (!this.#isOpen || !mayAnswer(message, null, this.#options)) return;
-    const admitted = door.admit(message.data, message.headers);
-    if (admitted.kind === 'bad') {
-      rejections.count(message.subject, admitted.problem);
-      return;
-    }
-    const { value } = admitted;
+    const value = rejections.admit(door, message);
+    if (value === null) return;
     if (value.term > this.#servedTerm) {
       this.#servedTerm = value.term;
-      onNewLeader();
+      assignedWork.askAnew();
     }
     if (value.kind === 'work' && !this.#accept(value)) return;
     const { isLeading, sequence } = standing();
@@ -83,7 +78,7 @@ export class Inbox {
 
   /** False when it is meant for another process, which is to answer. */
   #accept(work: WorkMessage): boolean {
-    const { incarnation, term, onTerm, onWork, log } = this.#options;
+    const { incarnation, term, onTerm, assignedWork, log } = this.#options;
     if (work.term < term()) return true;
     // First: who does not know us tells us nothing of terms.
     if (work.to !== incarnation) {
@@ -91,7 +86,7 @@ export class Inbox {
       return false;
     }
     onTerm(work.term);
-    onWork(work);
+    assignedWork.take(work);
     return true;
   }
 }

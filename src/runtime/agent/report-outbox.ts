@@ -6,30 +6,24 @@ import { errorKinds, problem as problemWith, type Problem } from '../../domain/e
 import type { Report } from '../../domain/decide-tasks.ts';
 import { attemptKey } from '../../domain/state.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
-import type { Log } from '../messaging/log.ts';
-import type { Bus, Clock, RequestOutcome } from '../../ports.ts';
+import type { RequestOutcome } from '../../ports.ts';
 import { ReportReplySchema, type ReportReply } from '../../wire/answers.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import type { ReportMessage } from '../../wire/messages.ts';
 import { storedBytes, storedFrom } from '../../wire/packed.ts';
 import { answered, type Answered } from '../messaging/answered.ts';
-import type { Rejections } from '../messaging/rejections.ts';
+import type { Attempts } from './attempts.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-export interface ReportOutboxOptions {
-  readonly clock: Clock;
-  readonly bus: Bus;
+export interface ReportOutboxOptions extends Pick<AgentSurroundings, 'clock' | 'bus' | 'rejections' | 'log'> {
   readonly subject: string;
   readonly incarnation: string;
-  readonly log: Log;
-  readonly rejections: Rejections;
-  /** The attempt is not ours any more. */
-  readonly onStale: (report: Report) => void;
+  /** Is told which attempts are not ours any more, and whose start is recorded. */
+  readonly attempts: Pick<Attempts, 'abort' | 'recorded'>;
   /** The leader does not know this incarnation. */
   readonly onUnknown: () => void;
   readonly onTerm: (term: number) => void;
-  /** It is recorded that this attempt started. */
-  readonly onStarted: (report: Report) => void;
   /** Some reports are recorded. */
   readonly onAnswered: () => void;
 }
@@ -103,19 +97,14 @@ export class ReportOutbox {
     const batch = this.#waiting.slice(0, count);
     this.#waiting = this.#waiting.slice(count);
     this.#inFlight = batch;
-    this.#forget = this.#request(batch, (outcome) => {
+    const { bus, subject, incarnation } = this.#options;
+    const data = encode({ incarnation, reports: batch } satisfies ReportMessage, 'columns');
+    // Patience for a commit: longer than the leader's own retry, shorter than giving up on it.
+    this.#forget = bus.request({ subject, data, headers, timeoutMs: 4 * RESEND_MS }, (outcome) => {
       this.#forget = null;
       this.#inFlight = [];
       this.#answered(batch, outcome);
     });
-  }
-
-  #request(batch: readonly Report[], done: (outcome: RequestOutcome) => void): () => void {
-    const { bus, subject, incarnation } = this.#options;
-    const message: ReportMessage = { incarnation, reports: [...batch] };
-    // Patience for a commit: longer than the leader's own retry, shorter than giving up on it.
-    const data = encode(message, 'columns');
-    return bus.request({ subject, data, headers, timeoutMs: 4 * RESEND_MS }, done);
   }
 
   #answered(batch: readonly Report[], outcome: RequestOutcome): void {
@@ -131,11 +120,12 @@ export class ReportOutbox {
   }
 
   #recorded(batch: readonly Report[], { term, answers }: ReportReply): void {
-    const { onTerm, onStale, onStarted, onAnswered } = this.#options;
+    const { onTerm, attempts, onAnswered } = this.#options;
     onTerm(term);
     batch.forEach((report, i) => {
-      if (answers[i] === 'stale') onStale(report);
-      else if (report.kind === 'started') onStarted(report);
+      if (answers[i] === 'stale')
+        attempts.abort(report.id, report.attempt, 'not assigned to this agent any more');
+      else if (report.kind === 'started') attempts.recorded(report.id, report.attempt);
     });
     onAnswered();
   }

@@ -92,15 +92,7 @@ export class Worker {
         this.#beat();
       },
     });
-    this.#inbox = new Inbox({
-      ...options,
-      onNewLeader: () => {
-        this.#work.askAnew();
-      },
-      onWork: (work) => {
-        this.#work.take(work);
-      },
-    });
+    this.#inbox = new Inbox({ ...options, assignedWork: this.#work });
     this.#requests = new MemberRequests({
       ...options,
       inbox: this.#inbox,

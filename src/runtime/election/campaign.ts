@@ -11,6 +11,8 @@ import type { Candidacy } from './candidacy.ts';
 import type { Coordinator, CoordinatorParts } from './coordinator.ts';
 import { ElectionMessages } from './election-messages.ts';
 import type { LeaderWatch } from './leader-watch.ts';
+import type { AgentId } from '../../domain/ids.ts';
+import type { ElectionMessage } from '../../wire/messages.ts';
 
 /** How long a candidate that does not know every score waits for a better one to answer. */
 const ANSWER_WINDOW_MS = 250;
@@ -29,26 +31,16 @@ export interface CampaignOptions extends CoordinatorParts {
 }
 
 export class Campaign {
+  /** Open while this process stands by. */
+  readonly messages: ElectionMessages;
   readonly #options: CampaignOptions;
-  readonly #messages: ElectionMessages;
   readonly #actor: ActorRefFrom<typeof electionMachine>;
   /** Who asked for the election that is under way or next; null: nobody who is known. */
   askedBy: string | null = null;
 
   constructor(options: CampaignOptions) {
     this.#options = options;
-    this.#messages = new ElectionMessages({
-      ...options,
-      onCandidacy: (from) => {
-        this.#rivalStands(from);
-      },
-      onAnswer: (from) => {
-        this.tell({ type: 'answer', from });
-      },
-      onVictory: (term) => {
-        this.#rivalWon(term);
-      },
-    });
+    this.messages = new ElectionMessages({ ...options, onSaid: (said, from) => this.#heard(said, from) });
     this.#actor = createActor(this.#logic(), { clock: options.clock });
     options.inspector.show('election', this.#actor);
   }
@@ -73,30 +65,23 @@ export class Campaign {
     if (this.#actor.getSnapshot().value !== 'follower') this.tell({ type: 'leader.alive' });
   }
 
-  /** Hears the other candidates until `rest`. */
-  listen(): void {
-    this.#messages.open();
-  }
-
-  rest(): void {
-    this.#messages.close();
-  }
-
   stop(): void {
     this.#actor.stop();
   }
 
   #logic() {
-    const { machines, candidacy, replica, coordinator, watch } = this.#options;
+    const { machines, candidacy, replica, coordinator, watch, incarnation, score } = this.#options;
     const { canLead, onSleep: sleep, onWake: wake } = this.#options;
+    const standing = () => ({ incarnation, term: replica.state.term, score: score() });
     return machines.election.provide({
       guards: { canLead, isKnownBest: () => candidacy.isKnownBest() },
       actions: {
         announceCandidacy: () => {
-          this.#messages.announce(replica.state.term);
+          this.messages.say({ kind: 'candidacy', ...standing() });
         },
         answer: ({ event }) => {
-          if (event.type === 'candidacy') this.#messages.answer(event.from, replica.state.term);
+          if (event.type === 'candidacy')
+            this.messages.say({ kind: 'answer', ...standing(), to: event.from });
         },
         claim: (_, { cause, since }) => {
           candidacy.backOff(cause);
@@ -105,8 +90,10 @@ export class Campaign {
           coordinator.claim({ cause, since, ledAt, by, candidates: candidacy.candidates() });
         },
         announceVictory: () => {
+          const { term, fencingToken: sequence } = replica.state;
           // Who has begun to hand over says nothing more.
-          if (coordinator.leader?.phase === 'leading') this.#messages.claimVictory(replica.state);
+          if (coordinator.leader?.phase === 'leading')
+            this.messages.say({ kind: 'victory', incarnation, term, sequence });
         },
         sleep,
         wake,
@@ -117,6 +104,12 @@ export class Campaign {
         claimWindow: CLAIM_WINDOW_MS,
       },
     });
+  }
+
+  #heard(said: ElectionMessage, from: AgentId): void {
+    if (said.kind === 'candidacy') this.#rivalStands({ id: from, score: said.score });
+    else if (said.kind === 'victory') this.#rivalWon(said.term);
+    else if (said.to === this.#options.id) this.tell({ type: 'answer', from });
   }
 
   #rivalStands(rival: Candidate): void {

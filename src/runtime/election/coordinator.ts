@@ -15,7 +15,7 @@ import { Leader } from '../leader/leader.ts';
 import { openService } from '../leader/service.ts';
 import { TruncationCheck } from '../ledger/truncation-check.ts';
 import type { Replica } from '../ledger/replica.ts';
-import { Appender, type WriteOutcome } from '../ledger/appender.ts';
+import type { Appender, WriteOutcome } from '../ledger/appender.ts';
 import { nameOf } from '../messaging/chart-record.ts';
 import type { LeaderParts } from '../leader/options.ts';
 
@@ -32,6 +32,7 @@ export interface CoordinatorParts extends LeaderParts {
 }
 
 export interface CoordinatorOptions extends CoordinatorParts {
+  readonly appender: Appender;
   readonly replica: Replica;
   readonly ledgerTime: LedgerTime;
   /** The ledger is nearly full. */
@@ -60,7 +61,7 @@ export class Coordinator {
   constructor(options: CoordinatorOptions) {
     this.#options = options;
     const { clock, settings } = options;
-    this.#appender = new Appender(options);
+    this.#appender = options.appender;
     this.#truncationCheck = new TruncationCheck({
       ...options,
       patienceMs: settings.appendResignReplicatedMs,
@@ -89,21 +90,12 @@ export class Coordinator {
     return this.#appender.mayFailOver || this.#appender.disconnectedMs() < UNFIT_MS;
   }
 
-  get isConnected(): boolean {
-    return this.#appender.disconnectedMs() === 0;
-  }
-
   /** Why the ledger takes no entry from here, or cannot be followed; null: it does, as far as is known. */
   get trouble(): string | null {
     const { replica, ledger } = this.#options;
     // Who leads does not follow.
     if (this.#leader !== null) return this.#leader.trouble;
     return replica.shortage ?? this.#appender.trouble ?? ledger.trouble;
-  }
-
-  /** Somebody has just written an entry. */
-  written(): void {
-    this.#appender.looked(null);
   }
 
   /** A term-start is under way: nothing may be applied past its slot. */
@@ -155,15 +147,6 @@ export class Coordinator {
         });
       });
     });
-  }
-
-  /** Holds no connection until `wake`; nobody may sit on it, or claim it. */
-  rest(): void {
-    this.#appender.rest();
-  }
-
-  wake(): void {
-    this.#appender.wake();
   }
 
   close(): void {
@@ -285,7 +268,6 @@ export class Coordinator {
     ledgerTime.take();
     const leader = new Leader({
       ...this.#options,
-      appender: this.#appender,
       author: { term: state.term, id, incarnation, genesis: state.genesis },
       ledgerNow: () => ledgerTime.now(),
       onOver: (outcome) => {

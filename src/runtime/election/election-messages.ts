@@ -1,7 +1,5 @@
 /** What candidates say to each other: `conclave.<fleet>.agent.election.<id>`, JSON. Nothing here is binding. */
-import type { Candidate } from '../../domain/events.ts';
 import type { AgentId } from '../../domain/ids.ts';
-import type { FleetState } from '../../domain/state.ts';
 import type { Subscription } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
@@ -10,10 +8,8 @@ import { hear } from '../messaging/hearing.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
 export interface ElectionMessagesOptions extends AgentSurroundings {
-  readonly score: () => number;
-  readonly onCandidacy: (from: Candidate) => void;
-  readonly onAnswer: (from: AgentId) => void;
-  readonly onVictory: (term: number) => void;
+  /** What another has said, unless it is late. */
+  readonly onSaid: (said: ElectionMessage, from: AgentId) => void;
 }
 
 const door = doorFor(ElectionMessageSchema);
@@ -31,32 +27,12 @@ export class ElectionMessages {
 
   /** Hears the others until `close`. */
   open(): void {
+    const { id, onSaid } = this.#options;
     this.#subscription ??= hear(this.#options, 'election', door, (said, from) => {
-      this.#heard(said, from);
+      if (from === id || said.term < this.#term) return;
+      this.#term = said.term;
+      onSaid(said, from);
     });
-  }
-
-  announce(term: number): void {
-    this.#say({
-      kind: 'candidacy',
-      incarnation: this.#options.incarnation,
-      term,
-      score: this.#options.score(),
-    });
-  }
-
-  answer(to: string, term: number): void {
-    this.#say({
-      kind: 'answer',
-      incarnation: this.#options.incarnation,
-      term,
-      score: this.#options.score(),
-      to,
-    });
-  }
-
-  claimVictory({ term, fencingToken }: FleetState): void {
-    this.#say({ kind: 'victory', incarnation: this.#options.incarnation, term, sequence: fencingToken });
   }
 
   close(): void {
@@ -64,25 +40,8 @@ export class ElectionMessages {
     this.#subscription = null;
   }
 
-  #say(message: ElectionMessage): void {
+  say(message: ElectionMessage): void {
     const { bus, subjects, id } = this.#options;
     bus.publish({ subject: subjects.agent('election', id), data: encode(message, 'json'), headers });
-  }
-
-  #heard(said: ElectionMessage, from: AgentId): void {
-    const { id, onCandidacy, onAnswer, onVictory } = this.#options;
-    if (from === id || said.term < this.#term) return;
-    this.#term = said.term;
-    switch (said.kind) {
-      case 'candidacy':
-        onCandidacy({ id: from, score: said.score });
-        break;
-      case 'answer':
-        if (said.to === id) onAnswer(from);
-        break;
-      case 'victory':
-        onVictory(said.term);
-        break;
-    }
   }
 }

@@ -18,6 +18,7 @@ import type { Leader } from '../leader/leader.ts';
 import type { OrderWatch } from '../heartbeats/order-watch.ts';
 import type { Replica } from '../ledger/replica.ts';
 import { serveLeaderless } from './leaderless-endpoints.ts';
+import { Appender } from '../ledger/appender.ts';
 
 export interface ElectorOptions extends CoordinatorParts {
   readonly ports: Ports;
@@ -33,8 +34,11 @@ export interface ElectorOptions extends CoordinatorParts {
 }
 
 export class Elector {
+  readonly replica: Replica;
+  readonly ledgerTime: LedgerTime;
   readonly #options: ElectorOptions;
   readonly #following: Following;
+  readonly #appender: Appender;
   readonly #coordinator: Coordinator;
   readonly #campaign: Campaign;
   readonly #watch: LeaderWatch;
@@ -50,6 +54,8 @@ export class Elector {
     this.#options = options;
     const { roster, orderWatch } = options;
     this.#following = this.#createFollowing();
+    this.replica = this.#following.replica;
+    this.ledgerTime = this.#following.ledgerTime;
     this.#candidacy = new Candidacy({
       ...options,
       state: () => this.replica.state,
@@ -65,6 +71,7 @@ export class Elector {
       },
       isInVain: () => this.#coordinator.leader === null && this.trouble !== null,
     });
+    this.#appender = new Appender(options);
     this.#coordinator = this.#createCoordinator();
     roster.onBeat(({ ledgerAt }) => {
       if (ledgerAt !== null) this.ledgerTime.learn(ledgerAt);
@@ -83,14 +90,6 @@ export class Elector {
       },
       isVacant: () => this.#isVacant(),
     });
-  }
-
-  get replica(): Replica {
-    return this.#following.replica;
-  }
-
-  get ledgerTime(): LedgerTime {
-    return this.#following.ledgerTime;
   }
 
   /** Asleep: it follows the ledger when a leader wants it to, or when nobody leads. */
@@ -162,7 +161,7 @@ export class Elector {
   close(): void {
     this.#watch.close();
     this.#snapshotter.close();
-    this.#campaign.rest();
+    this.#campaign.messages.close();
     this.#leaderlessEndpoints?.close();
     this.#dormancy.end();
     this.#coordinator.close();
@@ -187,7 +186,7 @@ export class Elector {
       },
       onCaughtUp: this.#options.onStandby,
       onWritten: () => {
-        this.#coordinator.written();
+        this.#appender.looked(null);
       },
       onTermStarted: (term, isOwn) => {
         this.#termStarted(term, isOwn);
@@ -204,6 +203,7 @@ export class Elector {
   #createCoordinator(): Coordinator {
     return new Coordinator({
       ...this.#options,
+      appender: this.#appender,
       replica: this.replica,
       ledgerTime: this.ledgerTime,
       onFull: () => {
@@ -265,21 +265,21 @@ export class Elector {
 
   #sleep(): void {
     this.#dormancy.begin();
-    this.#campaign.rest();
+    this.#campaign.messages.close();
     this.replica.pause();
     this.#watch.pause();
     this.#leaderlessEndpoints?.close();
     this.#leaderlessEndpoints = null;
     this.#options.roster.rest();
-    this.#coordinator.rest();
+    this.#appender.rest();
     this.#options.onStandby();
   }
 
   #wake(): void {
     this.#dormancy.wake();
-    this.#campaign.listen();
+    this.#campaign.messages.open();
     this.#options.roster.listen();
-    this.#coordinator.wake();
+    this.#appender.wake();
     // Whoever led when it fell asleep gets a full timeout.
     this.#watch.reset();
     this.#follow();
@@ -319,7 +319,12 @@ export class Elector {
   }
 
   #couldLead(): boolean {
-    if (this.#isWithdrawn || this.replica.isBroken || !this.isStandby || !this.#coordinator.isConnected)
+    if (
+      this.#isWithdrawn ||
+      this.replica.isBroken ||
+      !this.isStandby ||
+      this.#appender.disconnectedMs() !== 0
+    )
       return false;
     return this.#candidacy.mayStand(this.#watch.isLeaderAlive);
   }

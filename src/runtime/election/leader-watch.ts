@@ -102,9 +102,7 @@ export class LeaderWatch {
 
   /** A newer term was heard of that the ledger has not shown us yet. */
   expectTerm(): void {
-    if (!this.#options.isWatching()) return;
-    this.#behind += 1;
-    if (this.#behind >= BEHIND_PROBES) this.#catchUp();
+    if (this.#options.isWatching()) this.#foundBehind();
   }
 
   /** Probes the leader. `isUrgent`: also while another probe waits, which may have gone to a process as it died. */
@@ -175,15 +173,13 @@ export class LeaderWatch {
     this.#answeredAt = this.#aliveAt = clock.now();
     this.#missingSince = null;
     onAlive();
-    if (sequence <= state().sequence) {
-      this.#behind = 0;
-      return;
-    }
-    this.#behind += 1;
-    if (this.#behind >= BEHIND_PROBES) this.#catchUp();
+    if (sequence <= state().sequence) this.#behind = 0;
+    else this.#foundBehind();
   }
 
-  #catchUp(): void {
+  #foundBehind(): void {
+    this.#behind += 1;
+    if (this.#behind < BEHIND_PROBES) return;
     const { clock, lastEntryAt, settings, onBehind } = this.#options;
     this.#behind = 0;
     if (clock.now() - lastEntryAt() >= settings.probeIntervalMs * 2) onBehind();

@@ -27,9 +27,8 @@ export function hear<T>(
       return;
     }
     const look = (): void => {
-      const admitted = door.admit(message.data, message.headers);
-      if (admitted.kind === 'bad') rejections.count(message.subject, admitted.problem);
-      else onSaid(admitted.value, from);
+      const said = rejections.admit(door, message);
+      if (said !== null) onSaid(said, from);
     };
     if (rateLimiter === undefined) look();
     else rateLimiter.charge(from, look);

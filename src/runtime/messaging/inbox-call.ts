@@ -8,7 +8,6 @@ import type { RequestOutcome } from '../../ports.ts';
 import { contentTypes, type Format } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import { InboxReplySchema, type InboxReply } from '../../wire/messages.ts';
-import type { Rejections } from './rejections.ts';
 import type { Surroundings } from './surroundings.ts';
 
 export type InboxOutcome =
@@ -56,17 +55,9 @@ export function askInbox(
   const forgetRequest = bus.request({ subject, data, headers, timeoutMs }, (outcome) => {
     clock.clearTimeout(doubt);
     forgetQuestion();
-    done(inboxOutcome(outcome, { subject, rejections }));
+    if (outcome.kind === 'reply') {
+      const reply = rejections.admit(door, { subject, data: outcome.data, headers: outcome.headers });
+      done(reply === null ? { kind: 'timeout' } : { kind: 'reply', reply });
+    } else done(outcome);
   });
-}
-
-function inboxOutcome(
-  outcome: RequestOutcome,
-  { subject, rejections }: { readonly subject: string; readonly rejections: Rejections },
-): InboxOutcome {
-  if (outcome.kind !== 'reply') return outcome;
-  const admitted = door.admit(outcome.data, outcome.headers);
-  if (admitted.kind === 'ok') return { kind: 'reply', reply: admitted.value };
-  rejections.count(subject, admitted.problem);
-  return { kind: 'timeout' };
 }

@@ -115,12 +115,9 @@ export class Inspector {
   }
 
   #asked(message: Incoming): void {
-    const admitted = door.admit(message.data, message.headers);
-    if (admitted.kind === 'bad') {
-      this.#options.rejections.count(message.subject, admitted.problem);
-      return;
-    }
-    const { agents, forMs = WATCH_MS } = admitted.value;
+    const watch = this.#options.rejections.admit(door, message);
+    if (watch === null) return;
+    const { agents, forMs = WATCH_MS } = watch;
     if (agents?.includes(this.#options.id) === false) return;
     const { clock } = this.#options;
     const endsAt = clock.now() + forMs;

@@ -1,7 +1,8 @@
 /** Counts inbound messages that were refused at the door, and logs at most one a second. */
 import type { Problem } from '../../domain/errors.ts';
-import type { Clock } from '../../ports.ts';
+import type { Clock, Incoming } from '../../ports.ts';
 import type { Log } from './log.ts';
+import type { Door } from '../../wire/door.ts';
 
 const LOG_INTERVAL_MS = 1_000;
 
@@ -18,6 +19,17 @@ export class Rejections {
 
   get total(): number {
     return this.#total;
+  }
+
+  /** What the message says; null: the door has refused it, and it is counted. */
+  admit<T>(
+    door: Door<T>,
+    { subject, data, headers }: Pick<Incoming, 'subject' | 'data' | 'headers'>,
+  ): T | null {
+    const admitted = door.admit(data, headers);
+    if (admitted.kind === 'ok') return admitted.value;
+    this.count(subject, admitted.problem);
+    return null;
   }
 
   count(subject: string, problem: Problem | null): void {
