@@ -380,8 +380,8 @@ export const reading: readonly Mutant[] = [
     rule: '3, ledger time',
     breaks: 'timers that are due are found by the clock of the process, not by ledger time',
     file: 'src/runtime/leader/alarm.ts',
-    find: 'Math.min(MS_MAX, Math.max(1, at - ledgerNow())),',
-    replace: 'Math.min(MS_MAX, Math.max(1, at - clock.wallNow())),',
+    find: 'Math.max(1, at - ledgerNow()),',
+    replace: 'Math.max(1, at - this.#options.clock.wallNow()),',
     tests: of('simulation/clocks'),
   },
   {
@@ -396,8 +396,8 @@ export const reading: readonly Mutant[] = [
     rule: '3, soft state',
     breaks: 'who sleeps does not wake when nobody orders anything any more',
     file: 'src/runtime/election/dormancy.ts',
-    find: 'this.#ringAfter(orders.patienceMs + spread, () => {',
-    replace: 'this.#ringAfter(1e9 + spread, () => {',
+    find: 'this.#alarm.set(orders.patienceMs + spread, () => {',
+    replace: 'this.#alarm.set(1e9 + spread, () => {',
     tests: fleet('the leader and all that stand by die: one that slept leads'),
   },
   {

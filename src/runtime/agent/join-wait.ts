@@ -4,9 +4,10 @@
  */
 import { problem, type Problem } from '../../domain/errors.ts';
 import { ledgerTrouble } from '../../domain/health.ts';
-import type { RequestOutcome, TimerHandle } from '../../ports.ts';
+import type { RequestOutcome } from '../../ports.ts';
 import type { HeartbeatSource } from './heartbeat.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 export interface JoinWaitOptions extends AgentSurroundings, Pick<HeartbeatSource, 'profile' | 'standing'> {
   /** Null: it waits for as long as it takes. */
@@ -24,23 +25,25 @@ const WARNING_MS = 30_000;
 export class JoinWait {
   readonly #options: JoinWaitOptions;
   readonly #startedAt: number;
-  #warning: TimerHandle | null = null;
-  #deadline: TimerHandle | null = null;
+  readonly #warning: Timeout;
+  readonly #deadline: Timeout;
   #why: Problem = problem('NO_NATS', 'it is not connected to NATS');
 
   constructor(options: JoinWaitOptions) {
     this.#options = options;
+    this.#warning = new Timeout(options.clock);
+    this.#deadline = new Timeout(options.clock);
     const { clock, joinTimeoutMs } = options;
     this.#startedAt = clock.now();
     this.#warnAfter(FIRST_WARNING_MS);
     if (joinTimeoutMs === null) return;
-    this.#deadline = clock.setTimeout(() => {
+    this.#deadline.set(joinTimeoutMs, () => {
       this.end();
       options.onGivenUp({
         ...this.#why,
         message: `not let in within ${joinTimeoutMs} ms: ${this.#why.message}`,
       });
-    }, joinTimeoutMs);
+    });
   }
 
   /** It asked, and was not let in: refused for now, or not answered. */
@@ -50,20 +53,18 @@ export class JoinWait {
 
   /** It is in, or does not wait any longer. */
   end(): void {
-    const { clock } = this.#options;
-    for (const timer of [this.#warning, this.#deadline]) if (timer !== null) clock.clearTimeout(timer);
-    this.#warning = null;
-    this.#deadline = null;
+    this.#warning.clear();
+    this.#deadline.clear();
   }
 
   #warnAfter(ms: number): void {
     const { clock, log, subjects } = this.#options;
     const { fleet } = subjects;
-    this.#warning = clock.setTimeout(() => {
+    this.#warning.set(ms, () => {
       const waitedMs = Math.round(clock.now() - this.#startedAt);
       log.warn({ fleet, waitedMs, code: this.#why.code, reason: this.#why.message }, 'not let in yet');
       this.#warnAfter(WARNING_MS);
-    }, ms);
+    });
   }
 
   #reasonOf(silence: Silence): Problem {

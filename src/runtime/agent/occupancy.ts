@@ -1,5 +1,6 @@
 /** What the chart of an agent is told of its load: only what it can see, and not each pause between two short tasks. */
-import type { Clock, TimerHandle } from '../../ports.ts';
+import type { Clock } from '../../ports.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 export interface Load {
   readonly running: number;
@@ -12,16 +13,15 @@ type Level = 'idle' | 'busy' | 'full';
 const IDLE_AFTER_MS = 100;
 
 export class Occupancy {
-  readonly #clock: Clock;
   readonly #load: () => Load;
   readonly #tell: (load: Load) => void;
   #told: Level = 'idle';
-  #timer: TimerHandle | null = null;
+  readonly #timer: Timeout;
 
   constructor(of: { readonly clock: Clock; readonly load: () => Load; readonly tell: (load: Load) => void }) {
-    this.#clock = of.clock;
     this.#load = of.load;
     this.#tell = of.tell;
+    this.#timer = new Timeout(of.clock);
   }
 
   /** `isUrgent`: each change counts, and at once. */
@@ -29,11 +29,7 @@ export class Occupancy {
     const level = levelOf(this.#load());
     if (level === this.#told && !isUrgent) return;
     if (level !== 'idle' || isUrgent) this.say();
-    else
-      this.#timer ??= this.#clock.setTimeout(() => {
-        this.#timer = null;
-        this.say();
-      }, IDLE_AFTER_MS);
+    else if (!this.#timer.isSet) this.#timer.set(IDLE_AFTER_MS, () => this.say());
   }
 
   /** Now, whether or not it is news. */
@@ -44,7 +40,7 @@ export class Occupancy {
   }
 
   close(): void {
-    if (this.#timer !== null) this.#clock.clearTimeout(this.#timer);
+    this.#timer.clear();
   }
 }
 

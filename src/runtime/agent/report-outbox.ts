@@ -15,6 +15,7 @@ import { storedBytes, storedFrom } from '../../wire/packed.ts';
 import { answered, type Answered } from '../messaging/answered.ts';
 import type { Attempts } from './attempts.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 export interface ReportOutboxOptions extends Pick<AgentSurroundings, 'clock' | 'bus' | 'rejections' | 'log'> {
   readonly subject: string;
@@ -42,13 +43,14 @@ export class ReportOutbox {
   #waiting: Report[] = [];
   #inFlight: readonly Report[] = [];
   #forget: (() => void) | null = null;
-  #isScheduled = false;
+  readonly #next: Timeout;
   #isStopped = false;
   /** Halved when the leader refuses a message, until the one report that it refuses is alone. */
   #batchMax = BATCH_MAX;
 
   constructor(options: ReportOutboxOptions) {
     this.#options = options;
+    this.#next = new Timeout(options.clock);
   }
 
   get pending(): number {
@@ -82,12 +84,8 @@ export class ReportOutbox {
 
   /** With 0: after this turn's other reports, so that they travel together. */
   #schedule(ms: number): void {
-    if (this.#isScheduled || this.#inFlight.length > 0) return;
-    this.#isScheduled = true;
-    this.#options.clock.setTimeout(() => {
-      this.#isScheduled = false;
-      this.#send();
-    }, ms);
+    if (this.#next.isSet || this.#inFlight.length > 0) return;
+    this.#next.set(ms, () => this.#send());
   }
 
   #send(): void {

@@ -9,13 +9,14 @@
 import type { Candidate } from '../../domain/events.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import { staggeredMs } from '../../domain/stagger.ts';
-import type { Random, Subscription, TimerHandle } from '../../ports.ts';
+import type { Random, Subscription } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import { AwakeSchema, type AwakeMessage } from '../../wire/messages.ts';
 import { hear } from '../messaging/hearing.ts';
 import type { OrderWatch } from '../heartbeats/order-watch.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 export interface DormancyOptions extends AgentSurroundings {
   readonly random: Random;
@@ -50,13 +51,14 @@ export class Dormancy {
   readonly #options: DormancyOptions;
   /** Better ones that have woken since a leader was heard last. */
   readonly #awake = new Set<AgentId>();
-  #alarm: TimerHandle | null = null;
+  readonly #alarm: Timeout;
   /** The alarm is set for soon. */
   #isHurried = false;
   #ears: Subscription[] = [];
 
   constructor(options: DormancyOptions) {
     this.#options = options;
+    this.#alarm = new Timeout(options.clock);
   }
 
   get isAsleep(): boolean {
@@ -104,7 +106,7 @@ export class Dormancy {
     for (const ear of this.#ears) ear.close();
     this.#ears = [];
     this.#awake.clear();
-    this.#clear();
+    this.#alarm.clear();
   }
 
   #otherWoke(other: Candidate): void {
@@ -121,28 +123,22 @@ export class Dormancy {
     const { random, orders } = this.#options;
     this.#isHurried = false;
     const spread = staggeredMs({ longestMs: orders.patienceMs, chance: random.next() });
-    this.#ringAfter(orders.patienceMs + spread, () => {
+    this.#alarm.set(orders.patienceMs + spread, () => {
       this.#wakeSoon();
     });
   }
 
   #wakeSoon(withinMs = SOON_MS): void {
     this.#isHurried = true;
-    const ms = staggeredMs({ longestMs: withinMs, chance: this.#options.random.next() });
-    this.#ringAfter(ms, (lateMs) => {
+    const { clock, random } = this.#options;
+    const ms = staggeredMs({ longestMs: withinMs, chance: random.next() });
+    const dueAt = clock.now() + ms;
+    this.#alarm.set(ms, () => {
+      const lateMs = clock.now() - dueAt;
       const isLate = withinMs < LONGEST_SPREAD_MS && lateMs > withinMs * LATE_SHARE;
       if (isLate) this.#wakeSoon(Math.min(lateMs * SPREAD_PER_LATENESS, LONGEST_SPREAD_MS));
       else this.#doubt();
     });
-  }
-
-  #ringAfter(ms: number, ring: (lateMs: number) => void): void {
-    const { clock } = this.#options;
-    this.#clear();
-    const dueAt = clock.now() + ms;
-    this.#alarm = clock.setTimeout(() => {
-      ring(clock.now() - dueAt);
-    }, ms);
   }
 
   #doubt(): void {
@@ -154,21 +150,16 @@ export class Dormancy {
   }
 
   #remindLater(): void {
-    const { bus, clock, orders, isInVain } = this.#options;
-    this.#alarm = clock.setTimeout(() => {
+    const { bus, orders, isInVain } = this.#options;
+    this.#alarm.set(orders.patienceMs / REMINDERS, () => {
       if (bus.isOnline && isInVain()) this.#sayAwake();
       this.#remindLater();
-    }, orders.patienceMs / REMINDERS);
+    });
   }
 
   #sayAwake(): void {
     const { bus, subjects, id, incarnation, score } = this.#options;
     const message: AwakeMessage = { incarnation, score: score() };
     bus.publish({ subject: subjects.agent('awake', id), data: encode(message, 'json'), headers });
-  }
-
-  #clear(): void {
-    if (this.#alarm !== null) this.#options.clock.clearTimeout(this.#alarm);
-    this.#alarm = null;
   }
 }

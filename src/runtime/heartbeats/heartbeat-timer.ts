@@ -4,7 +4,8 @@
  * distance from the one before: however often it changes, there are at most so many beats.
  */
 import { bearable } from '../../domain/pace.ts';
-import type { Clock, TimerHandle } from '../../ports.ts';
+import type { Clock } from '../../ports.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 export interface HeartbeatTimerOptions {
   readonly clock: Clock;
@@ -20,8 +21,8 @@ const HASTE_PARTS = 4;
 
 export class HeartbeatTimer {
   readonly #options: HeartbeatTimerOptions;
-  #timer: TimerHandle | null = null;
-  #haste: TimerHandle | null = null;
+  readonly #timer: Timeout;
+  readonly #haste: Timeout;
   #dueAt = 0;
   #beatenAt = 0;
   #toldMs: number;
@@ -29,6 +30,8 @@ export class HeartbeatTimer {
 
   constructor(options: HeartbeatTimerOptions) {
     this.#options = options;
+    this.#timer = new Timeout(options.clock);
+    this.#haste = new Timeout(options.clock);
     this.#toldMs = options.ownIntervalMs;
   }
 
@@ -54,7 +57,7 @@ export class HeartbeatTimer {
   }
 
   start(): void {
-    if (this.#timer === null) this.#beat();
+    if (!this.#timer.isSet) this.#beat();
   }
 
   /** Beats now and counts from here. */
@@ -64,17 +67,14 @@ export class HeartbeatTimer {
   }
 
   stop(): void {
-    const { clock } = this.#options;
-    if (this.#timer !== null) clock.clearTimeout(this.#timer);
-    if (this.#haste !== null) clock.clearTimeout(this.#haste);
-    this.#timer = null;
-    this.#haste = null;
+    this.#timer.clear();
+    this.#haste.clear();
     this.#dueAt = 0;
   }
 
   /** Beats at once, if it beats at all. */
   now(): void {
-    if (this.#timer === null) return;
+    if (!this.#timer.isSet) return;
     this.#beatenAt = this.#options.clock.now();
     // A beat announces when the next one is due at the latest: a longer interval ends here.
     if (this.#dueAt > this.#beatenAt + this.intervalMs) this.#arm();
@@ -83,16 +83,10 @@ export class HeartbeatTimer {
 
   /** Beats sooner than it would. */
   soon(): void {
-    if (this.#timer === null || this.#haste !== null) return;
+    if (!this.#timer.isSet || this.#haste.isSet) return;
     const { clock } = this.#options;
     const distanceMs = Math.max(HASTE_MS, this.intervalMs / HASTE_PARTS);
-    this.#haste = clock.setTimeout(
-      () => {
-        this.#haste = null;
-        this.now();
-      },
-      Math.max(0, this.#beatenAt + distanceMs - clock.now()),
-    );
+    this.#haste.set(Math.max(0, this.#beatenAt + distanceMs - clock.now()), () => this.now());
   }
 
   #beat(): void {
@@ -102,11 +96,7 @@ export class HeartbeatTimer {
   }
 
   #arm(): void {
-    const { clock } = this.#options;
-    if (this.#timer !== null) clock.clearTimeout(this.#timer);
-    this.#dueAt = clock.now() + this.intervalMs;
-    this.#timer = clock.setTimeout(() => {
-      this.#beat();
-    }, this.intervalMs);
+    this.#dueAt = this.#options.clock.now() + this.intervalMs;
+    this.#timer.set(this.intervalMs, () => this.#beat());
   }
 }

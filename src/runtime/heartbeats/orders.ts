@@ -10,11 +10,11 @@ import { scoreOf } from '../../domain/score.ts';
 import type { Settings } from '../../domain/settings.ts';
 import { chooseStandbys, isCrowd, placesFor, type Eligible } from '../../domain/standbys.ts';
 import { isPresent, type FleetState, type Member } from '../../domain/state.ts';
-import type { TimerHandle } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import type { OrdersMessage } from '../../wire/messages.ts';
 import type { Beat, Roster } from './roster.ts';
 import type { Surroundings } from '../messaging/surroundings.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 export interface OrdersOptions extends Surroundings {
   readonly settings: Settings;
@@ -46,10 +46,11 @@ export class Orders {
   /** Agents that have joined since the latest repetition. */
   #joins = 0;
   #isCrowded = false;
-  #timer: TimerHandle | null = null;
+  readonly #timer: Timeout;
 
   constructor(options: OrdersOptions) {
     this.#options = options;
+    this.#timer = new Timeout(options.clock);
     this.#intervalMs = options.presentMs;
     this.#reign = { since: options.clock.now(), outscored: 0 };
   }
@@ -60,10 +61,7 @@ export class Orders {
   }
 
   start(): void {
-    const { clock, settings } = this.#options;
-    this.#timer = clock.setTimeout(() => {
-      this.start();
-    }, settings.heartbeatIntervalMs / LOOKS);
+    this.#timer.set(this.#options.settings.heartbeatIntervalMs / LOOKS, () => this.start());
     this.#look();
   }
 
@@ -71,13 +69,12 @@ export class Orders {
   joined(): void {
     this.#joins += 1;
     this.#isCrowded ||= isCrowd(this.#joins, false);
-    if (this.#timer === null || this.#standbys === null) return;
+    if (!this.#timer.isSet || this.#standbys === null) return;
     if (this.#standbys.length < this.#places) this.#appoint();
   }
 
   close(): void {
-    if (this.#timer !== null) this.#options.clock.clearTimeout(this.#timer);
-    this.#timer = null;
+    this.#timer.clear();
   }
 
   /** Said at once when somebody has to begin or may stop; else only when it is time again. */

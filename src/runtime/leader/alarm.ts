@@ -5,8 +5,8 @@
 import type { FleetState } from '../../domain/state.ts';
 import { Timers, type Timer } from '../../domain/timers.ts';
 import type { LedgerEvent } from '../../domain/events.ts';
-import type { TimerHandle } from '../../ports.ts';
 import type { LeaderOptions } from './options.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 export interface AlarmOptions extends Pick<LeaderOptions, 'clock' | 'settings' | 'ledgerNow'> {
   readonly state: FleetState;
@@ -16,17 +16,15 @@ export interface AlarmOptions extends Pick<LeaderOptions, 'clock' | 'settings' |
   readonly onRing: () => void;
 }
 
-/** Longest that a timer of the platform can sleep. */
-const MS_MAX = 2_147_483_647;
-
 export class Alarm {
   readonly #options: AlarmOptions;
   readonly #timers: Timers;
-  #timer: TimerHandle | null = null;
+  readonly #timer: Timeout;
   #ringsAt = Infinity;
 
   constructor(options: AlarmOptions) {
     this.#options = options;
+    this.#timer = new Timeout(options.clock);
     this.#timers = new Timers(options.state, options.settings);
   }
 
@@ -41,25 +39,16 @@ export class Alarm {
 
   /** Sleeps until the next timer of the state. */
   set(): void {
-    const { clock, ledgerNow, openAt } = this.#options;
+    const { ledgerNow, openAt, onRing } = this.#options;
     const at = this.#timers.nextAt();
-    if (at === null || (this.#timer !== null && this.#ringsAt <= at)) return;
+    if (at === null || (this.#timer.isSet && this.#ringsAt <= at)) return;
     // Due, and the open entry is older: it is looked at again when that entry is committed.
     if (at <= ledgerNow() && at > openAt()) return;
-    this.close();
     this.#ringsAt = at;
-    this.#timer = clock.setTimeout(
-      () => {
-        this.#timer = null;
-        this.#ringsAt = Infinity;
-        this.#options.onRing();
-      },
-      Math.min(MS_MAX, Math.max(1, at - ledgerNow())),
-    );
+    this.#timer.set(Math.max(1, at - ledgerNow()), onRing);
   }
 
   close(): void {
-    if (this.#timer !== null) this.#options.clock.clearTimeout(this.#timer);
-    this.#timer = null;
+    this.#timer.clear();
   }
 }

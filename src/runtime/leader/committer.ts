@@ -10,6 +10,7 @@ import { encodeEntry } from '../../wire/entry.ts';
 import { AppendTimes } from '../ledger/append-times.ts';
 import type { WriteOutcome } from '../ledger/appender.ts';
 import type { LeaderOptions } from './options.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 interface OpenEntry {
   readonly at: number;
@@ -42,7 +43,7 @@ export class Committer {
   /** First: in flight if `#isInFlight`. Last: open, unless it is the one in flight. */
   readonly #queue: OpenEntry[] = [];
   #isInFlight = false;
-  #isScheduled = false;
+  readonly #next: Timeout;
   #isStopped = false;
   #isFinished = false;
   /** Bytes of the message that the next event comes from. */
@@ -52,6 +53,7 @@ export class Committer {
 
   constructor(options: CommitterOptions) {
     this.#options = options;
+    this.#next = new Timeout(options.clock);
     this.#slot = options.replica.state.sequence + 1;
   }
 
@@ -120,12 +122,8 @@ export class Committer {
    * become possible without an event.
    */
   poke(): void {
-    if (this.#isScheduled || this.#isInFlight) return;
-    this.#isScheduled = true;
-    this.#options.clock.setTimeout(() => {
-      this.#isScheduled = false;
-      this.#send();
-    }, 0);
+    if (this.#next.isSet || this.#isInFlight) return;
+    this.#next.set(0, () => this.#send());
   }
 
   stop(): void {

@@ -3,9 +3,10 @@
  * it could not. Beyond `LEDGER_FULL_SHARE`, what would make the ledger grow for good is refused, so that what is
  * under way can still be recorded (rule 7).
  */
-import type { BoundsOutcome, LedgerConnection, TimerHandle } from '../../ports.ts';
+import type { BoundsOutcome, LedgerConnection } from '../../ports.ts';
 import { LEDGER_FULL_SHARE } from '../ledger/snapshotter.ts';
 import type { LeaderOptions } from './options.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 type LedgerWatchOptions = Pick<LeaderOptions, 'clock' | 'appender' | 'replica' | 'settings' | 'onFull'>;
 
@@ -14,7 +15,7 @@ const TROUBLE_LOOK_MS = 1_000;
 
 export class LedgerWatch {
   readonly #options: LedgerWatchOptions;
-  #timer: TimerHandle | null = null;
+  readonly #timer: Timeout;
   /** As the broker said last. */
   #bytes = 0;
   #bytesMax = Infinity;
@@ -24,6 +25,7 @@ export class LedgerWatch {
 
   constructor(options: LedgerWatchOptions) {
     this.#options = options;
+    this.#timer = new Timeout(options.clock);
     this.#look();
   }
 
@@ -39,7 +41,7 @@ export class LedgerWatch {
 
   close(): void {
     this.#isClosed = true;
-    if (this.#timer !== null) this.#options.clock.clearTimeout(this.#timer);
+    this.#timer.clear();
   }
 
   #look(): void {
@@ -78,13 +80,9 @@ export class LedgerWatch {
   }
 
   #lookLater(): void {
-    const { clock, appender, replica, settings } = this.#options;
+    const { appender, replica, settings } = this.#options;
     const isWell = appender.trouble === null && replica.shortage === null;
-    this.#timer = clock.setTimeout(
-      () => {
-        this.#look();
-      },
-      isWell ? settings.snapshotLookMs : Math.min(TROUBLE_LOOK_MS, settings.snapshotLookMs),
-    );
+    const ms = isWell ? settings.snapshotLookMs : Math.min(TROUBLE_LOOK_MS, settings.snapshotLookMs);
+    this.#timer.set(ms, () => this.#look());
   }
 }

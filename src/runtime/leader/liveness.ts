@@ -8,10 +8,11 @@ import { isDeaf, judge } from '../../domain/failure-detector.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Settings } from '../../domain/settings.ts';
 import { isPresent, type Member } from '../../domain/state.ts';
-import type { Subscription, TimerHandle } from '../../ports.ts';
+import type { Subscription } from '../../ports.ts';
 import type { Suspicion } from '../../wire/views.ts';
 import type { Beat } from '../heartbeats/roster.ts';
 import { Presence, type PresenceOptions } from './presence.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 export interface LivenessOptions extends PresenceOptions {
   readonly settings: Settings;
@@ -49,7 +50,7 @@ export class Liveness {
   readonly #watched = new Map<AgentId, Presence>();
   readonly #deaths: number[] = [];
   readonly #watchers: Subscription;
-  #timer: TimerHandle | null = null;
+  readonly #timer: Timeout;
   #lastLookAt: number;
   /** Until then the others may be on their way back to the broker, as we were: their silence says nothing yet. */
   #returningUntil: number;
@@ -58,6 +59,7 @@ export class Liveness {
   constructor(options: LivenessOptions) {
     this.#options = options;
     this.#lastLookAt = options.clock.now();
+    this.#timer = new Timeout(options.clock);
     this.#returningUntil = this.#lastLookAt + this.#returnMs() - options.reconnectedMs;
     // Once for all: to provide a chart with its actions costs a hundred times what an actor of it does.
     const machine = options.machine.provide({
@@ -180,7 +182,7 @@ export class Liveness {
   }
 
   stop(): void {
-    if (this.#timer !== null) this.#options.clock.clearTimeout(this.#timer);
+    this.#timer.clear();
     this.#watchers.close();
     for (const watched of this.#watched.values()) watched.close();
     this.#watched.clear();
@@ -226,11 +228,10 @@ export class Liveness {
   }
 
   #arm(): void {
-    const { clock, settings } = this.#options;
-    this.#timer = clock.setTimeout(() => {
+    this.#timer.set(this.#options.settings.heartbeatIntervalMs / LOOKS, () => {
       this.#arm();
       this.#look();
-    }, settings.heartbeatIntervalMs / LOOKS);
+    });
   }
 
   #look(): void {

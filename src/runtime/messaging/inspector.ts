@@ -4,7 +4,7 @@
  * watcher says so on `conclave.<fleet>.inspect`, and again before its time is up; without one no snapshot is composed or sent.
  */
 import type { AnyActorRef, InspectionEvent } from 'xstate';
-import type { Incoming, Subscription, TimerHandle } from '../../ports.ts';
+import type { Incoming, Subscription } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import {
@@ -17,6 +17,7 @@ import { WatchSchema } from '../../wire/messages.ts';
 import { ChartRecord, nameOf } from './chart-record.ts';
 import { mayAnswer } from './respond.ts';
 import type { AgentSurroundings } from './surroundings.ts';
+import { Timeout } from './timeout.ts';
 
 interface Shown {
   readonly chart: ProcessChart | 'member';
@@ -38,7 +39,7 @@ export class Inspector {
   readonly #shown = new Set<Shown>();
   readonly #makers = new Set<() => void>();
   readonly #subscriptions: readonly Subscription[];
-  #end: TimerHandle | null = null;
+  readonly #end: Timeout;
   #endsAt = 0;
   #second = 0;
   #sent = 0;
@@ -46,6 +47,7 @@ export class Inspector {
 
   constructor(options: AgentSurroundings) {
     this.#options = options;
+    this.#end = new Timeout(options.clock);
     const { bus, subjects, id } = options;
     this.#subscriptions = [
       bus.subscribe(subjects.watch, (message) => {
@@ -75,7 +77,7 @@ export class Inspector {
 
   /** Somebody watches now. */
   get isWatched(): boolean {
-    return this.#end !== null;
+    return this.#end.isSet;
   }
 
   /** Calls back when somebody watches, before anything is shown: charts that are made only when they are needed are needed now. */
@@ -91,7 +93,7 @@ export class Inspector {
 
   #observe(shown: Shown, inspected: InspectionEvent): void {
     if (inspected.type === '@xstate.snapshot') {
-      if (this.#end !== null) this.#say(shown, inspected.event.type, inspected.snapshot);
+      if (this.#end.isSet) this.#say(shown, inspected.event.type, inspected.snapshot);
       return;
     }
     if (inspected.type !== '@xstate.microstep') return;
@@ -119,13 +121,9 @@ export class Inspector {
     if (watch === null) return;
     const { agents, forMs = WATCH_MS } = watch;
     if (agents?.includes(this.#options.id) === false) return;
-    const { clock } = this.#options;
-    const endsAt = clock.now() + forMs;
+    const endsAt = this.#options.clock.now() + forMs;
     if (endsAt <= this.#endsAt) return;
-    if (this.#end !== null) clock.clearTimeout(this.#end);
-    this.#end = clock.setTimeout(() => {
-      this.#stop();
-    }, forMs);
+    this.#end.set(forMs, () => this.#stop());
     this.#endsAt = endsAt;
     for (const make of this.#makers) make();
     for (const shown of this.#shown) this.#say(shown, null, shown.actor.getSnapshot());
@@ -155,8 +153,7 @@ export class Inspector {
   }
 
   #stop(): void {
-    if (this.#end !== null) this.#options.clock.clearTimeout(this.#end);
-    this.#end = null;
+    this.#end.clear();
     this.#endsAt = 0;
   }
 }
