@@ -139,33 +139,39 @@ export interface AgentParts {
 /** Starts an agent; resolves when the fleet has committed the membership. Throws what `joinFleet` throws for that. */
 export async function startAgent(options: JoinOptions, parts: AgentParts): Promise<Agent> {
   const { ports, profile, settings, log, wait = simplyWait } = parts;
-  const { arePrefixesPinned = false, tasks, vote = null, joinTimeoutMs } = options;
+  const { arePrefixesPinned = false, openTelemetry, vote = null, joinTimeoutMs } = options;
   const subjects = subjectsOf(options.fleet ?? DEFAULT_FLEET, { arePrefixesPinned });
   const joined = deferred();
   const ended = deferred();
   let why: Problem | null = null;
   const whyEnded = (): Problem | null => why;
+  const end = async (problem: Problem | null): Promise<void> => {
+    why = problem ?? problemWith('CLOSED', `agent ${node.id} has left fleet ${subjects.fleet}`);
+    joined.reject(errorOf(why));
+    // Whoever does not wait for `ended` would wonder why nothing happens any more.
+    if (problem !== null && node.hasJoined) log.warn({ code: problem.code }, `ended: ${problem.message}`);
+    await fleet.close();
+    await inTime(ports.clock, node.leavesBy, parts.release());
+    const tasks = node.worker.attempts.list().map(({ id }) => id);
+    if (tasks.length > 0)
+      log.warn({ tasks }, 'handlers run on after their agent has ended: others do these tasks again');
+    if (problem === null) ended.resolve();
+    else ended.reject(errorOf(problem));
+  };
+  const handlers = handlersOf(options.tasks);
   const node = new FleetNode({
     ports,
     subjects,
     settings,
     id: options.id as AgentId,
     profile,
-    handlers:
-      options.openTelemetry === undefined
-        ? handlersOf(tasks)
-        : traced(handlersOf(tasks), options.openTelemetry),
+    handlers: openTelemetry === undefined ? handlers : traced(handlers, openTelemetry),
     vote,
     version: VERSION,
     ...(joinTimeoutMs === undefined ? {} : { joinTimeoutMs }),
     log,
     onJoined: joined.resolve,
-    onEnded: (problem) => {
-      why = problem ?? problemWith('CLOSED', `agent ${node.id} has left fleet ${subjects.fleet}`);
-      const release = (): Promise<void> => inTime(ports.clock, node.leavesBy, parts.release());
-      joined.reject(errorOf(why));
-      void end({ node, fleet, release, problem, ended, log });
-    },
+    onEnded: (problem) => void end(problem),
   });
   const fleet = new Fleet(ports, subjects.fleet, {
     ...fleetOptionsOf(options),
@@ -205,24 +211,4 @@ async function inTime(clock: Clock, by: number | null, work: Promise<void>): Pro
   const timer = clock.setTimeout(late.resolve, by - clock.now());
   await Promise.race([work, late.promise]);
   clock.clearTimeout(timer);
-}
-
-async function end(parts: {
-  readonly node: FleetNode;
-  readonly fleet: Fleet;
-  readonly release: () => Promise<void>;
-  readonly problem: Problem | null;
-  readonly ended: Deferred;
-  readonly log: Log;
-}): Promise<void> {
-  const { node, fleet, release, problem, ended, log } = parts;
-  // Whoever does not wait for `ended` would wonder why nothing happens any more.
-  if (problem !== null && node.hasJoined) log.warn({ code: problem.code }, `ended: ${problem.message}`);
-  await fleet.close();
-  await release();
-  const tasks = node.worker.attempts.list().map(({ id }) => id);
-  if (tasks.length > 0)
-    log.warn({ tasks }, 'handlers run on after their agent has ended: others do these tasks again');
-  if (problem === null) ended.resolve();
-  else ended.reject(errorOf(problem));
 }

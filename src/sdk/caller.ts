@@ -9,7 +9,7 @@ import { troubleIn } from '../domain/health.ts';
 import { REQUEST_WINDOW_MS } from '../domain/request-keys.ts';
 import { ConclaveError, errorKinds, errorOf, problem, type Problem } from '../domain/errors.ts';
 import { isRecord } from '../domain/fields.ts';
-import type { Headers, Ports, RequestOutcome, Subscription } from '../ports.ts';
+import type { Headers, Ports, RequestOutcome, Subscription, Outgoing } from '../ports.ts';
 import { answered, type Answered } from '../runtime/messaging/answered.ts';
 import type { Rejections } from '../runtime/messaging/rejections.ts';
 import { answerDoor, isRead, type AnswerTo } from '../wire/verbs.ts';
@@ -81,6 +81,10 @@ type Unanswered = Exclude<Answered<Answer>, { readonly kind: 'answer' }>;
 /** A call that was not answered yet, through all its tries. */
 interface Call {
   readonly verb: ApiVerb;
+  readonly message: Outgoing;
+  /** The fleet is sure to know the key still, if it was sent before. */
+  readonly isKnown: () => boolean;
+  readonly resolve: (answer: Answer) => void;
   readonly reject: (error: ConclaveError) => void;
   readonly isRefusedSoon: boolean;
   /** Somebody may have taken it, and has not said so. */
@@ -144,15 +148,13 @@ export class Caller {
     const { person, wait = this.#options.wait ?? simplyWait } = options;
     const subject = person === undefined ? subjects.api(verb) : subjects.person(person);
     const deadline = ports.clock.now() + (options.timeoutMs ?? this.#options.timeoutMs);
-    const request = {
-      subject,
-      data: messageOf(verb, body, ports.bus.payloadBytesMax),
-      headers: { ...options.headers, ...contentType },
-      isKnown: 'key' in body ? this.#keyWindow() : () => true,
-    };
+    const data = messageOf(verb, body, ports.bus.payloadBytesMax);
     const answered = new Promise<Answer>((resolve, reject) => {
       const call: Call = {
         verb,
+        message: { subject, data, headers: { ...options.headers, ...contentType } },
+        isKnown: 'key' in body ? this.#keyWindow() : () => true,
+        resolve,
         reject,
         isRefusedSoon: options.isRefusedSoon === true,
         isInDoubt: false,
@@ -161,7 +163,7 @@ export class Caller {
         forget: () => undefined,
       };
       this.#calls.add(call);
-      this.#try(call, request, resolve);
+      this.#try(call, 1);
     });
     try {
       return await wait(answered);
@@ -171,27 +173,21 @@ export class Caller {
   }
 
   /** Asks, and asks again until the call has an answer, a refusal that is for good, or no more time. */
-  #try(call: Call, request: Request, resolve: (answer: Answer) => void, failures = 1): void {
+  #try(call: Call, failures: number): void {
+    if (this.#end !== null) return;
     const { bus, clock, random } = this.#options.ports;
     const { verb } = call;
-    const fail = (outcome: Unanswered, trouble: string | null = null): void => {
-      this.#calls.delete(call);
-      call.reject(failure(outcome, call, this.#options.subjects.fleet, trouble));
-    };
-    if (!request.isKnown()) {
-      fail({ kind: 'timeout' });
+    if (!call.isKnown()) {
+      this.#fail(call, { kind: 'timeout' });
       return;
     }
-    const retry = (failed: number): void => {
-      if (this.#end === null) this.#try(call, request, resolve, failed);
-    };
     const timeoutMs = Math.max(1, Math.min(TRY_MS, call.deadline - clock.now()));
-    const forget = bus.request({ ...request, timeoutMs }, (heard) => {
+    const forget = bus.request({ ...call.message, timeoutMs }, (heard) => {
       this.#tries.delete(again);
       const outcome = this.#read(verb, heard);
       if (outcome.kind === 'answer') {
         this.#calls.delete(call);
-        resolve(outcome.value);
+        call.resolve(outcome.value);
         return;
       }
       if (outcome.kind === 'timeout' || outcome.kind === 'unusable') call.isInDoubt = true;
@@ -199,15 +195,15 @@ export class Caller {
       const isOver = clock.now() + delay + LAST_TRY_MS >= call.deadline;
       const mayEnd = call.isRefusedSoon && !call.isInDoubt && failures >= REFUSALS_MAX;
       const isFinal = outcome.kind === 'refused' && (mayEnd || !errorKinds[outcome.problem.code].isRetryable);
-      if (isFinal) fail(outcome);
-      else if (isOver) this.#giveUp(call, outcome, { fail, goOn: () => retry(failures) });
-      else clock.setTimeout(() => retry(failures + 1), delay);
+      if (isFinal) this.#fail(call, outcome);
+      else if (isOver) this.#giveUp(call, outcome, failures);
+      else clock.setTimeout(() => this.#try(call, failures + 1), delay);
     });
     const again = (): void => {
       forget();
       this.#tries.delete(again);
       call.isInDoubt = true;
-      retry(failures);
+      this.#try(call, failures);
     };
     call.forget = forget;
     // The wish for an election is granted by the very event.
@@ -226,22 +222,12 @@ export class Caller {
    * Standbys know whether it is for the ledger that nobody leads: then no agent is to blame. If it is not, one of them is about
    * to lead, which is worth some more patience.
    */
-  #giveUp(
-    call: Call,
-    outcome: Unanswered,
-    {
-      fail,
-      goOn,
-    }: {
-      readonly fail: (outcome: Unanswered, trouble: string | null) => void;
-      readonly goOn: () => void;
-    },
-  ): void {
+  #giveUp(call: Call, outcome: Unanswered, failures: number): void {
     const { ports, subjects, timeoutMs } = this.#options;
     const isSilence = outcome.kind === 'noResponders' || outcome.kind === 'timeout';
     const known = this.#options.trouble?.() ?? null;
     if (!isSilence || known !== null || call.verb === 'status') {
-      fail(outcome, known);
+      this.#fail(call, outcome, known);
       return;
     }
     const subject = subjects.api('status');
@@ -253,9 +239,14 @@ export class Caller {
       const isHopeful = status.kind === 'answer' && trouble === null && outcome.kind === 'noResponders';
       if (isHopeful && ports.clock.now() < call.lastDeadline) {
         call.deadline = Math.min(call.lastDeadline, ports.clock.now() + timeoutMs);
-        goOn();
-      } else fail(outcome, trouble);
+        this.#try(call, failures);
+      } else this.#fail(call, outcome, trouble);
     });
+  }
+
+  #fail(call: Call, outcome: Unanswered, trouble: string | null = null): void {
+    this.#calls.delete(call);
+    call.reject(failure(outcome, call, this.#options.subjects.fleet, trouble));
   }
 
   #read(verb: ApiVerb, outcome: RequestOutcome): Answered<Answer> {
@@ -278,14 +269,6 @@ export class Caller {
     this.#termAt = now;
     return false;
   }
-}
-
-interface Request {
-  readonly subject: string;
-  readonly data: Uint8Array;
-  readonly headers: Headers;
-  /** The fleet is sure to know the key still, if it was sent before. */
-  readonly isKnown: () => boolean;
 }
 
 function messageIn(outcome: Unanswered): string | null {

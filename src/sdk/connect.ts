@@ -7,6 +7,7 @@ import type { Log } from '../runtime/messaging/log.ts';
 import { Fleet } from './fleet.ts';
 import { defaultLog } from './log.ts';
 import { connectNames, checkConnect, fleetOptionsOf, settingsOf, type ConnectOptions } from './options.ts';
+import { given } from '../domain/fields.ts';
 
 /**
  * Connects to a fleet without joining it. Throws `INVALID` or `NO_NATS`. It does not check that the fleet has a leader:
@@ -42,18 +43,8 @@ export function addressOf(
     servers: options.servers ?? (connect === undefined ? DEFAULT_SERVERS : []),
     fleet: options.fleet ?? DEFAULT_FLEET,
     ...who,
-    ...(authenticator === undefined ? {} : { authenticator }),
-    ...(token === undefined ? {} : { token }),
-    ...(user === undefined ? {} : { user }),
-    ...(pass === undefined ? {} : { pass }),
-    ...(creds === undefined ? {} : { creds }),
-    ...(nkey === undefined ? {} : { nkey }),
-    ...(jwt === undefined ? {} : { jwt }),
-    ...(tls === undefined ? {} : { tls }),
-    ...(inboxPrefix === undefined ? {} : { inboxPrefix }),
-    ...(connection === undefined ? {} : { connection }),
-    ...(connect === undefined ? {} : { connect }),
-    ...(jetstreamDomain === undefined ? {} : { jetstreamDomain }),
+    ...given({ authenticator, token, user, pass, creds, nkey, jwt, tls }),
+    ...given({ inboxPrefix, connection, connect, jetstreamDomain }),
     ...(fsync === undefined ? {} : { fsync: { policy: fsync, source: fsyncSource } }),
   };
 }

@@ -68,6 +68,10 @@ export interface FleetOptions {
   /** Why the ledger cannot be used, as far as this process can tell by itself. */
   readonly trouble?: () => string | null;
   readonly openTelemetry?: OpenTelemetryApi;
+  readonly log?: Log;
+  readonly onClose?: () => Promise<void>;
+  /** Why its owner closes it; null: because it was told to. */
+  readonly whyClosed?: () => Problem | null;
 }
 
 const DEFAULT_TIMEOUT_MS = 15_000;
@@ -90,29 +94,19 @@ export class Fleet {
   readonly #rejections: Rejections;
   readonly #awaiting: Awaiting;
   readonly #singles: SingleSubmits;
-  readonly #onClose: () => Promise<void>;
-  readonly #whyClosed: () => Problem | null;
+  readonly #options: FleetOptions;
   /** Why every call throws; null: it does not. */
   #end: Problem | null = null;
   readonly #defaults: RequestDefaults;
-  readonly #openTelemetry: OpenTelemetryApi | null;
   readonly #wait: Wait;
   readonly #timeoutMs: number;
   #seen: StatusView | null = null;
 
   /** @internal */
-  constructor(
-    ports: Pick<Ports, 'bus' | 'clock' | 'random'>,
-    fleet: string,
-    options: FleetOptions & {
-      readonly onClose?: () => Promise<void>;
-      /** Why its owner closes it; null: because it was told to. */
-      readonly whyClosed?: () => Problem | null;
-      readonly log?: Log;
-    } = {},
-  ) {
+  constructor(ports: Pick<Ports, 'bus' | 'clock' | 'random'>, fleet: string, options: FleetOptions = {}) {
     this.name = fleet;
     this.#ports = ports;
+    this.#options = options;
     this.#subjects = subjectsOf(fleet);
     this.#wait = options.wait ?? simplyWait;
     this.#timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
@@ -126,14 +120,11 @@ export class Fleet {
       wait: this.#wait,
       ...(options.trouble === undefined ? {} : { trouble: options.trouble }),
     });
-    this.#onClose = options.onClose ?? (() => Promise.resolve());
-    this.#whyClosed = options.whyClosed ?? (() => null);
     // For good: whoever owns the connection has closed it.
     ports.bus.onStatus((status) => {
       if (status === 'closed') this.#endWith(problem('CLOSED', 'the connection to NATS was closed'));
     });
     this.#defaults = options.defaults ?? {};
-    this.#openTelemetry = options.openTelemetry ?? null;
     this.#singles = new SingleSubmits({ ...ports, caller: this.#caller });
     this.#awaiting = awaitingOn({
       clock: ports.clock,
@@ -160,9 +151,7 @@ export class Fleet {
       throw invalidField('task', "must be a type of `defineTask`, or like { type: 'scan', payload }");
     try {
       if (typeOf(one) !== null) await this.#wait(checkPayloads([one]));
-      const id = await this.#wait(
-        this.#singles.submit(this.#inTrace(taskWith(this.#defaults, untyped(one)))),
-      );
+      const id = await this.#wait(this.#singles.submit(this.#asSent(one)));
       return this.handle(id, typeOf(one));
     } catch (error) {
       throw atCall(asOfOne(error));
@@ -431,8 +420,8 @@ export class Fleet {
 
   /** Ends the connection, if `connectFleet` opened it. Calls that are under way throw `CLOSED`. Submitted tasks go on. */
   async close(): Promise<void> {
-    this.#endWith(this.#whyClosed() ?? problem('CLOSED', 'the connection to the fleet was closed'));
-    await this.#onClose();
+    this.#endWith(this.#options.whyClosed?.() ?? problem('CLOSED', 'the connection to the fleet was closed'));
+    await this.#options.onClose?.();
   }
 
   #endWith(why: Problem): void {
@@ -447,10 +436,7 @@ export class Fleet {
     const list: unknown = tasks;
     if (!Array.isArray(list)) throw invalidField('tasks', 'must be a list');
     if (tasks.some((task) => typeOf(task) !== null)) await this.#wait(checkPayloads(tasks));
-    const body = {
-      key: this.#ports.random.id(),
-      tasks: tasks.map((task) => this.#inTrace(taskWith(this.#defaults, untyped(task)))),
-    };
+    const body = { key: this.#ports.random.id(), tasks: tasks.map((task) => this.#asSent(task)) };
     const answer = await this.#caller.call('submit', body);
     const ids = 'ids' in answer ? answer.ids : [answer.id];
     if (ids.length !== tasks.length)
@@ -458,9 +444,12 @@ export class Fleet {
     return ids.map((id, i) => this.handle(id, typeOf(tasks[i])));
   }
 
-  #inTrace(task: TaskInput): TaskInput {
-    if (this.#openTelemetry === null || !isRecord(task) || task.traceparent !== undefined) return task;
-    const traceparent = activeTrace(this.#openTelemetry);
+  /** With this client's defaults, and in the trace that is active. */
+  #asSent(given: TaskInput): TaskInput {
+    const task = taskWith(this.#defaults, untyped(given));
+    const openTelemetry = this.#options.openTelemetry ?? null;
+    if (openTelemetry === null || !isRecord(task) || task.traceparent !== undefined) return task;
+    const traceparent = activeTrace(openTelemetry);
     return traceparent === undefined ? task : { ...task, traceparent };
   }
 

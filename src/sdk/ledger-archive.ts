@@ -58,7 +58,7 @@ export async function withArchive<T>(
     const connection = await connectLedger(ports.ledger);
     if (connection === null) return await use(null);
     try {
-      return await use(archiveOf({ ledger: ports.ledger, connection, log }));
+      return await use(archiveOf(ports.ledger, connection, log));
     } finally {
       connection.close();
     }
@@ -87,22 +87,27 @@ export async function unshortened<T>(attempt: () => Promise<T>, tries = 1): Prom
   }
 }
 
-interface Sources {
-  readonly ledger: Ledger;
-  readonly connection: LedgerConnection;
-  readonly log: Log;
-}
-
-function archiveOf(sources: Sources): Archive {
+function archiveOf(ledger: Ledger, connection: LedgerConnection, log: Log): Archive {
+  /** `wanted`: of those that the ledger goes on from, which and in which order. */
+  async function* usable(first: number, wanted = (all: StoredSnapshot[]) => all): AsyncIterable<Restored> {
+    const stored = wanted((await snapshotsOf(connection)).filter(({ sequence }) => sequence + 1 >= first));
+    if (stored.length === 0) return;
+    const genesis = await genesisAt(connection, first);
+    for (const each of stored) {
+      const restored = await restoredOf(connection, each, log);
+      if (restored?.state.genesis === genesis) yield restored;
+    }
+  }
   return {
-    bounds: () => boundsOf(sources.connection),
-    snapshots: () => snapshotsOf(sources.connection),
-    usableSnapshots: (first) => usableSnapshots(sources, first, (stored) => stored),
+    bounds: () => boundsOf(connection),
+    snapshots: () => snapshotsOf(connection),
+    usableSnapshots: usable,
     usableSnapshotsBefore: ({ first, upTo }) =>
-      usableSnapshots(sources, first, (stored) =>
-        stored.filter((each) => each.sequence <= upTo).toReversed(),
+      usable(first, (all) => all.filter((each) => each.sequence <= upTo).toReversed()),
+    read: (range, take) =>
+      readBytes(ledger, range, (sequence, data) =>
+        take({ sequence, entry: decodeEntry(data), hash: hashOf(data) }),
       ),
-    read: (range, take) => readRange(sources.ledger, range, take),
   };
 }
 
@@ -131,21 +136,6 @@ export function boundsOf(
       else reject(new ConclaveError('NO_NATS', `the ledger cannot be read: ${outcome.reason}`));
     });
   });
-}
-
-/** `wanted`: of those that the ledger goes on from, which and in which order. */
-async function* usableSnapshots(
-  { connection, log }: Sources,
-  first: number,
-  wanted: (stored: readonly StoredSnapshot[]) => readonly StoredSnapshot[],
-): AsyncIterable<Restored> {
-  const stored = wanted((await snapshotsOf(connection)).filter(({ sequence }) => sequence + 1 >= first));
-  if (stored.length === 0) return;
-  const genesis = await genesisAt(connection, first);
-  for (const each of stored) {
-    const restored = await restoredOf(connection, each, log);
-    if (restored?.state.genesis === genesis) yield restored;
-  }
 }
 
 function genesisAt(connection: LedgerConnection, sequence: number): Promise<string | null> {
@@ -177,16 +167,6 @@ function restoredOf(
       resolve(loaded.kind === 'snapshot' ? restoredFrom(loaded.data, stored, log) : null);
     });
   });
-}
-
-function readRange(
-  ledger: Ledger,
-  range: EntryRange,
-  take: (record: ArchiveRecord) => 'more' | 'enough',
-): Promise<void> {
-  return readBytes(ledger, range, (sequence, data) =>
-    take({ sequence, entry: decodeEntry(data), hash: hashOf(data) }),
-  );
 }
 
 /** As `Archive.read`, the entries as they are stored. */

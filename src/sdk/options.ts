@@ -2,7 +2,7 @@
 import { fsyncPolicies, fsyncSources, type Fsync } from '../domain/durability.ts';
 import { invalidField, invalidFields, type FieldProblem } from '../domain/errors.ts';
 import type { Profile } from '../domain/events.ts';
-import { isRecord } from '../domain/fields.ts';
+import { isRecord, given } from '../domain/fields.ts';
 import { isName } from '../domain/ids.ts';
 import { defaultSettings, settingsFrom, type GivenSettings, type Settings } from '../domain/settings.ts';
 import type { BroughtConnections } from '../nats/connection.ts';
@@ -276,11 +276,7 @@ export function checkLedgerWay({ connection, connect, servers }: ConnectOptions)
 
 /** How a client asks, of the options of whoever holds it. */
 export function fleetOptionsOf({ timeoutMs, settings = {}, openTelemetry }: ConnectOptions): FleetOptions {
-  return {
-    ...(timeoutMs === undefined ? {} : { timeoutMs }),
-    ...(openTelemetry === undefined ? {} : { openTelemetry }),
-    defaults: settings,
-  };
+  return { ...given({ timeoutMs, openTelemetry }), defaults: settings };
 }
 
 function isDomain(text: string): boolean {
