@@ -46,8 +46,8 @@ export const messages: readonly Mutant[] = [
     breaksAlso: [19],
     breaks: 'who beats is what the body says, and not the subject',
     file: 'src/runtime/messaging/hearing.ts',
-    find: 'else onSaid(admitted.value, from);',
-    replace: 'else onSaid(admitted.value, (admitted.value as { id?: AgentId }).id ?? from);',
+    find: 'onSaid(said, from);',
+    replace: 'onSaid(said, (said as { id?: AgentId }).id ?? from);',
     tests: of('simulation/late', 'who beats is read from the subject, whatever the body says'),
   },
   {
@@ -304,17 +304,16 @@ export const messages: readonly Mutant[] = [
     rule: '4, invalid messages',
     breaks: 'an invalid request is not answered',
     file: 'src/runtime/leader/client-endpoints.ts',
-    find: `rejections.count(message.subject, admitted.problem);
-        leader.requestQueue.refuse(message, admitted.problem);`,
-    replace: 'rejections.count(message.subject, admitted.problem);',
+    find: 'else leader.requestQueue.reject(message, admitted.problem);',
+    replace: 'else leader.options.rejections.count(message.subject, admitted.problem);',
     tests: spoken,
   },
   {
     rule: '4, invalid messages',
     breaks: 'an invalid message of an agent is not answered',
     file: 'src/runtime/leader/agent-endpoints.ts',
-    find: 'leader.requestQueue.refuse(message, wrong);',
-    replace: '',
+    find: 'else leader.requestQueue.reject(message,',
+    replace: 'else leader.options.rejections.count(message.subject,',
     tests: of('simulation/late', 'a message of an agent that no entry could hold is refused'),
   },
   {

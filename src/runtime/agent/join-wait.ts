@@ -4,19 +4,14 @@
  */
 import { problem, type Problem } from '../../domain/errors.ts';
 import { ledgerTrouble } from '../../domain/health.ts';
-import type { Clock, RequestOutcome, TimerHandle } from '../../ports.ts';
-import type { Log } from '../messaging/log.ts';
+import type { RequestOutcome } from '../../ports.ts';
+import type { HeartbeatSource } from './heartbeat.ts';
+import type { AgentSurroundings } from '../messaging/surroundings.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
-export interface JoinWaitOptions {
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly fleet: string;
-  /** Whether it could lead itself. */
-  readonly isElectable: () => boolean;
-  /** Why the ledger cannot be used, so that nobody leads; null: it can, as far as this process knows. */
-  readonly trouble: () => string | null;
+export interface JoinWaitOptions extends AgentSurroundings, Pick<HeartbeatSource, 'profile' | 'standing'> {
   /** Null: it waits for as long as it takes. */
-  readonly timeoutMs: number | null;
+  readonly joinTimeoutMs: number | null;
   /** It has waited for that long, for this reason. Retryable. */
   readonly onGivenUp: (why: Problem) => void;
 }
@@ -30,20 +25,25 @@ const WARNING_MS = 30_000;
 export class JoinWait {
   readonly #options: JoinWaitOptions;
   readonly #startedAt: number;
-  #warning: TimerHandle | null = null;
-  #deadline: TimerHandle | null = null;
+  readonly #warning: Timeout;
+  readonly #deadline: Timeout;
   #why: Problem = problem('NO_NATS', 'it is not connected to NATS');
 
   constructor(options: JoinWaitOptions) {
     this.#options = options;
-    const { clock, timeoutMs } = options;
+    this.#warning = new Timeout(options.clock);
+    this.#deadline = new Timeout(options.clock);
+    const { clock, joinTimeoutMs } = options;
     this.#startedAt = clock.now();
     this.#warnAfter(FIRST_WARNING_MS);
-    if (timeoutMs === null) return;
-    this.#deadline = clock.setTimeout(() => {
+    if (joinTimeoutMs === null) return;
+    this.#deadline.set(joinTimeoutMs, () => {
       this.end();
-      options.onGivenUp({ ...this.#why, message: `not let in within ${timeoutMs} ms: ${this.#why.message}` });
-    }, timeoutMs);
+      options.onGivenUp({
+        ...this.#why,
+        message: `not let in within ${joinTimeoutMs} ms: ${this.#why.message}`,
+      });
+    });
   }
 
   /** It asked, and was not let in: refused for now, or not answered. */
@@ -53,27 +53,27 @@ export class JoinWait {
 
   /** It is in, or does not wait any longer. */
   end(): void {
-    const { clock } = this.#options;
-    for (const timer of [this.#warning, this.#deadline]) if (timer !== null) clock.clearTimeout(timer);
-    this.#warning = null;
-    this.#deadline = null;
+    this.#warning.clear();
+    this.#deadline.clear();
   }
 
   #warnAfter(ms: number): void {
-    const { clock, log, fleet } = this.#options;
-    this.#warning = clock.setTimeout(() => {
+    const { clock, log, subjects } = this.#options;
+    const { fleet } = subjects;
+    this.#warning.set(ms, () => {
       const waitedMs = Math.round(clock.now() - this.#startedAt);
       log.warn({ fleet, waitedMs, code: this.#why.code, reason: this.#why.message }, 'not let in yet');
       this.#warnAfter(WARNING_MS);
-    }, ms);
+    });
   }
 
   #reasonOf(silence: Silence): Problem {
     if (silence === 'offline') return problem('NO_NATS', 'the connection to NATS is down');
-    const { fleet, isElectable, trouble } = this.#options;
-    const cause = ledgerTrouble(trouble());
+    const { subjects, profile, standing } = this.#options;
+    const { fleet } = subjects;
+    const cause = ledgerTrouble(standing().trouble);
     if (cause !== null) return problem('NO_LEADER', `nobody leads fleet ${fleet}: ${cause}`);
-    const hope = isElectable()
+    const hope = profile().electable
       ? 'this agent could lead, and has won no election yet'
       : 'this agent is not electable: one that is has to run';
     // A watcher of the join subjects takes the broker's "nobody there" away: then there is only silence.

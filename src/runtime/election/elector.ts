@@ -4,7 +4,7 @@
  */
 import type { ElectionCause } from '../../domain/events.ts';
 import type { AgentId } from '../../domain/ids.ts';
-import type { Subscription } from '../../ports.ts';
+import type { Subscription, Ports } from '../../ports.ts';
 import type { OrdersMessage } from '../../wire/messages.ts';
 import { Campaign } from './campaign.ts';
 import { Candidacy, type CandidacyOptions } from './candidacy.ts';
@@ -18,8 +18,10 @@ import type { Leader } from '../leader/leader.ts';
 import type { OrderWatch } from '../heartbeats/order-watch.ts';
 import type { Replica } from '../ledger/replica.ts';
 import { serveLeaderless } from './leaderless-endpoints.ts';
+import { Appender } from '../ledger/appender.ts';
 
 export interface ElectorOptions extends CoordinatorParts {
+  readonly ports: Ports;
   readonly rank?: CandidacyOptions['rank'];
   readonly orderWatch: OrderWatch;
   /** A member, as far as this process knows. */
@@ -32,8 +34,11 @@ export interface ElectorOptions extends CoordinatorParts {
 }
 
 export class Elector {
+  readonly replica: Replica;
+  readonly ledgerTime: LedgerTime;
   readonly #options: ElectorOptions;
   readonly #following: Following;
+  readonly #appender: Appender;
   readonly #coordinator: Coordinator;
   readonly #campaign: Campaign;
   readonly #watch: LeaderWatch;
@@ -47,18 +52,18 @@ export class Elector {
 
   constructor(options: ElectorOptions) {
     this.#options = options;
-    const { ports, roster, orderWatch } = options;
+    const { roster, orderWatch } = options;
     this.#following = this.#createFollowing();
+    this.replica = this.#following.replica;
+    this.ledgerTime = this.#following.ledgerTime;
     this.#candidacy = new Candidacy({
       ...options,
-      clock: ports.clock,
       state: () => this.replica.state,
       ledgerTime: this.ledgerTime,
       orders: () => orderWatch.last,
     });
     this.#dormancy = new Dormancy({
       ...options,
-      ...ports,
       orders: orderWatch,
       yieldsTo: (other) => this.#candidacy.yieldsTo(other),
       onDoubt: () => {
@@ -66,6 +71,7 @@ export class Elector {
       },
       isInVain: () => this.#coordinator.leader === null && this.trouble !== null,
     });
+    this.#appender = new Appender(options);
     this.#coordinator = this.#createCoordinator();
     roster.onBeat(({ ledgerAt }) => {
       if (ledgerAt !== null) this.ledgerTime.learn(ledgerAt);
@@ -74,7 +80,6 @@ export class Elector {
     this.#campaign = this.#createCampaign();
     this.#snapshotter = new Snapshotter({
       ...options,
-      ...ports,
       replica: this.replica,
       isLeader: () => this.#coordinator.leader !== null,
       isFollowing: () => !this.#dormancy.isAsleep,
@@ -85,14 +90,6 @@ export class Elector {
       },
       isVacant: () => this.#isVacant(),
     });
-  }
-
-  get replica(): Replica {
-    return this.#following.replica;
-  }
-
-  get ledgerTime(): LedgerTime {
-    return this.#following.ledgerTime;
   }
 
   /** Asleep: it follows the ledger when a leader wants it to, or when nobody leads. */
@@ -164,7 +161,7 @@ export class Elector {
   close(): void {
     this.#watch.close();
     this.#snapshotter.close();
-    this.#campaign.rest();
+    this.#campaign.messages.close();
     this.#leaderlessEndpoints?.close();
     this.#dormancy.end();
     this.#coordinator.close();
@@ -189,7 +186,7 @@ export class Elector {
       },
       onCaughtUp: this.#options.onStandby,
       onWritten: () => {
-        this.#coordinator.written();
+        this.#appender.looked(null);
       },
       onTermStarted: (term, isOwn) => {
         this.#termStarted(term, isOwn);
@@ -206,6 +203,7 @@ export class Elector {
   #createCoordinator(): Coordinator {
     return new Coordinator({
       ...this.#options,
+      appender: this.#appender,
       replica: this.replica,
       ledgerTime: this.ledgerTime,
       onFull: () => {
@@ -242,10 +240,9 @@ export class Elector {
   }
 
   #createWatch(): LeaderWatch {
-    const { ports, roster, incarnation } = this.#options;
+    const { roster, incarnation } = this.#options;
     return new LeaderWatch({
       ...this.#options,
-      ...ports,
       serverOf: (id) => roster.serverOf(id),
       state: () => this.replica.state,
       lastEntryAt: () => this.replica.lastEntryAt,
@@ -268,21 +265,21 @@ export class Elector {
 
   #sleep(): void {
     this.#dormancy.begin();
-    this.#campaign.rest();
+    this.#campaign.messages.close();
     this.replica.pause();
     this.#watch.pause();
     this.#leaderlessEndpoints?.close();
     this.#leaderlessEndpoints = null;
     this.#options.roster.rest();
-    this.#coordinator.rest();
+    this.#appender.rest();
     this.#options.onStandby();
   }
 
   #wake(): void {
     this.#dormancy.wake();
-    this.#campaign.listen();
+    this.#campaign.messages.open();
     this.#options.roster.listen();
-    this.#coordinator.wake();
+    this.#appender.wake();
     // Whoever led when it fell asleep gets a full timeout.
     this.#watch.reset();
     this.#follow();
@@ -290,12 +287,11 @@ export class Elector {
 
   /** Follows the ledger, and whoever leads. */
   #follow(): void {
-    const { ports, roster, id } = this.#options;
+    const { roster, id } = this.#options;
     this.#following.begin();
     this.#watch.start();
     this.#leaderlessEndpoints = serveLeaderless({
       ...this.#options,
-      ...ports,
       replica: this.replica,
       // Who has not read the ledger to its end knows of no leader, and of no fleet either.
       isVacant: () => this.isStandby && this.#isVacant(),
@@ -319,11 +315,16 @@ export class Elector {
 
   #vacancy(cause: ElectionCause): void {
     this.#following.noteRemoval();
-    this.#campaign.tell({ type: 'vacancy', cause, now: this.#options.ports.clock.now() });
+    this.#campaign.tell({ type: 'vacancy', cause, now: this.#options.clock.now() });
   }
 
   #couldLead(): boolean {
-    if (this.#isWithdrawn || this.replica.isBroken || !this.isStandby || !this.#coordinator.isConnected)
+    if (
+      this.#isWithdrawn ||
+      this.replica.isBroken ||
+      !this.isStandby ||
+      this.#appender.disconnectedMs() !== 0
+    )
       return false;
     return this.#candidacy.mayStand(this.#watch.isLeaderAlive);
   }

@@ -3,17 +3,14 @@
  * append is in flight at a time; answers and effects wait until the entry that holds the last event applied when
  * they were computed is acknowledged (DESIGN §3).
  */
-import { apply, beginEntry, type Author } from '../../domain/apply.ts';
+import { apply, beginEntry } from '../../domain/apply.ts';
 import { assert } from '../../domain/assert.ts';
 import type { Entry, LedgerEvent } from '../../domain/events.ts';
-import type { Settings } from '../../domain/settings.ts';
-import type { Charts } from '../../domain/transitions.ts';
-import type { Clock } from '../../ports.ts';
 import { encodeEntry } from '../../wire/entry.ts';
-import type { Log } from '../messaging/log.ts';
 import { AppendTimes } from '../ledger/append-times.ts';
-import type { Replica } from '../ledger/replica.ts';
-import type { Appender, WriteOutcome } from '../ledger/appender.ts';
+import type { WriteOutcome } from '../ledger/appender.ts';
+import type { LeaderOptions } from './options.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
 interface OpenEntry {
   readonly at: number;
@@ -22,16 +19,9 @@ interface OpenEntry {
   readonly waiters: (() => void)[];
 }
 
-export interface CommitterOptions {
-  readonly clock: Clock;
-  readonly replica: Replica;
-  readonly appender: Appender;
-  readonly charts: Charts;
-  readonly settings: Pick<Settings, 'entryBytesMax'>;
-  readonly author: Author;
-  readonly log: Log;
-  /** Ledger time now. */
-  readonly ledgerNow: () => number;
+type Shared = 'clock' | 'replica' | 'appender' | 'charts' | 'settings' | 'author' | 'log' | 'ledgerNow';
+
+export interface CommitterOptions extends Pick<LeaderOptions, Shared> {
   /** Each event, right after it was applied. */
   readonly onApplied: (event: LedgerEvent) => void;
   /** An entry is about to be sent: the last chance to add to it. */
@@ -53,7 +43,7 @@ export class Committer {
   /** First: in flight if `#isInFlight`. Last: open, unless it is the one in flight. */
   readonly #queue: OpenEntry[] = [];
   #isInFlight = false;
-  #isScheduled = false;
+  readonly #next: Timeout;
   #isStopped = false;
   #isFinished = false;
   /** Bytes of the message that the next event comes from. */
@@ -63,6 +53,7 @@ export class Committer {
 
   constructor(options: CommitterOptions) {
     this.#options = options;
+    this.#next = new Timeout(options.clock);
     this.#slot = options.replica.state.sequence + 1;
   }
 
@@ -126,9 +117,13 @@ export class Committer {
     if (size > this.#options.settings.entryBytesMax) this.#open();
   }
 
-  /** Something may have become possible without an event: look again at the next turn. */
+  /**
+   * Looks again after the input that is already waiting, so that one append carries it all. Also for when something may have
+   * become possible without an event.
+   */
   poke(): void {
-    this.#schedule();
+    if (this.#next.isSet || this.#isInFlight) return;
+    this.#next.set(0, () => this.#send());
   }
 
   stop(): void {
@@ -148,18 +143,8 @@ export class Committer {
     const entry: OpenEntry = { at, events: [], inputBytes: 0, waiters: [] };
     this.#queue.push(entry);
     beginEntry(replica.state, { sequence: this.#slot + this.#queue.length - 1, term: author.term, at });
-    this.#schedule();
+    this.poke();
     return entry;
-  }
-
-  /** After the input that is already waiting, so that one append carries it all. */
-  #schedule(): void {
-    if (this.#isScheduled || this.#isInFlight) return;
-    this.#isScheduled = true;
-    this.#options.clock.setTimeout(() => {
-      this.#isScheduled = false;
-      this.#send();
-    }, 0);
   }
 
   #send(): void {

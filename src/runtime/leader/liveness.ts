@@ -2,22 +2,19 @@
  * Which members are there, as the leader sees it: a live `member` actor moves by beats, probes and the clock (DESIGN §6).
  * Suspicion stays here; only a death is decided, through `onDead`. What is known of each is a `Presence`.
  */
-import type { memberMachine } from '../../../actors/member.ts';
 import type { MemberEvent } from '../../domain/apply-member.ts';
 import { duration } from '../../domain/duration.ts';
 import { isDeaf, judge } from '../../domain/failure-detector.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Settings } from '../../domain/settings.ts';
-import { isPresent, type FleetState, type Member } from '../../domain/state.ts';
-import type { Clock, Subscription, TimerHandle } from '../../ports.ts';
+import { isPresent, type Member } from '../../domain/state.ts';
+import type { Subscription } from '../../ports.ts';
 import type { Suspicion } from '../../wire/views.ts';
-import type { Inspector } from '../messaging/inspector.ts';
 import type { Beat } from '../heartbeats/roster.ts';
 import { Presence, type PresenceOptions } from './presence.ts';
+import { Timeout } from '../messaging/timeout.ts';
 
-export interface LivenessOptions {
-  readonly clock: Clock;
-  readonly state: FleetState;
+export interface LivenessOptions extends PresenceOptions {
   readonly settings: Settings;
   /** How often agents are to beat now. */
   readonly intervalMs: () => number;
@@ -26,8 +23,6 @@ export interface LivenessOptions {
   readonly self: AgentId;
   /** How long ago this process found the broker again when the term begins; Infinity: it has never lost it. */
   readonly reconnectedMs: number;
-  readonly machine: typeof memberMachine;
-  readonly inspector: Inspector;
   /** The previous term ended because too many were silent at once: those still silent now are dead. */
   readonly isAfterCutOff: boolean;
   /** Before each look: whether we could hear anybody now. */
@@ -55,7 +50,7 @@ export class Liveness {
   readonly #watched = new Map<AgentId, Presence>();
   readonly #deaths: number[] = [];
   readonly #watchers: Subscription;
-  #timer: TimerHandle | null = null;
+  readonly #timer: Timeout;
   #lastLookAt: number;
   /** Until then the others may be on their way back to the broker, as we were: their silence says nothing yet. */
   #returningUntil: number;
@@ -64,6 +59,7 @@ export class Liveness {
   constructor(options: LivenessOptions) {
     this.#options = options;
     this.#lastLookAt = options.clock.now();
+    this.#timer = new Timeout(options.clock);
     this.#returningUntil = this.#lastLookAt + this.#returnMs() - options.reconnectedMs;
     // Once for all: to provide a chart with its actions costs a hundred times what an actor of it does.
     const machine = options.machine.provide({
@@ -186,7 +182,7 @@ export class Liveness {
   }
 
   stop(): void {
-    if (this.#timer !== null) this.#options.clock.clearTimeout(this.#timer);
+    this.#timer.clear();
     this.#watchers.close();
     for (const watched of this.#watched.values()) watched.close();
     this.#watched.clear();
@@ -232,11 +228,10 @@ export class Liveness {
   }
 
   #arm(): void {
-    const { clock, settings } = this.#options;
-    this.#timer = clock.setTimeout(() => {
+    this.#timer.set(this.#options.settings.heartbeatIntervalMs / LOOKS, () => {
       this.#arm();
       this.#look();
-    }, settings.heartbeatIntervalMs / LOOKS);
+    });
   }
 
   #look(): void {

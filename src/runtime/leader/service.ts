@@ -4,10 +4,10 @@ import { openMicroService } from '../messaging/micro-service.ts';
 import { openAgentEndpoints } from './agent-endpoints.ts';
 import { clientEndpoints } from './client-endpoints.ts';
 import type { Leader } from './leader.ts';
+import { asOne } from '../messaging/hearing.ts';
 
-/** `version`: the package's. */
-export function openService(leader: Leader, version: string): Subscription {
-  const { subjects, author, rejections } = leader.options;
+export function openService(leader: Leader): Subscription {
+  const { subjects, author, rejections, version } = leader.options;
   const { id, term } = author;
   const forAgents = openAgentEndpoints(leader);
   const forClients = openMicroService(leader.options, {
@@ -24,10 +24,5 @@ export function openService(leader: Leader, version: string): Subscription {
       messagesRefused: rejections.total,
     }),
   });
-  return {
-    close: () => {
-      forAgents.close();
-      forClients.close();
-    },
-  };
+  return asOne([...forAgents, forClients]);
 }

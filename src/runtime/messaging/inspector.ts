@@ -4,8 +4,7 @@
  * watcher says so on `conclave.<fleet>.inspect`, and again before its time is up; without one no snapshot is composed or sent.
  */
 import type { AnyActorRef, InspectionEvent } from 'xstate';
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
-import type { Bus, Clock, Incoming, Subscription, TimerHandle } from '../../ports.ts';
+import type { Incoming, Subscription } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import {
@@ -15,21 +14,10 @@ import {
   type ProcessChart,
 } from '../../wire/machines.ts';
 import { WatchSchema } from '../../wire/messages.ts';
-import type { Subjects } from '../../wire/subjects.ts';
 import { ChartRecord, nameOf } from './chart-record.ts';
-import type { Log } from './log.ts';
-import type { Rejections } from './rejections.ts';
 import { mayAnswer } from './respond.ts';
-
-export interface InspectorOptions {
-  readonly clock: Clock;
-  readonly bus: Bus;
-  readonly subjects: Subjects;
-  readonly id: AgentId;
-  readonly incarnation: Incarnation;
-  readonly rejections: Rejections;
-  readonly log: Log;
-}
+import type { AgentSurroundings } from './surroundings.ts';
+import { Timeout } from './timeout.ts';
 
 interface Shown {
   readonly chart: ProcessChart | 'member';
@@ -47,18 +35,19 @@ const door = doorFor(WatchSchema);
 const headers = { 'Content-Type': contentTypes.json };
 
 export class Inspector {
-  readonly #options: InspectorOptions;
+  readonly #options: AgentSurroundings;
   readonly #shown = new Set<Shown>();
   readonly #makers = new Set<() => void>();
   readonly #subscriptions: readonly Subscription[];
-  #end: TimerHandle | null = null;
+  readonly #end: Timeout;
   #endsAt = 0;
   #second = 0;
   #sent = 0;
   #skipped = 0;
 
-  constructor(options: InspectorOptions) {
+  constructor(options: AgentSurroundings) {
     this.#options = options;
+    this.#end = new Timeout(options.clock);
     const { bus, subjects, id } = options;
     this.#subscriptions = [
       bus.subscribe(subjects.watch, (message) => {
@@ -88,7 +77,7 @@ export class Inspector {
 
   /** Somebody watches now. */
   get isWatched(): boolean {
-    return this.#end !== null;
+    return this.#end.isSet;
   }
 
   /** Calls back when somebody watches, before anything is shown: charts that are made only when they are needed are needed now. */
@@ -104,7 +93,7 @@ export class Inspector {
 
   #observe(shown: Shown, inspected: InspectionEvent): void {
     if (inspected.type === '@xstate.snapshot') {
-      if (this.#end !== null) this.#say(shown, inspected.event.type, inspected.snapshot);
+      if (this.#end.isSet) this.#say(shown, inspected.event.type, inspected.snapshot);
       return;
     }
     if (inspected.type !== '@xstate.microstep') return;
@@ -128,20 +117,13 @@ export class Inspector {
   }
 
   #asked(message: Incoming): void {
-    const admitted = door.admit(message.data, message.headers);
-    if (admitted.kind === 'bad') {
-      this.#options.rejections.count(message.subject, admitted.problem);
-      return;
-    }
-    const { agents, forMs = WATCH_MS } = admitted.value;
+    const watch = this.#options.rejections.admit(door, message);
+    if (watch === null) return;
+    const { agents, forMs = WATCH_MS } = watch;
     if (agents?.includes(this.#options.id) === false) return;
-    const { clock } = this.#options;
-    const endsAt = clock.now() + forMs;
+    const endsAt = this.#options.clock.now() + forMs;
     if (endsAt <= this.#endsAt) return;
-    if (this.#end !== null) clock.clearTimeout(this.#end);
-    this.#end = clock.setTimeout(() => {
-      this.#stop();
-    }, forMs);
+    this.#end.set(forMs, () => this.#stop());
     this.#endsAt = endsAt;
     for (const make of this.#makers) make();
     for (const shown of this.#shown) this.#say(shown, null, shown.actor.getSnapshot());
@@ -171,8 +153,7 @@ export class Inspector {
   }
 
   #stop(): void {
-    if (this.#end !== null) this.#options.clock.clearTimeout(this.#end);
-    this.#end = null;
+    this.#end.clear();
     this.#endsAt = 0;
   }
 }
