@@ -50,7 +50,7 @@ export class SingleSubmits {
       const copy = copyOf(task);
       // What cannot be sent, or is large, goes at once and alone: it says so, or holds up no others.
       if (copy === null) void this.#ask([{ task, bytes: Infinity, resolve, reject }]);
-      else if (this.#waiting.push({ ...copy, resolve, reject }) === 1)
+      else if (this.#waiting.push({ task: copy.task, bytes: copy.bytes, resolve, reject }) === 1)
         this.#options.clock.setTimeout(() => this.#send(), 0);
     });
   }
