@@ -45,7 +45,6 @@ interface Transfer {
 
 /** A chunk is not as its manifest says. */
 class BadChunk extends Error {}
-class GoneChunk extends BadChunk {}
 
 export class SnapshotProtocol implements Snapshots {
   readonly #store: PartStore;
@@ -137,12 +136,9 @@ export class SnapshotProtocol implements Snapshots {
       yield* this.#eachChunk(transfer, (chunk, into) => this.#readChunk(name, chunk, into));
     } catch (error) {
       if (!(error instanceof BadChunk)) throw error;
-      // One listing has to show it: the snapshot may have been dropped meanwhile, or a broker that lags has answered.
-      const [held] = byName((yield* this.#store.find(name)).parts);
-      if (held?.hasManifest !== true) return { kind: 'missing' };
-      if (error instanceof GoneChunk && isWhole(held, manifest))
-        throw new GivenUp('a broker that lags has answered');
-      return { kind: 'corrupt', reason: error.message };
+      // Somebody may have dropped it meanwhile.
+      const again = yield* readManifest(this.#store, name);
+      return again.kind === 'manifest' ? { kind: 'corrupt', reason: error.message } : again;
     }
     if ((yield* contentHash(data, clock)) === manifest.hash) return { kind: 'snapshot', data };
     return { kind: 'corrupt', reason: 'its bytes have another hash than it was saved under' };
@@ -150,7 +146,7 @@ export class SnapshotProtocol implements Snapshots {
 
   *#readChunk(name: string, chunk: number, into: Uint8Array): Steps<void> {
     const read = yield* this.#store.read({ name, chunk });
-    if (read === null) throw new GoneChunk(`its chunk ${chunk} is gone`);
+    if (read === null) throw new BadChunk(`its chunk ${chunk} is gone`);
     if (read.data.length !== into.length) throw new BadChunk(`its chunk ${chunk} has another length`);
     into.set(read.data);
   }

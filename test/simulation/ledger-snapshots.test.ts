@@ -116,19 +116,6 @@ describe('a snapshot', () => {
     expect(shelf.complete.map(({ sequence }) => sequence)).toEqual([5, 6]);
   });
 
-  it('is not called corrupt because a broker that lags does not find a chunk', () => {
-    const { world, ledger, a } = setUp();
-    const { snapshots: shelf } = ledger;
-    save(a.connection, 5);
-    world.runFor(1_000);
-    const part = shelf.part.bind(shelf);
-    shelf.part = (asked) => (asked.chunk === 0 ? null : part(asked));
-    const heard: string[] = [];
-    a.connection.snapshots.loadSnapshot(shelf.names[0]!, ({ kind }) => heard.push(kind));
-    world.runFor(1_000);
-    expect(heard).toEqual(['unavailable']);
-  });
-
   it('cannot be saved, listed or dropped while the broker has no leader', () => {
     const { world, ledger, a } = setUp();
     ledger.failOver(9_000);

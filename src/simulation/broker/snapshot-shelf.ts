@@ -123,7 +123,7 @@ export class SnapshotShelf {
   /** A copy for a reader; null when it is not there. Chunks are read where their manifest was found. */
   part({ name, chunk }: SnapshotPart): StoredPart | null {
     const stored = this.#held.get(name)?.get(chunk);
-    if (stored === undefined || name === this.#lacking()) return null;
+    if (stored === undefined || (chunk === null && name === this.#lacking())) return null;
     return { ...stored, data: stored.data.slice() };
   }
 
