@@ -12,6 +12,7 @@ import type { Assignment } from '../../wire/messages.ts';
 import { packed, storedBytes, unpacked } from '../../wire/packed.ts';
 import { plain } from '../../wire/plain.ts';
 import type { Log } from '../messaging/log.ts';
+import { Timeout } from '../messaging/timeout.ts';
 import { cutNote, listed, type Progress, type RunningBeat } from '../heartbeats/progress.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { taskErrorOf } from './task-error.ts';
@@ -97,12 +98,13 @@ export class Attempts {
   readonly #options: AttemptsOptions;
   readonly #running = new Map<string, Running>();
   readonly #ended = new RecentKeys(ENDED_KEPT);
-  #sayTimer: TimerHandle | null = null;
+  readonly #sayTimer: Timeout;
   #isStopped = false;
   #isHandingBack = false;
 
   constructor(options: AttemptsOptions) {
     this.#options = options;
+    this.#sayTimer = new Timeout(options.clock);
   }
 
   get count(): number {
@@ -179,7 +181,7 @@ export class Attempts {
   /** Begins no more handlers. */
   stop(): void {
     this.#isStopped = true;
-    if (this.#sayTimer !== null) this.#options.clock.clearTimeout(this.#sayTimer);
+    this.#sayTimer.clear();
   }
 
   /** The ledger has it that this attempt started. */
@@ -198,10 +200,7 @@ export class Attempts {
   }
 
   #sayAfter(ms: number): void {
-    this.#sayTimer ??= this.#options.clock.setTimeout(() => {
-      this.#sayTimer = null;
-      this.#sayStarts();
-    }, ms);
+    if (!this.#sayTimer.isSet) this.#sayTimer.set(ms, () => this.#sayStarts());
   }
 
   #sayStarts(): void {
