@@ -66,7 +66,7 @@ export const liveness: readonly Mutant[] = [
     breaks: 'one probe that is not answered in time is a reason to stand',
     file: 'src/runtime/election/leader-watch.ts',
     find: "if (this.#silenceMs() >= settings.leaderSilenceMs) this.#missing('leader.silent');",
-    replace: "if (clock.now() - this.#aliveAt >= 0) this.#missing('leader.silent');",
+    replace: "if (this.#silenceMs() >= 0) this.#missing('leader.silent');",
     tests: of('simulation/leader-watch', 'silence is missed after the timeout, and not before'),
   },
   {
