@@ -45,7 +45,7 @@ dist/console/index.html: $(shell find src/console -mindepth 1 2>/dev/null) $(sou
 	$(bin)/vite build --logLevel warn
 	@touch $@
 
-dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.ts infra/programs.config.ts node_modules/.conclave-stamp
+dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.ts infra/lean.ts infra/programs.config.ts node_modules/.conclave-stamp
 	rm -rf dist/lib dist/code-cache dist/examples dist/bench dist/src dist/actors dist/test
 	$(bin)/rolldown -c rolldown.config.ts >/dev/null
 	$(bin)/rolldown -c infra/programs.config.ts >/dev/null
@@ -86,7 +86,7 @@ dist/lib/index.d.cts: dist/.conclave-stamp infra/types.config.mjs
 test: build ## the tests that take seconds: each promise, also on a real nats-server (three minutes)
 	TESTS=quick $(vitest)
 
-test-long: build dist/lib/index.d.cts ## all other tests: chaos, long simulations, fuzzing, browsers, every command (ten minutes)
+test-long: build dist/lib/index.d.cts ## all other tests: chaos, long simulations, fuzzing, browsers, every command (eight minutes)
 	TESTS=long $(vitest)
 
 test-all: test test-long ## all tests

@@ -1,7 +1,7 @@
 /** Builds the programs of this repository into dist, in folders of the same names: examples, benchmarks, and what tests start. */
 import { readdirSync } from 'node:fs';
 import { defineConfig } from 'rolldown';
-import { lean } from '../rolldown.config.ts';
+import { lean } from './lean.ts';
 
 const programs = { dir: 'dist', format: 'esm', sourcemap: true, sourcemapExcludeSources: true } as const;
 
@@ -25,7 +25,7 @@ export default defineConfig([
   {
     ...lean,
     input: { 'test/support/agent-process': 'test/support/agent-process.mjs' },
-    output: { ...lean.output, ...programs },
+    output: { ...lean.output, dir: 'dist', format: 'cjs', entryFileNames: '[name].cjs' },
   },
 ]);
 

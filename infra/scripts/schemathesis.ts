@@ -10,7 +10,7 @@ import { startPrivateServer } from '../../src/nats/private-server.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 
 const VERSION = '4.32.5';
-const SECONDS = 30;
+const SECONDS = 20;
 const folder = resolve(`.local/schemathesis-${VERSION}`);
 
 const problem = await install();

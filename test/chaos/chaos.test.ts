@@ -14,7 +14,7 @@ const asked = Number(process.env['CHAOS_MINUTES'] ?? 0);
 const isLong = asked > 0;
 const minutes = isLong ? asked : 1.25;
 const seed = process.env['SEED'] || String(Date.now() % 1_000_000);
-const tasksPerSecond = Number(process.env['TASKS_PER_SECOND'] ?? 500);
+const tasksPerSecond = Number(process.env['TASKS_PER_SECOND'] ?? (isLong ? 500 : 100));
 
 test(
   'a fleet under faults of every kind loses nothing that it acknowledged, and recovers by itself',

@@ -203,5 +203,9 @@ function startAssistant(
   person: boolean | null,
 ): Promise<Assistant> {
   const args = [program, 'mcp', '--servers', nats().url, ...words];
-  return assistantOn(new StdioClientTransport({ command: process.execPath, args }), { revision, person });
+  const env = { NODE_OPTIONS: process.env['NODE_OPTIONS'] ?? '' };
+  return assistantOn(new StdioClientTransport({ command: process.execPath, args, env }), {
+    revision,
+    person,
+  });
 }

@@ -24,7 +24,6 @@ import { freePort } from '../support/free-port.ts';
 import { binary } from '../support/nats-server.ts';
 
 const root = join(import.meta.dirname, '../..');
-const tsc = join(root, 'node_modules/typescript/bin/tsc');
 const folder = mkdtempSync(join(tmpdir(), 'conclave-projects-'));
 /** Each project begins as a copy of this one. */
 const installed = join(folder, 'installed');
@@ -130,6 +129,9 @@ describe.each(Object.entries(projects))('a project of %s', (name, { type, ...opt
       },
       files: ['main.ts'],
     });
+    // Users have TypeScript 6 or 7; only 6 knows `node10`.
+    const isOld = name === 'ES modules' || options.moduleResolution === 'node10';
+    const tsc = join(root, 'node_modules', isOld ? 'typescript' : 'typescript-native', 'bin/tsc');
     const compiled = await execa(process.execPath, [tsc], { cwd: project, reject: false });
     expect(compiled.stdout).toBe('');
     expect(await run(process.execPath, project)).toBe(printed);

@@ -35,42 +35,12 @@ const log = { debug: write('debug'), info: write('info'), warn: write('warn'), e
 
 const subjects = subjectsOf(fleet);
 const inboxPrefix = subjects.replies(id);
-const real = await openNatsPorts({ servers, fleet, role: 'agent', id, inboxPrefix, replicas, log }).catch(
-  giveUp,
-);
-const bus = Object.create(real.bus, {
-  isOnline: { get: () => real.bus.isOnline },
-  payloadBytesMax: { get: () => real.bus.payloadBytesMax },
-  serverId: { get: () => real.bus.serverId },
-});
-for (const name of ['publish', 'request']) {
-  bus[name] = (...args) => {
-    if (isDying) die();
-    return real.bus[name](...args);
-  };
-}
-for (const name of ['findSubscriber', 'subscribe', 'onStatus']) bus[name] = real.bus[name].bind(real.bus);
-const ledger = {
-  get broker() {
-    return real.ledger.broker;
-  },
-  get trouble() {
-    return real.ledger.trouble;
-  },
-  follow: real.ledger.follow.bind(real.ledger),
-  connect: (done) => {
-    real.ledger.connect((outcome) => {
-      if (outcome.kind === 'opened') done({ kind: 'opened', connection: armed(outcome.connection) });
-      else done(outcome);
-    });
-  },
-};
+openNatsPorts({ servers, fleet, role: 'agent', id, inboxPrefix, replicas, log }).then(run, giveUp);
 
 /** It has not begun, and says why. */
 function giveUp(error) {
   log.error({ error }, 'cannot start');
   process.send({ kind: 'ended', problem: problemOf(error) }, () => process.exit(1));
-  return new Promise(() => undefined);
 }
 
 const passedOn = ['close', 'onClosed', 'purge', 'readBounds', 'readSlot', 'rehearse'];
@@ -126,45 +96,76 @@ const handlers = {
 };
 
 const meFirst = (candidates) => [...candidates].sort((a, b) => Number(b.id === id) - Number(a.id === id));
-const node = new FleetNode({
-  ports: { ...real, bus, ledger },
-  subjects,
-  settings: settingsFrom(settings),
-  id,
-  profile: {
-    capabilities: [],
-    priority,
-    slots,
-    electable: isElectable,
-    labels: {},
-    handles,
-  },
-  handlers: Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, heard(handler)])),
-  vote: () => 'approve',
-  version: '0.0.0',
-  log,
-  ...(isEager ? { rank: meFirst } : {}),
-  onJoined: () => tell({ kind: 'joined' }),
-  onEnded: (problem) => {
-    tell({ kind: 'ended', problem });
-    void real.close().then(() => process.exit(problem === null ? 0 : 1));
-  },
-});
 
-/** What this process has of the fleet; null while it is ahead of the ledger, or behind where it began. */
-function copyOfState() {
-  const { replica, leader } = node.elector;
-  if (leader !== null && !leader.committer.isSettled) return null;
-  const { sequence } = replica.state;
-  const hash = createHash('sha256').update(canonical(replica.state)).digest('hex');
-  return { sequence, hash, isLeader: node.isLeader };
+function run(real) {
+  const bus = Object.create(real.bus, {
+    isOnline: { get: () => real.bus.isOnline },
+    payloadBytesMax: { get: () => real.bus.payloadBytesMax },
+    serverId: { get: () => real.bus.serverId },
+  });
+  for (const name of ['publish', 'request']) {
+    bus[name] = (...args) => {
+      if (isDying) die();
+      return real.bus[name](...args);
+    };
+  }
+  for (const name of ['findSubscriber', 'subscribe', 'onStatus']) bus[name] = real.bus[name].bind(real.bus);
+  const ledger = {
+    get broker() {
+      return real.ledger.broker;
+    },
+    get trouble() {
+      return real.ledger.trouble;
+    },
+    follow: real.ledger.follow.bind(real.ledger),
+    connect: (done) => {
+      real.ledger.connect((outcome) => {
+        if (outcome.kind === 'opened') done({ kind: 'opened', connection: armed(outcome.connection) });
+        else done(outcome);
+      });
+    },
+  };
+
+  const node = new FleetNode({
+    ports: { ...real, bus, ledger },
+    subjects,
+    settings: settingsFrom(settings),
+    id,
+    profile: {
+      capabilities: [],
+      priority,
+      slots,
+      electable: isElectable,
+      labels: {},
+      handles,
+    },
+    handlers: Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, heard(handler)])),
+    vote: () => 'approve',
+    version: '0.0.0',
+    log,
+    ...(isEager ? { rank: meFirst } : {}),
+    onJoined: () => tell({ kind: 'joined' }),
+    onEnded: (problem) => {
+      tell({ kind: 'ended', problem });
+      void real.close().then(() => process.exit(problem === null ? 0 : 1));
+    },
+  });
+
+  /** What this process has of the fleet; null while it is ahead of the ledger, or behind where it began. */
+  function copyOfState() {
+    const { replica, leader } = node.elector;
+    if (leader !== null && !leader.committer.isSettled) return null;
+    const { sequence } = replica.state;
+    const hash = createHash('sha256').update(canonical(replica.state)).digest('hex');
+    return { sequence, hash, isLeader: node.isLeader };
+  }
+
+  process.on('message', (message) => {
+    if (message === 'show') tell({ kind: 'shown', copy: copyOfState() });
+    if (message === 'arm') isArmed = true;
+    if (message === 'leave') node.leave();
+    if (message.wallSkewMs !== undefined) wallSkewMs = message.wallSkewMs;
+  });
+  process.on('disconnect', () => die());
+  node.start();
 }
-
-process.on('message', (message) => {
-  if (message === 'show') tell({ kind: 'shown', copy: copyOfState() });
-  if (message === 'arm') isArmed = true;
-  if (message === 'leave') node.leave();
-  if (message.wallSkewMs !== undefined) wallSkewMs = message.wallSkewMs;
-});
-process.on('disconnect', () => die());
-node.start();

@@ -67,7 +67,7 @@ export interface AgentProcess {
   signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void;
 }
 
-const program = fileURLToPath(new URL('../../dist/test/support/agent-process.js', import.meta.url));
+const program = fileURLToPath(new URL('../../dist/test/support/agent-process.cjs', import.meta.url));
 const running = new Set<ChildProcess>();
 let lives = 0;
 

@@ -1,5 +1,5 @@
 /**
- * Loaded first in the processes that tests start: keeps what V8 compiles of `dist/lib`, as `NODE_COMPILE_CACHE` does from Node 22 on.
+ * Loaded first in the processes that tests start: keeps what V8 compiles of `dist`, as `NODE_COMPILE_CACHE` does from Node 22 on.
  * Tests start the command many hundred times, and compiling is a third of each start. `test/package` runs the package without it.
  */
 const { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } = require('node:fs');
@@ -7,20 +7,20 @@ const Module = require('node:module');
 const { basename, dirname, join } = require('node:path');
 const { Script } = require('node:vm');
 
-const lib = join(__dirname, '../../dist/lib');
-const folder = join(lib, '../code-cache');
+const dist = join(__dirname, '../../dist');
+const folder = join(dist, 'code-cache');
 const compile = Module.prototype._compile;
 const unsaved = new Map();
 
 Module.prototype._compile = function (code, file, ...rest) {
   // A script cannot use `import()`.
-  if (dirname(file) !== lib || code.includes('import(')) return compile.call(this, code, file, ...rest);
+  if (!file.startsWith(dist) || code.includes('import(')) return compile.call(this, code, file, ...rest);
   // V8 takes the cache of any source that has the same length.
   const kept = join(folder, `${basename(file)}-${statSync(file).mtimeMs}-${process.version}`);
   const cachedData = existsSync(kept) ? readFileSync(kept) : undefined;
   const script = new Script(Module.wrap(code.replace(/^#!.*/, '')), { filename: file, cachedData });
   if (cachedData === undefined) unsaved.set(kept, script);
-  return script.runInThisContext()(this.exports, Module.createRequire(file), this, file, lib);
+  return script.runInThisContext()(this.exports, Module.createRequire(file), this, file, dirname(file));
 };
 
 process.on('exit', () => {
