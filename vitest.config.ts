@@ -2,18 +2,17 @@ import { configDefaults, defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { longFiles } from './test/long.ts';
 
-/** Nothing of these lasts: many files share a process, and what they import is loaded once. */
-const pure = ['test/{unit,machines,simulation,scenarios}/**/*.test.ts', 'test/tidy.test.ts'];
 /** Needs the machine for itself: it measures what a process does while another gives it all that it can take. */
 const alone = ['test/integration/floods.test.ts'];
 /** `quick` leaves out the files that take long, `long` runs them alone. Default: all. */
 const choice = process.env['TESTS'];
 const left = choice === 'quick' ? longFiles : [];
-const isPure = (file: string): boolean => /^test\/(unit|machines|simulation|scenarios)\//.test(file);
-const chosen = (all: readonly string[], isOf: (file: string) => boolean): string[] =>
-  choice === 'long' ? longFiles.filter(isOf) : [...all];
-/** What `src` runs in threads, they run from its TypeScript. */
-const execArgv = ['--import', new URL('test/support/typescript-threads.mjs', import.meta.url).href];
+const execArgv = [
+  // What `src` runs in threads, they run from its TypeScript.
+  ...['--import', new URL('test/support/typescript-threads.mjs', import.meta.url).href],
+  // Node 20 would spend a fifth of the time on optimising code that a test is soon done with.
+  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=1000000'] : []),
+];
 
 /** A file that takes minutes and begins last would leave the machine idle. */
 class LongestFirst extends BaseSequencer {
@@ -31,7 +30,7 @@ export default defineConfig({
     // Processes, not threads: tests start servers, send signals and read exit codes.
     pool: 'forks',
     // More than most machines have cores here: many tests wait for other processes, long ones most of the time.
-    maxWorkers: choice === 'long' ? 6 : 3,
+    maxWorkers: choice === 'long' ? 6 : 4,
     // For what never ends: a slow machine is no failure.
     testTimeout: 300_000,
     hookTimeout: 300_000,
@@ -43,24 +42,15 @@ export default defineConfig({
       {
         extends: true,
         test: {
-          name: 'pure',
-          include: chosen(pure, isPure),
-          exclude: [...configDefaults.exclude, ...left],
-          isolate: false,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'real',
-          // What they import is loaded once per process; each file ends what it started.
+          name: 'shared',
+          // Files share processes, so that what they import is loaded once; each file ends what it started.
           isolate: false,
           execArgv,
           env: {
             NODE_OPTIONS: `--require ${JSON.stringify(`${import.meta.dirname}/test/support/code-cache.cjs`)}`,
           },
-          include: chosen(['{test,examples}/**/*.test.ts'], (file) => !isPure(file)),
-          exclude: [...configDefaults.exclude, ...pure, ...alone, ...left],
+          include: choice === 'long' ? [...longFiles] : ['{test,examples}/**/*.test.ts'],
+          exclude: [...configDefaults.exclude, ...alone, ...left],
         },
       },
       {
