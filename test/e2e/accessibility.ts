@@ -4,7 +4,7 @@ import type { Page } from 'playwright-core';
 
 /** Faults of the page as it is, as `light: rule: element`. In the dark only colours are checked again. */
 export async function faultsOn(page: Page): Promise<readonly string[]> {
-  await page.evaluate(axe.source);
+  if (await page.evaluate('window.axe === undefined')) await page.evaluate(axe.source);
   const faults: string[] = [];
   for (const [colorScheme, runOnly] of [
     ['dark', ['color-contrast']],
