@@ -6,6 +6,8 @@ import { connectNats, readyAddress, type NatsAddress } from './connection.ts';
 import { reasonOf } from './errors.ts';
 
 const NO_RESPONDERS = '503';
+/** So many streams the server names in one answer. */
+const NAMES_PER_PAGE = 1_024;
 const NAMES_MS = 5_000;
 const STATUS_MS = 2_000;
 
@@ -60,27 +62,19 @@ async function streamsOf(
 ): Promise<{ readonly fleets: readonly string[]; readonly unlisted: string | null }> {
   const ledger = subjectsOf('x').stream.slice(0, -1);
   const subject = `$JS.${domain === undefined ? '' : `${domain}.`}API.STREAM.NAMES`;
+  const fleets: string[] = [];
   try {
-    // One page of the answer has 1,024 names.
-    const names: string[] = [];
-    for (;;) {
-      const answer = await nc.request(subject, JSON.stringify({ offset: names.length }), {
-        timeout: NAMES_MS,
-      });
-      const { streams, error } = answer.json<{
-        streams?: string[] | null;
-        error?: { description: string };
-      }>();
-      if (error !== undefined) throw new Error(error.description);
-      if (!streams?.length) break;
-      names.push(...streams);
+    for (let offset = 0, total = 1; offset < total; offset += NAMES_PER_PAGE) {
+      const answer = await nc.request(subject, JSON.stringify({ offset }), { timeout: NAMES_MS });
+      const page = answer.json<{ total: number; streams?: string[]; error?: { description: string } }>();
+      if (page.error !== undefined) throw new Error(page.error.description);
+      total = page.total;
+      for (const name of page.streams ?? [])
+        if (name.startsWith(ledger)) fleets.push(name.slice(ledger.length));
     }
-    return {
-      fleets: names.flatMap((name) => (name.startsWith(ledger) ? name.slice(ledger.length) : [])),
-      unlisted: null,
-    };
+    return { fleets, unlisted: null };
   } catch (error) {
-    return { fleets: [], unlisted: reasonOf(error) };
+    return { fleets, unlisted: reasonOf(error) };
   }
 }
 
