@@ -86,7 +86,7 @@ dist/lib/index.d.cts: dist/.conclave-stamp infra/types.config.mjs
 test: build ## the tests that take seconds: each promise, also on a real nats-server (three minutes)
 	TESTS=quick $(vitest)
 
-test-long: build dist/lib/index.d.cts ## all other tests: chaos, long simulations, fuzzing, browsers, every command (eight minutes)
+test-long: build dist/lib/index.d.cts ## all other tests: chaos, long simulations, fuzzing, browsers, every command (ten minutes)
 	TESTS=long $(vitest)
 
 test-all: test test-long ## all tests

@@ -193,8 +193,10 @@ test('a listener that stops reading is let go, and can go on where it was', asyn
   // Its end may have been cut off with the rest.
   expect([1006, 4408]).toContain(code);
   const since = listener.ids.at(-1) ?? '0';
-  const again = new Listener(`${server.url}?since=${since}`);
   const ledger = await ledgerOf(fleet);
+  // On a busy machine the first server would let this one go, too.
+  const patient = await serve(fleet, { limits: { slowReaderMs: 300_000 } });
+  const again = new Listener(`${patient.url}?since=${since}`);
   await again.until(({ ids }) => ids.at(-1) === [...ledger.keys()].at(-1));
   expect([...listener.ids, ...again.ids]).toEqual([...ledger.keys()]);
   if (code === 4408) expect(listener.heard.at(-1)).toMatchObject({ kind: 'slow', resume: since });

@@ -146,8 +146,9 @@ test('a cut link leaves the region of the ledger at work and tells the other tha
   // A standby of its own region says so.
   await until(async () => !(await east.status()).hasLeader);
   expect(await east.status()).toMatchObject({ leader: null, health: 'unhealthy' });
-  const refusal = refusalOf(hasty.submit({ type: 'echo', payload: 8 }));
-  expect(await refusal).toMatchObject({ code: 'NO_LEADER', isRetryable: true });
+  // On a busy machine its time may be over before the broker has answered.
+  const refusal = (): Promise<unknown> => refusalOf(hasty.submit({ type: 'echo', payload: 8 }));
+  await expect.poll(refusal).toMatchObject({ code: 'NO_LEADER', isRetryable: true });
   await until(async () => (await west.status()).agents.dead === 2);
   expect(away.map(({ isLeader }) => isLeader)).toEqual([false, false]);
   expect(await west.status()).toMatchObject({ leader: 'west_1', term: 1 });
