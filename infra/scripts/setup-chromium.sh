@@ -3,7 +3,7 @@
 # tests that need one say that they are skipped.
 set -euo pipefail
 
-for name in chromium chromium-browser google-chrome; do
+for name in chromium-headless-shell chromium chromium-browser google-chrome; do
   if command -v "$name" >/dev/null; then exit 0; fi
 done
 if ! command -v apt-get >/dev/null || [ "$(id -u)" != 0 ]; then
@@ -11,5 +11,6 @@ if ! command -v apt-get >/dev/null || [ "$(id -u)" != 0 ]; then
   exit 0
 fi
 export DEBIAN_FRONTEND=noninteractive
-install() { timeout 240 apt-get install -y -qq --no-install-recommends chromium >/dev/null 2>&1; }
+get() { timeout 240 apt-get install -y -qq --no-install-recommends "$1" >/dev/null 2>&1; }
+install() { get chromium-headless-shell || get chromium; }
 install || { timeout 120 apt-get update -qq >/dev/null 2>&1 && install; } || echo 'chromium: apt could not install it' >&2
