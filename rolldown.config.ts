@@ -36,7 +36,8 @@ function apiPage(): Plugin {
       filter: { id: /@fastify\/swagger-ui\/lib\/routes\.js$/ },
       handler(code) {
         if (!code.includes(there)) throw new Error(`@fastify/swagger-ui no longer says ${there}`);
-        return code.replace(there, "path.join(__dirname, 'static')");
+        // No line moves, so the source map stays.
+        return { code: code.replace(there, "path.join(__dirname, 'static')"), map: null };
       },
     },
     writeBundle({ dir = '' }) {
