@@ -12,7 +12,7 @@ bin := node_modules/.bin
 tsc := node_modules/typescript-native/bin/tsc
 vitest = $(bin)/vitest run $(VITEST_FLAGS)
 # Folders too: their time changes when a file goes.
-sources := $(shell find src actors examples bench test/simulation -mindepth 1 \( -name '*.ts' -o -type d \) 2>/dev/null)
+sources := $(shell find src actors examples bench test/simulation test/chaos test/support -mindepth 1 \( -name '*.ts' -o -type d \) 2>/dev/null)
 
 ## Variables, as in `make simulate SEEDS=500`:
 SEEDS ?= 50#   how many seeds `simulate` runs

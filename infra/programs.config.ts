@@ -13,6 +13,7 @@ export default defineConfig([
       'examples/threat-hunt/agent.ts',
       'examples/threat-hunt/assassin.ts',
       ...programsIn('bench'),
+      'test/chaos/proxy-process.ts',
       'test/simulation/simulate.ts',
       'test/simulation/replay.ts',
     ],

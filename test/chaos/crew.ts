@@ -29,7 +29,7 @@ export interface CrewOptions {
 
 const SLOTS = 50;
 const RESTART_MS = 500;
-const proxyProgram = fileURLToPath(new URL('./proxy-process.ts', import.meta.url));
+const proxyProgram = fileURLToPath(new URL('../../dist/test/chaos/proxy-process.js', import.meta.url));
 
 interface Member {
   readonly id: string;
@@ -175,11 +175,8 @@ async function startProxies(
   { within }: Place,
   targets: ProxyTargets,
 ): Promise<{ readonly proxies: ChildProcess; readonly urls: readonly string[] }> {
-  const [execPath, ...words] = [...within, process.execPath];
-  const proxies = fork(proxyProgram, [JSON.stringify(targets)], {
-    execPath,
-    execArgv: [...words, '--conditions=source', '--import', 'tsx'],
-  });
+  const [execPath, ...execArgv] = [...within, process.execPath];
+  const proxies = fork(proxyProgram, [JSON.stringify(targets)], { execPath, execArgv });
   const [{ urls }] = (await once(proxies, 'message')) as [ProxyAddresses];
   return { proxies, urls };
 }

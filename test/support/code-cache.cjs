@@ -11,6 +11,8 @@ const dist = join(__dirname, '../../dist');
 const folder = join(dist, 'code-cache');
 const compile = Module.prototype._compile;
 const unsaved = new Map();
+/** V8 compiles a function when it is first called, so some processes add theirs. For all, that would cost more than it saves. */
+const isAdding = Math.random() < 0.1;
 
 Module.prototype._compile = function (code, file, ...rest) {
   // A script cannot use `import()`.
@@ -19,7 +21,7 @@ Module.prototype._compile = function (code, file, ...rest) {
   const kept = join(folder, `${basename(file)}-${statSync(file).mtimeMs}-${process.version}`);
   const cachedData = existsSync(kept) ? readFileSync(kept) : undefined;
   const script = new Script(Module.wrap(code.replace(/^#!.*/, '')), { filename: file, cachedData });
-  if (cachedData === undefined) unsaved.set(kept, script);
+  if (cachedData === undefined || isAdding) unsaved.set(kept, script);
   return script.runInThisContext()(this.exports, Module.createRequire(file), this, file, dirname(file));
 };
 
