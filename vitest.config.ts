@@ -30,7 +30,7 @@ export default defineConfig({
     // Processes, not threads: tests start servers, send signals and read exit codes.
     pool: 'forks',
     // More than most machines have cores here: many tests wait for other processes, long ones most of the time.
-    maxWorkers: choice === 'long' ? 4 : 3,
+    maxWorkers: choice === 'long' ? 5 : 3,
     // For what never ends: a slow machine is no failure.
     testTimeout: 300_000,
     hookTimeout: 300_000,
