@@ -87,8 +87,8 @@ interface Call {
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: ConclaveError) => void;
   readonly isRefusedSoon: boolean;
-  /** Somebody may have taken it, and has not said so. */
-  isInDoubt: boolean;
+  /** Tries that somebody may have taken without saying so, the one under way among them. */
+  triesInDoubt: number;
   /** Monotonic time at which it gives up. */
   deadline: number;
   /** It gives up at this time, whoever is about to lead. */
@@ -157,7 +157,7 @@ export class Caller {
         resolve,
         reject,
         isRefusedSoon: options.isRefusedSoon === true,
-        isInDoubt: false,
+        triesInDoubt: 0,
         deadline,
         lastDeadline: deadline + (options.timeoutMs === undefined ? electionPatienceMs : 0),
         forget: () => undefined,
@@ -182,6 +182,7 @@ export class Caller {
       return;
     }
     const timeoutMs = Math.max(1, Math.min(TRY_MS, call.deadline - clock.now()));
+    call.triesInDoubt += 1;
     const forget = bus.request({ ...call.message, timeoutMs }, (heard) => {
       this.#tries.delete(again);
       const outcome = this.#read(verb, heard);
@@ -190,10 +191,10 @@ export class Caller {
         call.resolve(outcome.value);
         return;
       }
-      if (outcome.kind === 'timeout' || outcome.kind === 'unusable') call.isInDoubt = true;
+      if (outcome.kind !== 'timeout' && outcome.kind !== 'unusable') call.triesInDoubt -= 1;
       const delay = backoffMs({ failures, baseMs: 50, maxMs: 500, chance: random.next() });
       const isOver = clock.now() + delay + LAST_TRY_MS >= call.deadline;
-      const mayEnd = call.isRefusedSoon && !call.isInDoubt && failures >= REFUSALS_MAX;
+      const mayEnd = call.isRefusedSoon && call.triesInDoubt === 0 && failures >= REFUSALS_MAX;
       const isFinal = outcome.kind === 'refused' && (mayEnd || !errorKinds[outcome.problem.code].isRetryable);
       if (isFinal) this.#fail(call, outcome);
       else if (isOver) this.#giveUp(call, outcome, failures);
@@ -202,7 +203,6 @@ export class Caller {
     const again = (): void => {
       forget();
       this.#tries.delete(again);
-      call.isInDoubt = true;
       this.#try(call, failures);
     };
     call.forget = forget;
@@ -276,9 +276,9 @@ function messageIn(outcome: Unanswered): string | null {
 }
 
 /** What is known of a change that was not answered, for the end of a sentence. */
-function fateOf({ verb, isInDoubt }: Call): string {
+function fateOf({ verb, triesInDoubt }: Call): string {
   if (isRead(verb)) return '';
-  return isInDoubt ? '; it may or may not have been done' : NOT_DONE;
+  return triesInDoubt > 0 ? '; it may or may not have been done' : NOT_DONE;
 }
 
 /** What the body says, as it will arrive. Throws `INVALID` with every field that would not, or `TOO_LARGE`. */
@@ -311,7 +311,8 @@ function failure(outcome: Unanswered, call: Call, fleet: string, trouble: string
     case 'refused': {
       const { code, message } = outcome.problem;
       // Refused now for what may pass: whether an earlier try was taken is not said.
-      if (!call.isInDoubt || isRead(verb) || !errorKinds[code].isRetryable) return errorOf(outcome.problem);
+      if (call.triesInDoubt === 0 || isRead(verb) || !errorKinds[code].isRetryable)
+        return errorOf(outcome.problem);
       return new ConclaveError('TIMEOUT', message + fateOf(call));
     }
     case 'noResponders': {

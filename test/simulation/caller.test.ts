@@ -199,3 +199,13 @@ test('a call that is under way when its connection is closed ends at once, and s
     message: 'the connection to the fleet was closed; it was not done',
   });
 });
+
+test.each(['submit', 'propose', 'cancel', 'trigger'] as const)(
+  'a change that has been sent when its connection is closed is in doubt: %s',
+  async (verb) => {
+    const { caller } = play();
+    const asked = caller.ask(verb, {});
+    caller.close();
+    await expect(asked).rejects.toThrow('was closed; it may or may not have been done');
+  },
+);
