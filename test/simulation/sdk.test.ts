@@ -206,3 +206,11 @@ test("the stack of an error leads to the program that asked, not to where the le
     });
   }
 });
+
+test.each(['constructor', 'toString', 'valueOf', '__proto__'])(
+  'the handler for all types gets a task of the type %s',
+  async (type) => {
+    const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'ada', tasks: { '*': () => 'done' } });
+    expect(await (await fleet.submit({ type })).result()).toBe('done');
+  },
+);

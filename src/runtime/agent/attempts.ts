@@ -240,7 +240,8 @@ export class Attempts {
 
   #handle(running: Running): unknown {
     const { id, attempt, assignment } = running;
-    const handler = this.#options.handlers[assignment.type] ?? this.#options.handlers['*'];
+    const { handlers } = this.#options;
+    const handler = handlers[Object.hasOwn(handlers, assignment.type) ? assignment.type : '*'];
     if (handler === undefined) throw new DoNotRetry(`no handler for ${assignment.type}`);
     const { type, fencingToken, target, priority, traceparent = null } = assignment;
     const payload = unpacked(assignment.payload);
