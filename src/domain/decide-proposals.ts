@@ -56,9 +56,9 @@ export function decidePropose(
   return accepted(openProposal(context, request, null, rememberedKey(context, key)).id);
 }
 
-/** Why these proposals cannot all be opened now; null: they can. */
+/** Why a request that opens these proposals, perhaps none, cannot be taken now; null: it can. */
 export function refusalOf(context: DecisionContext, requests: readonly ProposalRequest[]): Refusal | null {
-  const { state, settings } = context;
+  const { state, settings, excessBytes = 0 } = context;
   if (requests.length > 0 && state.counts.proposals.open + requests.length > settings.proposalsOpenMax) {
     return refused('LIMIT_REACHED', `at most ${settings.proposalsOpenMax} proposals are open at once`);
   }
@@ -78,7 +78,9 @@ export function refusalOf(context: DecisionContext, requests: readonly ProposalR
       );
     }
   }
-  return null;
+  if (excessBytes <= 0) return null;
+  const message = `in the ledger this may take ${excessBytes} bytes more than a message of NATS holds: send less at once`;
+  return refused('TOO_LARGE', message);
 }
 
 /** Opens a proposal. With a task: the task waits for its approval. */

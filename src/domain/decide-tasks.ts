@@ -27,7 +27,7 @@ export interface SubmitRequest extends NamedRequest {
 /** The pause before a retry grows up to this. */
 const RETRY_BACKOFF_MS_MAX = 60_000;
 /** A voter in an entry, at the most. */
-export const VOTER_BYTES = 100;
+const VOTER_BYTES = 100;
 
 /** All or nothing. A repeat answers with the first one's ids. */
 export function decideSubmit(context: DecisionContext, request: SubmitRequest): Verdict<readonly TaskId[]> {

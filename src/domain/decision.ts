@@ -21,6 +21,8 @@ export interface DecisionContext {
   emit(event: LedgerEvent): void;
   /** Who asks for it, and why. Default: nobody knows, or the fleet itself. */
   readonly asked?: Asked;
+  /** By how much the request, once it is an entry, may be longer than the broker takes. Default: it is not. */
+  readonly excessBytes?: number;
   /** Why nothing new is taken now, though repeats are answered; null: it is. Default: it is. */
   refusalOfNew?(): string | null;
   /** Whether this agent, which has the task, is known to have accepted it. Default: only what the ledger says is known. */

@@ -72,7 +72,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   entryBytesMax: {
     unit: 'bytes',
     reason:
-      'The largest entry of the ledger, and the largest request. At most half of what the NATS server allows for a message (1 MiB by default), and not below `payloadBytesMax`.',
+      'The largest request, and the largest entry of the ledger that holds more than one. At most half of what the NATS server allows for a message (1 MiB by default), and not below `payloadBytesMax`.',
   },
   snapshotEntries: {
     unit: 'entries',

@@ -35,22 +35,6 @@ export function saidIn(format: Encoding, stored: unknown): unknown {
   return format === 'columns' ? stored : unpacked(stored);
 }
 
-/**
- * What a message takes once its values are stored: as text they can be six times as long as in MessagePack. One of our own has the
- * same texts; if it does not, they are at least found to be longer than all of it.
- */
-export function bytesOnceStored(
-  { data, format }: { readonly data: Uint8Array; readonly format: Encoding },
-  stored: readonly string[],
-): number {
-  const units = stored.reduce((sum, text) => sum + text.length, 0);
-  if (format === 'columns' && units <= data.length) return data.length;
-  return Math.max(
-    data.length,
-    stored.reduce((sum, text) => sum + storedBytes(text), 0),
-  );
-}
-
 /** Bytes of the text. */
 export function storedBytes(stored: string): number {
   return Buffer.byteLength(stored);

@@ -20,7 +20,7 @@ import type { AgentId, Incarnation, ProposalId } from '../../domain/ids.ts';
 import { presentMember } from '../../domain/state.ts';
 import type { Incoming, Subscription } from '../../ports.ts';
 import type { JoinReply, ReportReply } from '../../wire/answers.ts';
-import { formatOf } from '../../wire/codec.ts';
+import { encode, formatOf } from '../../wire/codec.ts';
 import { doorFor, type Admitted, type Door } from '../../wire/door.ts';
 import {
   BallotSchema,
@@ -30,7 +30,7 @@ import {
   type JoinMessage,
   type ReportMessage,
 } from '../../wire/messages.ts';
-import { bytesOnceStored, storedFrom } from '../../wire/packed.ts';
+import { storedBytes, storedFrom } from '../../wire/packed.ts';
 import type { AgentVerb } from '../../wire/subjects.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from './leader.ts';
@@ -158,20 +158,22 @@ function normal(profile: Profile): Profile {
 
 function report(leader: Leader, agent: AgentId, body: ReportMessage, message: Incoming): void {
   const from = { agent, incarnation: body.incarnation as Incarnation };
+  let errorBytes = 0;
   for (const each of body.reports) {
     if (each.kind !== 'failed') continue;
     const { id, attempt, error } = each;
+    errorBytes += encode(error, 'msgpack').length;
     leader.options.log.debug({ task: id, attempt, agent, err: error }, 'an attempt failed');
   }
   const format = formatOf(message.data, message.headers);
-  const results: string[] = [];
+  // As text, a result can be six times as long as in MessagePack.
+  let bytes = 0;
   const reports = (body.reports as readonly Report[]).map((each) => {
     if (each.kind !== 'completed') return each;
     const result = storedFrom(each.result, format);
-    results.push(result);
+    bytes += storedBytes(result);
     return result === each.result ? each : { ...each, result };
   });
-  const bytes = bytesOnceStored({ data: message.data, format }, results);
   const { entryBytesMax } = leader.options.settings;
   if (bytes > entryBytesMax) {
     const what = `results are at most ${entryBytesMax} bytes of JSON together, these are ${bytes}`;
@@ -179,7 +181,8 @@ function report(leader: Leader, agent: AgentId, body: ReportMessage, message: In
     return;
   }
   leader.requestQueue.decide(message, {
-    bytes,
+    bytes: bytes + errorBytes,
+    events: reports.length,
     decide: (context): Verdict<readonly ReportAnswer[]> => {
       if (presentMember(leader.state, { ...from, id: agent }) === undefined)
         return refused('NOT_A_MEMBER', 'join first');

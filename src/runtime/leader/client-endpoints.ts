@@ -10,14 +10,7 @@ import {
   noProposal,
   type BallotRequest,
 } from '../../domain/decide-proposals.ts';
-import {
-  decideCancel,
-  decideOnce,
-  decideRetry,
-  decideSubmit,
-  noTask,
-  VOTER_BYTES,
-} from '../../domain/decide-tasks.ts';
+import { decideCancel, decideOnce, decideRetry, decideSubmit, noTask } from '../../domain/decide-tasks.ts';
 import { ConclaveError, invalid, problem, problemOf } from '../../domain/errors.ts';
 import { ledgerTrouble } from '../../domain/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/ids.ts';
@@ -38,6 +31,7 @@ import { wrongDeciders } from './deciders.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from './leader.ts';
 import { fitting } from './fitting.ts';
+import { bytesOfProposals, bytesOfTasks } from './request-bytes.ts';
 import { nameOf, readSubmission, proposalRequest } from './submission.ts';
 import { answerFormat } from '../messaging/respond.ts';
 import { outcomeView } from '../reads/views.ts';
@@ -188,12 +182,10 @@ function submit(leader: Leader, _: unknown, message: Incoming): void {
     leader.requestQueue.reject(message, read.problem);
     return;
   }
-  const { request, isMany, bytes: stored } = read.value;
-  // Each approval names every voter.
-  const approvals = request.tasks.filter(({ approval }) => approval !== null).length;
-  const bytes = stored + approvals * leader.state.members.size * VOTER_BYTES;
+  const { request, isMany } = read.value;
   leader.requestQueue.decide(message, {
-    bytes,
+    bytes: bytesOfTasks(request.tasks, leader.state),
+    events: request.tasks.length,
     decide: (context) => decideSubmit(context, request),
     view: (ids) => (isMany ? { ids } : { id: ids[0] }),
   });
@@ -216,8 +208,7 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
   const request = proposalRequest(body);
   const name = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide(message, {
-    // Each proposal names every voter.
-    bytes: message.data.length + (leader.state.members.size + request.voters.length) * VOTER_BYTES,
+    bytes: bytesOfProposals([request], leader.state),
     decide: (context) => decidePropose(context, request, name),
     view: (id) => ({ id }),
   });

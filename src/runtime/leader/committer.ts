@@ -32,7 +32,7 @@ export interface CommitterOptions extends Pick<LeaderOptions, Shared> {
 }
 
 /** What an event without a body takes in an entry, at the most. */
-const EVENT_BYTES = 200;
+export const EVENT_BYTES = 200;
 /** Entries that wait behind the one in flight. */
 const QUEUED_ENTRIES_MAX = 64;
 
@@ -108,12 +108,12 @@ export class Committer {
     return this.#queue.length === 0 && !this.#isStopped;
   }
 
-  /** A message of this size is about to be decided on: seals the open entry when it is large enough. */
-  admit(bytes: number): void {
+  /** So many events are about to be decided, with bodies of this size: seals the open entry if they would not fit. */
+  admit(bytes: number, events = 0): void {
     this.#admittedBytes = bytes;
     const entry = this.#openEntry();
     if (entry === undefined || entry.events.length === 0) return;
-    const size = entry.inputBytes + entry.events.length * EVENT_BYTES + bytes;
+    const size = entry.inputBytes + (entry.events.length + events) * EVENT_BYTES + bytes;
     if (size > this.#options.settings.entryBytesMax) this.#open();
   }
 

@@ -148,12 +148,13 @@ export class Leader {
   }
 
   /** `message`: the request that is decided on, if there is one. */
-  context(message?: Incoming): DecisionContext {
+  context(message?: Incoming, excessBytes = 0): DecisionContext {
     const { random, roster, settings } = this.options;
     return {
       state: this.state,
       settings,
       asked: message === undefined ? {} : this.#askedBy(message),
+      excessBytes,
       at: this.committer.at,
       chance: () => random.next(),
       healthOf: (id) => roster.healthOf(id),

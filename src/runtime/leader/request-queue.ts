@@ -6,7 +6,7 @@
 import type { DecisionContext, Verdict } from '../../domain/decision.ts';
 import { problem, type Problem } from '../../domain/errors.ts';
 import type { Incoming } from '../../ports.ts';
-import type { Committer } from './committer.ts';
+import { EVENT_BYTES, type Committer } from './committer.ts';
 import { answer, answerTo, refuse, send, type Voice } from '../messaging/respond.ts';
 import type { Surroundings } from '../messaging/surroundings.ts';
 
@@ -15,6 +15,8 @@ export interface Request<T> {
   readonly view: (value: T) => unknown;
   /** What it may take in an entry, when that is more than its message. */
   readonly bytes?: number;
+  /** How many events it may become, when those are many. */
+  readonly events?: number;
   /** The answer makes the caller stop something. */
   readonly isRefusal?: (value: T) => boolean;
 }
@@ -24,12 +26,12 @@ export type Phase = 'leading' | 'resigning' | 'over';
 
 /** What requests need of the leader. */
 export interface AnsweringLeader {
-  readonly options: Pick<Surroundings, 'rejections'>;
+  readonly options: Pick<Surroundings, 'bus' | 'rejections'>;
   readonly committer: Committer;
   readonly phase: Phase;
   readonly voice: Voice;
   /** For what this message asks. */
-  context(message: Incoming): DecisionContext;
+  context(message: Incoming, excessBytes: number): DecisionContext;
   /** Runs it; what it throws ends the term. */
   guard(what: string, run: () => void): void;
 }
@@ -40,6 +42,8 @@ const HELD_MAX = 10_000;
 const WAITING_MAX = 20_000;
 /** What they and their answers take, and as much again while the state settles. */
 const WAITING_BYTES_MAX = 67_108_864;
+/** What an entry takes beside its events, with the key of a request, at the most. */
+const ENTRY_BYTES = 2_000;
 const tooMuchWaits = problem('LIMIT_REACHED', 'too much waits for the ledger; try again shortly');
 
 export class RequestQueue {
@@ -61,7 +65,7 @@ export class RequestQueue {
 
   /** Decides on a request and answers it when its entry is in the ledger. */
   decide<T>(message: Incoming, request: Request<T>): void {
-    const { committer, phase } = this.#leader;
+    const { committer, phase, options } = this.#leader;
     const { length: bytes } = message.data;
     const again = (): void => {
       this.decide(message, request);
@@ -72,8 +76,10 @@ export class RequestQueue {
       return;
     }
     this.#leader.guard('request', () => {
-      committer.admit(request.bytes ?? bytes);
-      const verdict = request.decide(this.#leader.context(message));
+      const { bytes: stored = bytes, events = 0 } = request;
+      committer.admit(stored, events);
+      const excessBytes = ENTRY_BYTES + stored + events * EVENT_BYTES - options.bus.payloadBytesMax;
+      const verdict = request.decide(this.#leader.context(message, excessBytes));
       if (verdict.kind === 'refused') {
         this.refuseLater(message, verdict.problem);
         return;

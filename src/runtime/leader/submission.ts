@@ -1,6 +1,6 @@
 /**
  * Reads a submit: one task as the body, or a list under `tasks`. Everything that can be wrong with it is said here,
- * before anything is decided; what it becomes in the ledger must fit into one entry.
+ * before anything is decided.
  */
 import type { ProposalRequest } from '../../domain/decide-proposals.ts';
 import type { SubmitRequest, TaskRequest } from '../../domain/decide-tasks.ts';
@@ -15,18 +15,16 @@ import {
 } from '../../domain/errors.ts';
 import type { Settings } from '../../domain/settings.ts';
 import type { Incoming } from '../../ports.ts';
-import { decode, encode, formatOf, type Format } from '../../wire/codec.ts';
+import { decode, formatOf, type Format } from '../../wire/codec.ts';
 import { digestOf, doorFor, type Admitted } from '../../wire/door.ts';
 import { SubmitManySchema, TaskSchema, type TaskMessage, type ProposeMessage } from '../../wire/messages.ts';
-import { bytesOnceStored, storedBytes, storedFrom, unpacked } from '../../wire/packed.ts';
+import { storedBytes, storedFrom, unpacked } from '../../wire/packed.ts';
 import { decidersOf, wrongDeciders } from './deciders.ts';
 
 export interface Submission {
   readonly request: SubmitRequest;
   /** A list was sent, and a list of ids is the answer. */
   readonly isMany: boolean;
-  /** What it takes in the ledger. */
-  readonly bytes: number;
 }
 
 export interface SubmissionOptions {
@@ -65,12 +63,10 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   if (fields.length > 0) return { kind: 'bad', problem: invalid(fields.slice(0, PROBLEMS_MAX)) };
   const format = formatOf(data, headers);
   const tasks = list.tasks.map((task) => taskRequest(task, format, options.proposer));
-  const payloads = tasks.map((task) => task.payload as string);
-  const bytes = bytesOnceStored({ data, format }, payloads) + copiedBytes(tasks);
-  const wrong = limitsOf(tasks, bytes, options.settings);
+  const wrong = limitsOf(tasks, options.settings);
   if (wrong !== null) return { kind: 'bad', problem: wrong };
   const said = 'idempotencyKey' in list ? { ...list, tasks: tasks.map(comparable) } : list;
-  return { kind: 'ok', value: { request: { ...nameOf(said, data, options.key), tasks }, isMany, bytes } };
+  return { kind: 'ok', value: { request: { ...nameOf(said, data, options.key), tasks }, isMany } };
 }
 
 /** What repeats of a request are known by. An idempotency key is for callers that may encode it anew each time. */
@@ -93,16 +89,8 @@ function orderedJson(body: object): string {
   );
 }
 
-/** An approval repeats its task's payload, as it is shown to voters. */
-function copiedBytes(tasks: readonly TaskRequest[]): number {
-  let bytes = 0;
-  for (const { approval } of tasks) if (approval !== null) bytes += encode(approval.data, 'msgpack').length;
-  return bytes;
-}
-
 function limitsOf(
   tasks: readonly TaskRequest[],
-  bytes: number,
   { entryBytesMax, payloadBytesMax }: SubmissionOptions['settings'],
 ): Problem | null {
   if (tasks.length > SUBMIT_TASKS_MAX) {
@@ -111,15 +99,13 @@ function limitsOf(
       `a submit has at most ${SUBMIT_TASKS_MAX} tasks, this one has ${tasks.length}`,
     );
   }
-  if (bytes <= payloadBytesMax) return null;
   let total = 0;
   for (const [i, task] of tasks.entries()) {
     const size = storedBytes(task.payload as string);
     total += size;
     if (size > payloadBytesMax) return tooLarge(`the payload of task ${i}`, payloadBytesMax, size);
   }
-  const most = Math.max(total, copiedBytes(tasks));
-  return most > entryBytesMax ? tooLarge('a submit', entryBytesMax, most) : null;
+  return total > entryBytesMax ? tooLarge('a submit', entryBytesMax, total) : null;
 }
 
 function tooLarge(what: string, bytesMax: number, bytes: number): Problem {
