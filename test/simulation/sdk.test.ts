@@ -214,3 +214,16 @@ test.each(['constructor', 'toString', 'valueOf', '__proto__'])(
     expect(await (await fleet.submit({ type })).result()).toBe('done');
   },
 );
+
+test('a context that is copied, inherited from or wrapped has the same signal', async () => {
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({
+    id: 'ada',
+    tasks: {
+      look: (_, context) =>
+        [new Proxy(context, {}), Object.create(context) as typeof context, { ...context }].map(
+          ({ signal }) => signal === context.signal,
+        ),
+    },
+  });
+  expect(await (await fleet.submit({ type: 'look' })).result()).toEqual([true, true, true]);
+});

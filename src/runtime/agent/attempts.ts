@@ -295,20 +295,23 @@ function storedResult(result: unknown, bytesMax: number): string {
   throw new ConclaveError('TOO_LARGE', `the result has ${bytes} bytes; at most ${bytesMax} are kept`);
 }
 
+/** No private field: that could not be read through a proxy of the context, or an heir. */
+const signalOf = Symbol('signalOf');
+
 /** What a handler is given beside its task. An object with a getter of its own takes four times as long to make. */
 class Context {
   readonly progress: HandlerContext['progress'];
-  readonly #running: Running;
+  readonly [signalOf]: () => AbortSignal;
 
   constructor(running: Running, progress: HandlerContext['progress']) {
-    this.#running = running;
+    this[signalOf] = () => (running.abort ??= new AbortController()).signal;
     this.progress = progress;
     Object.defineProperty(this, 'signal', Context.#signal);
   }
 
   static readonly #signal = {
     get(this: Context): AbortSignal {
-      return (this.#running.abort ??= new AbortController()).signal;
+      return this[signalOf]();
     },
     // A copy has it, too.
     enumerable: true,
