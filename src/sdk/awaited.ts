@@ -105,9 +105,9 @@ export class Awaited<T> {
     }, afterMs);
   }
 
-  #askAll(asked: readonly string[]): void {
+  #askAll(asked: readonly string[], most = ASKED_MAX): void {
     const ids = asked.filter((id) => this.#waiters.has(id));
-    for (let from = 0; from < ids.length; from += ASKED_MAX) this.#ask(ids.slice(from, from + ASKED_MAX));
+    for (let from = 0; from < ids.length; from += most) this.#ask(ids.slice(from, from + most));
   }
 
   #ask(ids: readonly string[]): void {
@@ -121,8 +121,10 @@ export class Awaited<T> {
         else this.#askAgain(left, Math.max(pauseMs, NO_NEWS_MS));
       },
       (error: unknown) => {
-        if (isFinal(error)) for (const id of ids) this.fail(id, error);
-        else this.#askAgain(ids, RETRY_MS);
+        if (!isFinal(error)) this.#askAgain(ids, RETRY_MS);
+        // In halves, until what is no id is alone.
+        else if (error.code === 'INVALID' && ids.length > 1) this.#askAll(ids, Math.ceil(ids.length / 2));
+        else for (const id of ids) this.fail(id, error);
       },
     );
   }
