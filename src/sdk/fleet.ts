@@ -45,7 +45,8 @@ import {
   type TaskPage,
 } from './task.ts';
 import {
-  checkPayloads,
+  checkedCopies,
+  hasSchema,
   isTaskType,
   checkedOutcomeOf,
   outcomeOf,
@@ -55,7 +56,7 @@ import {
   type TaskType,
   type TypedTask,
 } from './task-type.ts';
-import { SingleSubmits } from './single-submits.ts';
+import { Submits } from './submits.ts';
 import { activeTrace, type OpenTelemetryApi } from './tracing.ts';
 import { simplyWait, type Wait } from './wait.ts';
 
@@ -93,7 +94,7 @@ export class Fleet {
   /** Answers and events that were none. */
   readonly #rejections: Rejections;
   readonly #awaiting: Awaiting;
-  readonly #singles: SingleSubmits;
+  readonly #submits: Submits;
   readonly #options: FleetOptions;
   /** Why every call throws; null: it does not. */
   #end: Problem | null = null;
@@ -125,7 +126,7 @@ export class Fleet {
       if (status === 'closed') this.#endWith(problem('CLOSED', 'the connection to NATS was closed'));
     });
     this.#defaults = options.defaults ?? {};
-    this.#singles = new SingleSubmits({ ...ports, caller: this.#caller });
+    this.#submits = new Submits({ ...ports, caller: this.#caller });
     this.#awaiting = awaitingOn({
       clock: ports.clock,
       wait: this.#wait,
@@ -150,8 +151,9 @@ export class Fleet {
     if (!isRecord(one))
       throw invalidField('task', "must be a type of `defineTask`, or like { type: 'scan', payload }");
     try {
-      if (typeOf(one) !== null) await this.#wait(checkPayloads([one]));
-      const id = await this.#wait(this.#singles.submit(this.#asSent(one)));
+      let sent = this.#asSent(one);
+      if (hasSchema(one)) [sent = one] = await this.#wait(checkedCopies([sent], [typeOf(one)]));
+      const id = await this.#wait(this.#submits.one(sent));
       return this.handle(id, typeOf(one));
     } catch (error) {
       throw atCall(asOfOne(error));
@@ -428,20 +430,17 @@ export class Fleet {
     if (this.#end !== null) return;
     this.#end = why;
     this.#caller.close(why);
-    this.#singles.close(why);
+    this.#submits.close(why);
     this.#awaiting.close(why);
   }
 
   async #submit(tasks: readonly TaskInput[]): Promise<TaskHandle[]> {
     const list: unknown = tasks;
     if (!Array.isArray(list)) throw invalidField('tasks', 'must be a list');
-    if (tasks.some((task) => typeOf(task) !== null)) await this.#wait(checkPayloads(tasks));
-    const body = { key: this.#ports.random.id(), tasks: tasks.map((task) => this.#asSent(task)) };
-    const answer = await this.#caller.call('submit', body);
-    const ids = 'ids' in answer ? answer.ids : [answer.id];
-    if (ids.length !== tasks.length)
-      throw new ConclaveError('INTERNAL', `the leader answered ${ids.length} ids for ${tasks.length} tasks`);
-    return ids.map((id, i) => this.handle(id, typeOf(tasks[i])));
+    const types = tasks.map(typeOf);
+    let sent = tasks.map((task) => this.#asSent(task));
+    if (tasks.some(hasSchema)) sent = await this.#wait(checkedCopies(sent, types));
+    return (await this.#submits.many(sent)).map((id, i) => this.handle(id, types[i]));
   }
 
   /** With this client's defaults, and in the trace that is active. */

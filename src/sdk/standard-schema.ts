@@ -3,7 +3,7 @@
  * The interface is written here from its specification, so that nobody needs a package for its types.
  */
 import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/errors.ts';
-import { plain } from '../wire/plain.ts';
+import { plain, VALUE_DEPTH_MAX } from '../wire/plain.ts';
 
 /** A schema that takes an `Input` and gives an `Output`: the same, unless it converts or fills in defaults. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -48,8 +48,8 @@ export async function received<Output>(
 }
 
 /** What arrives when this is sent: that is what a schema has to judge. Throws `INVALID` or `TOO_LARGE` for what cannot be. */
-export function asSent(value: unknown, field: string): unknown {
-  return plain(value ?? null, { field, bytesMax: BYTES_MAX });
+export function asSent(value: unknown, field: string, depthMax = VALUE_DEPTH_MAX): unknown {
+  return plain(value ?? null, { field, depthMax, bytesMax: BYTES_MAX });
 }
 
 function problemIn({ message, path = [] }: SchemaIssue, field: string): FieldProblem {

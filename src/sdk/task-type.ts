@@ -12,6 +12,7 @@ import {
 import { given, isRecord } from '../domain/fields.ts';
 import { isName } from '../domain/ids.ts';
 import type { Handler, HandlerContext, RunningTask } from '../runtime/agent/attempts.ts';
+import { DEPTH_MAX } from '../wire/codec.ts';
 import { checkNames } from '../wire/unknown-name.ts';
 import type { EndedView } from './awaiting.ts';
 import { asSent, isStandardSchema, received, type StandardSchema } from './standard-schema.ts';
@@ -170,11 +171,22 @@ export function untyped(task: TaskInput): TaskInput {
   return sent;
 }
 
-/** Throws `INVALID` with every field that a schema refuses. */
-export async function checkPayloads(tasks: readonly TaskInput[]): Promise<void> {
+export function hasSchema(task: TaskInput): boolean {
+  return (typeOf(task)?.payload ?? null) !== null;
+}
+
+/**
+ * The tasks as they are now: their sender may change them while schemas take their time. Throws `INVALID` with every field that
+ * cannot be sent, or else with those that a schema refuses.
+ */
+export async function checkedCopies(
+  tasks: readonly TaskInput[],
+  types: readonly (TaskType | null)[],
+): Promise<TaskInput[]> {
+  const copies = asSent(tasks, 'tasks', DEPTH_MAX) as TaskInput[];
   const fields: FieldProblem[] = [];
-  for (const [i, task] of tasks.entries()) {
-    const schema = typeOf(task)?.payload ?? null;
+  for (const [i, task] of copies.entries()) {
+    const schema = types[i]?.payload ?? null;
     const field = `tasks.${i}.payload`;
     if (schema === null) continue;
     try {
@@ -186,6 +198,7 @@ export async function checkPayloads(tasks: readonly TaskInput[]): Promise<void> 
     if (fields.length >= PROBLEMS_MAX) break;
   }
   if (fields.length > 0) throw invalidFields(fields.slice(0, PROBLEMS_MAX));
+  return copies;
 }
 
 /** `ended`: as it was heard, with the result as it is stored. */

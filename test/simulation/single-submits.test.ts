@@ -1,6 +1,7 @@
 /** Tasks that are submitted one by one and at once: they travel together, and each has a verdict of its own. */
 import { expect, test } from 'vitest';
-import type { Fleet, JoinOptions, TaskInput } from '../../src/index.ts';
+import { z } from 'zod';
+import { defineTask, type Fleet, type JoinOptions, type TaskInput } from '../../src/index.ts';
 import { simulateFleet, type Simulation } from '../../src/simulation/index.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { heardBy } from './support/talk.ts';
@@ -124,3 +125,49 @@ test('what was not sent when the fleet is closed was not done, and says so', asy
   ]);
   expect((await (await simulation.connectFleet()).tasks()).total).toBe(0);
 });
+
+test('what is submitted later in the same turn comes later, also if it travels by itself', async () => {
+  const { simulation, fleet } = await play();
+  const task = (target: string, length = 0): TaskInput => ({
+    type: 'wait',
+    target,
+    payload: 'x'.repeat(length),
+  });
+  await simulation.settled(
+    Promise.all([
+      fleet.submit(task('a')),
+      fleet.submit(task('b', 210_000)),
+      fleet.submit(task('c')),
+      fleet.submitMany([task('d')]),
+    ]),
+  );
+  expect((await fleet.tasks()).tasks.map(({ target }) => target)).toEqual(['a', 'b', 'c', 'd']);
+});
+
+test.each([
+  ['a schema', { payload: z.object({ n: z.number() }) }],
+  ['no schema', {}],
+])('a task of a type with %s is sent as it was when it was submitted', async (_, schemas) => {
+  const { simulation, fleet } = await play();
+  const echo = defineTask<{ n: number }>('echo', schemas);
+  const payload = { n: 1 };
+  const submitted = Promise.all([fleet.submit(echo, payload), fleet.submitMany(echo, [payload, payload])]);
+  payload.n = 2;
+  for (const task of (await simulation.settled(submitted)).flat())
+    expect(await task.result()).toEqual({ n: 1 });
+});
+
+test.each(['result', 'assigned'] as const)(
+  'what is no id ends its own wait for %s, and no other',
+  async (what) => {
+    const { simulation, fleet } = await play();
+    const { id } = await fleet.submit({ type: 'echo' });
+    const waits = ['', id, 'x'.repeat(64)].map((each) => fleet.handle(each)[what]());
+    const refused = { reason: { code: 'INVALID' } };
+    expect(await simulation.settled(Promise.allSettled(waits))).toMatchObject([
+      refused,
+      { status: 'fulfilled' },
+      refused,
+    ]);
+  },
+);
