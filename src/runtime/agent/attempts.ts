@@ -241,7 +241,8 @@ export class Attempts {
   #handle(running: Running): unknown {
     const { id, attempt, assignment } = running;
     const { handlers } = this.#options;
-    const handler = handlers[Object.hasOwn(handlers, assignment.type) ? assignment.type : '*'];
+    const isBuiltIn = !Object.hasOwn(handlers, assignment.type) && assignment.type in Object.prototype;
+    const handler = (isBuiltIn ? undefined : handlers[assignment.type]) ?? handlers['*'];
     if (handler === undefined) throw new DoNotRetry(`no handler for ${assignment.type}`);
     const { type, fencingToken, target, priority, traceparent = null } = assignment;
     const payload = unpacked(assignment.payload);
