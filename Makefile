@@ -167,7 +167,7 @@ bench-short: build ## see that every measure of `bench` runs; its figures mean n
 	@infra/scripts/setup-rivals.sh
 	node dist/bench/main.js --short
 
-bench-million: build ## a million tasks through one fleet: whether memory and ledger stay flat (minutes; TASKS=n)
+bench-million: build ## five million tasks through one fleet: whether memory stays flat (minutes; TASKS=n)
 	node dist/bench/million.js
 
 bench-console: build ## what the console costs over 10,000 agents, in the server and in a browser, and how soon it shows the past (a minute)

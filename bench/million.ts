@@ -1,8 +1,8 @@
 /**
- * A million tasks through one fleet with the retention that it has by default: whether memory and ledger stay flat.
+ * Millions of tasks through one fleet with the retention that it has by default: whether memory stays flat.
  * One private nats-server with fsync, four agent processes, eight loops of 100 tasks each, so never more than 800
  * tasks outstanding. Prints a line of a Markdown table every 25,000 tasks, and how the last quarter compares with the
- * quarter before it. `TASKS=n`, default 1,000,000.
+ * quarter before it. `TASKS=n`, default 5,000,000: memory grows until the first keys of requests are forgotten.
  */
 import { connectFleet, startPrivateServer, verifyLedger, type Fleet } from 'conclave';
 import { startCrew, type Crew } from './crew.ts';
@@ -12,7 +12,7 @@ const AGENTS = 4;
 const LOOPS = 8;
 const BATCH = 100;
 const SAMPLE_EVERY = 25_000;
-const total = Number(process.env['TASKS'] ?? 1_000_000);
+const total = Number(process.env['TASKS'] ?? 5_000_000);
 const fleetName = 'million';
 
 interface Sample {

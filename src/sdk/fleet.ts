@@ -161,9 +161,10 @@ export class Fleet {
   }
 
   /**
-   * Submits several tasks: all of them, or none if it throws. Throws `TOO_LARGE` above 1,000 tasks
-   * or 450,000 bytes (`entryBytesMax`), and otherwise the same as `submit`. For tasks of one type, give their payloads;
-   * for tasks of several types, give `type.task(payload)` for each.
+   * Submits several tasks: all of them, or none if it throws. Throws `TOO_LARGE` above 1,000 tasks, above 450,000 bytes
+   * (`entryBytesMax`), or when they may not fit into one message of NATS together with their approvals, and otherwise the
+   * same as `submit`. For tasks of one type, give their payloads; for tasks of several types, give
+   * `type.task(payload)` for each.
    */
   submitMany<Input, Result>(
     type: TaskType<Input, unknown, unknown, Result>,
