@@ -1,5 +1,6 @@
 /** Many tasks cancelled or retried by one call, SPEC T28: it asks the leader for step after step until nothing is left. */
 import { ConclaveError } from '../domain/errors.ts';
+import { plain } from '../wire/plain.ts';
 import type { BulkAnswer } from '../wire/verbs.ts';
 import type { TaskView } from '../wire/views.ts';
 import type { TaskChoice } from './task.ts';
@@ -39,10 +40,19 @@ export async function inSteps(
   selection: TaskSelection,
   options: BulkOptions,
 ): Promise<BulkResult> {
+  // The caller may change its objects between two steps.
+  const body = plain({ ...selection, ...options }) as object;
   let { before } = options;
   let count = 0;
   for (;;) {
-    const answer = await ask({ ...selection, ...options, ...(before === undefined ? {} : { before }) });
+    const answer = await ask(before === undefined ? body : { ...body, before }).catch((error: unknown) => {
+      if (count === 0 || !(error instanceof ConclaveError)) throw error;
+      throw new ConclaveError(
+        error.code,
+        `${count} tasks were changed, then a step failed: ${error.message}`,
+        { cause: error },
+      );
+    });
     if (!isBulk(answer))
       throw new ConclaveError('INTERNAL', 'the leader answered as if one task had been meant');
     count += answer.count;

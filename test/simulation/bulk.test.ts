@@ -90,3 +90,28 @@ test('a choice that means nothing, or too much, is refused with the field', asyn
   expect(await refused({ status: 'completed' })).toMatchObject({ fields: [{ field: 'status' }] });
   expect(await refused({ typo: 1 })).toMatchObject({ fields: [{ field: 'typo' }] });
 });
+
+test('a selection that is changed during the call changes nothing', async () => {
+  const fleet = await start();
+  await fleet.submitMany(batch('odd', BULK_STEP_MAX));
+  const [odd, even] = await fleet.submitMany([{ type: 'odd' }, { type: 'even' }]);
+  const selection = { type: 'odd' };
+  const cancelled = fleet.cancelMany(selection);
+  selection.type = 'even';
+  await cancelled;
+  expect([await statusOf(fleet, odd), await statusOf(fleet, even)]).toEqual(['cancelled', 'pending']);
+});
+
+test('a call that fails halfway says how far it came', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  await simulation.joinFleet({ id: 'ada', tasks: {} });
+  const fleet = await simulation.connectFleet();
+  for (let i = 0; i < 3; i++) await fleet.submitMany(batch('odd', BULK_STEP_MAX));
+  const heard = fleet.onEvent('task.cancelled', () => {
+    heard.close();
+    simulation.hostOf('ada').crash();
+  });
+  await expect(fleet.cancelMany({ type: 'odd' })).rejects.toThrow(
+    /^1000 tasks were changed, then a step failed: nobody leads/,
+  );
+});
