@@ -206,6 +206,9 @@ function handlersIn(
     for (const [type, handler] of Object.entries(tasks))
       if (typeof handler !== 'function')
         fields.push({ field: `tasks.${type}`, message: 'must be a function' });
+    for (const type of Object.getOwnPropertyNames(Object.getPrototypeOf(tasks) ?? {}))
+      if (!(type in Object.prototype) && !Object.hasOwn(tasks, type))
+        fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
     return tasks;
   }
   const handlers = new Map<string, Handler>();

@@ -227,3 +227,14 @@ test('a context that is copied, inherited from or wrapped has the same signal', 
   });
   expect(await (await fleet.submit({ type: 'look' })).result()).toEqual([true, true, true]);
 });
+
+test('methods of a class are refused as handlers, since no task would reach them', async () => {
+  class Handlers {
+    readonly [type: string]: () => string;
+    scan(): string {
+      return 'scanned';
+    }
+  }
+  const joined = simulateFleet({ seed: 1 }).joinFleet({ id: 'ada', tasks: new Handlers() });
+  await expect(joined).rejects.toMatchObject({ code: 'INVALID', fields: [{ field: 'tasks.scan' }] });
+});

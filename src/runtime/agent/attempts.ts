@@ -241,8 +241,7 @@ export class Attempts {
   #handle(running: Running): unknown {
     const { id, attempt, assignment } = running;
     const { handlers } = this.#options;
-    const isBuiltIn = !Object.hasOwn(handlers, assignment.type) && assignment.type in Object.prototype;
-    const handler = (isBuiltIn ? undefined : handlers[assignment.type]) ?? handlers['*'];
+    const handler = handlers[Object.hasOwn(handlers, assignment.type) ? assignment.type : '*'];
     if (handler === undefined) throw new DoNotRetry(`no handler for ${assignment.type}`);
     const { type, fencingToken, target, priority, traceparent = null } = assignment;
     const payload = unpacked(assignment.payload);
