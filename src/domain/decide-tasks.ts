@@ -26,12 +26,10 @@ export interface SubmitRequest extends NamedRequest {
 
 /** The pause before a retry grows up to this. */
 const RETRY_BACKOFF_MS_MAX = 60_000;
-/** A voter in an entry, at the most. */
-const VOTER_BYTES = 100;
 
 /** All or nothing. A repeat answers with the first one's ids. */
 export function decideSubmit(context: DecisionContext, request: SubmitRequest): Verdict<readonly TaskId[]> {
-  const { state, settings } = context;
+  const { state } = context;
   const repeat = repeatOf(context, request);
   if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(idsIn(repeat.tasks));
   const digests = new Map<string, string>();
@@ -52,14 +50,6 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
   const approvals = created.map((task) => task.approval).filter((approval) => approval !== null);
   const refusal = refusalOf(context, approvals);
   if (refusal !== null) return refusal;
-  const votes = approvals.filter(({ hasFleet }) => hasFleet);
-  const electorates = votes.reduce((sum, { voters }) => sum + state.members.size + voters.length, 0);
-  if (electorates * VOTER_BYTES > settings.entryBytesMax) {
-    return refused(
-      'TOO_LARGE',
-      `${approvals.length} approvals with all their voters do not fit into one entry`,
-    );
-  }
   const ids = request.tasks.map((task) => submitOne(context, task));
   context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: runsOf(ids) });
   return accepted(ids);

@@ -139,6 +139,7 @@ export class Fleet {
    * Submits a task. Resolves when the task is stored. Throws `INVALID` when the payload does not fit the schema,
    * `TOO_LARGE` when it is larger than `payloadBytesMax` (256 KiB), `CONFLICT` when the `idempotencyKey` belongs to
    * another task, and `LIMIT_REACHED` when the fleet has too many tasks. `type`: a task type of `defineTask`.
+   * Calls that are under way together may be stored in any order. Where the order matters, await each, or use `submitMany`.
    */
   submit<Input, Result>(
     type: TaskType<Input, unknown, unknown, Result>,
@@ -290,7 +291,7 @@ export class Fleet {
 
   /**
    * The proposal with its ballots. Throws `NOT_FOUND` when there is no such proposal, or it has been dropped since its
-   * decision.
+   * decision. One that is too long for a message of NATS comes with `isShortened`; HTTP gives all of it.
    */
   async proposal(id: string): Promise<ProposalView> {
     return await this.#caller.call('proposal', { id });
@@ -326,9 +327,10 @@ export class Fleet {
   async agents(filter: AgentFilter = {}): Promise<readonly AgentView[]> {
     checkObject(filter, 'filter');
     const found: AgentView[] = [];
+    const first = { ...filter, limit: PAGE_ITEMS_MAX };
     let cursor: string | null = null;
     do {
-      const page: object = { ...filter, limit: PAGE_ITEMS_MAX, ...(cursor === null ? {} : { cursor }) };
+      const page: object = cursor === null ? first : { ...first, cursor };
       const { agents, next } = await this.#caller.call('agents', page);
       found.push(...agents);
       cursor = next;

@@ -177,6 +177,11 @@ export const ProposalViewSchema = Closed({
     described('who may vote; fixed when it opened; empty: people alone decide'),
   ),
   ballots: BallotsSchema('who voted what'),
+  isShortened: Type.Optional(
+    Flag(
+      'it was too long for a message of NATS: the reasons in ballots are cut, or ballots and electorate are empty; the tally is whole',
+    ),
+  ),
   people: Nullable(
     PeopleSchema,
     'people whom it asks by name, who are in no electorate and no tally; null: it asks nobody so',

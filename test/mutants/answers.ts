@@ -37,10 +37,10 @@ export const answers: readonly Mutant[] = [
     breaks: 'a read is answered before what it shows is in the ledger',
     file: 'src/runtime/leader/request-queue.ts',
     find: `this.#wait(message.data.length + encoded.data.length, isConsistent, () => {
-      send(message, encoded, this.#leader.voice);
+      this.#send(message, encoded);
     });`,
     replace: `const say = () => {
-      send(message, encoded, this.#leader.voice);
+      this.#send(message, encoded);
     };
     if (isConsistent) this.#wait(message.data.length + encoded.data.length, true, say);
     else say();`,

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Fleet, TaskInput } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
+import { foreignAgent } from './support/foreign-agent.ts';
 
 const many = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
 const longName = (i: number): string => String(i).padEnd(63, 'n');
@@ -46,4 +47,55 @@ test.each<[string, (fleet: Fleet) => Promise<unknown>[], string[]]>([
     ends.map((end) => (end.status === 'fulfilled' ? 'stored' : (end.reason as { code: string }).code)),
   ).toEqual(verdicts);
   expect((await fleet.status()).term).toBe(1);
+});
+
+test('a task and the copy of its payload for voters must fit together', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  await simulation.joinFleet({ id: 'ada', tasks: {}, vote: () => 'approve' });
+  const fleet = await simulation.connectFleet();
+  const task = { type: 'wipe', payload: Array.from({ length: 55_500 }, () => 0.1), approval: {} };
+  await expect(fleet.submitMany([task, task])).rejects.toMatchObject({ code: 'TOO_LARGE' });
+  expect(await simulation.settled(fleet.submit({ type: 'scan' }))).toBeDefined();
+  expect((await fleet.election()).term).toBe(1);
+});
+
+test('approvals are refused whose voters together are too many for an entry', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {} });
+  many(40, (i) => foreignAgent(simulation.world, longName(i), {}));
+  await simulation.pass(1_500);
+  const tasks = many(400, () => ({ type: 'scan', approval: {} }));
+  await expect(fleet.submitMany(tasks)).rejects.toMatchObject({ code: 'TOO_LARGE' });
+  expect((await fleet.status()).agents.total).toBe(41);
+});
+
+/** Agents with 8,000 tasks each. */
+async function loaded(count: number) {
+  const simulation = simulateFleet({ seed: 1 });
+  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {} });
+  const agents = many(count, (i) => foreignAgent(simulation.world, `busy${i}`, { slots: 8_000 }));
+  await simulation.pass(1_500);
+  for (let i = 0; i < 8 * count; i++) await fleet.submitMany(many(1_000, () => ({ type: 'work' })));
+  await simulation.pass(500);
+  return { simulation, fleet, agents };
+}
+
+test('an agent that forgets thousands of tasks at once loses them, and the leader stays', async () => {
+  const { simulation, fleet, agents } = await loaded(1);
+  for (const agent of agents) agent.isForgetful = true;
+  await simulation.pass(3_000);
+  const { term, recovery } = await fleet.status();
+  expect([term, recovery.reassigned]).toEqual([1, 8_000]);
+});
+
+test('agents that were taken for dead come back together with thousands of attempts, and the leader stays', async () => {
+  const { simulation, fleet, agents } = await loaded(6);
+  for (const agent of agents) agent.isSilent = true;
+  await simulation.pass(15_000);
+  expect(await fleet.agents({ state: 'dead' })).toHaveLength(6);
+  const { term } = await fleet.status();
+  for (const agent of agents) agent.join();
+  await simulation.pass(500);
+  expect(await fleet.agents({ state: 'dead' })).toEqual([]);
+  expect((await fleet.status()).term).toBe(term);
 });

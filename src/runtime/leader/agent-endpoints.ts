@@ -34,6 +34,7 @@ import { storedBytes, storedFrom } from '../../wire/packed.ts';
 import type { AgentVerb } from '../../wire/subjects.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from './leader.ts';
+import { bytesOfSurvivors } from './request-bytes.ts';
 import type { Request } from './request-queue.ts';
 
 /** Joins, reports and ballots of one agent: more than the busiest one sends. */
@@ -82,7 +83,8 @@ function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming)
   const incarnation = body.incarnation as Incarnation;
   // An agent acts on these answers: only a leader that still leads may give them.
   const answer = (decide: Request<unknown>['decide']): void => {
-    leader.requestQueue.decide(message, { decide, view: () => joined(leader), isRefusal: () => true });
+    const bytes = message.data.length + bytesOfSurvivors(leader.state.members.get(id));
+    leader.requestQueue.decide(message, { bytes, decide, view: () => joined(leader), isRefusal: () => true });
   };
   switch (body.kind) {
     case 'join': {

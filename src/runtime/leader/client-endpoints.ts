@@ -25,17 +25,17 @@ import {
   type OrderMessage,
   type ProposeMessage,
 } from '../../wire/messages.ts';
+import { packed, storedBytes } from '../../wire/packed.ts';
 import { apiVerbs, requestDoor, type ApiVerb, type RequestOf } from '../../wire/verbs.ts';
 import { changeMany } from './bulk.ts';
 import { wrongDeciders } from './deciders.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from './leader.ts';
-import { fitting } from './fitting.ts';
+import { fitting, fittingProposal } from './fitting.ts';
 import { bytesOfProposals, bytesOfTasks } from './request-bytes.ts';
 import { nameOf, readSubmission, proposalRequest } from './submission.ts';
 import { answerFormat } from '../messaging/respond.ts';
 import { outcomeView } from '../reads/views.ts';
-import type { Queries } from '../reads/queries.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -49,20 +49,26 @@ const tooManyWait = problem('LIMIT_REACHED', 'too many tasks are waited for; ask
 
 const handlers: { readonly [V in Exclude<ApiVerb, OrderVerb>]: Handler<RequestOf<V>> } = {
   submit,
-  task: one('task', noTask),
-  tasks: list((queries, filter) => queries.tasks(filter, fitting)),
-  explain: one('explain', noTask),
+  task: one(({ queries }, id) => queries.task(id), noTask),
+  tasks: list(({ queries, requestQueue }, filter) => queries.tasks(filter, fitting(requestQueue))),
+  explain: one(({ queries }, id) => queries.explain(id), noTask),
   outcomes,
   cancel,
   retry,
   propose,
-  proposal: one('proposal', noProposal),
-  proposals: list((queries, filter) => queries.proposals(filter, fitting)),
+  proposal: one(({ queries, requestQueue }, id) => {
+    const whole = queries.proposal(id);
+    return whole === null ? null : fittingProposal(whole, requestQueue);
+  }, noProposal),
+  proposals: list(({ queries, requestQueue }, filter) => {
+    const page = queries.proposals(filter, fitting(requestQueue));
+    return { ...page, proposals: page.proposals.map((each) => fittingProposal(each, requestQueue)) };
+  }),
   vote: (leader, ballot, message) => {
     vote(leader, { ...ballot, by: 'client' }, message);
   },
-  agent: one('agent', noAgent),
-  agents: list((queries, filter) => queries.agents(filter, fitting)),
+  agent: one(({ queries }, id) => queries.agent(id), noAgent),
+  agents: list(({ queries, requestQueue }, filter) => queries.agents(filter, fitting(requestQueue))),
   status: (leader, { terms = false }, message) => {
     const { queries, committer, requestQueue } = leader;
     const view = (): object => (terms ? { ...queries.status(), terms: queries.terms() } : queries.status());
@@ -193,10 +199,12 @@ function submit(leader: Leader, _: unknown, message: Incoming): void {
 
 function propose(leader: Leader, body: ProposeMessage, message: Incoming): void {
   const { payloadBytesMax } = leader.options.settings;
-  if (message.data.length > payloadBytesMax) {
+  // Some voters are sent JSON, which can be six times as long.
+  const bytes = Math.max(message.data.length, storedBytes(packed(body.data)));
+  if (bytes > payloadBytesMax) {
     leader.requestQueue.refuse(
       message,
-      problem('TOO_LARGE', `a proposal is at most ${payloadBytesMax} bytes`),
+      problem('TOO_LARGE', `a proposal is at most ${payloadBytesMax} bytes, this one has ${bytes}`),
     );
     return;
   }
@@ -238,7 +246,7 @@ function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming
   const shown = areAllShown ? tasks : tasks.filter((task) => task !== undefined && isEnded(task));
   if (waitMs === null || shown.length > 0 || ids.length === 0) {
     const view = (): object => ({
-      outcomes: fitting(
+      outcomes: fitting(requestQueue)(
         shown.map((task) => (task === undefined ? null : outcomeView(task, answerFormat(message)))),
       ),
     });
@@ -249,21 +257,22 @@ function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming
 
 /** One thing by its id, or `NOT_FOUND`. */
 function one(
-  query: 'task' | 'explain' | 'proposal' | 'agent',
+  find: (leader: Leader, id: string) => object | null,
   missing: (id: string) => string,
 ): Handler<{ readonly id: string }> {
-  return ({ queries, requestQueue }, { id }, message) => {
-    const value = queries[query](id);
+  return (leader, { id }, message) => {
+    const { requestQueue } = leader;
+    const value = find(leader, id);
     if (value === null) requestQueue.refuseLater(message, problem('NOT_FOUND', missing(id)));
     else requestQueue.read(message, () => value, false);
   };
 }
 
 /** A page, or what is wrong with its cursor. */
-function list<Filter>(page: (queries: Queries, filter: Filter) => object): Handler<Filter> {
+function list<Filter>(page: (leader: Leader, filter: Filter) => object): Handler<Filter> {
   return (leader, filter, message) => {
     try {
-      const value = page(leader.queries, filter);
+      const value = page(leader, filter);
       leader.requestQueue.read(message, () => value, false);
     } catch (error) {
       if (!(error instanceof ConclaveError)) throw error;

@@ -267,11 +267,11 @@ export class Dispatch {
     if (member === undefined || !isPresent(member)) return null;
     const later = waitingAloneOn(state, member)?.spec.id;
     if (later !== undefined) this.#emptied.add(id);
-    const assign = take(box.assign, itemsMax, ([task, attempt]) =>
+    const vote = take(box.vote, itemsMax, ([proposal]) => this.#voteRequest(id, proposal));
+    const assign = take(box.assign, itemsMax - vote.length, ([task, attempt]) =>
       task === later ? 'later' : this.#assignment(id, task, attempt),
     );
     const abort = [...box.abort].slice(0, itemsMax).map(([key, reason]) => ({ ...partsOfKey(key), reason }));
-    const vote = take(box.vote, itemsMax, ([proposal]) => this.#voteRequest(id, proposal));
     if (assign.length + abort.length + vote.length === 0) return null;
     return { kind: 'work', term, to: member.incarnation, assign, abort, vote, isUnknown: false };
   }

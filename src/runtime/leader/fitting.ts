@@ -1,31 +1,59 @@
-/** How much of a list one answer can carry. */
+/** How much one answer can carry. It is measured as JSON, in which every answer can be given. */
 import { valueBytes } from '../../domain/bytes.ts';
 import { encode } from '../../wire/codec.ts';
+import type { ProposalView } from '../../wire/views.ts';
 import type { Cut } from '../reads/cursor.ts';
+import type { RequestQueue } from './request-queue.ts';
+
+type Limit = Pick<RequestQueue, 'answerBytesMax'>;
 
 /** Longest list in an answer. */
 const ANSWER_BYTES_MAX = 524_288;
 /** How much longer JSON can be than what `valueBytes` says: a control character takes six. */
 const JSON_GROWTH_MAX = 6;
-
-/** The first of them that one message can carry; who asks for more goes on from there. */
-export const fitting: Cut = (items) => {
-  if (valueBytes(items) * JSON_GROWTH_MAX < ANSWER_BYTES_MAX) return items;
-  let bytes = 0;
-  const count = items.findIndex((item) => {
-    bytes += encode(item, 'json').length;
-    return bytes > ANSWER_BYTES_MAX;
-  });
-  return items.slice(0, count === -1 ? items.length : Math.max(1, count));
-};
-
 /** An outcome without its result and its error, as JSON, at the most. */
 const OUTCOME_BYTES = 200;
+/** What a page of proposals has beside them. */
+const PAGE_BYTES = 1_000;
+const longReason = /^(.{100}).+/su;
+
+/** Keeps the first items that one message can carry; who asks for more goes on from there. */
+export function fitting(limit: Limit): Cut {
+  const bytesMax = listBytesMax(limit);
+  return (items) => {
+    if (valueBytes(items) * JSON_GROWTH_MAX < bytesMax) return items;
+    let bytes = 0;
+    const count = items.findIndex((item) => {
+      bytes += encode(item, 'json').length;
+      return bytes > bytesMax;
+    });
+    return items.slice(0, count === -1 ? items.length : Math.max(1, count));
+  };
+}
 
 /** As `fitting`, without measuring what every outcome has. */
-export function fittingOutcomes(outcomes: Readonly<Record<string, unknown>>[]): readonly object[] {
+export function fittingOutcomes(
+  outcomes: Readonly<Record<string, unknown>>[],
+  limit: Limit,
+): readonly object[] {
   let bytes = 0;
   for (const { result, error } of outcomes)
     bytes += OUTCOME_BYTES + JSON_GROWTH_MAX * (valueBytes(result) + valueBytes(error));
-  return bytes < ANSWER_BYTES_MAX ? outcomes : fitting(outcomes);
+  return bytes < listBytesMax(limit) ? outcomes : fitting(limit)(outcomes);
+}
+
+/** A decision must reach whoever waits for it, however many have voted: first the reasons are cut, then the lists of voters go. */
+export function fittingProposal(whole: ProposalView, { answerBytesMax }: Limit): ProposalView {
+  const fits = (view: ProposalView): boolean => encode(view, 'json').length + PAGE_BYTES <= answerBytesMax;
+  if (fits(whole)) return whole;
+  const ballots = whole.ballots.map((each) => ({
+    ...each,
+    reason: each.reason?.replace(longReason, '$1…') ?? null,
+  }));
+  const short = { ...whole, ballots, isShortened: true };
+  return fits(short) ? short : { ...short, ballots: [], electorate: [] };
+}
+
+function listBytesMax({ answerBytesMax }: Limit): number {
+  return Math.min(ANSWER_BYTES_MAX, answerBytesMax / 2);
 }

@@ -100,9 +100,8 @@ function loseMissing(leader: Reconciler, member: Member, beat: Beat, missed: Map
       continue;
     }
     missed.delete(key);
-    lose(leader.context(), task, {
-      reason: `agent ${member.id} does not know of it any more`,
-      loss: 'forgotten',
-    });
+    const context = leader.context();
+    lose(context, task, { reason: `agent ${member.id} does not know of it any more`, loss: 'forgotten' });
+    context.mayBreak?.();
   }
 }

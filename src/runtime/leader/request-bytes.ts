@@ -4,7 +4,7 @@
  */
 import type { ProposalRequest } from '../../domain/decide-proposals.ts';
 import type { TaskRequest } from '../../domain/decide-tasks.ts';
-import type { FleetState } from '../../domain/state.ts';
+import type { FleetState, Member } from '../../domain/state.ts';
 import { encode } from '../../wire/codec.ts';
 import { storedBytes } from '../../wire/packed.ts';
 
@@ -16,6 +16,8 @@ const KEY_BYTES = 80;
 const PROPOSAL_BYTES = 220;
 /** Beside its name. */
 const VOTER_BYTES = 22;
+/** The id of its task, and its number. */
+const ATTEMPT_BYTES = 34;
 
 /** With their approvals, and without what the committer counts for each task's event. */
 export function bytesOfTasks(tasks: readonly TaskRequest[], state: FleetState): number {
@@ -41,6 +43,11 @@ export function bytesOfProposals(proposals: readonly ProposalRequest[], { member
     if (proposal.hasFleet) bytes += fleetBytes + bytesOfVoters(proposal.voters);
   }
   return bytes;
+}
+
+/** When a member that was taken for dead joins again, the entry lists the attempts that it had. */
+export function bytesOfSurvivors(member: Member | undefined): number {
+  return (member?.lost.size ?? 0) * ATTEMPT_BYTES;
 }
 
 function bytesOfVoters(names: readonly string[]): number {

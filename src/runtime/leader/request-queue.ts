@@ -7,7 +7,7 @@ import type { DecisionContext, Verdict } from '../../domain/decision.ts';
 import { problem, type Problem } from '../../domain/errors.ts';
 import type { Incoming } from '../../ports.ts';
 import { EVENT_BYTES, type Committer } from './committer.ts';
-import { answer, answerTo, refuse, send, type Voice } from '../messaging/respond.ts';
+import { answerTo, refuse, send, type EncodedAnswer, type Voice } from '../messaging/respond.ts';
 import type { Surroundings } from '../messaging/surroundings.ts';
 
 export interface Request<T> {
@@ -44,6 +44,8 @@ const WAITING_MAX = 20_000;
 const WAITING_BYTES_MAX = 67_108_864;
 /** What an entry takes beside its events, with the key of a request, at the most. */
 const ENTRY_BYTES = 2_000;
+/** Room for the headers of an answer. */
+const HEADER_BYTES = 500;
 const tooMuchWaits = problem('LIMIT_REACHED', 'too much waits for the ledger; try again shortly');
 
 export class RequestQueue {
@@ -61,6 +63,11 @@ export class RequestQueue {
   /** Nothing may be decided now that can wait. */
   get isSettling(): boolean {
     return this.#held !== null;
+  }
+
+  /** The longest answer that the broker passes on. */
+  get answerBytesMax(): number {
+    return this.#leader.options.bus.payloadBytesMax - HEADER_BYTES;
   }
 
   /** Decides on a request and answers it when its entry is in the ledger. */
@@ -102,9 +109,9 @@ export class RequestQueue {
       this.refuse(message, tooMuchWaits);
       return;
     }
-    const encoded = answerTo(message, view());
+    const encoded = answerTo(message, view(), this.answerBytesMax);
     this.#wait(message.data.length + encoded.data.length, isConsistent, () => {
-      send(message, encoded, this.#leader.voice);
+      this.#send(message, encoded);
     });
   }
 
@@ -121,7 +128,7 @@ export class RequestQueue {
 
   /** Says it now: what it rests on has to be in the ledger. */
   answer(message: Incoming, value: unknown): void {
-    answer(message, value, this.#leader.voice);
+    this.#send(message, answerTo(message, value, this.answerBytesMax));
   }
 
   /** Refuses at once: for what is wrong with the message itself. */
@@ -158,6 +165,16 @@ export class RequestQueue {
 
   get #isFull(): boolean {
     return this.#waiting >= WAITING_MAX || this.#waitingBytes >= WAITING_BYTES_MAX;
+  }
+
+  #send(message: Incoming, encoded: EncodedAnswer): void {
+    const { length } = encoded.data;
+    if (length <= this.answerBytesMax) send(message, encoded, this.#leader.voice);
+    else
+      this.refuse(
+        message,
+        problem('TOO_LARGE', `the answer has ${length} bytes, too many for NATS: ask over HTTP`),
+      );
   }
 
   #wait(bytes: number, isFresh: boolean, run: () => void): void {

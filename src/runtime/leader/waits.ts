@@ -15,7 +15,7 @@ import { isOutcome, outcomeOf } from '../reads/public-events.ts';
 export interface WaitsOptions {
   readonly clock: Clock;
   readonly state: FleetState;
-  readonly requestQueue: Pick<RequestQueue, 'answer'>;
+  readonly requestQueue: Pick<RequestQueue, 'answer' | 'answerBytesMax'>;
 }
 
 interface Question {
@@ -101,7 +101,8 @@ export class Waits {
       if (others instanceof Set) others.delete(question);
       if (others instanceof Set ? others.size === 0 : others === question) this.#byTask.delete(id);
     }
+    const { requestQueue } = this.#options;
     // Who asks for the rest gets at once what is left out here.
-    this.#options.requestQueue.answer(message, { outcomes: fittingOutcomes(outcomes) });
+    requestQueue.answer(message, { outcomes: fittingOutcomes(outcomes, requestQueue) });
   }
 }

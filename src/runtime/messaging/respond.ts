@@ -25,10 +25,12 @@ export function answer(message: Incoming, value: unknown, voice: Voice): void {
   send(message, answerTo(message, value), voice);
 }
 
-/** An answer that cannot be given yet: it shows what is so now, and its bytes are known. */
-export function answerTo(message: Incoming, value: unknown): EncodedAnswer {
+/** Encodes an answer, which may be sent later. JSON takes the place of MessagePack above `bytesMax`: fractions are shorter in it. */
+export function answerTo(message: Incoming, value: unknown, bytesMax = Infinity): EncodedAnswer {
   const format = answerFormat(message);
-  return { data: encode(value, format), format };
+  const data = encode(value, format);
+  if (data.length <= bytesMax || format === 'json') return { data, format };
+  return { data: encode(value, 'json'), format: 'json' };
 }
 
 export function send(message: Incoming, { data, format }: EncodedAnswer, voice: Voice): void {

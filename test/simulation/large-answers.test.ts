@@ -1,0 +1,74 @@
+/** What the leader has taken, it must be able to pass on. NATS drops a message that is too long, and whoever asked waits in vain. */
+import { expect, test } from 'vitest';
+import { fittingProposal } from '../../src/runtime/leader/fitting.ts';
+import { simulateFleet } from '../../src/simulation/index.ts';
+import { foreignAgent } from './support/foreign-agent.ts';
+
+const many = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
+/** Four bytes each as JSON, nine as MessagePack. */
+const halves = (count: number): number[] => many(count, () => 0.5);
+
+test('a task can be read whose payload and result are too long for MessagePack', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: { echo: (task) => task.payload } });
+  const task = await fleet.submit({ type: 'echo', payload: halves(60_000) });
+  await task.result();
+  expect((await fleet.task(task.id)).result).toHaveLength(60_000);
+  expect((await fleet.tasks()).tasks[0]?.payload).toHaveLength(60_000);
+});
+
+test('an answer that fits in no format is refused, and says why', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const settings = { payloadBytesMax: 524_288, entryBytesMax: 524_288 };
+  const { fleet } = await simulation.joinFleet({
+    id: 'ada',
+    tasks: {
+      echo: ({ attempt, payload }) => {
+        if (attempt === 1) throw new Error('e'.repeat(1_000));
+        return payload;
+      },
+    },
+    settings,
+  });
+  const task = await fleet.submit({ type: 'echo', payload: 'x'.repeat(524_000) });
+  await task.result();
+  await expect(fleet.task(task.id)).rejects.toMatchObject({ code: 'TOO_LARGE' });
+});
+
+test('a decision is heard, however much its voters had to say', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {}, vote: () => 'approve' });
+  const voters = many(256, (i) => `v${i}`);
+  const id = await fleet.openProposal({ type: 'wipe', voters, quorum: 1, data: 'd'.repeat(255_000) });
+  expect(await fleet.proposal(id)).not.toHaveProperty('isShortened');
+  const reason = '語'.repeat(1_024);
+  for (const voter of voters) await fleet.vote({ proposal: id, voter, decision: 'approve', reason });
+  const [listed] = (await fleet.proposals()).proposals;
+  const { approve, proposal } = await fleet.decision(id);
+  expect([approve, proposal.ballots.length, proposal.isShortened]).toEqual([257, 257, true]);
+  expect(proposal.ballots.at(-1)?.reason).toBe(`${'語'.repeat(100)}…`);
+  expect(listed).toEqual(proposal);
+  const shortest = fittingProposal(proposal, { answerBytesMax: 300_000 });
+  expect(shortest).toEqual({ ...proposal, ballots: [], electorate: [] });
+});
+
+test('a proposal that voters could not be sent as JSON is refused', async () => {
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'ada', tasks: {} });
+  await expect(fleet.openProposal({ type: 'wipe', data: many(180_000, () => false) })).rejects.toMatchObject({
+    code: 'TOO_LARGE',
+  });
+});
+
+test('a task and a request for a vote that do not fit together reach an agent one by one', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {} });
+  const agent = foreignAgent(simulation.world, 'bob', { encoding: 'msgpack' });
+  await simulation.pass(1_500);
+  const task = { type: 'work', payload: halves(60_000) };
+  agent.isSilent = true;
+  await fleet.submit({ ...task, approval: { quorum: 1 } });
+  await fleet.submit(task);
+  agent.isSilent = false;
+  await simulation.pass(2_000);
+  expect([agent.running.length, agent.proposals.length]).toEqual([1, 1]);
+});
