@@ -36,7 +36,7 @@ describe.skipIf(hasNoBrowser)('the console, while things break', () => {
     await event('before');
     expect(await faultsOn(page)).toEqual([]);
 
-    excuse(/ERR_CONNECTION_(REFUSED|RESET)/);
+    excuse(/ERR_(CONNECTION_(REFUSED|RESET)|SOCKET_NOT_CONNECTED)/);
     server.signal('SIGKILL');
     for (const target of ['one', 'two', 'three']) await call('tasks', { ...waiting, target });
     await serve(port);
