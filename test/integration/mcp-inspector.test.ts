@@ -9,6 +9,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { program } from '../support/command.ts';
 import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
+import { otherNode } from '../support/other-node.ts';
 
 const nats = withServer();
 const { join: joinFleet } = withFleets(nats);
@@ -26,9 +27,9 @@ async function installed(packages: readonly string[]): Promise<string | null> {
 }
 
 test('the conformance suite passes the scenarios that need no tools of its own', async () => {
-  const node = `node-${process.platform}-${process.arch}`;
-  const modules = await installed(['@modelcontextprotocol/conformance@0.2.0-alpha.12', `${node}@22`]);
-  if (modules === null) return;
+  const node = await otherNode(22);
+  const modules = await installed(['@modelcontextprotocol/conformance@0.2.0-alpha.12']);
+  if (node === null || modules === null) return;
   await joinFleet({ id: 'bob', fleet: 'served' });
   const server = await startHttpServer({ servers: nats().url, fleet: 'served', port: 0, log: silentLog });
   onTestFinished(() => server.close());
@@ -40,11 +41,7 @@ test('the conformance suite passes the scenarios that need no tools of its own',
     'http-header-validation',
   ]) {
     const options = { cwd: modules, reject: false };
-    const { stdout } = await execa(
-      join(modules, node, 'bin/node'),
-      [...words, '--scenario', scenario],
-      options,
-    );
+    const { stdout } = await execa(node, [...words, '--scenario', scenario], options);
     expect.soft(stdout, scenario).toMatch(/Passed: ([1-9]\d*)\/\1, 0 failed/);
   }
 });

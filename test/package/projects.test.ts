@@ -22,6 +22,7 @@ import { exitCodes } from '../../src/cli/exit-codes.ts';
 import { findNatsServer } from '../../src/nats/server-binary.ts';
 import { freePort } from '../support/free-port.ts';
 import { binary } from '../support/nats-server.ts';
+import { otherNode } from '../support/other-node.ts';
 
 const root = join(import.meta.dirname, '../..');
 const folder = mkdtempSync(join(tmpdir(), 'conclave-projects-'));
@@ -182,16 +183,8 @@ test('`npx conclave up` says what a machine with only Node lacks, and starts a f
 });
 
 test.each([22, 24])('the same programs run on Node %i', async (version) => {
-  const home = join(folder, `node-${version}`);
-  const name = `node-${process.platform}-${process.arch}`;
-  const got = await execa('npm', ['install', '--prefix', home, `${name}@${version}`], { reject: false });
-  if (got.failed) {
-    process.stdout.write(
-      `SKIPPED: there is no Node ${version} for this machine: ${got.stderr.split('\n')[0]}\n`,
-    );
-    return;
-  }
-  const node = join(home, 'node_modules', name, 'bin/node');
+  const node = await otherNode(version);
+  if (node === null) return;
   expect((await execa(node, ['--version'])).stdout).toMatch(new RegExp(`^v${version}\\.`));
   for (const kind of Object.keys(projects)) expect(await run(node, folderOf(kind))).toBe(printed);
 });
