@@ -46,7 +46,7 @@ dist/console/index.html: $(shell find src/console -mindepth 1 2>/dev/null) $(sou
 	@touch $@
 
 dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.ts infra/lean.ts infra/programs.config.ts node_modules/.conclave-stamp
-	rm -rf dist/lib dist/code-cache dist/examples dist/bench dist/src dist/actors dist/test
+	rm -rf dist/lib dist/code-cache dist/examples dist/bench dist/src dist/actors dist/test dist/types
 	$(bin)/rolldown -c rolldown.config.ts >/dev/null
 	$(bin)/rolldown -c infra/programs.config.ts >/dev/null
 	@chmod +x dist/lib/command.cjs
@@ -79,7 +79,8 @@ api: build ## check the OpenAPI document that a server gives, with a public lint
 	$(bin)/tsx infra/scripts/openapi.ts dist/openapi.json
 	REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true $(bin)/redocly lint --config infra/redocly.yaml --format stylish dist/openapi.json
 
-dist/lib/index.d.cts: dist/.conclave-stamp infra/types.config.mjs
+dist/lib/index.d.cts: dist/.conclave-stamp infra/types.config.mjs infra/tsconfig.types.json
+	$(tsc) -p infra/tsconfig.types.json
 	$(bin)/rollup -c infra/types.config.mjs --silent
 	@touch $@
 
@@ -105,7 +106,7 @@ fuzz: build ## REQUESTS requests made from the OpenAPI document, against a real 
 	FUZZ_REQUESTS=$(REQUESTS) $(vitest) test/http/fuzz.test.ts
 
 schemathesis: build ## what a public tester of APIs finds in the HTTP API, against a real fleet (half a minute; needs Python)
-	node --import tsx --import ./test/support/typescript-threads.mjs infra/scripts/schemathesis.ts
+	node --import ./test/support/typescript.mjs infra/scripts/schemathesis.ts
 
 fuzz-wire: setup ## MESSAGES messages that nobody should send, at every subject of a fleet: simulated, and a few on a real server
 	FUZZ_MESSAGES=$(MESSAGES) $(vitest) test/simulation/wire-fuzz.test.ts test/simulation/answer-fuzz.test.ts test/integration/wire-fuzz.test.ts
@@ -123,7 +124,7 @@ replay: build ## what happens to the fleet of one SEED: a line per transition (T
 	@SEED=$(SEED) TRACE=$(TRACE) node dist/test/simulation/replay.js
 
 pictures: build ## take the console's pictures for the documents: of the night that test/night tells
-	node --import tsx --import ./test/support/typescript-threads.mjs infra/scripts/pictures.ts
+	node --import ./test/support/typescript.mjs infra/scripts/pictures.ts
 
 scenarios-update: setup ## write into test/scenarios/*.txt what comes of each scenario now; look at the difference
 	$(vitest) test/scenarios --update
@@ -165,7 +166,7 @@ bench: build ## measure everything beside rivals and beside the bare limit, into
 
 bench-short: build ## see that every measure of `bench` runs; its figures mean nothing (a minute)
 	@infra/scripts/setup-rivals.sh
-	node dist/bench/main.js --short
+	env -u NODE_EXTRA_CA_CERTS node dist/bench/main.js --short
 
 bench-million: build ## five million tasks through one fleet: whether memory stays flat (minutes; TASKS=n)
 	node dist/bench/million.js

@@ -7,9 +7,11 @@ const alone = ['test/integration/floods.test.ts'];
 /** `quick` leaves out the files that take long, `long` runs them alone. Default: all. */
 const choice = process.env['TESTS'];
 const left = choice === 'quick' ? longFiles : [];
+const root = import.meta.dirname.replaceAll(/\W/g, '\\$&');
 const execArgv = [
-  // What `src` runs in threads, they run from its TypeScript.
-  ...['--import', new URL('test/support/typescript-threads.mjs', import.meta.url).href],
+  ...['--import', new URL('test/support/typescript.mjs', import.meta.url).href],
+  // Simulations make much garbage that dies young.
+  ...['--min-semi-space-size=64', '--max-semi-space-size=64'],
   // Node 20 would spend a fifth of the time on optimising code that a test is soon done with.
   ...(process.version.startsWith('v20.') ? ['--interrupt-budget=1000000'] : []),
 ];
@@ -29,6 +31,9 @@ export default defineConfig({
   test: {
     // Processes, not threads: tests start servers, send signals and read exit codes.
     pool: 'forks',
+    execArgv,
+    // Node loads these itself: the runner would make every use of an import a call.
+    server: { deps: { external: [new RegExp(`^${root}/(src|actors|test/simulation/support)/.*\\.ts$`)] } },
     // More than most machines have cores here: many tests wait for other processes, long ones most of the time.
     maxWorkers: choice === 'long' ? 5 : 3,
     // For what never ends: a slow machine is no failure.
@@ -45,7 +50,6 @@ export default defineConfig({
           name: 'shared',
           // Files share processes, so that what they import is loaded once; each file ends what it started.
           isolate: false,
-          execArgv,
           env: {
             NODE_OPTIONS: `--require ${JSON.stringify(`${import.meta.dirname}/test/support/code-cache.cjs`)}`,
           },

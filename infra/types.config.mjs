@@ -5,10 +5,10 @@ import { dts } from 'rollup-plugin-dts';
 const require = createRequire(import.meta.url);
 
 export default {
-  input: { index: 'src/index.ts', testing: 'src/simulation/index.ts' },
+  input: { index: 'dist/types/src/index.d.ts', testing: 'dist/types/src/simulation/index.d.ts' },
   external: /^node:/,
-  plugins: [dts({ respectExternal: true, compilerOptions: { stripInternal: true } }), sameValues()],
-  output: { dir: 'dist/lib', entryFileNames: '[name].d.cts', chunkFileNames: 'part-[name].d.cts' },
+  plugins: [dts({ respectExternal: true }), sameValues()],
+  output: { dir: 'dist/lib', entryFileNames: '[name].d.cts', chunkFileNames: 'shared.d.cts' },
 };
 
 /** `dts` takes a class that only its type is exported of for a value. What there is at run time, the packed code says. */

@@ -22,7 +22,8 @@ export async function launch(options: LaunchOptions): Promise<Report> {
   const given: RunOptions = { ...options, folder, loopbackBecause: isIsolated ? null : isolation.why };
   const child = fork(program, [JSON.stringify(given)], {
     execPath,
-    execArgv: [...words, '--conditions=source', '--import', 'tsx'],
+    execArgv: [...words, '--import', new URL('../support/typescript.mjs', import.meta.url).href],
+    env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
   });
   // One that ends with an error says why by itself.
   const ended = once(child, 'exit');

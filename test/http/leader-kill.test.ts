@@ -7,10 +7,11 @@ import { afterEach, expect, test } from 'vitest';
 import { startHttpServer, type HttpServer } from '../../src/index.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
 import { withServer } from '../support/nats-server.ts';
+import { sample } from '../support/sample.ts';
 
 const PER_SECOND = 200;
-const SECONDS = 20;
-const KILL_AFTER = 1_500;
+const SECONDS = sample({ usual: 20, small: 6 });
+const KILL_AFTER = (PER_SECOND * SECONDS * 3) / 8;
 /** Posts that wait for their answer at once: on a slow machine the client becomes slower, not its queue longer. */
 const IN_FLIGHT_MAX = 40;
 /** A client that is told 503 asks again; so often it gives up, and the test fails. */
@@ -107,7 +108,7 @@ test('a leader killed under 200 posts a second: every 201 is listed once, and re
   expect(new Set(listed).size).toBe(listed.length);
   expect(listed.toSorted()).toEqual(posted.map(({ id }) => id).toSorted());
   expect(reads.filter((status) => status !== 200)).toEqual([]);
-  expect(reads.length).toBeGreaterThan(100);
+  expect(reads.length).toBeGreaterThan(5 * SECONDS);
   expect(refused.filter(({ status, retryAfter }) => status !== 503 || retryAfter === null)).toEqual([]);
   const term = (await (await fetch(`${url}/coordination/election`)).json()) as { term: number };
   expect(term.term).toBe(2);

@@ -59,7 +59,11 @@ function start(options: object = {}, within: readonly string[] = []): Program {
   fleets += 1;
   const given = { servers: server().url, fleet: `ending_${fleets}`, ...options };
   const [file, ...words] = [...within, process.execPath, program, JSON.stringify(given)];
-  const child = execa(file, words, { reject: false, buffer: { stdout: false } });
+  const child = execa(file, words, {
+    env: { NODE_EXTRA_CA_CERTS: undefined },
+    reject: false,
+    buffer: { stdout: false },
+  });
   const lines: string[] = [];
   child.stdout.on('data', (data: Buffer) => {
     lines.push(...data.toString().trim().split('\n'));

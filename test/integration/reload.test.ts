@@ -1,10 +1,14 @@
 /** A program that is loaded anew without ending, as development servers do: its module is evaluated a second time. */
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { Agent, JoinOptions } from '../../src/index.ts';
 import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
+const require = createRequire(import.meta.url);
+const lib = join(import.meta.dirname, '../../dist/lib');
 const server = withServer();
 const { client, freshName } = withFleets(server);
 const agents: Agent[] = [];
@@ -14,8 +18,11 @@ afterEach(async () => {
 
 /** Joins with a copy of the package that is evaluated for this call alone. */
 async function load(options: Omit<JoinOptions, 'id'> & { readonly id?: string }): Promise<Agent> {
-  vi.resetModules();
-  const { joinFleet } = await import('../../src/index.ts');
+  for (const file of Object.keys(require.cache))
+    if (file.startsWith(lib)) Reflect.deleteProperty(require.cache, file);
+  const { joinFleet } = require(join(lib, 'index.cjs')) as {
+    joinFleet: (given: JoinOptions) => Promise<Agent>;
+  };
   const agent = await joinFleet({ servers: server().url, handleSignals: false, id: 'ada', ...options });
   agents.push(agent);
   return agent;

@@ -4,10 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
-import { packedModule } from '../support/packed-module.ts';
-import type * as Crowds from './support/crowd.ts';
-
-const { crowd, Crowd } = await packedModule<typeof Crowds>(new URL('support/crowd.ts', import.meta.url));
+import { crowd, Crowd } from './support/crowd.ts';
 
 const count = Number(process.env['CROWDS'] ?? 0);
 const seeds = Array.from({ length: Math.max(1, count) }, (_, i) => i + 1);

@@ -1,12 +1,10 @@
 /** Random fleets under random faults, one test a seed. `make simulate SEEDS=1000` plays more of them, and faster. */
 import { expect, test } from 'vitest';
-import { packedModule } from '../support/packed-module.ts';
-import type * as Ordeals from './support/ordeal.ts';
+import { sample } from '../support/sample.ts';
+import { ordeal } from './support/ordeal.ts';
 
-const { ordeal } = await packedModule<typeof Ordeals>(new URL('support/ordeal.ts', import.meta.url));
-
-/** Two large ones, two lone ones, four restless ones, and eight long ones. */
-const seeds = Array.from({ length: 16 }, (_, i) => 1 + i);
+/** Of eight in a row, one is large, one lone, two are restless, and four long. */
+const seeds = Array.from({ length: sample({ usual: 16, small: 8 }) }, (_, i) => 1 + i);
 
 test.each(seeds)('seed %i', async (seed) => {
   const { problems } = await ordeal({ seed });

@@ -11,8 +11,9 @@ import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { SeededRandom, SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { fuzzMessages, type FuzzMessage } from '../support/wire-fuzz.ts';
 import { Witness } from './support/witness.ts';
+import { sample } from '../support/sample.ts';
 
-const MESSAGES = Number(process.env['FUZZ_MESSAGES'] ?? 10_000);
+const MESSAGES = Number(process.env['FUZZ_MESSAGES'] ?? sample({ usual: 10_000, small: 3_000 }));
 const SEED = Number(process.env['FUZZ_SEED'] ?? Math.floor(Math.random() * 2 ** 31));
 /**
  * How much the heap may grow after the first quarter of the messages: what was let in is in the simulated ledger, about 60
