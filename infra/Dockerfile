@@ -5,7 +5,8 @@ FROM node:22-bookworm-slim AS build
 WORKDIR /conclave
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci
-COPY rolldown.config.ts vite.config.ts ./
+COPY tsconfig.json rolldown.config.ts vite.config.ts ./
+COPY infra/lean.ts infra/lean.ts
 COPY infra/console infra/console
 COPY actors actors
 COPY src src

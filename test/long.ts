@@ -72,5 +72,6 @@ export const longFiles: readonly string[] = [
   'test/integration/nats-command.test.ts',
   'test/integration/cli-filters.test.ts',
   'test/chaos/scenarios/blocked.test.ts',
+  'test/infra/image.test.ts',
   'test/infra/compose.test.ts',
 ];

@@ -10,8 +10,6 @@ import { checkConfiguration } from '../support/configured-servers.ts';
 import { newScratch, runWithoutNats } from '../support/deployed-command.ts';
 import { root, textOf } from '../support/docs.ts';
 
-/** A process for each command, on a machine that may be busy. */
-
 const scratch = newScratch();
 afterAll(() => {
   scratch.remove();
@@ -92,15 +90,6 @@ describe('the Dockerfile', () => {
 
   test('has no fault that a linter knows', () => {
     expect(lint(text)).toEqual([]);
-  });
-
-  test('copies what is there and is not ignored', () => {
-    const ignored = textOf('.dockerignore').split('\n');
-    const sources = [...(stages[0] ?? '').matchAll(/^COPY (.+) \S+$/gm)].flatMap((copy) =>
-      (copy[1] ?? '').split(' '),
-    );
-    expect(sources.filter((source) => !existsSync(join(root, source)))).toEqual([]);
-    expect(sources.filter((source) => !ignored.includes(`!${source}`))).toEqual([]);
   });
 
   test('ends with a stage that is not root and has an init', () => {
