@@ -5,6 +5,9 @@ import { ago, brief, colors, factsOf, tableOf } from './output.ts';
 
 export function proposalText(proposal: ProposalView, now = Date.now()): string {
   const { tally, deadlineAt, decidedAt, status } = proposal;
+  const hasVoters = [tally.approve, tally.reject, tally.abstain, tally.notVoted].some(
+    ({ count }) => count > 0,
+  );
   const facts = factsOf([
     ['proposal', proposal.id],
     ['type', proposal.type],
@@ -16,7 +19,8 @@ export function proposalText(proposal: ProposalView, now = Date.now()): string {
     ['decided', decidedAt === null ? `in ${duration(deadlineAt - now)} at the latest` : ago(decidedAt, now)],
     ['task', proposal.task],
     ...(proposal.people === null ? [] : [['people', peopleFact(proposal.people)] as const]),
-    ...(proposal.electorate.length === 0 ? [] : tallyFacts(tally)),
+    ...(hasVoters ? tallyFacts(tally) : []),
+    ...(proposal.isShortened === true ? [['ballots', 'shortened: the HTTP API gives all'] as const] : []),
   ]);
   return [facts, ...peopleTable(proposal, now), ...electorateTable(proposal, now)].join('\n\n');
 }

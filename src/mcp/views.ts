@@ -43,7 +43,7 @@ const ExplainedSchema = Type.Object(
   {
     ...ListedTaskSchema.properties,
     why: explanation.text,
-    ...pick(task, 'payload', 'result', 'error', 'progress', 'attempts'),
+    ...pick(task, 'payload', 'result', 'error', 'progress', 'attempts', 'isShortened'),
     ...pick(explanation, 'agents', 'agentsTotal'),
   },
   closed,
@@ -51,7 +51,7 @@ const ExplainedSchema = Type.Object(
 const ProposalSchema = Type.Object(
   {
     ...pick(proposal, 'id', 'type', 'description', 'data', 'proposer'),
-    ...pick(proposal, 'status', 'task', 'deadlineAt', 'tally', 'ballots', 'people'),
+    ...pick(proposal, 'status', 'task', 'deadlineAt', 'tally', 'ballots', 'people', 'isShortened'),
   },
   closed,
 );

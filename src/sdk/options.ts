@@ -194,6 +194,11 @@ export function handlersOf(tasks: JoinOptions['tasks']): Readonly<Record<string,
   return handlers;
 }
 
+function inheritedBy(object: object): string[] {
+  const parent = Object.getPrototypeOf(object) as object | null;
+  return parent === null ? [] : [...Object.getOwnPropertyNames(parent), ...inheritedBy(parent)];
+}
+
 function handlersIn(
   tasks: JoinOptions['tasks'] = {},
   fields: FieldProblem[],
@@ -206,7 +211,7 @@ function handlersIn(
     for (const [type, handler] of Object.entries(tasks))
       if (typeof handler !== 'function')
         fields.push({ field: `tasks.${type}`, message: 'must be a function' });
-    for (const type of Object.getOwnPropertyNames(Object.getPrototypeOf(tasks) ?? {}))
+    for (const type of inheritedBy(tasks))
       if (!(type in Object.prototype) && !Object.hasOwn(tasks, type))
         fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
     return tasks;

@@ -64,7 +64,7 @@ export interface ProposalResult {
   readonly notVoted: number;
   /** `approve` as a share of all votes, 0–1; 0 if there are none. */
   readonly approvalRate: number;
-  /** The whole proposal, with who voted what. */
+  /** The proposal, with who voted what. See its `isShortened`. */
   readonly proposal: ProposalView;
 }
 

@@ -116,6 +116,9 @@ export const TaskViewSchema = Closed({
     'how far its running attempt is, as its handler says in heartbeats; null: nothing was said, or none runs',
   ),
   attempts: Type.Array(AttemptViewSchema, described('its latest attempts, oldest first')),
+  isShortened: Type.Optional(
+    Flag('it was too long for a message of NATS: the errors of its attempts are cut'),
+  ),
   traceparent: Type.Optional(Text('the trace that it belongs to, as W3C Trace Context writes it')),
 });
 export type TaskView = Shown<typeof TaskViewSchema>;

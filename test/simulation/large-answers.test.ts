@@ -1,5 +1,6 @@
 /** What the leader has taken, it must be able to pass on. NATS drops a message that is too long, and whoever asked waits in vain. */
 import { expect, test } from 'vitest';
+import { proposalText } from '../../src/cli/proposal-text.ts';
 import { fittingProposal } from '../../src/runtime/leader/fitting.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { foreignAgent } from './support/foreign-agent.ts';
@@ -50,6 +51,29 @@ test('a decision is heard, however much its voters had to say', async () => {
   expect(listed).toEqual(proposal);
   const shortest = fittingProposal(proposal, { answerBytesMax: 300_000 });
   expect(shortest).toEqual({ ...proposal, ballots: [], electorate: [] });
+  expect(proposalText(shortest)).toMatch(/257 voters.*shortened/s);
+});
+
+test('so is a decision of people', async () => {
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'ada', tasks: {} });
+  const people = many(256, (i) => `p${i}`);
+  const id = await fleet.openProposal({ type: 'wipe', people, approvals: 256, data: 'd'.repeat(255_000) });
+  for (const person of people)
+    await fleet.vote({ proposal: id, person, decision: 'approve', reason: '語'.repeat(1_024) });
+  expect(await fleet.decision(id)).toMatchObject({ approved: true, proposal: { isShortened: true } });
+});
+
+test('a task that failed often, and at length, can be read and listed', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const message = '語'.repeat(8_000);
+  const tasks = { fail: () => Promise.reject(new Error(message)) };
+  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks, settings: { retryBackoffMs: 1 } });
+  const handle = await fleet.submit({ type: 'fail', payload: 'p'.repeat(250_000), maxRetries: 33 });
+  await simulation.pass(20 * 60_000);
+  const task = await fleet.task(handle.id);
+  expect(task).toMatchObject({ isShortened: true, error: { message } });
+  expect(task.attempts[0]?.error).toEqual({ message: `${message.slice(0, 100)}…` });
+  expect((await fleet.tasks()).tasks).toEqual([task]);
 });
 
 test('a proposal that voters could not be sent as JSON is refused', async () => {

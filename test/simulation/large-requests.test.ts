@@ -99,3 +99,26 @@ test('agents that were taken for dead come back together with thousands of attem
   expect(await fleet.agents({ state: 'dead' })).toEqual([]);
   expect((await fleet.status()).term).toBe(term);
 });
+
+test('thousands of reports in one message are recorded, and the leader stays', async () => {
+  const { simulation, fleet, agents } = await loaded(1);
+  const error = { message: 'e'.repeat(38) };
+  for (const agent of agents)
+    agent.report(agent.running.map((each, i) => ({ kind: 'failed', ...each, error, isFinal: i % 2 === 0 })));
+  await simulation.pass(500);
+  const { term, tasks } = await fleet.status();
+  expect([term, tasks.byStatus.failed]).toEqual([1, 4_000]);
+});
+
+test('idle agents that die together fill one entry after the other', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const settings = { entryBytesMax: 2_000, payloadBytesMax: 1_000 };
+  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {}, settings });
+  const agents = many(60, (i) => foreignAgent(simulation.world, `idle${i}`, {}));
+  const deaths = new Map<number, number>();
+  fleet.onEvent('agent.died', (_, __, { sequence }) => deaths.set(sequence, 1 + (deaths.get(sequence) ?? 0)));
+  await simulation.pass(1_500);
+  for (const agent of agents) agent.isSilent = true;
+  await simulation.pass(20_000);
+  expect(deaths.size).toBeGreaterThan(5);
+});

@@ -235,6 +235,9 @@ test('methods of a class are refused as handlers, since no task would reach them
       return 'scanned';
     }
   }
-  const joined = simulateFleet({ seed: 1 }).joinFleet({ id: 'ada', tasks: new Handlers() });
+  const joined = simulateFleet({ seed: 1 }).joinFleet({
+    id: 'ada',
+    tasks: new (class extends Handlers {})(),
+  });
   await expect(joined).rejects.toMatchObject({ code: 'INVALID', fields: [{ field: 'tasks.scan' }] });
 });

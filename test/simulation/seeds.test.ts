@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { sample } from '../support/sample.ts';
 import { ordeal } from './support/ordeal.ts';
 
-/** Of eight in a row, one is large, one lone, two are restless, and four long. */
+/** Eight in a row have one large fleet, one lone, two restless, and four long ones. */
 const seeds = Array.from({ length: sample({ usual: 16, small: 8 }) }, (_, i) => 1 + i);
 
 test.each(seeds)('seed %i', async (seed) => {

@@ -188,7 +188,12 @@ function report(leader: Leader, agent: AgentId, body: ReportMessage, message: In
     decide: (context): Verdict<readonly ReportAnswer[]> => {
       if (presentMember(leader.state, { ...from, id: agent }) === undefined)
         return refused('NOT_A_MEMBER', 'join first');
-      return accepted(reports.map((each) => decideReport(context, from, each)));
+      const { excessBytes = 0 } = context;
+      const answers = reports.map((each) => {
+        if (excessBytes > 0) context.mayBreak?.(encode(each, 'msgpack').length);
+        return decideReport(context, from, each);
+      });
+      return accepted(answers);
     },
     view: (answers) => ({ term: leader.options.author.term, answers }) satisfies ReportReply,
     isRefusal: (answers) => answers.includes('stale'),

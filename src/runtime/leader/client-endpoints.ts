@@ -31,7 +31,7 @@ import { changeMany } from './bulk.ts';
 import { wrongDeciders } from './deciders.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from './leader.ts';
-import { fitting, fittingProposal } from './fitting.ts';
+import { fitting, fittingProposal, fittingTask } from './fitting.ts';
 import { bytesOfProposals, bytesOfTasks } from './request-bytes.ts';
 import { nameOf, readSubmission, proposalRequest } from './submission.ts';
 import { answerFormat } from '../messaging/respond.ts';
@@ -49,8 +49,14 @@ const tooManyWait = problem('LIMIT_REACHED', 'too many tasks are waited for; ask
 
 const handlers: { readonly [V in Exclude<ApiVerb, OrderVerb>]: Handler<RequestOf<V>> } = {
   submit,
-  task: one(({ queries }, id) => queries.task(id), noTask),
-  tasks: list(({ queries, requestQueue }, filter) => queries.tasks(filter, fitting(requestQueue))),
+  task: one(({ queries, requestQueue }, id) => {
+    const whole = queries.task(id);
+    return whole === null ? null : fittingTask(whole, requestQueue);
+  }, noTask),
+  tasks: list(({ queries, requestQueue }, filter) => {
+    const page = queries.tasks(filter, fitting(requestQueue));
+    return { ...page, tasks: page.tasks.map((each) => fittingTask(each, requestQueue)) };
+  }),
   explain: one(({ queries }, id) => queries.explain(id), noTask),
   outcomes,
   cancel,

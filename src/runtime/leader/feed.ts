@@ -6,6 +6,7 @@ import type { Entry } from '../../domain/events.ts';
 import type { FleetState } from '../../domain/state.ts';
 import type { Bus, Clock } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
+import { HEADER_BYTES } from '../messaging/respond.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { PublicEvents } from '../reads/public-events.ts';
 
@@ -60,7 +61,7 @@ export class Feed {
       const to = from + ITEMS_MAX;
       const body = { kind, ...where, indexes: indexes.slice(from, to), items: items.slice(from, to) };
       const data = encode(body, 'json');
-      const isTooLarge = data.length > this.#bus.payloadBytesMax;
+      const isTooLarge = data.length + HEADER_BYTES > this.#bus.payloadBytesMax;
       const lean = { kind, ...where, isTruncated: true, indexes: [], items: [] };
       const message = {
         subject: this.#subjects.event(kind),

@@ -1,7 +1,7 @@
 /** How much one answer can carry. It is measured as JSON, in which every answer can be given. */
 import { valueBytes } from '../../domain/bytes.ts';
 import { encode } from '../../wire/codec.ts';
-import type { ProposalView } from '../../wire/views.ts';
+import type { ProposalView, TaskView } from '../../wire/views.ts';
 import type { Cut } from '../reads/cursor.ts';
 import type { RequestQueue } from './request-queue.ts';
 
@@ -13,9 +13,8 @@ const ANSWER_BYTES_MAX = 524_288;
 const JSON_GROWTH_MAX = 6;
 /** An outcome without its result and its error, as JSON, at the most. */
 const OUTCOME_BYTES = 200;
-/** What a page of proposals has beside them. */
+/** What a page has beside its items. */
 const PAGE_BYTES = 1_000;
-const longReason = /^(.{100}).+/su;
 
 /** Keeps the first items that one message can carry; who asks for more goes on from there. */
 export function fitting(limit: Limit): Cut {
@@ -43,15 +42,40 @@ export function fittingOutcomes(
 }
 
 /** A decision must reach whoever waits for it, however many have voted: first the reasons are cut, then the lists of voters go. */
-export function fittingProposal(whole: ProposalView, { answerBytesMax }: Limit): ProposalView {
-  const fits = (view: ProposalView): boolean => encode(view, 'json').length + PAGE_BYTES <= answerBytesMax;
-  if (fits(whole)) return whole;
-  const ballots = whole.ballots.map((each) => ({
+export function fittingProposal(whole: ProposalView, limit: Limit): ProposalView {
+  if (fits(whole, limit)) return whole;
+  const short = {
+    ...withShortReasons(whole),
+    people: whole.people && withShortReasons(whole.people),
+    isShortened: true,
+  };
+  return fits(short, limit) ? short : { ...short, ballots: [], electorate: [] };
+}
+
+/** One task must not end a list: the errors of its attempts are cut. The error that it ended with stays whole. */
+export function fittingTask(whole: TaskView, limit: Limit): TaskView {
+  if (whole.attempt < 2 || fits(whole, limit)) return whole;
+  const attempts = whole.attempts.map((each) => ({
     ...each,
-    reason: each.reason?.replace(longReason, '$1…') ?? null,
+    error: each.error && { message: beginningOf(each.error.message) },
   }));
-  const short = { ...whole, ballots, isShortened: true };
-  return fits(short) ? short : { ...short, ballots: [], electorate: [] };
+  return { ...whole, attempts, isShortened: true };
+}
+
+function fits(view: object, { answerBytesMax }: Limit): boolean {
+  return encode(view, 'json').length + PAGE_BYTES <= answerBytesMax;
+}
+
+function withShortReasons<T extends Pick<ProposalView, 'ballots'>>(voted: T): T {
+  const ballots = voted.ballots.map((each) => ({
+    ...each,
+    reason: each.reason === null ? null : beginningOf(each.reason),
+  }));
+  return { ...voted, ballots };
+}
+
+function beginningOf(text: string): string {
+  return text.replace(/^(.{100}).+/su, '$1…');
 }
 
 function listBytesMax({ answerBytesMax }: Limit): number {

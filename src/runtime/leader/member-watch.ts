@@ -97,6 +97,7 @@ export class MemberWatch {
       },
       onDead: (member, reason) => {
         leader.whileLeading('death', () => {
+          leader.committer.admit(0, 1);
           decideDeath(leader.context(), member, reason);
         });
       },

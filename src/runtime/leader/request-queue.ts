@@ -7,7 +7,14 @@ import type { DecisionContext, Verdict } from '../../domain/decision.ts';
 import { problem, type Problem } from '../../domain/errors.ts';
 import type { Incoming } from '../../ports.ts';
 import { EVENT_BYTES, type Committer } from './committer.ts';
-import { answerTo, refuse, send, type EncodedAnswer, type Voice } from '../messaging/respond.ts';
+import {
+  answerTo,
+  HEADER_BYTES,
+  refuse,
+  send,
+  type EncodedAnswer,
+  type Voice,
+} from '../messaging/respond.ts';
 import type { Surroundings } from '../messaging/surroundings.ts';
 
 export interface Request<T> {
@@ -44,8 +51,6 @@ const WAITING_MAX = 20_000;
 const WAITING_BYTES_MAX = 67_108_864;
 /** What an entry takes beside its events, with the key of a request, at the most. */
 const ENTRY_BYTES = 2_000;
-/** Room for the headers of an answer. */
-const HEADER_BYTES = 500;
 const tooMuchWaits = problem('LIMIT_REACHED', 'too much waits for the ledger; try again shortly');
 
 export class RequestQueue {
@@ -173,7 +178,7 @@ export class RequestQueue {
     else
       this.refuse(
         message,
-        problem('TOO_LARGE', `the answer has ${length} bytes, too many for NATS: ask over HTTP`),
+        problem('TOO_LARGE', `the answer has ${length} bytes, too many for NATS: use the HTTP API`),
       );
   }
 

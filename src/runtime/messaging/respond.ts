@@ -10,6 +10,9 @@ import { contentTypes, encode, formatOf, type Format } from '../../wire/codec.ts
 import { answerHeaders } from '../../wire/messages.ts';
 import type { Surroundings } from './surroundings.ts';
 
+/** Room for our headers: the broker counts them as part of a message. */
+export const HEADER_BYTES = 500;
+
 /** Where in the ledger whoever answers stands. */
 export interface Voice {
   readonly term: number;

@@ -1,8 +1,8 @@
-/** An agent that speaks the wire by hand. It takes tasks of the type `work`, and never ends one. */
+/** An agent that speaks the wire by hand. It takes tasks of the type `work`, and ends none by itself. */
 import type { Profile } from '../../../src/domain/events.ts';
 import type { AgentId } from '../../../src/domain/ids.ts';
 import type { SimulatedWorld } from '../../../src/simulation/index.ts';
-import { decode, encode } from '../../../src/wire/codec.ts';
+import { contentTypes, decode, encode } from '../../../src/wire/codec.ts';
 import type { InboxMessage } from '../../../src/wire/messages.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 
@@ -15,6 +15,7 @@ export interface ForeignAgent {
   /** Its heartbeats list nothing. */
   isForgetful: boolean;
   join(): void;
+  report(reports: readonly object[]): void;
 }
 
 export function foreignAgent(world: SimulatedWorld, name: string, own: Partial<Profile>): ForeignAgent {
@@ -37,6 +38,13 @@ export function foreignAgent(world: SimulatedWorld, name: string, own: Partial<P
     proposals: [],
     isSilent: false,
     isForgetful: false,
+    report: (reports) => {
+      const message = {
+        data: encode({ incarnation, reports }, 'columns'),
+        headers: { 'Content-Type': contentTypes.columns },
+      };
+      bus.request({ ...message, subject: subjects.agent('report', id), timeoutMs: 2_000 }, () => undefined);
+    },
     join: () => {
       const data = said({ kind: 'join', profile });
       bus.request({ subject: subjects.agent('join', id), data, timeoutMs: 2_000 }, () => undefined);
