@@ -1,6 +1,7 @@
 /** Printing: text and tables for people, JSON for programs. Answers go to standard output, remarks to standard error. */
 import Table from 'cli-table3';
 import picocolors from 'picocolors';
+import { truncated } from '../domain/cut-text.ts';
 import { duration } from '../domain/duration.ts';
 import { hasColors } from './environment.ts';
 import { plainLine, plainText } from './plain-text.ts';
@@ -67,8 +68,7 @@ function trimmed(text: string): string {
 }
 
 export function clipped(text: string, width: number): string {
-  const line = text.replaceAll(/\s+/g, ' ');
-  return line.length <= width ? line : `${line.slice(0, width - 1)}…`;
+  return truncated(text.replaceAll(/\s+/g, ' '), width);
 }
 
 /** A value in a table's cell. */

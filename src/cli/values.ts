@@ -1,5 +1,6 @@
 /** From words on the command line to values: each parser throws bad input that names the field and what is allowed. */
 import { readFileSync } from 'node:fs';
+import { truncated } from '../domain/cut-text.ts';
 import { ConclaveError, invalidField } from '../domain/errors.ts';
 import { isName } from '../domain/ids.ts';
 import { parseJson } from '../wire/json.ts';
@@ -106,7 +107,7 @@ export function json(field: string): Parser<unknown> {
     } catch (error) {
       if (error instanceof ConclaveError) throw error;
       const reason = error instanceof Error ? error.message : String(error);
-      const hint = source === given ? `; a text needs its quotes: '"${given.slice(0, 40)}"'` : '';
+      const hint = source === given ? `; a text needs its quotes: '"${truncated(given, 40)}"'` : '';
       throw invalidField(
         field,
         `must be JSON, @file or - for standard input (${oneLine(reason)})${hint}`,

@@ -1,5 +1,6 @@
 /** The tools that change something: those that a model was granted. */
 import { randomUUID } from 'node:crypto';
+import { truncated } from '../domain/cut-text.ts';
 import { given } from '../domain/fields.ts';
 import { ByIdSchema, ProposeSchema, TaskSchema, VoteSchema } from '../wire/messages.ts';
 import { Type } from '../wire/schema.ts';
@@ -128,5 +129,5 @@ const cancelTool = toolOf({
 });
 
 function quoted(text: string): string {
-  return JSON.stringify(text.length <= QUOTE_MAX ? text : `${text.slice(0, QUOTE_MAX)}…`);
+  return JSON.stringify(truncated(text, QUOTE_MAX));
 }

@@ -3,6 +3,7 @@
  * arrives is plain data that every reader sees alike, over JSON and MessagePack: null, true, false, finite numbers,
  * texts, lists, and objects with texts as keys. `docs/reference/values.md` has the table.
  */
+import { truncated } from '../domain/cut-text.ts';
 import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/errors.ts';
 
 /** Nesting of a value that a user gives. */
@@ -91,7 +92,9 @@ class Copy {
   #integer(value: bigint): unknown {
     const number = Number(value);
     if (Number.isSafeInteger(number) || String(number) === String(value)) return number;
-    return this.#refuse(`is the integer ${brief(value)}, which would arrive as ${number}: send it as text`);
+    return this.#refuse(
+      `is the integer ${truncated(String(value), 40)}, which would arrive as ${number}: send it as text`,
+    );
   }
 
   #object(given: object): unknown {
@@ -193,10 +196,7 @@ class Copy {
   #field(): string {
     const { field } = this.#options;
     const path = (field === undefined ? this.#path : [field, ...this.#path]).map(String).join('.');
-    const end = path.length > FIELD_LENGTH_MAX ? '…' : '';
-    // With half of a character in it, the refusal would itself be refused.
-    const whole = path.slice(0, FIELD_LENGTH_MAX).replaceAll(/\p{Surrogate}/gu, '\ufffd');
-    return path === '' ? 'message' : whole + end;
+    return path === '' ? 'message' : truncated(path, FIELD_LENGTH_MAX);
   }
 }
 
@@ -228,10 +228,4 @@ function hasSymbols(given: object): boolean {
 function classOf(given: object): string {
   const { constructor } = given as Readonly<Record<string, unknown>>;
   return (typeof constructor === 'function' && constructor.name) || 'special object';
-}
-
-/** A number as text, shortened when it has very many digits. */
-function brief(value: bigint): string {
-  const digits = String(value);
-  return digits.length <= 40 ? digits : `${digits.slice(0, 20)}…`;
 }

@@ -43,7 +43,8 @@ test.each([
   ['an error that says nothing', new RangeError(), { name: 'RangeError', message: 'RangeError' }],
   ['an error without a message', withMessage(undefined), { name: 'Error', message: 'Error' }],
   ['an error whose message is an object', withMessage({ why: 1 }), { name: 'Error', message: '{"why":1}' }],
-  ['half of a character', `${'x'.repeat(8_191)}😀`, { message: `${'x'.repeat(8_191)}\ufffd` }],
+  ['an emoji at the cut', `${'x'.repeat(8_191)}😀!`, { message: `${'x'.repeat(8_191)}😀` }],
+  ['half of a character', 'x\ud83d', { message: 'x\ufffd' }],
 ])('%s', (_, thrown, error) => {
   const { stack: _stack, ...said } = taskErrorOf(thrown);
   expect(said).toEqual(error);

@@ -4,6 +4,7 @@
  */
 import type { Command } from 'commander';
 import { buffer } from 'node:stream/consumers';
+import { truncated } from '../../domain/cut-text.ts';
 import { invalidField } from '../../domain/errors.ts';
 import { parseJson } from '../../wire/json.ts';
 import { sharedOptionsOf } from '../shared-options.ts';
@@ -47,7 +48,7 @@ function parsed(line: string): unknown {
   try {
     return parseJson(line);
   } catch (error) {
-    throw invalidField('input', `has a line that is not JSON: ${line.slice(0, 60)}`, error);
+    throw invalidField('input', `has a line that is not JSON: ${truncated(line, 60)}`, error);
   }
 }
 

@@ -3,6 +3,7 @@
  * it is named at once, with file, line, key, what is allowed, and the key that was perhaps meant.
  */
 import { dirname, resolve } from 'node:path';
+import { truncated } from '../../domain/cut-text.ts';
 import { Check } from '../../wire/schema.ts';
 import {
   isAlias,
@@ -106,7 +107,7 @@ function complain(
 }
 
 function shown(path: KeyPath, given: unknown): string {
-  return keyAt(path).isSecret ? 'what is there' : JSON.stringify(given).slice(0, 60);
+  return keyAt(path).isSecret ? 'what is there' : truncated(JSON.stringify(given), 60);
 }
 
 function lineOf({ lines }: Reading, key: unknown): number {

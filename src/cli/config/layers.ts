@@ -2,6 +2,7 @@
  * What was given, by place, strongest first: options, variables, a context that one of these named, the file, a context
  * that the file named or that is selected. Nothing is merged here.
  */
+import { truncated } from '../../domain/cut-text.ts';
 import { ConclaveError, invalidField } from '../../domain/errors.ts';
 import { serverUrls } from '../../nats/server-urls.ts';
 import { variable } from '../environment.ts';
@@ -87,7 +88,7 @@ async function setValues(sets: readonly string[]): Promise<Layer> {
   for (const each of sets) {
     const at = each.indexOf('=');
     const path = each.slice(0, Math.max(at, 0));
-    if (at < 1) throw invalidField('set', `must be key=value, not ${JSON.stringify(each.slice(0, 40))}`);
+    if (at < 1) throw invalidField('set', `must be key=value, not ${JSON.stringify(truncated(each, 40))}`);
     if (!isKeyPath(path))
       throw invalidField(path, `${(await import('./file.ts')).unknownKeyText(path)} (--set)`);
     const value = located('--set', () => keyAt(path).shape.parse(path)(each.slice(at + 1)));

@@ -1,4 +1,5 @@
 /** The fleet on one page as lines for a terminal: pure text, as wide and as high as it is told. */
+import { truncated } from '../../domain/cut-text.ts';
 import { duration } from '../../domain/duration.ts';
 import type { LineView } from '../../wire/history.ts';
 import type { OverviewView } from '../../wire/overview.ts';
@@ -144,6 +145,5 @@ function cell(text: string, width: number): string {
 
 /** What others wrote must not move the cursor. */
 function clipped(text: string, width: number): string {
-  const letters = Array.from(plainLine(text, false));
-  return letters.length <= width ? letters.join('') : `${letters.slice(0, Math.max(0, width - 1)).join('')}…`;
+  return truncated(plainLine(text, false), width);
 }

@@ -1,4 +1,5 @@
 /** An agent's votes: its author's handler is asked once per proposal, the ballot is sent until answered. SPEC V7. */
+import { firstCharacters } from '../../domain/cut-text.ts';
 import { errorKinds } from '../../domain/errors.ts';
 import type { Decision } from '../../domain/events.ts';
 import { BallotReplySchema } from '../../wire/answers.ts';
@@ -42,7 +43,9 @@ function ballotIn(given: Decision | ReasonedDecision | undefined): Ballot {
   const { decision, reason } = typeof given === 'object' ? given : { decision: given };
   if (decision !== 'approve' && decision !== 'reject' && decision !== 'abstain')
     throw new Error(`a vote must be approve, reject or abstain, not ${String(decision)}`);
-  return typeof reason === 'string' ? { decision, reason: reason.slice(0, REASON_LENGTH_MAX) } : { decision };
+  return typeof reason === 'string'
+    ? { decision, reason: firstCharacters(reason, REASON_LENGTH_MAX) }
+    : { decision };
 }
 
 export class Ballots {

@@ -1,4 +1,5 @@
 /** What an agent says of itself in a heartbeat: of its profile, its condition, and what its process is beside an agent. */
+import { firstCharacters } from '../../domain/cut-text.ts';
 import type { Profile } from '../../domain/events.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Heartbeat } from '../../wire/messages.ts';
@@ -68,7 +69,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     running: now.running,
     reportsPending: now.reportsPending,
     ...(serverId === null ? {} : { server: serverId }),
-    ...(trouble === null ? {} : { trouble: trouble.slice(0, TROUBLE_CHARS_MAX) }),
+    ...(trouble === null ? {} : { trouble: firstCharacters(trouble, TROUBLE_CHARS_MAX) }),
     ...(deaf.length === 0 ? {} : { deaf: [...deaf] }),
     ...(appends === null ? {} : { appends: { ...appends, buckets: [...appends.buckets] } }),
   };

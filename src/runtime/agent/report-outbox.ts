@@ -2,6 +2,7 @@
  * Brings an agent's reports to the leader: batched, one request at a time, the same again until answered. A `started`
  * is left out when the outcome is known: the outcome says it too.
  */
+import { firstCharacters } from '../../domain/cut-text.ts';
 import { errorKinds, problem as problemWith, type Problem } from '../../domain/errors.ts';
 import type { Report } from '../../domain/decide-tasks.ts';
 import { attemptKey } from '../../domain/state.ts';
@@ -144,7 +145,7 @@ export class ReportOutbox {
       return [];
     }
     const error = {
-      message: `the result was refused: ${problem.message}`.slice(0, 1_024),
+      message: firstCharacters(`the result was refused: ${problem.message}`, 1_024),
       code: problem.code,
     };
     return [{ kind: 'failed', id, attempt, error, isFinal: true }];

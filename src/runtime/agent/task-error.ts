@@ -2,6 +2,7 @@
  * What a handler threw, as the error of its attempt: name, message, code, what led to it, and where. Anything can be
  * thrown, also what is no error, and what cannot be shown as text. All of it is bounded.
  */
+import { firstCharacters } from '../../domain/cut-text.ts';
 import type { ErrorCause, TaskError } from '../../domain/events.ts';
 import { CAUSES_MAX, STACK_MAX } from '../../wire/messages.ts';
 
@@ -26,7 +27,7 @@ function saidBy(thrown: unknown, messageMax: number): ErrorCause {
   const name = nameOf(thrown);
   const code = wordIn(thrown, 'code');
   return {
-    message: cut(messageOf(thrown, code ?? name), messageMax),
+    message: firstCharacters(messageOf(thrown, code ?? name), messageMax),
     ...(name === undefined ? {} : { name }),
     ...(code === undefined ? {} : { code }),
   };
@@ -40,7 +41,7 @@ function nameOf(thrown: unknown): string | undefined {
     const isSet = [thrown, Object.getPrototypeOf(thrown) as object].some((each) =>
       Object.hasOwn(each, 'name'),
     );
-    return isSet ? name : cut(thrown.constructor.name, WORD_MAX) || name;
+    return isSet ? name : firstCharacters(thrown.constructor.name, WORD_MAX) || name;
   } catch {
     return name;
   }
@@ -65,7 +66,7 @@ function stackOf(thrown: unknown): string {
   const stack = fieldOf(thrown, 'stack');
   if (typeof stack !== 'string') return '';
   const places = stack.split('\n').filter((line) => /^\s+at /.test(line));
-  return cut(places.map((line) => line.trim()).join('\n'), STACK_MAX);
+  return firstCharacters(places.map((line) => line.trim()).join('\n'), STACK_MAX);
 }
 
 function messageOf(thrown: unknown, otherwise: string | undefined): string {
@@ -101,10 +102,5 @@ function fieldOf(thrown: unknown, name: string): unknown {
 function wordIn(thrown: unknown, name: string): string | undefined {
   const word = fieldOf(thrown, name);
   const isWord = (typeof word === 'string' && word !== '') || typeof word === 'number';
-  return isWord ? cut(String(word), WORD_MAX) : undefined;
-}
-
-/** Halves of characters are replaced: with one of them the whole report would be refused. */
-function cut(whole: string, lengthMax: number): string {
-  return whole.slice(0, lengthMax).replaceAll(/\p{Surrogate}/gu, '\ufffd');
+  return isWord ? firstCharacters(String(word), WORD_MAX) : undefined;
 }

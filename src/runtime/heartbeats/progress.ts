@@ -2,6 +2,7 @@
  * How far a running attempt is, as its handler says: soft state. It travels in the agent's heartbeats, decides nothing
  * and is never recorded (ADR 0012). What it adds to a beat is bounded; what does not fit is left out.
  */
+import { firstCharacters } from '../../domain/cut-text.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import { currentAttempt, type Task } from '../../domain/state.ts';
 import { encode } from '../../wire/codec.ts';
@@ -24,12 +25,7 @@ const PROGRESS_BYTES_MAX = 32_768;
 
 /** The first characters of it, none of them torn: with half of one the whole beat would be refused. */
 export function cutNote(note: string): string {
-  // A character has two code units at the most.
-  const characters = Array.from(note.slice(0, 2 * NOTE_LENGTH_MAX + 1));
-  return characters
-    .slice(0, NOTE_LENGTH_MAX)
-    .join('')
-    .replaceAll(/\p{Surrogate}/gu, '\ufffd');
+  return firstCharacters(note, NOTE_LENGTH_MAX);
 }
 
 /** What runs, as a beat lists it: with as much progress as it can carry, first the shares, then the notes. */

@@ -1,4 +1,5 @@
 /** How much one answer can carry. It is measured as JSON, in which every answer can be given. */
+import { truncated } from '../../domain/cut-text.ts';
 import { valueBytes } from '../../domain/bytes.ts';
 import { encode } from '../../wire/codec.ts';
 import type { ProposalView, TaskView } from '../../wire/views.ts';
@@ -15,6 +16,8 @@ const JSON_GROWTH_MAX = 6;
 const OUTCOME_BYTES = 200;
 /** What a page has beside its items. */
 const PAGE_BYTES = 1_000;
+/** A reason or an error in a shortened answer: a hundred characters and "…". */
+const SHORT_LENGTH_MAX = 101;
 
 /** Keeps the first items that one message can carry; who asks for more goes on from there. */
 export function fitting(limit: Limit): Cut {
@@ -57,7 +60,7 @@ export function fittingTask(whole: TaskView, limit: Limit): TaskView {
   if (whole.attempt < 2 || fits(whole, limit)) return whole;
   const attempts = whole.attempts.map((each) => ({
     ...each,
-    error: each.error && { message: beginningOf(each.error.message) },
+    error: each.error && { message: truncated(each.error.message, SHORT_LENGTH_MAX) },
   }));
   return { ...whole, attempts, isShortened: true };
 }
@@ -69,13 +72,9 @@ function fits(view: object, { answerBytesMax }: Limit): boolean {
 function withShortReasons<T extends Pick<ProposalView, 'ballots'>>(voted: T): T {
   const ballots = voted.ballots.map((each) => ({
     ...each,
-    reason: each.reason === null ? null : beginningOf(each.reason),
+    reason: each.reason === null ? null : truncated(each.reason, SHORT_LENGTH_MAX),
   }));
   return { ...voted, ballots };
-}
-
-function beginningOf(text: string): string {
-  return text.replace(/^(.{100}).+/su, '$1…');
 }
 
 function listBytesMax({ answerBytesMax }: Limit): number {

@@ -1,4 +1,5 @@
 /** What the events of tasks say, in short sentences. `event-lines.ts` is their door. */
+import { truncated } from '../../domain/cut-text.ts';
 import { duration } from '../../domain/duration.ts';
 import { errorText } from '../../domain/error-text.ts';
 import type { Asked, EventOf, LedgerEvent, TaskSpec } from '../../domain/events.ts';
@@ -22,8 +23,7 @@ const QUOTED_MAX = 120;
 
 /** On one line, and not longer than a line may quote. */
 export function clipped(text: string): string {
-  const line = text.slice(0, 4 * QUOTED_MAX).replaceAll(/\s+/g, ' ');
-  return line.length <= QUOTED_MAX ? line : `${line.slice(0, QUOTED_MAX - 1)}…`;
+  return truncated(truncated(text, 4 * QUOTED_MAX).replaceAll(/\s+/g, ' '), QUOTED_MAX);
 }
 
 /** To follow another text: `, asked by grace: a new disk`. Empty where nothing is known. */

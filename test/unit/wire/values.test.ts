@@ -58,7 +58,7 @@ test('every bad field is named, up to twenty of them', () => {
 
 test('what is named can be sent, however long or broken it is', () => {
   const [problem] = errorOf(() => plain({ ['😀'.repeat(1_000)]: NaN })).fields;
-  expect(problem?.field).toBe(`${'😀'.repeat(127)}\ufffd…`);
+  expect(problem?.field).toBe(`${'😀'.repeat(254)}…`);
   const [broken] = errorOf(() => plain({ '\ud83d': NaN })).fields;
   expect(broken?.field).toBe('\ufffd');
 });

@@ -2,6 +2,7 @@
  * What an agent is taken for when a fleet is too large to show each: its label `kind`, or else what it can do. Looked up
  * for every agent several times a second, so it is made once for each profile.
  */
+import { truncated } from '../../../domain/cut-text.ts';
 import { abilityKeyOf, abilityOf, type Ability } from '../../../domain/ability.ts';
 import type { Profile } from '../../../domain/events.ts';
 
@@ -32,10 +33,6 @@ function namesOf({ labels, capabilities, handles }: Profile): Pick<Kind, 'name' 
   if (label !== undefined && label !== '') return { name: label, plural: `${label} agents` };
   const abilities = capabilities.length > 0 ? capabilities : handles.filter((type) => type !== '*');
   if (abilities.length === 0) return { name: 'agents', plural: 'agents' };
-  const name = clipped(abilities.join(', '));
+  const name = truncated(abilities.join(', '), NAME_LENGTH_MAX);
   return { name, plural: `agents for ${name}` };
-}
-
-function clipped(text: string): string {
-  return text.length <= NAME_LENGTH_MAX ? text : `${text.slice(0, NAME_LENGTH_MAX - 1)}…`;
 }
