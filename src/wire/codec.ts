@@ -53,6 +53,18 @@ export function encode(value: unknown, format: Format): Uint8Array {
   return packr.pack(format === 'msgpack' ? value : withLists(withIdRuns(value), forMessage));
 }
 
+export interface Encoded {
+  readonly data: Uint8Array;
+  readonly format: Format;
+}
+
+/** As `encode`, but JSON takes the place of MessagePack above `bytesMax`: fractions are shorter in it. It may still be too long. */
+export function encodeWithin(value: unknown, format: Format, bytesMax: number): Encoded {
+  const data = encode(value, format);
+  if (data.length <= bytesMax || format === 'json') return { data, format };
+  return { data: encode(value, 'json'), format: 'json' };
+}
+
 /** Plain data. Throws `INVALID` when the bytes are neither, or hold what `plain` refuses. */
 export function decode(data: Uint8Array, headers: Headers = {}, depthMax = DEPTH_MAX): unknown {
   return decodePlain(data, headers, { depthMax, isDecoded: true });

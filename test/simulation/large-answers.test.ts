@@ -1,8 +1,10 @@
 /** What the leader has taken, it must be able to pass on. NATS drops a message that is too long, and whoever asked waits in vain. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { proposalText } from '../../src/cli/proposal-text.ts';
 import { fittingProposal } from '../../src/runtime/leader/fitting.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
+import { contentTypes, decode, encode } from '../../src/wire/codec.ts';
+import { subjectsOf } from '../../src/wire/subjects.ts';
 import { foreignAgent } from './support/foreign-agent.ts';
 
 const many = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
@@ -95,4 +97,57 @@ test('a task and a request for a vote that do not fit together reach an agent on
   agent.isSilent = false;
   await simulation.pass(2_000);
   expect([agent.running.length, agent.proposals.length]).toEqual([1, 1]);
+});
+
+test('a task that is too long as MessagePack reaches its agent as JSON', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const settings = { payloadBytesMax: 524_288, entryBytesMax: 524_288 };
+  const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {}, settings });
+  const agent = foreignAgent(simulation.world, 'bob', { encoding: 'msgpack' });
+  const { id } = await fleet.submit({ type: 'work', payload: halves(125_000) });
+  await simulation.pass(2_000);
+  expect(agent.running).toEqual([{ id, attempt: 1 }]);
+});
+
+describe.each([
+  ['short forms of long numbers', `[${many(50_000, () => '1e20').join()}]`],
+  ['a shorter one of control characters', '\u0001'.repeat(100_000)],
+  ['a shorter one of numbers', `[${many(25_000, () => '1E20').join()}]`],
+  ['no JSON', '\u0001'.repeat(200_000)],
+])('a text in columns that grows when it is read: %s', (_, text) => {
+  test('as a payload it is refused, and the next task arrives', async () => {
+    const simulation = simulateFleet({ seed: 1 });
+    const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {} });
+    const agent = foreignAgent(simulation.world, 'bob', { slots: 2 });
+    const request = {
+      subject: subjectsOf('default').api('submit'),
+      data: encode({ type: 'work', payload: text }, 'columns'),
+      headers: { 'Content-Type': contentTypes.columns },
+      timeoutMs: 1_000,
+    };
+    let answer: unknown;
+    const { bus } = simulation.world.host('client').ports('default');
+    await simulation.pass(1_000);
+    bus.request(request, (outcome) => {
+      if (outcome.kind === 'reply') answer = decode(outcome.data);
+    });
+    await simulation.pass(1_000);
+    const { id } = await fleet.submit({ type: 'work' });
+    await simulation.pass(1_000);
+    expect(agent.running).toEqual([{ id, attempt: 1 }]);
+    expect(JSON.stringify(answer)).toContain('TOO_LARGE');
+  });
+
+  test('as a result it is not stored, and tasks can still be listed', async () => {
+    const simulation = simulateFleet({ seed: 1 });
+    const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {} });
+    const agent = foreignAgent(simulation.world, 'bob', {});
+    const { id } = await fleet.submit({ type: 'work' });
+    await simulation.pass(1_000);
+    agent.report([{ kind: 'completed', id, attempt: 1, result: text }]);
+    await simulation.pass(1_000);
+    agent.report([{ kind: 'completed', id, attempt: 1, result: '7' }]);
+    await simulation.pass(1_000);
+    expect((await fleet.tasks()).tasks).toMatchObject([{ id, result: 7 }]);
+  });
 });

@@ -12,7 +12,7 @@ import { ReportReplySchema, type ReportReply } from '../../wire/answers.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import type { ReportMessage } from '../../wire/messages.ts';
-import { storedBytes, storedFrom } from '../../wire/packed.ts';
+import { storedBytes } from '../../wire/packed.ts';
 import { answered, type Answered } from '../messaging/answered.ts';
 import type { Attempts } from './attempts.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
@@ -187,7 +187,7 @@ function fitting(reports: readonly Report[]): number {
   let count = 0;
   for (const report of reports) {
     bytes += REPORT_BYTES;
-    if (report.kind === 'completed') bytes += storedBytes(storedFrom(report.result, 'columns'));
+    if (report.kind === 'completed') bytes += storedBytes(report.result as string);
     if (report.kind === 'failed') bytes += encode(report.error, 'msgpack').length;
     if (count > 0 && bytes > BATCH_BYTES_MAX) break;
     count += 1;

@@ -16,11 +16,12 @@ import {
   type FleetState,
   type Member,
 } from '../../domain/state.ts';
-import { contentTypes, encode, type Format } from '../../wire/codec.ts';
+import { contentTypes, encode, encodeWithin, type Encoded, type Format } from '../../wire/codec.ts';
 import type { Assignment, InboxMessage, VoteRequest, WorkMessage } from '../../wire/messages.ts';
 import { saidIn } from '../../wire/packed.ts';
 import type { Liveness } from './liveness.ts';
 import { askInbox, RESEND_MS, type InboxCaller, type InboxOutcome } from '../messaging/inbox-call.ts';
+import { HEADER_BYTES } from '../messaging/respond.ts';
 
 export interface DispatchOptions extends InboxCaller {
   readonly settings: Settings;
@@ -42,10 +43,8 @@ interface Outbox {
   isBusy: boolean;
 }
 
-interface Composed {
+interface Composed extends Encoded {
   readonly message: WorkMessage;
-  readonly data: Uint8Array;
-  readonly format: Format;
 }
 
 /** Items in one message. */
@@ -245,13 +244,15 @@ export class Dispatch {
 
   /** As much of the box as one message can carry. */
   #composeFitting(id: AgentId, box: Outbox): Composed | null {
+    const { bus, settings } = this.#options;
     const format = this.#formatOf(id);
     for (let itemsMax = ITEMS_MAX; ; itemsMax = Math.ceil(itemsMax / 4)) {
       const message = this.#compose(id, box, itemsMax);
       if (message === null) return null;
+      if (itemsMax === 1)
+        return { message, ...encodeWithin(message, format, bus.payloadBytesMax - HEADER_BYTES) };
       const data = encode(message, format);
-      if (data.length <= this.#options.settings.entryBytesMax || itemsMax === 1)
-        return { message, data, format };
+      if (data.length <= settings.entryBytesMax) return { message, data, format };
     }
   }
 

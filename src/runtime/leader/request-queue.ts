@@ -6,15 +6,9 @@
 import type { DecisionContext, Verdict } from '../../domain/decision.ts';
 import { problem, type Problem } from '../../domain/errors.ts';
 import type { Incoming } from '../../ports.ts';
+import type { Encoded } from '../../wire/codec.ts';
 import { EVENT_BYTES, type Committer } from './committer.ts';
-import {
-  answerTo,
-  HEADER_BYTES,
-  refuse,
-  send,
-  type EncodedAnswer,
-  type Voice,
-} from '../messaging/respond.ts';
+import { answerTo, HEADER_BYTES, refuse, send, type Voice } from '../messaging/respond.ts';
 import type { Surroundings } from '../messaging/surroundings.ts';
 
 export interface Request<T> {
@@ -172,7 +166,7 @@ export class RequestQueue {
     return this.#waiting >= WAITING_MAX || this.#waitingBytes >= WAITING_BYTES_MAX;
   }
 
-  #send(message: Incoming, encoded: EncodedAnswer): void {
+  #send(message: Incoming, encoded: Encoded): void {
     const { length } = encoded.data;
     if (length <= this.answerBytesMax) send(message, encoded, this.#leader.voice);
     else

@@ -6,7 +6,7 @@
 import { errorKinds, problem, type Problem } from '../../domain/errors.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Headers, Incoming } from '../../ports.ts';
-import { contentTypes, encode, formatOf, type Format } from '../../wire/codec.ts';
+import { contentTypes, encode, encodeWithin, formatOf, type Encoded, type Format } from '../../wire/codec.ts';
 import { answerHeaders } from '../../wire/messages.ts';
 import type { Surroundings } from './surroundings.ts';
 
@@ -19,24 +19,16 @@ export interface Voice {
   readonly sequence: number;
 }
 
-export interface EncodedAnswer {
-  readonly data: Uint8Array;
-  readonly format: Format;
-}
-
 export function answer(message: Incoming, value: unknown, voice: Voice): void {
   send(message, answerTo(message, value), voice);
 }
 
-/** Encodes an answer, which may be sent later. JSON takes the place of MessagePack above `bytesMax`: fractions are shorter in it. */
-export function answerTo(message: Incoming, value: unknown, bytesMax = Infinity): EncodedAnswer {
-  const format = answerFormat(message);
-  const data = encode(value, format);
-  if (data.length <= bytesMax || format === 'json') return { data, format };
-  return { data: encode(value, 'json'), format: 'json' };
+/** Encodes an answer, which may be sent later. */
+export function answerTo(message: Incoming, value: unknown, bytesMax = Infinity): Encoded {
+  return encodeWithin(value, answerFormat(message), bytesMax);
 }
 
-export function send(message: Incoming, { data, format }: EncodedAnswer, voice: Voice): void {
+export function send(message: Incoming, { data, format }: Encoded, voice: Voice): void {
   message.respond(data, { 'Content-Type': contentTypes[format], ...said(voice) });
 }
 
