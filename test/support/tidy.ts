@@ -13,13 +13,14 @@ export type Rule = (files: Files) => string[];
 
 const anything = ['actors/', 'src/', 'node:', 'npm:'];
 const belowAdapters = ['src/steps.ts', 'src/snapshots/'];
-const belowSdk = ['src/domain/', 'actors/', 'src/ports.ts', 'src/wire/', 'src/runtime/'];
+const belowSdk = ['src/domain/', 'actors/', 'src/ports.ts', 'src/compat/', 'src/wire/', 'src/runtime/'];
 
 const belowRuntime = [
   'src/domain/',
   'actors/',
   'src/ports.ts',
   'src/steps.ts',
+  'src/compat/',
   'src/wire/',
   'npm:xstate',
   'type:pino',
@@ -46,10 +47,13 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/ports.ts': ['src/domain/', 'actors/'],
   'src/steps.ts': ['src/ports.ts'],
   'src/snapshots/': ['src/ports.ts', 'src/steps.ts', 'node:crypto'],
+  // Beside the wire, not below it: a bridge may use the codec, and the codec may call a bridge.
+  'src/compat/': ['src/domain/', 'actors/', 'src/ports.ts', 'src/wire/', 'node:crypto'],
   'src/wire/': [
     'src/domain/',
     'actors/',
     'src/ports.ts',
+    'src/compat/',
     'npm:typebox',
     'npm:msgpackr',
     'npm:lossless-json',
