@@ -21,12 +21,13 @@ SEED ?=#       the one that `replay` shows, and `chaos` does again
 REQUESTS ?= 10000# how many requests `fuzz` sends
 MESSAGES ?= 20000# how many messages `fuzz-wire` sends
 MINUTES ?= 5#     how long `chaos` breaks things
+ONLY ?=#       words that select `mutants`; numbers that select from `fault-table`
 TAG ?=#        the version that `release-notes` is about
 IMAGE ?=#      where `release-image` pushes to
 DIR ?=#        the tree that `demo` hunts through (default: node_modules); where `up` keeps its data
 VITEST_FLAGS ?=# passed to every vitest run
 
-.PHONY: help setup build check fix format lint types package api test test-long test-all test-unit test-integration e2e fuzz schemathesis fuzz-wire simulate crowds comebacks replay pictures scenarios-update chaos mutants behaviours release-notes release-image fault-table model demo up bench bench-short bench-million bench-console graph clean
+.PHONY: help setup build check fix format lint types package api test test-long test-all test-unit test-integration e2e fuzz schemathesis fuzz-wire simulate crowds comebacks replay pictures scenarios-update chaos mutants mutants-check release-notes release-image fault-table model demo up bench bench-short bench-million bench-console graph clean
 
 help:
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -132,9 +133,11 @@ scenarios-update: setup ## write into test/scenarios/*.txt what comes of each sc
 chaos: build ## real agents on three real servers, with faults of every kind for MINUTES
 	CHAOS_MINUTES=$(MINUTES) $(vitest) test/chaos/chaos.test.ts
 
-mutants: setup ## break each guarded rule on purpose and see that a test notices
-	$(bin)/tsx infra/scripts/mutants.ts
-	@$(bin)/oxfmt docs/internals/proof/mutants.md
+mutants: build ## break each guarded rule on purpose and see that a test fails (ONLY='words' selects by rule, description or file)
+	$(bin)/tsx infra/scripts/mutants.ts $(ONLY)
+
+mutants-check: setup ## check that every mutant still fits its file and its tests, without running them (seconds)
+	$(bin)/tsx infra/scripts/mutants.ts --check $(ONLY)
 
 release-notes: setup ## print what the changelog says of the version that TAG marks (TAG=v0.2.0); a tag without notes fails
 	@$(bin)/tsx infra/scripts/release-notes.ts '$(TAG)'
@@ -142,16 +145,11 @@ release-notes: setup ## print what the changelog says of the version that TAG ma
 release-image: release-notes ## build the container image of the version that TAG marks, and push it as IMAGE:TAG (needs Docker)
 	docker buildx build -f infra/Dockerfile --push -t '$(or $(IMAGE),$(error say where it goes: IMAGE=registry/name)):$(TAG)' .
 
-fault-table: build ## run the tests of each fault in docs/internals/proof/fault-table.md and say which are held (minutes; power cuts and full disks need root)
-	$(bin)/tsx infra/scripts/fault-table.ts
-	@$(bin)/oxfmt docs/internals/proof/fault-table.md
+fault-table: build ## run the tests of each fault in test/chaos/faults and print the results (minutes; power cuts and full disks need root)
+	$(bin)/tsx infra/scripts/fault-table.ts $(ONLY)
 
 model: ## check the model of the ledger with Spin: every order of events in small fleets
 	infra/scripts/model.sh
-
-behaviours: build ## take out the line that each behaviour hangs on and see its tests fail (a quarter of an hour)
-	$(bin)/tsx infra/scripts/behaviours.ts
-	@$(bin)/oxfmt docs/internals/proof/behaviours.md
 
 demo: build ## five processes hunt threats in a directory tree, lose their leader, and lose no work (DIR=folder)
 	node dist/examples/threat-hunt/main.js $(if $(DIR),--dir '$(DIR)')

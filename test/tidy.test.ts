@@ -143,9 +143,6 @@ describe('each rule notices a planted violation', () => {
       },
       'src/wire/views.ts: imports npm:typebox',
     ],
-    ['comments begin plainly', { 'src/a.ts': '\n/** Of a name. */' }, 'src/a.ts:2: begins with "Of"'],
-    ['comments begin plainly', { 'test/a.ts': 'f(); // Of a test.' }, 'test/a.ts:1: begins with "Of"'],
-    ['comments begin plainly', { 'src/a.ts': '/**\n * Of a name.\n */' }, 'src/a.ts:2: begins with "Of"'],
     [
       'an exported type has one meaning',
       { 'src/a.ts': 'export type A = 1;', 'src/b.ts': 'export class A {}' },

@@ -1,15 +1,13 @@
 /**
  * Runs exactly the tests that test/chaos/table.ts names, the long ones too, and says of each fault whether it is held.
- * `make fault-table` runs all and writes docs/internals/proof/fault-table.md; with numbers (`tsx infra/scripts/fault-table.ts 3 9`) only
- * those faults.
+ * `make fault-table` runs all faults; `make fault-table ONLY='3 9'` runs those with these numbers.
  */
 import { execa } from 'execa';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Test } from '../../test/behaviours/row.ts';
-import type { Fault, Part } from '../../test/chaos/faults/fault.ts';
-import { faults, pageOf, type Verdict } from '../../test/chaos/table.ts';
+import type { Fault, Part, Test } from '../../test/chaos/faults/fault.ts';
+import { faults, type Verdict } from '../../test/chaos/table.ts';
 import { patternOf, root } from './mutation.ts';
 
 interface Result {
@@ -25,14 +23,7 @@ const verdicts = wanted.map(tell);
 console.log(
   `${verdicts.filter((verdict) => verdict === 'held').length} of ${verdicts.length} faults are held`,
 );
-if (numbers.length === 0) await writePage();
 process.exitCode = verdicts.includes('FAILED') ? 1 : 0;
-
-async function writePage(): Promise<void> {
-  const page = join(root, 'docs', 'internals', 'proof', 'fault-table.md');
-  writeFileSync(page, pageOf(faults, judge));
-  await execa(join(root, 'node_modules', '.bin', 'oxfmt'), [page]);
-}
 
 /** Each file once, with what it says itself on the terminal. */
 async function run(tests: readonly Test[]): Promise<readonly Result[]> {

@@ -1,17 +1,21 @@
 /**
- * Makes each mutant of test/mutants/ in a copy of the repository and runs its tests there: they have to fail.
- * A mutant that survives, or no longer fits its file, fails the run. `make mutants` runs all and writes
- * docs/internals/proof/mutants.md; with words (`tsx infra/scripts/mutants.ts 3.4 foreign`) only those that hold all of them.
+ * Applies each mutant of test/mutants/ to a copy of the repository and runs its tests there, which must fail. Exits with 1
+ * if a mutant survives or no longer fits its file.
+ *
+ * Words select the mutants whose rule, description or file contains all of them. `--check` runs no tests: it only
+ * verifies that each mutant still fits its file and names existing tests.
  */
-import { writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { mutants, pageOf } from '../../test/mutants/all.ts';
+import { parseArgs } from 'node:util';
+import { mutants } from '../../test/mutants/all.ts';
 import type { Mutant, Tests } from '../../test/mutants/mutant.ts';
+import { reliability, sentences } from '../../test/mutants/rules.ts';
+import { namesIn } from '../../test/support/test-names.ts';
 import { Copy, root, type Outcome } from './mutation.ts';
 
 /** Copies in which tests run at the same time. */
 const COPIES = 2;
-const words = process.argv.slice(2);
 
 interface Fate {
   readonly kind: 'noticed' | 'SURVIVED' | 'DOES NOT FIT' | 'DOES NOT RUN';
@@ -19,17 +23,49 @@ interface Fate {
   readonly by: string;
 }
 
-const copies = Array.from({ length: COPIES }, () => new Copy());
+const { values, positionals: words } = parseArgs({
+  options: { check: { type: 'boolean', default: false } },
+  allowPositionals: true,
+});
+const copies: Copy[] = [];
 try {
-  process.exitCode = await runAll();
+  process.exitCode = await main();
 } finally {
   for (const copy of copies) copy.close();
 }
 
-async function runAll(): Promise<number> {
-  const wanted = mutants.filter((each) =>
-    words.every((word) => `${each.rule} ${each.breaks}`.includes(word)),
+async function main(): Promise<number> {
+  const wanted = mutants.filter(({ rule, breaks, file }) =>
+    words.every((word) => `${rule} ${breaks} ${file}`.includes(word)),
   );
+  if (wanted.length === 0) {
+    console.log(`No mutant's rule, description or file contains all of: ${words.join(', ')}`);
+    return 1;
+  }
+  const fitting = wanted.filter((mutant) => {
+    const problems = problemsOf(mutant);
+    for (const problem of problems) console.log(`DOES NOT FIT ${mutant.rule}: ${mutant.breaks} → ${problem}`);
+    return problems.length === 0;
+  });
+  console.log(`${fitting.length} of ${wanted.length} mutants fit their files and tests`);
+  if (fitting.length < wanted.length) return 1;
+  return values.check ? 0 : runAll(wanted);
+}
+
+function problemsOf({ file, find, replace, tests }: Mutant): string[] {
+  const missing = [file, ...tests.files].filter((path) => !existsSync(join(root, path)));
+  if (missing.length > 0) return missing.map((path) => `${path} does not exist`);
+  const matches = readFileSync(join(root, file), 'utf8').split(find).length - 1;
+  const titles = tests.files.flatMap(namesIn);
+  return [
+    ...(matches === 1 ? [] : [`${file} contains ${JSON.stringify(find)} ${matches} times, expected once`]),
+    ...(replace === find ? ['it changes nothing'] : []),
+    ...tests.names.filter((name) => !titles.includes(name)).map((name) => `no test is named "${name}"`),
+  ];
+}
+
+async function runAll(wanted: readonly Mutant[]): Promise<number> {
+  while (copies.length < COPIES) copies.push(new Copy());
   // A test that fails anyway notices nothing.
   const unchanged = await inCopies(groupsOf(wanted), (copy, { files, names }) =>
     copy.test({ files, names, isFirstFailureEnough: true }),
@@ -41,17 +77,16 @@ async function runAll(): Promise<number> {
   const fates = await inCopies(wanted, async (copy, mutant) => {
     const fate = await run(copy, mutant);
     console.log(`${fate.kind.padEnd(12)} ${mutant.rule.padEnd(14)} ${mutant.breaks} → ${fate.by}`);
+    if (fate.kind === 'SURVIVED') for (const rule of rulesOf(mutant)) console.log(`  unguarded: ${rule}`);
     return fate;
   });
   const noticed = fates.filter(({ kind }) => kind === 'noticed').length;
   console.log(`${noticed} of ${wanted.length} mutants noticed`);
-  if (noticed < wanted.length) return 1;
-  if (words.length === 0)
-    writeFileSync(
-      join(root, 'docs', 'internals', 'proof', 'mutants.md'),
-      pageOf(fates.map(({ by }) => cell(by))),
-    );
-  return 0;
+  return noticed < wanted.length ? 1 : 0;
+}
+
+function rulesOf({ rule, breaksAlso = [] }: Mutant): string[] {
+  return [sentences[rule] ?? [], ...breaksAlso.map((number) => reliability[number - 1] ?? [])].flat();
 }
 
 /** Those without names run whole files; all that have names run at once, each by its name. */
@@ -92,9 +127,4 @@ function fateOf({ isGreen, failed, trouble, hasTimedOut }: Outcome): Fate {
   const [first] = failed;
   if (first !== undefined) return { kind: 'noticed', by: first };
   return { kind: hasTimedOut ? 'noticed' : 'DOES NOT RUN', by: trouble ?? 'the test run itself' };
-}
-
-/** In a table. */
-function cell(text: string): string {
-  return text.replaceAll('|', '\\|');
 }

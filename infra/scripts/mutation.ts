@@ -1,6 +1,6 @@
 /**
- * A copy of the repository in which single lines are changed and tests are run: what `mutants.ts` and
- * `behaviours.ts` share. What is in `dist` is built anew for the tests whose processes run it.
+ * A copy of the repository in which mutants are applied and tests are run. `dist` is rebuilt for the tests whose
+ * processes run it.
  */
 import {
   cpSync,

@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { laidOut, root, tableRows, textOf as documentAt } from '../support/docs.ts';
+import { laidOut, root } from '../support/docs.ts';
 import { binary } from '../support/nats-server.ts';
 import { launch } from './launch.ts';
 import { isLeaderInTime, isMostlyAtWork, pageOf, problemsOf, textOf, type Report } from './report.ts';
@@ -33,6 +33,5 @@ test(
 );
 
 async function writePage(report: Report): Promise<void> {
-  const page = pageOf(report, tableRows(documentAt('docs/internals/proof/fault-table.md')));
-  writeFileSync(join(root, 'docs/internals/proof/chaos.md'), await laidOut(page));
+  writeFileSync(join(root, 'docs/internals/proof/chaos.md'), await laidOut(pageOf(report)));
 }

@@ -2,6 +2,7 @@
  * What the broker keeps each role from, with the permissions of infra/nats/permissions: every subject of another, the
  * private root, and JetStream. The broker's own word is asked for: a refusal for each attempt.
  */
+import { randomUUID } from 'node:crypto';
 import { execa } from 'execa';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -193,17 +194,25 @@ const mute: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
+/**
+ * The server's refusals, once it has logged all that `nc` has sent. It logs a connection's refusals in order, so a final
+ * forbidden publish marks the end, and a missing refusal fails at once instead of after a timeout.
+ */
+async function refusalsAfter(nc: NatsConnection, user: string): Promise<readonly string[]> {
+  const marker = `marker.${randomUUID()}`;
+  nc.publish(marker);
+  await vi.waitFor(() => expect(server.refused()).toContain(`${user}: Publish ${marker}`), PATIENCE_MS);
+  return server.refused();
+}
+
 test.each(Object.keys(mute))(
   '%s may not publish as anybody else, nor touch what is not its own',
   async (user) => {
     const nc = await connectAs(user);
     for (const subject of mute[user] ?? []) nc.publish(subject, '{}', { reply: 'forged.reply' });
-    await nc.flush();
+    const refused = new Set(await refusalsAfter(nc, user));
     const expected = (mute[user] ?? []).map((subject) => `${user}: Publish ${subject}`);
-    await vi.waitFor(() => {
-      const refused = new Set(server.refused());
-      expect(expected.filter((each) => !refused.has(each))).toEqual([]);
-    }, PATIENCE_MS);
+    expect(expected.filter((each) => !refused.has(each))).toEqual([]);
   },
 );
 
@@ -249,13 +258,10 @@ test.each(Object.keys(deaf))(
         nc.subscribe(subject, { ...options, callback: () => undefined });
       }
     }
-    await nc.flush();
+    const refused = await refusalsAfter(nc, user);
     const expected = (deaf[user] ?? []).map((subject) => `${user}: Subscription ${subject}`);
-    await vi.waitFor(() => {
-      const refused = server.refused();
-      const times = (text: string): number => refused.filter((each) => each === text).length;
-      expect(expected.filter((each) => times(each) < 2)).toEqual([]);
-    }, PATIENCE_MS);
+    const times = (text: string): number => refused.filter((each) => each === text).length;
+    expect(expected.filter((each) => times(each) < 2)).toEqual([]);
   },
 );
 

@@ -1,8 +1,6 @@
-/**
- * The rules of reliability that the design rests on, and those of its sections 3, 4 and 6 that have no number, each short;
- * and those that no mutant can break here, with why.
- */
+/** The rules that mutants break. `make mutants` prints them beside a mutant that no test detects. */
 
+/** Numbered from 1, as in a mutant's `breaksAlso`. */
 export const reliability: readonly string[] = [
   'The ledger decides who leads; lease, votes and health scores only decide when to try.',
   'A term begins with a term-start entry, written by compare-and-set on the last applied sequence.',
@@ -26,16 +24,7 @@ export const reliability: readonly string[] = [
   'Every rule above has a mutant that breaks it, and a test that catches the mutant.',
 ];
 
-/** By number. */
-export const excused: Readonly<Record<number, string>> = {
-  13: 'One append is in flight (3.3), so nothing is pipelined, and a batch is one entry: there are no chained expectations to get wrong.',
-  20: 'This page: a test holds the tables to these rules, and `make mutants` fails where a mutant is not noticed.',
-};
-
-/**
- * What the sentences of DESIGN §3 (the ledger) without a number, §4 (who speaks on what) and §6 (who is there) ask, by what
- * mutants call them.
- */
+/** By a mutant's `rule`. */
 export const sentences: Readonly<Record<string, string>> = {
   '3, the stream': 'The stream is made as the ledger needs it, and verified; a mismatch names the field.',
   '3, answers':
@@ -87,6 +76,3 @@ export const sentences: Readonly<Record<string, string>> = {
   '6, reports': 'Finished work whose report was not answered is reported again; old leaders stop nothing.',
   '6, settings': 'Values are configurable, and their relations checked.',
 };
-
-/** Why a sentence has no mutant, under the name that it has in `sentences`. */
-export const excusedSentences: Readonly<Record<string, string>> = {};

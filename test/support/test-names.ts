@@ -1,4 +1,4 @@
-/** Names of tests, read from their sources: for the tables that name tests. */
+/** Names of tests, read from their sources: for `make mutants-check`. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
@@ -31,7 +31,7 @@ function inFolder(folder: string, end: string): string[] {
 }
 
 /** What is given to `test` or `it`, and the keys of tables whose values are called `play(…)`. */
-export function namesOf(source: string, name: string): string[] {
+function namesOf(source: string, name: string): string[] {
   const names: string[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isCallExpression(node) && /^(test|it)\b/.test(node.expression.getText(file))) {

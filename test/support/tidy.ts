@@ -280,19 +280,6 @@ export const rules = {
       );
   },
 
-  'comments begin plainly': (files) =>
-    [...files].flatMap(([path, text]) =>
-      [...text.matchAll(commentOrString)].flatMap(({ 0: comment, index }) =>
-        comment.startsWith('/')
-          ? [...comment.matchAll(/(?:\*|\/\/|\.) Of /g)].map(
-              (match) =>
-                `${path}:${lineCount(text.slice(0, index + match.index))}: begins with "Of". Name the thing: ` +
-                '"Longest name", not "Of a name".',
-            )
-          : [],
-      ),
-    ),
-
   'no test is switched off': (files) =>
     matches(files, isTest, /\b(?:describe|it|test)\.(?:only|skip|todo)\b|\b[xf](?:it|describe)\(/g).map(
       ({ path, line, found }) => `${path}:${line}: ${found} leaves tests out. Run it, or delete it.`,

@@ -30,8 +30,10 @@ function deadIn(path: string, text: string): string[] {
   const links = [...text.matchAll(/\]\(([^)\s]+)[^)]*\)|(?:src|srcset)="([^"]+)"/g)].map(
     ([, link, picture]) => link ?? picture ?? '',
   );
+  // The changelog describes earlier releases, whose files may have moved since.
+  const current = path === 'CHANGELOG.md' ? '' : text;
   const paths = [
-    ...text.matchAll(/`((?:src|actors|test|infra|docs|examples|bench)\/[A-Za-z0-9_./*-]*)`/g),
+    ...current.matchAll(/`((?:src|actors|test|infra|docs|examples|bench)\/[A-Za-z0-9_./*-]*)`/g),
   ].map(([, each]) => each ?? '');
   return [
     ...links.filter((link) => !/^[a-z]+:/.test(link) && !isThere(path, text, link)),

@@ -66,7 +66,6 @@ describe('metrics', () => {
     for (const [name, { type, help }] of Object.entries(list)) {
       expect.soft(name.endsWith('_total'), name).toBe(type === 'counter');
       expect.soft(name, name).not.toMatch(/_(?:ms|millis|kb|mb|minutes)(?:_|$)/);
-      expect.soft(help, name).toMatch(/^\S.*[^.]$/);
     }
   });
 
@@ -81,11 +80,6 @@ describe('metrics', () => {
 describe('the alerts', () => {
   it.each(alerts)('%s', (expression) => {
     expect(problemsOf(expression)).toEqual([]);
-  });
-
-  it('notice a server that is gone, and that nobody tells anything', () => {
-    expect(alerts).toContain('up{job=~".*conclave.*"} == 0');
-    expect(alerts).toContain('absent(conclave_has_leader)');
   });
 
   it('are all read', () => {

@@ -1,5 +1,10 @@
 /** What one row of the table of faults says, and where most of its tests are. */
-import { of, type Test } from '../../behaviours/row.ts';
+
+export interface Test {
+  readonly file: string;
+  /** The test's title, without the titles of its `describe` blocks. */
+  readonly name: string;
+}
 
 export type Part =
   | { readonly when: string; readonly tests: readonly Test[] }
@@ -12,6 +17,12 @@ export interface Fault {
   readonly parts: readonly Part[];
 }
 
+export const of = (file: string, ...names: readonly string[]): readonly Test[] =>
+  names.map((name) => ({ file, name }));
+export const simulated = (...names: readonly string[]): readonly Test[] =>
+  of('test/simulation/fleet.test.ts', ...names);
+export const real = (...names: readonly string[]): readonly Test[] =>
+  of('test/integration/fleet.test.ts', ...names);
 export const scenario = (file: string, ...names: readonly string[]): readonly Test[] =>
   of(`test/chaos/scenarios/${file}.test.ts`, ...names);
 export const faulty = (...names: readonly string[]): readonly Test[] =>

@@ -1,6 +1,5 @@
 /** What befalls the agent that leads, and those who would: deaths, cuts, clocks, answers that are lost. */
-import { of, simulated } from '../../behaviours/row.ts';
-import { adapter, faulty, scenario, type Fault } from './fault.ts';
+import { adapter, faulty, scenario, of, simulated, type Fault } from './fault.ts';
 
 export const leaders: readonly Fault[] = [
   {

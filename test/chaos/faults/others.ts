@@ -1,6 +1,5 @@
 /** What befalls everybody else: followers, agents at work, and those who mean harm. */
-import { of } from '../../behaviours/row.ts';
-import { adapter, faulty, permissions, scenario, snapshots, type Fault } from './fault.ts';
+import { adapter, faulty, permissions, scenario, snapshots, of, type Fault } from './fault.ts';
 
 export const others: readonly Fault[] = [
   {

@@ -1,6 +1,5 @@
 /** What befalls the servers and their disks. */
-import { of, real } from '../../behaviours/row.ts';
-import { adapter, faulty, scenario, snapshots, type Fault } from './fault.ts';
+import { adapter, faulty, scenario, snapshots, of, real, type Fault } from './fault.ts';
 
 export const servers: readonly Fault[] = [
   {

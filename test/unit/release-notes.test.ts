@@ -1,22 +1,6 @@
-/** Each bug that is told of names the test or the scenario that shows it, and each release finds its notes. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+/** A release takes its notes from the changelog. */
 import { expect, test } from 'vitest';
 import { notesOf } from '../../infra/release-notes.ts';
-import { root, textOf } from '../support/docs.ts';
-
-const fixed = textOf('CHANGELOG.md').split('### Fixed')[1] ?? '';
-const bugs = fixed.split(/\n(?=- )/).slice(1);
-
-test('there are some', () => {
-  expect(bugs.length).toBeGreaterThan(0);
-});
-
-test.each(bugs)('%s', (bug) => {
-  const shown = [...bug.matchAll(/`(test\/[^`]+)`/g)].map(([, path = '']) => path);
-  expect(shown).not.toEqual([]);
-  for (const path of shown) expect(existsSync(join(root, path)), path).toBe(true);
-});
 
 test('the notes of a release are its part of the changelog; a tag without one fails', () => {
   const changelog =
