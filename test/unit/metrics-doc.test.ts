@@ -63,7 +63,7 @@ describe('metrics', () => {
   });
 
   it('are named as Prometheus asks: counters end in _total, times and sizes in their unit', () => {
-    for (const [name, { type, help }] of Object.entries(list)) {
+    for (const [name, { type }] of Object.entries(list)) {
       expect.soft(name.endsWith('_total'), name).toBe(type === 'counter');
       expect.soft(name, name).not.toMatch(/_(?:ms|millis|kb|mb|minutes)(?:_|$)/);
     }
