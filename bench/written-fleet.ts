@@ -148,6 +148,7 @@ export class WrittenFleet {
       isStandby: false,
       ledgerAt: Date.now(),
       term: 1,
+      format: 3,
       running: [],
       reportsPending: 0,
       ...of,

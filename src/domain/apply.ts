@@ -2,13 +2,15 @@
  * The only code that changes fleet state. Total over every event of the ledger; deterministic: no clock, no
  * chance, no settings. Status changes go along the charts (I3); an event that fits no edge is a broken invariant.
  */
-import { assert, assertNever } from './assert.ts';
+import { assert } from './assert.ts';
 import { dropProposal, dropTask } from './apply-drops.ts';
 import { applyMember } from './apply-member.ts';
 import { applyProposal } from './apply-proposal.ts';
 import { applyTask } from './apply-task.ts';
 import { keyBytes } from './bytes.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent, RequestKey } from './events.ts';
+import { FORMAT_LATEST } from './format-numbers.ts';
+import { NewerFormat } from './format.ts';
 import { applyPause } from './pauses.ts';
 import { attemptKey, noteCompany, TERMS_MAX, type FleetState, type Remembered } from './state.ts';
 import type { Charts } from './transitions.ts';
@@ -66,6 +68,12 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
     case 'term.handedOver':
       state.handover = event.reason;
       break;
+    case 'format.raised':
+      if (event.format > FORMAT_LATEST)
+        throw new NewerFormat(`ledger entry ${state.sequence} (format ${event.format})`);
+      assert(event.format > state.format, `format ${event.format} after ${state.format}`);
+      state.format = event.format;
+      break;
     case 'member.joined':
     case 'member.updated':
     case 'member.draining':
@@ -122,8 +130,13 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       for (const id of event.ids) dropProposal(state, id);
       break;
     default:
-      assertNever(event);
+      throw unknownEvent(event, state.sequence);
   }
+}
+
+/** Takes `never`, so that an event without a case does not compile. */
+function unknownEvent(event: never, sequence: number): NewerFormat {
+  return new NewerFormat(`ledger entry ${sequence} (event ${(event as LedgerEvent).type})`);
 }
 
 function startTerm(state: FleetState, event: EventOf<'term.started'>, author: Author): void {

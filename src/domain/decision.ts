@@ -7,7 +7,7 @@ import type { Asked, LedgerEvent } from './events.ts';
 import { problem, type ErrorCode, type FieldProblem, type Problem } from './errors.ts';
 import type { AgentId, TaskId } from './ids.ts';
 import type { Settings } from './settings.ts';
-import type { FleetState } from './state.ts';
+import type { FleetState, Member } from './state.ts';
 
 export interface DecisionContext {
   readonly state: FleetState;
@@ -27,6 +27,8 @@ export interface DecisionContext {
   refusalOfNew?(): string | null;
   /** Whether this agent, which has the task, is known to have accepted it. Default: only what the ledger says is known. */
   isAccepted?(agent: AgentId, task: TaskId): boolean;
+  /** The highest ledger format in the member's last heartbeat, or null if none has arrived. Default: null. */
+  readonly announcedFormat?: (member: Member) => number | null;
   /** What comes next is a decision of its own: it may stand in another entry. `bytes`: more than its events say. */
   mayBreak?(bytes?: number): void;
 }

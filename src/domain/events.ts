@@ -163,6 +163,8 @@ interface EventFields {
   };
   /** `by`: who asked for an election. */
   'term.handedOver': { readonly reason: HandoverReason; readonly by?: string };
+  /** From here on the ledger is in this format. A release that does not know the event or the format stops. */
+  'format.raised': { readonly format: number };
   'member.joined': OfMember & {
     readonly incarnation: Incarnation;
     readonly profile: Profile;
@@ -244,6 +246,7 @@ export type EventOf<T extends EventType> = Extract<LedgerEvent, { readonly type:
 export const eventTable = {
   'term.started': { about: 'term', kind: 'leader.elected' },
   'term.handedOver': { about: 'term', kind: 'leader.lost' },
+  'format.raised': { about: 'format', kind: null },
   'member.joined': { about: 'member', kind: 'agent.joined' },
   'member.updated': { about: 'member', kind: 'agent.updated' },
   'member.draining': { about: 'member', kind: 'agent.draining', says: 'takes no new task' },
@@ -280,6 +283,14 @@ interface EventRow {
   readonly about: string;
   readonly kind: string | null;
   readonly says?: string;
+  /** The lowest ledger format in which the event may be written. Default: any. */
+  readonly format?: number;
+}
+
+/** Whether a fleet in this format may record the event. */
+export function isAllowedIn(format: number, { type }: LedgerEvent): boolean {
+  const row: EventRow = eventTable[type];
+  return (row.format ?? format) <= format;
 }
 
 /** The types of events whose row in the table is like this. */

@@ -23,6 +23,8 @@ export interface HealthFacts {
   /** Suspect, too: they beat and do not answer their inbox. */
   readonly deaf: readonly string[];
   readonly dead: readonly string[];
+  /** Electable agents that do not announce the fleet's ledger format. Default: none. */
+  readonly outdated?: readonly string[];
   /** 0–1, of the members present; null: nobody is. */
   readonly averageHealth: number | null;
   readonly unmet: readonly Unmet[];
@@ -112,14 +114,26 @@ function* graveReasons({ trouble, hasLeader, known, alive, averageHealth }: Heal
   if (averageHealth !== null && averageHealth < HEALTH_MIN) yield averageReason(averageHealth, HEALTH_MIN);
 }
 
-function* mildReasons({ suspects, deaf, dead, averageHealth, unmet }: HealthFacts): Iterable<string> {
+function* mildReasons({
+  suspects,
+  deaf,
+  dead,
+  outdated = [],
+  averageHealth,
+  unmet,
+}: HealthFacts): Iterable<string> {
   for (const id of dead) yield `${id} is dead`;
   for (const id of suspects) yield `${id} is suspect`;
   for (const id of deaf) yield `${id} is suspect: it beats, but does not answer its inbox`;
+  for (const id of outdated) yield outdatedReason(id);
   if (averageHealth !== null && averageHealth >= HEALTH_MIN && averageHealth < HEALTH_GOOD) {
     yield averageReason(averageHealth, HEALTH_GOOD);
   }
   for (const each of unmet) yield unmetReason(each);
+}
+
+export function outdatedReason(id: string): string {
+  return `${id} cannot be a standby in the fleet's ledger format: upgrade it, or remove its formatMax setting`;
 }
 
 /** Rounded down, so that what is below the bound does not look as if it were on it. */

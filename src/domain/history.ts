@@ -4,6 +4,7 @@
  */
 import { apply, beginEntry, leaderOf } from './apply.ts';
 import type { ElectionCause, Entry, EventOf, LedgerEvent } from './events.ts';
+import { NewerFormat } from './format.ts';
 import { violations } from './invariants.ts';
 import { outcomeNow } from './people.ts';
 import type { Restored } from './snapshot.ts';
@@ -50,6 +51,8 @@ export interface HistoryRecord {
   /** Null: the bytes are not an entry. */
   readonly entry: Entry | null;
   readonly hash: string;
+  /** Set if `entry` is null because a newer release wrote it. */
+  readonly newerFormat?: NewerFormat | null;
 }
 
 const PROBLEMS_MAX = 100;
@@ -65,6 +68,7 @@ export class HistoryChecker {
   #previous = '';
   #isLost = false;
   #begunAt = 0;
+  #newerFormat: NewerFormat | null = null;
 
   constructor(charts: Charts) {
     this.#charts = charts;
@@ -80,6 +84,11 @@ export class HistoryChecker {
     return this.#problems;
   }
 
+  /** Set if checking stopped at an entry of a newer release. */
+  get newerFormat(): NewerFormat | null {
+    return this.#newerFormat;
+  }
+
   /** Before the first entry: what came before it was purged, and is in this snapshot. */
   begin({ state, lastHash }: Restored): void {
     this.#state = state;
@@ -92,7 +101,8 @@ export class HistoryChecker {
     if (this.#isLost) return;
     const { entry, sequence } = record;
     if (entry === null) {
-      this.#lose(`entry ${sequence} is not of a known version`);
+      this.#newerFormat = record.newerFormat ?? null;
+      this.#lose(this.#newerFormat?.message ?? `entry ${sequence} is not of a known version`);
       return;
     }
     this.#check(entry, sequence);
@@ -101,7 +111,9 @@ export class HistoryChecker {
       beginEntry(this.#state, { sequence, term: entry.term, at: entry.at });
       for (const event of entry.events) this.#apply(event, entry, sequence);
     } catch (error) {
-      this.#lose(`entry ${sequence}: ${error instanceof Error ? error.message : String(error)}`);
+      if (error instanceof NewerFormat) this.#newerFormat = error;
+      const reason = error instanceof Error ? error.message : String(error);
+      this.#lose(this.#newerFormat?.message ?? `entry ${sequence}: ${reason}`);
     }
   }
 

@@ -87,6 +87,16 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'How far back you can look into the past. Old entries are deleted sooner if they take more than half of the byte limit. 0: as soon as possible.',
   },
+  formatMax: {
+    unit: 'format',
+    reason:
+      'The highest ledger format that this agent agrees to. Set 2 during an upgrade to keep the way back to 0.2.0 open. It cannot lower a format that was raised.',
+  },
+  formatDelayMs: {
+    unit: 'ms',
+    reason:
+      'How long every electable agent must have agreed to a higher ledger format before the leader raises it.',
+  },
   maxRetries: {
     unit: 'tries',
     reason: 'How often a failed task is tried again, unless the task says otherwise. May be 0.',

@@ -4,6 +4,7 @@
  */
 import { invalidFields, type FieldProblem } from './errors.ts';
 import { SUSPECT_AFTER_INTERVALS } from './failure-detector.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from './format-numbers.ts';
 import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN } from './pace.ts';
 import { DECIDED_BYTES_PARTS, slackOf } from './retention.ts';
 
@@ -44,6 +45,8 @@ const defaults = {
   snapshotLookMs: 5_000,
   ledgerKeptMs: 86_400_000,
   leaveGraceMs: 10_000,
+  formatMax: FORMAT_LATEST as number,
+  formatDelayMs: 60_000,
 };
 export const defaultSettings: Settings = defaults;
 
@@ -118,6 +121,11 @@ function relations(settings: Settings): FieldProblem[] {
       'keptBytesMax',
       settings.keptBytesMax >= DECIDED_BYTES_PARTS * settings.entryBytesMax,
       `must be at least ${DECIDED_BYTES_PARTS} times entryBytesMax: what has ended must not go at once`,
+    ],
+    [
+      'formatMax',
+      Number.isInteger(settings.formatMax) && settings.formatMax >= FORMAT_BASE,
+      `must be a whole number of at least ${FORMAT_BASE}`,
     ],
     ['quorum', settings.quorum <= 1, 'must not be above 1'],
     [

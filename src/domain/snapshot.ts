@@ -3,11 +3,14 @@
  * whoever goes on from here decides in that order. A snapshot shares nothing that changes with the state it was taken
  * from, nor a restored state with its snapshot.
  *
- * The version is that of the shape: any change of what the state holds is another one, and what is not known is refused.
+ * Each ledger format has one snapshot version, and a snapshot is written in the format of its state: in format 2 it must have
+ * exactly the shape that release 0.2.0 reads. An unknown version is refused.
  */
 import { measured, type Records } from './bytes.ts';
 import type { Candidate, ElectionCause, HandoverReason } from './events.ts';
 import { broken, Fields } from './fields.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from './format-numbers.ts';
+import { NewerFormat } from './format.ts';
 import { IdMap, IdSet } from './id-map.ts';
 import type { AgentId, ProposalId, TaskId } from './ids.ts';
 import { pauseIn, pauseRow } from './pauses.ts';
@@ -28,7 +31,8 @@ import {
 } from './snapshot-rows.ts';
 import { emptyState, isEnded, isGate, type Counts, type FleetState } from './state.ts';
 
-export const SNAPSHOT_VERSION = 6;
+/** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3. */
+const VERSION_OFFSET = 4;
 
 /** Plain data: lists, objects, numbers, texts, true, false and null, and what users gave. */
 export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
@@ -41,7 +45,7 @@ export interface Restored {
 /** Takes a state that stands between two entries. `lastHash`: of the bytes of its last entry. */
 export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash: string }) {
   return {
-    v: SNAPSHOT_VERSION,
+    v: state.format + VERSION_OFFSET,
     genesis: state.genesis,
     sequence: state.sequence,
     term: state.term,
@@ -71,21 +75,23 @@ export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash:
   };
 }
 
-/** Throws `LEDGER_BROKEN` when the value is not a snapshot of this version, or contradicts itself. */
+/** Throws `LEDGER_BROKEN` when the value is not a snapshot of a known version, or contradicts itself. */
 export function restore(value: unknown): Restored {
   const field = Fields.named(value, 'it');
-  const version = field('v').any();
-  if (version !== SNAPSHOT_VERSION)
-    throw broken(`its version is ${String(version)}, not ${SNAPSHOT_VERSION}`);
+  const version = field('v').count();
+  const format = version - VERSION_OFFSET;
+  if (format > FORMAT_LATEST) throw new NewerFormat(`a snapshot of version ${version}`);
+  if (format < FORMAT_BASE) throw broken(`its version is ${version}, which no release reads`);
   const lastHash = field('lastHash').text();
-  const records = stateIn(field);
+  const records = stateIn(field, format);
   checkReferences(records);
   return { state: { ...records, bytes: measured(records) }, lastHash };
 }
 
-function stateIn(field: (name: keyof Snapshot) => Fields): Records {
+function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Records {
   return {
     genesis: field('genesis').text(),
+    format,
     sequence: field('sequence').count(),
     term: field('term').count(),
     at: field('at').number(),

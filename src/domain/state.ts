@@ -19,6 +19,7 @@ import type {
   TaskError,
   TaskSpec,
 } from './events.ts';
+import { FORMAT_BASE } from './format-numbers.ts';
 import { IdMap, IdSet } from './id-map.ts';
 import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
@@ -188,6 +189,8 @@ export interface Removed {
 
 export interface FleetState {
   genesis: string;
+  /** The ledger format in force. It never decreases. */
+  format: number;
   /** Sequence of the last entry applied, or begun to be applied. */
   sequence: number;
   term: number;
@@ -235,6 +238,7 @@ export interface FleetState {
 export function emptyState(): FleetState {
   return {
     genesis: '',
+    format: FORMAT_BASE,
     sequence: 0,
     term: 0,
     fencingToken: 0,

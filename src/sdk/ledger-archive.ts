@@ -3,28 +3,21 @@
  * creates nothing, and appends nowhere.
  */
 import { ConclaveError } from '../domain/errors.ts';
-import type { Entry } from '../domain/events.ts';
+import { NewerFormat } from '../domain/format.ts';
+import type { HistoryRecord } from '../domain/history.ts';
 import type { Restored } from '../domain/snapshot.ts';
 import { openNatsPorts } from '../nats/ports.ts';
 import { realRandom } from '../nats/random.ts';
 import type { Ledger, LedgerConnection, StoredSnapshot } from '../ports.ts';
 import type { Log } from '../runtime/messaging/log.ts';
-import { restoredFrom } from '../runtime/ledger/snapshot-loader.ts';
-import { decodeEntry, hashOf } from '../wire/entry.ts';
+import { readSnapshot } from '../runtime/ledger/snapshot-loader.ts';
+import { recordOf } from '../wire/entry.ts';
 import { addressOf } from './connect.ts';
 import { defaultLog } from './log.ts';
 import { checkLedgerWay, type ConnectOptions } from './options.ts';
 
 /** The ledger was shortened while it was read. */
 export class ArchiveShortened extends Error {}
-
-/** An entry as it was read; `hash` is of its bytes. */
-export interface ArchiveRecord {
-  readonly sequence: number;
-  /** Null: the bytes are not an entry of a known version. */
-  readonly entry: Entry | null;
-  readonly hash: string;
-}
 
 export interface EntryRange {
   readonly from: number;
@@ -35,12 +28,12 @@ export interface Archive {
   bounds(): Promise<{ readonly first: number; readonly last: number }>;
   /** All that are complete, whatever ledger they are of; by sequence. */
   snapshots(): Promise<readonly StoredSnapshot[]>;
-  /** Those that the ledger, beginning at `first`, goes on from, and of that ledger; by sequence. */
+  /** Those that the ledger, beginning at `first`, goes on from, and of that ledger; by sequence. Throws `NewerFormat` if there are only such. */
   usableSnapshots(first: number): AsyncIterable<Restored>;
   /** The same up to an entry, the newest first. */
   usableSnapshotsBefore(range: { readonly first: number; readonly upTo: number }): AsyncIterable<Restored>;
   /** Each entry in order; ends behind `last`, or when the reader has enough. Throws `ArchiveShortened`. */
-  read(range: EntryRange, take: (record: ArchiveRecord) => 'more' | 'enough'): Promise<void>;
+  read(range: EntryRange, take: (record: HistoryRecord) => 'more' | 'enough'): Promise<void>;
 }
 
 /** Null, handed to `use`: there is no ledger, since nobody has led this fleet. */
@@ -93,10 +86,17 @@ function archiveOf(ledger: Ledger, connection: LedgerConnection, log: Log): Arch
     const stored = wanted((await snapshotsOf(connection)).filter(({ sequence }) => sequence + 1 >= first));
     if (stored.length === 0) return;
     const genesis = await genesisAt(connection, first);
+    let newerFormat: NewerFormat | null = null;
+    let hasUsable = false;
     for (const each of stored) {
-      const restored = await restoredOf(connection, each, log);
-      if (restored?.state.genesis === genesis) yield restored;
+      const read = await restoredOf(connection, each, log);
+      if (read instanceof NewerFormat) newerFormat = read;
+      else if (read?.state.genesis === genesis) {
+        hasUsable = true;
+        yield read;
+      }
     }
+    if (newerFormat !== null && !hasUsable && first > 1) throw newerFormat;
   }
   return {
     bounds: () => boundsOf(connection),
@@ -104,10 +104,7 @@ function archiveOf(ledger: Ledger, connection: LedgerConnection, log: Log): Arch
     usableSnapshots: usable,
     usableSnapshotsBefore: ({ first, upTo }) =>
       usable(first, (all) => all.filter((each) => each.sequence <= upTo).toReversed()),
-    read: (range, take) =>
-      readBytes(ledger, range, (sequence, data) =>
-        take({ sequence, entry: decodeEntry(data), hash: hashOf(data) }),
-      ),
+    read: (range, take) => readBytes(ledger, range, (sequence, data) => take(recordOf(sequence, data))),
   };
 }
 
@@ -141,8 +138,11 @@ export function boundsOf(
 function genesisAt(connection: LedgerConnection, sequence: number): Promise<string | null> {
   return new Promise((resolve, reject) => {
     connection.readSlot(sequence, (slot) => {
-      if (slot.kind === 'entry') resolve(decodeEntry(slot.data)?.genesis ?? null);
-      else if (slot.kind === 'compacted') reject(new ArchiveShortened());
+      if (slot.kind === 'entry') {
+        const { entry, newerFormat } = recordOf(sequence, slot.data);
+        if (newerFormat instanceof NewerFormat) reject(newerFormat);
+        else resolve(entry?.genesis ?? null);
+      } else if (slot.kind === 'compacted') reject(new ArchiveShortened());
       else reject(new ConclaveError('NO_NATS', `entry ${sequence} of the ledger cannot be read`));
     });
   });
@@ -161,10 +161,10 @@ function restoredOf(
   connection: LedgerConnection,
   stored: StoredSnapshot,
   log: Log,
-): Promise<Restored | null> {
+): Promise<Restored | NewerFormat | null> {
   return new Promise((resolve) => {
     connection.snapshots.loadSnapshot(stored.name, (loaded) => {
-      resolve(loaded.kind === 'snapshot' ? restoredFrom(loaded.data, stored, log) : null);
+      resolve(loaded.kind === 'snapshot' ? readSnapshot(loaded.data, stored, log) : null);
     });
   });
 }

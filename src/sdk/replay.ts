@@ -71,13 +71,14 @@ export async function readEntries(options: EntriesOptions): Promise<void> {
     const { from = first, to = last } = options;
     if (from < first) throw notFound(`entry ${from} was purged: the oldest one that is kept is ${first}`);
     if (Math.max(from, to) > last) throw notYet(Math.max(from, to), last);
-    const unknown: { sequence: number | null } = { sequence: null };
-    await archive.read({ from, last: to }, ({ entry, sequence }) => {
-      if (entry === null) unknown.sequence = sequence;
+    const unknown: { error: Error | null } = { error: null };
+    await archive.read({ from, last: to }, ({ entry, sequence, newerFormat }) => {
+      if (entry === null)
+        unknown.error = newerFormat ?? broken(`entry ${sequence} is not of a known version`);
       else options.onEntry(entry, sequence);
       return entry === null ? 'enough' : 'more';
     });
-    if (unknown.sequence !== null) throw broken(`entry ${unknown.sequence} is not of a known version`);
+    if (unknown.error !== null) throw unknown.error;
   });
 }
 
@@ -99,6 +100,7 @@ async function replay(archive: Archive, options: ReplayOptions): Promise<Replaye
     checker.add(record);
     return 'more';
   });
+  if (checker.newerFormat !== null) throw checker.newerFormat;
   const { state } = checker;
   const { problems } = checker.report();
   if (later.at === null && state.sequence !== at)

@@ -1,7 +1,7 @@
 /** Everything that a fleet's ledger ever held, read as the broker stored it and checked entry by entry. */
 import { charts } from '../../actors/table.ts';
 import { HistoryChecker, type HistoryReport } from '../domain/history.ts';
-import { decodeEntry, hashOf } from '../wire/entry.ts';
+import { recordOf } from '../wire/entry.ts';
 import type { SimulatedLedger } from './broker/ledger.ts';
 
 export class CheckedHistory {
@@ -11,7 +11,7 @@ export class CheckedHistory {
   constructor(ledger: SimulatedLedger) {
     ledger.stream.consume(1, {
       hear: ({ sequence, data }) => {
-        this.#history.add({ sequence, entry: decodeEntry(data), hash: hashOf(data) });
+        this.#history.add(recordOf(sequence, data));
       },
       gone: () => undefined,
     });

@@ -2,6 +2,8 @@
 import { createHash } from 'node:crypto';
 import type { Entry, LedgerEvent } from '../domain/events.ts';
 import { isRecord } from '../domain/fields.ts';
+import { NewerFormat } from '../domain/format.ts';
+import type { HistoryRecord } from '../domain/history.ts';
 import { decodeTrusted, encode } from './codec.ts';
 import { fromColumns, toColumns } from './columns.ts';
 
@@ -17,6 +19,28 @@ export function decodeEntry(data: Uint8Array): Entry | null {
   } catch {
     return null;
   }
+}
+
+/** For bytes that `decodeEntry` refused: the error to report if they are an entry of a later version, or null. */
+export function newerEntry(sequence: number, data: Uint8Array): NewerFormat | null {
+  try {
+    const value = decodeTrusted(data);
+    const isNewer = isRecord(value) && typeof value['genesis'] === 'string' && Number(value['v']) > 1;
+    return isNewer ? new NewerFormat(`ledger entry ${sequence}`) : null;
+  } catch {
+    return null;
+  }
+}
+
+/** An entry as the history checker takes it. */
+export function recordOf(sequence: number, data: Uint8Array): HistoryRecord {
+  const entry = decodeEntry(data);
+  return {
+    sequence,
+    entry,
+    hash: hashOf(data),
+    newerFormat: entry === null ? newerEntry(sequence, data) : null,
+  };
 }
 
 /** SHA-256 of the entry's bytes, hex. */

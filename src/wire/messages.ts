@@ -4,6 +4,7 @@
  */
 import { Type, type Static } from './schema.ts';
 import { encodings, type Profile } from '../domain/events.ts';
+import { FORMAT_BASE } from '../domain/format-numbers.ts';
 import { NAME_PATTERN } from '../domain/ids.ts';
 import { HEARTBEAT_MS_MAX } from '../domain/pace.ts';
 import { memberStates, proposalStatuses, taskStatuses } from '../domain/statuses.ts';
@@ -84,6 +85,7 @@ export const unsaid = {
   isStandby: false,
   ledgerAt: null,
   term: 0,
+  format: FORMAT_BASE,
 } as const;
 export const HeartbeatSchema = Type.Object({
   incarnation: Id,
@@ -108,6 +110,8 @@ export const HeartbeatSchema = Type.Object({
   /** Ledger time as it knows it; null: it has seen no entry arrive. */
   ledgerAt: Type.Optional(Type.Union([Type.Number(), Type.Null()], { default: unsaid.ledgerAt })),
   term: Type.Optional(Type.Integer({ minimum: 0, default: unsaid.term })),
+  /** The highest ledger format that the agent reads and agrees to. */
+  format: Type.Optional(Type.Integer({ minimum: FORMAT_BASE, default: unsaid.format })),
   /** Id of the NATS server that it is connected to, which knows when it is gone. */
   server: Type.Optional(Text(64)),
   /** Why the ledger takes no entry, as this agent found. The leader says it; while nobody leads, the others do. */

@@ -266,6 +266,17 @@ export const DurabilityViewSchema = Described('what an acknowledgement means on 
   ),
 });
 
+const FormatViewSchema = Described('the ledger format; absent in an answer of release 0.2.0', {
+  current: Count('the format that the fleet writes'),
+  latest: Count('the newest format that the answering process knows'),
+  behind: Type.Array(
+    Closed({ id: Text('the agent'), format: Count('the highest format that it announces') }),
+    described('electable agents that announce less than `latest`: at most ten, lowest format first'),
+  ),
+  behindTotal: Count('how many such agents there are'),
+});
+export type FormatView = Shown<typeof FormatViewSchema>;
+
 export const StatusViewSchema = Described('how the fleet stands', {
   fleet: Text('its name'),
   health: words(healthWords, 'of the fleet as a whole'),
@@ -321,6 +332,7 @@ export const StatusViewSchema = Described('how the fleet stands', {
     reElections: Count('elections because a leader was gone or silent'),
   }),
   durability: DurabilityViewSchema,
+  format: Type.Optional(FormatViewSchema),
 });
 export type StatusView = Shown<typeof StatusViewSchema>;
 

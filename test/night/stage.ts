@@ -160,6 +160,7 @@ class Fleet {
       isStandby: profile.electable,
       ledgerAt,
       term: state.term,
+      format: 3,
       running: [...member.held].flatMap((task) => this.#runningOf(task)),
       reportsPending: 0,
       ...(isLeader ? { appends: { buckets: [], sumMs: 0, count: 0 } } : {}),

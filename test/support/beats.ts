@@ -21,6 +21,7 @@ export function beatOf(change: Partial<Heartbeat> = {}): Heartbeat {
     term: 1,
     running: [],
     reportsPending: 0,
+    format: 3,
     ...change,
   };
 }

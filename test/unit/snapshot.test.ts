@@ -7,7 +7,7 @@ import { ConclaveError } from '../../src/domain/errors.ts';
 import type { TaskId } from '../../src/domain/ids.ts';
 import { violations } from '../../src/domain/invariants.ts';
 import { Placement, type Placed } from '../../src/domain/placement.ts';
-import { restore, SNAPSHOT_VERSION, snapshotOf } from '../../src/domain/snapshot.ts';
+import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
 import { canonical } from '../../src/domain/state-hash.ts';
 import { emptyState, type FleetState } from '../../src/domain/state.ts';
 import { Timers, type Timer } from '../../src/domain/timers.ts';
@@ -187,15 +187,15 @@ describe('what is no snapshot is refused:', () => {
     }
   };
 
-  it.each([[undefined], [null], [7], ['text'], [[]], [{}], [{ v: SNAPSHOT_VERSION }], [new Map()]])(
-    '%j',
-    (value) => {
-      expect(codeOf(value)).toBe('LEDGER_BROKEN');
-    },
-  );
+  it.each([[undefined], [null], [7], ['text'], [[]], [{}], [{ v: 6 }], [new Map()]])('%j', (value) => {
+    expect(codeOf(value)).toBe('LEDGER_BROKEN');
+  });
 
   it('one of another version, which it names', () => {
-    expect(() => restore({ ...snapshot(), v: 1 })).toThrow(`version is 1, not ${SNAPSHOT_VERSION}`);
+    expect(() => restore({ ...snapshot(), v: 1 })).toThrow('version is 1');
+    expect(() => restore({ ...snapshot(), v: 8 })).toThrow(
+      'written by a newer release: upgrade this process',
+    );
   });
 
   it('one without any of its fields', () => {

@@ -67,9 +67,24 @@ function factsAbout(view: StatusView): (readonly [string, Cell])[] {
       'recovery',
       `${recovery.deaths} deaths, ${recovery.reassigned} attempts lost, ${recovery.reElections} re-elections`,
     ],
-    ['ledger', `${view.sequence} entries`],
+    ['ledger', ledgerText(view)],
     ['durability', durabilityText(view.durability)],
   ];
+}
+
+function ledgerText({ sequence, format }: StatusView): string {
+  const entries = `${sequence} entries`;
+  if (format === undefined) return entries;
+  const { current, latest, behind, behindTotal } = format;
+  const lines = [`${entries}, format ${current}`];
+  if (current < latest && behindTotal === 0)
+    lines.push(`format ${latest} follows once all electable agents have agreed for formatDelayMs`);
+  if (current < latest && behindTotal > 0) {
+    const more = behindTotal > behind.length ? ` and ${behindTotal - behind.length} more` : '';
+    const names = behind.map(({ id }) => id).join(', ') + more;
+    lines.push(`format ${latest} waits for ${names} (older release, or lower formatMax)`);
+  }
+  return lines.join('\n');
 }
 
 function healthText({ health, reasons }: StatusView): string {

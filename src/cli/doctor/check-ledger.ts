@@ -1,8 +1,10 @@
 /** Checks that read in the ledger: whether its beginning is covered, and how often somebody new led lately. */
 import type { Entry } from '../../domain/events.ts';
 import { ConclaveError } from '../../domain/errors.ts';
+import { NewerFormat } from '../../domain/format.ts';
 import { withArchive, type Archive } from '../../sdk/ledger-archive.ts';
 import type { ConnectOptions } from '../../sdk/options.ts';
+import { requireKnownFormat } from './check-format.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 
@@ -10,9 +12,18 @@ export async function checkLedger(options: ConnectOptions, diagnostics: Diagnost
   try {
     return await withArchive(options, async (archive) => {
       if (archive === null) return [];
+      await requireKnownFormat(archive);
       return [await checkSnapshots(archive, diagnostics), await checkElections(archive)];
     });
   } catch (failure) {
+    if (failure instanceof NewerFormat)
+      return [
+        error(
+          'format',
+          failure.message,
+          'install the release that the fleet runs; leave the streams as they are',
+        ),
+      ];
     // A stream that is not as it must be has a finding of its own.
     if (failure instanceof ConclaveError && failure.code === 'LEDGER_MISCONFIGURED') return [];
     const reason = failure instanceof Error ? failure.message : String(failure);

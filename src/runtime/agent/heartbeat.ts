@@ -1,7 +1,9 @@
 /** What an agent says of itself in a heartbeat: of its profile, its condition, and what its process is beside an agent. */
 import { firstCharacters } from '../../domain/cut-text.ts';
 import type { Profile } from '../../domain/events.ts';
+import { supportedFormat } from '../../domain/format.ts';
 import type { AgentId } from '../../domain/ids.ts';
+import type { Settings } from '../../domain/settings.ts';
 import type { Heartbeat } from '../../wire/messages.ts';
 import type { AppendFigures } from '../ledger/append-times.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
@@ -25,6 +27,7 @@ export interface Standing {
 
 /** Whom a heartbeat is about. */
 export interface HeartbeatSource extends AgentSurroundings {
+  readonly settings: Settings;
   readonly profile: () => Profile;
   readonly condition: Condition;
   /** What this process is beside an agent: asked by probes. */
@@ -66,6 +69,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     isStandby,
     ledgerAt,
     term: term(),
+    format: supportedFormat(source.settings),
     running: now.running,
     reportsPending: now.reportsPending,
     ...(serverId === null ? {} : { server: serverId }),

@@ -6,7 +6,8 @@ import { createActor, type ActorRefFrom } from 'xstate';
 import type { Claim, coordinatorMachine } from '../../../actors/coordinator.ts';
 import type { electionMachine } from '../../../actors/election.ts';
 import type { memberMachine } from '../../../actors/member.ts';
-import type { Entry, HandoverReason } from '../../domain/events.ts';
+import type { Entry, HandoverReason, LedgerEvent } from '../../domain/events.ts';
+import { supportedFormat } from '../../domain/format.ts';
 import type { BoundsOutcome, Subscription } from '../../ports.ts';
 import { encodeEntry } from '../../wire/entry.ts';
 import { causeOf } from './leader-watch.ts';
@@ -250,6 +251,7 @@ export class Coordinator {
               ? durationMs
               : Math.round(Math.min(at - state.at, clock.now() - claim.ledAt)),
         },
+        ...this.#initialFormat(),
       ],
     };
     this.#termStart = { entry, slot };
@@ -260,6 +262,15 @@ export class Coordinator {
       const isOver = outcome === 'committed' && this.#options.replica.state.sequence !== slot;
       this.#actor.send({ type: `append.${isOver ? 'foreign' : outcome}` });
     });
+  }
+
+  /** A new fleet starts in the newest format that its first leader allows. */
+  #initialFormat(): LedgerEvent[] {
+    const { replica, settings } = this.#options;
+    const format = supportedFormat(settings);
+    return replica.state.sequence === 0 && format > replica.state.format
+      ? [{ type: 'format.raised', format }]
+      : [];
   }
 
   #beginTerm(): void {

@@ -3,6 +3,7 @@
  * of it is in the ledger. It is derived from the members and their beats, and said again and again: who missed it
  * hears it the next time, and who hears it no more knows that nobody leads.
  */
+import { FORMAT_BASE } from '../../domain/format-numbers.ts';
 import type { AgentId, Incarnation } from '../../domain/ids.ts';
 import { intervalFor } from '../../domain/pace.ts';
 import { looked, type Reign } from '../../domain/preemption.ts';
@@ -46,6 +47,8 @@ export class Orders {
   /** Agents that have joined since the latest repetition. */
   #joins = 0;
   #isCrowded = false;
+  /** Agents that joined since the last look and have sent no heartbeat yet. */
+  readonly #unheard = new Set<AgentId>();
   readonly #timer: Timeout;
 
   constructor(options: OrdersOptions) {
@@ -66,21 +69,32 @@ export class Orders {
   }
 
   /** An agent has joined: if there is room, it stands by at once, as the leader may be gone the next moment. */
-  joined(): void {
+  joined(id: AgentId): void {
     this.#joins += 1;
     this.#isCrowded ||= isCrowd(this.#joins, false);
-    if (!this.#timer.isSet || this.#standbys === null) return;
-    if (this.#standbys.length < this.#places) this.#appoint();
+    this.#unheard.add(id);
+    this.#fillVacancy();
+  }
+
+  /** A new member's first heartbeat says whether it reads the fleet's format, and so whether it can stand by. */
+  heard(id: AgentId): void {
+    if (this.#unheard.delete(id)) this.#fillVacancy();
   }
 
   close(): void {
     this.#timer.clear();
   }
 
+  #fillVacancy(): void {
+    if (!this.#timer.isSet || this.#standbys === null) return;
+    if (this.#standbys.length < this.#places) this.#appoint();
+  }
+
   /** Said at once when somebody has to begin or may stop; else only when it is time again. */
   #look(): void {
     const isRepetition = this.#looks % LOOKS === 0;
     this.#looks += 1;
+    this.#unheard.clear();
     if (isRepetition) {
       this.#pace();
       this.#isCrowded = isCrowd(this.#joins, this.#isCrowded);
@@ -113,13 +127,15 @@ export class Orders {
 
   /** `present`: who stands by so far; null: what their beats say, as the leader before ordered it. */
   #eligible(member: Member, present: ReadonlySet<AgentId> | null): Eligible | null {
-    const { author, memberState } = this.#options;
+    const { author, memberState, state } = this.#options;
     const { id, profile } = member;
     if (!profile.electable || !isPresent(member) || id === author.id) return null;
     const seen = memberState(id);
     // A busy process is suspect now and then: to call another one each time would make the busy ones busier.
     if (seen === 'suspect' && present?.has(id) !== true) return null;
     const beat = this.#beatOf(member);
+    // An agent that cannot read the ledger would exit as soon as it followed it.
+    if ((beat?.format ?? FORMAT_BASE) < state.format) return null;
     return {
       id,
       priority: profile.priority,

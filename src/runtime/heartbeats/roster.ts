@@ -5,6 +5,7 @@
 import type { Candidate } from '../../domain/events.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import { scoreOf } from '../../domain/score.ts';
+import type { Member } from '../../domain/state.ts';
 import type { Subscription } from '../../ports.ts';
 import { doorFor } from '../../wire/door.ts';
 import { HeartbeatSchema, unsaid, type Heartbeat, type HeartbeatMessage } from '../../wire/messages.ts';
@@ -107,6 +108,12 @@ export class Roster {
   /** The NATS server that it was connected to when it was heard last; null: not known. */
   serverOf(id: AgentId): string | null {
     return this.#beats.get(id)?.server ?? null;
+  }
+
+  /** The highest ledger format that this member's process announced, or null if it has not been heard. */
+  formatOf({ id, incarnation }: Member): number | null {
+    const beat = this.#beats.get(id);
+    return beat?.incarnation === incarnation ? beat.format : null;
   }
 
   healthOf(id: AgentId): number {

@@ -5,7 +5,7 @@
  */
 import { apply, beginEntry } from '../../domain/apply.ts';
 import { assert } from '../../domain/assert.ts';
-import type { Entry, LedgerEvent } from '../../domain/events.ts';
+import { isAllowedIn, type Entry, type LedgerEvent } from '../../domain/events.ts';
 import { encodeEntry } from '../../wire/entry.ts';
 import { AppendTimes } from '../ledger/append-times.ts';
 import type { WriteOutcome } from '../ledger/appender.ts';
@@ -77,6 +77,7 @@ export class Committer {
   emit(event: LedgerEvent): void {
     const { replica, charts, author, onApplied } = this.#options;
     assert(!this.#isFinished, 'nothing follows the last event of a term');
+    assert(isAllowedIn(replica.state.format, event), 'an event needs a newer format than the fleet has');
     const entry = this.#openEntry() ?? this.#open();
     apply(replica.state, event, author, charts);
     entry.events.push(event);

@@ -24,6 +24,7 @@ import { Alarm } from './alarm.ts';
 import { Committer } from './committer.ts';
 import { Dispatch } from './dispatch.ts';
 import { Feed } from './feed.ts';
+import { FormatWatch } from './format-watch.ts';
 import { LedgerWatch } from './ledger-watch.ts';
 import type { Liveness } from './liveness.ts';
 import { MemberWatch } from './member-watch.ts';
@@ -49,6 +50,7 @@ export class Leader {
   readonly #alarm: Alarm;
   readonly #ledgerWatch: LedgerWatch;
   readonly #feed: Feed;
+  readonly #formatWatch: FormatWatch;
   #phase: Phase = 'leading';
   /** By whom an election was asked for. */
   #electionAsked: Pick<Asked, 'by'> = {};
@@ -88,6 +90,7 @@ export class Leader {
     });
     this.queries = new Queries(this.#shown());
     this.#ledgerWatch = new LedgerWatch(options);
+    this.#formatWatch = new FormatWatch(this);
     this.#alarm = new Alarm({
       ...options,
       state,
@@ -118,6 +121,7 @@ export class Leader {
     this.#feed.publish(entry, sequence);
     this.#members.askAll();
     this.orders.start();
+    this.#formatWatch.start();
   }
 
   get state(): FleetState {
@@ -158,6 +162,7 @@ export class Leader {
       at: this.committer.at,
       chance: () => random.next(),
       healthOf: (id) => roster.healthOf(id),
+      announcedFormat: (member) => roster.formatOf(member),
       emit: (event) => {
         this.committer.emit(event);
       },
@@ -235,6 +240,7 @@ export class Leader {
     this.#members.close();
     this.orders.close();
     this.#ledgerWatch.close();
+    this.#formatWatch.close();
     this.#alarm.close();
   }
 
@@ -271,7 +277,9 @@ export class Leader {
     for (const event of entry.events) {
       this.dispatch.observe(event);
       this.waits.observe(event, entry.at);
-      if (event.type === 'member.joined') this.orders.joined();
+      if (event.type === 'member.joined') this.orders.joined(event.id);
+      if (event.type === 'format.raised')
+        this.options.log.info({ format: event.format, sequence }, 'ledger format raised');
       if (event.type === 'member.forgotten' || event.type === 'member.removed')
         this.#members.forget(event.id);
     }

@@ -121,6 +121,7 @@ export class MemberWatch {
     // An old leader that has nothing to append would otherwise never learn that it is one.
     if (beat.term > options.author.term) this.#leader.verify();
     this.liveness.heard(beat);
+    this.#leader.orders.heard(beat.id);
     if (this.#isLoadNews(beat)) placement.touch(beat.id);
     // This leader beats before it is a member, and asks to be one by itself.
     if (beat.incarnation === options.author.incarnation && !state.members.has(beat.id)) return;

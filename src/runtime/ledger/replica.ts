@@ -9,12 +9,13 @@ import { ConclaveError } from '../../domain/errors.ts';
 import { applyEntry } from '../../domain/apply.ts';
 import { patienceMs } from '../../domain/backoff.ts';
 import type { Entry } from '../../domain/events.ts';
+import { NewerFormat } from '../../domain/format.ts';
 import type { Restored } from '../../domain/snapshot.ts';
 import { emptyState, type FleetState } from '../../domain/state.ts';
 import { found, type Streak } from '../../domain/streak.ts';
 import type { Charts } from '../../domain/transitions.ts';
 import type { Clock, Ledger, Random, Subscription } from '../../ports.ts';
-import { decodeEntry, hashOf } from '../../wire/entry.ts';
+import { decodeEntry, hashOf, newerEntry } from '../../wire/entry.ts';
 import type { Log } from '../messaging/log.ts';
 import { loadNewest, type Loaded } from './snapshot-loader.ts';
 
@@ -133,18 +134,21 @@ export class Replica {
   receive(sequence: number, data: Uint8Array): void {
     const { state } = this;
     if (sequence <= state.sequence || this.#isBroken) return;
-    if (sequence > state.sequence + 1) {
-      this.#jumped(sequence, decodeEntry(data)?.genesis ?? null);
+    const entry = decodeEntry(data);
+    if (entry === null) {
+      this.#break(
+        newerEntry(sequence, data) ?? `ledger entry ${sequence} is not an entry of a known version`,
+      );
       return;
     }
-    const entry = decodeEntry(data);
+    if (sequence > state.sequence + 1) {
+      this.#jumped(sequence, entry.genesis);
+      return;
+    }
     const hash = hashOf(data);
-    const wrong =
-      entry === null
-        ? 'is not an entry of a known version'
-        : (this.#estrangement(entry, sequence, hash) ?? this.#mismatch(entry));
-    if (entry === null || wrong !== null) {
-      this.#break(`ledger entry ${sequence} ${wrong ?? ''}`);
+    const wrong = this.#estrangement(entry, sequence, hash) ?? this.#mismatch(entry);
+    if (wrong !== null) {
+      this.#break(`ledger entry ${sequence} ${wrong}`);
       return;
     }
     this.#lastEntryAt = this.#options.clock.now();
@@ -152,7 +156,9 @@ export class Replica {
     try {
       applyEntry(state, entry, sequence, this.#options.charts);
     } catch (cause) {
-      this.#break(`ledger entry ${sequence} cannot be applied: ${String(cause)}`);
+      this.#break(
+        cause instanceof NewerFormat ? cause : `ledger entry ${sequence} cannot be applied: ${String(cause)}`,
+      );
       return;
     }
     this.#lastHash = hash;
@@ -201,19 +207,16 @@ export class Replica {
   }
 
   /** What lies between was purged, so a snapshot covers it. */
-  #jumped(first: number, genesis: string | null): void {
+  #jumped(first: number, genesis: string): void {
     if (this.#isAdopting) return;
-    if (genesis === null) {
-      this.#break(`ledger entry ${first} is not an entry of a known version`);
-      return;
-    }
     this.#loadNewest(genesis, (loaded) => {
       if (loaded.kind === 'unavailable') {
         this.#options.log.debug({ reason: loaded.reason }, 'no snapshot can be read now');
         this.#followLater();
-      } else if (loaded.kind === 'none' || loaded.restored.state.sequence + 1 < first)
-        this.#adoptLater(first);
-      else this.#adopt(loaded.restored);
+      } else if (loaded.kind === 'restored' && loaded.restored.state.sequence + 1 >= first)
+        this.#adopt(loaded.restored);
+      else if (loaded.newerFormat === null) this.#adoptLater(first);
+      else this.#break(loaded.newerFormat);
     });
   }
 
@@ -323,9 +326,11 @@ export class Replica {
     return null;
   }
 
-  #break(message: string): void {
+  #break(reason: string | NewerFormat): void {
     this.#isBroken = true;
     this.pause();
-    this.#options.onBroken(new ConclaveError('LEDGER_BROKEN', `${message}; ${ADVICE}`));
+    this.#options.onBroken(
+      reason instanceof NewerFormat ? reason : new ConclaveError('LEDGER_BROKEN', `${reason}; ${ADVICE}`),
+    );
   }
 }

@@ -2,6 +2,7 @@
  * Finds the newest snapshot that is whole, of a known version and of this ledger: one that was made anew may have
  * those of its predecessor beside it. Owns the connection that it is read over.
  */
+import { NewerFormat } from '../../domain/format.ts';
 import { restore, type Restored } from '../../domain/snapshot.ts';
 import type { Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
 import { answerTo, attempt, available, run, type Steps } from '../../steps.ts';
@@ -9,9 +10,10 @@ import { decodeTrusted } from '../../wire/codec.ts';
 import type { Log } from '../messaging/log.ts';
 
 export type Loaded =
-  | { readonly kind: 'restored'; readonly restored: Restored }
+  /** `newerFormat`: a later snapshot was skipped because a newer release wrote it. */
+  | { readonly kind: 'restored'; readonly restored: Restored; readonly newerFormat: NewerFormat | null }
   /** All were looked at: none can be used. */
-  | { readonly kind: 'none' }
+  | { readonly kind: 'none'; readonly newerFormat: NewerFormat | null }
   /** Not to be known now. */
   | Unavailable;
 
@@ -40,11 +42,14 @@ export function loadNewest(
 }
 
 function* newestIn(store: Snapshots, wanted: Wanted): Steps<Loaded> {
+  let newerFormat: NewerFormat | null = null;
   for (const stored of (yield* listOf(store)).toReversed()) {
-    const restored = yield* readBack(store, stored, wanted.log);
-    if (restored?.state.genesis === wanted.genesis) return { kind: 'restored', restored };
+    const data = yield* bytesOf(store, stored);
+    const read = data === null ? null : readSnapshot(data, stored, wanted.log);
+    if (read instanceof NewerFormat) newerFormat ??= read;
+    else if (read?.state.genesis === wanted.genesis) return { kind: 'restored', restored: read, newerFormat };
   }
-  return { kind: 'none' };
+  return { kind: 'none', newerFormat };
 }
 
 /** Oldest first. */
@@ -54,16 +59,29 @@ export function* listOf(store: Snapshots): Steps<readonly StoredSnapshot[]> {
 
 /** Null: it is gone, corrupt, or cannot be restored. */
 export function* readBack(store: Snapshots, stored: StoredSnapshot, log: Log): Steps<Restored | null> {
-  const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, stored.name)));
-  return loaded.kind === 'snapshot' ? restoredFrom(loaded.data, stored, log) : null;
+  const data = yield* bytesOf(store, stored);
+  return data === null ? null : restoredFrom(data, stored, log);
 }
 
+function* bytesOf(store: Snapshots, { name }: StoredSnapshot): Steps<Uint8Array | null> {
+  const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, name)));
+  return loaded.kind === 'snapshot' ? loaded.data : null;
+}
+
+type Named = Pick<StoredSnapshot, 'name' | 'sequence'>;
+
 /** Null: it is not what its name says, or of a version that is not known here. */
-export function restoredFrom(
+export function restoredFrom(data: Uint8Array, stored: Named, log: Log): Restored | null {
+  const read = readSnapshot(data, stored, log);
+  return read instanceof NewerFormat ? null : read;
+}
+
+/** Like `restoredFrom`, but tells a snapshot of a newer release from a damaged one. */
+export function readSnapshot(
   data: Uint8Array,
-  { name, sequence }: Pick<StoredSnapshot, 'name' | 'sequence'>,
+  { name, sequence }: Named,
   log: Log,
-): Restored | null {
+): Restored | NewerFormat | null {
   try {
     const restored = restore(decodeTrusted(data));
     if (restored.state.sequence === sequence) return restored;
@@ -73,6 +91,7 @@ export function restoredFrom(
     );
   } catch (error) {
     log.warn({ name, err: error }, 'a snapshot cannot be used');
+    if (error instanceof NewerFormat) return error;
   }
   return null;
 }

@@ -95,6 +95,8 @@ function said(event: LedgerEvent, entry: Written['entry'], names: Names): Said {
     case 'ballot.cast':
     case 'proposal.decided':
       return { ...voteLine(event, names.proposal(event.id)), about: { kind: 'proposal', id: event.id } };
+    case 'format.raised':
+      return ofMany(`the ledger is now in format ${event.format}`);
     case 'request.accepted':
       return ofMany(`a request for ${counted(idsIn(event.tasks).length, 'task')} is accepted`);
     case 'tasks.dropped':

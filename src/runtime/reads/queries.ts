@@ -29,6 +29,7 @@ import type {
 import { isAsked, orderOf } from './agent-list.ts';
 import { Catalog, keyOfProposal, keyOfTask, ordinalIn } from './catalog.ts';
 import { shownPage, sliceOf, type Cut } from './cursor.ts';
+import { formatView } from './format-view.ts';
 import { membershipOf } from './membership.ts';
 import { progressOf } from '../heartbeats/progress.ts';
 import type { Beat } from '../heartbeats/roster.ts';
@@ -195,12 +196,14 @@ export class Queries {
     const statistics = this.#statisticsNow();
     const { agents, ...troubled } = membershipOf(this.#everybody());
     const { total: known, alive, averageHealth } = agents;
-    const facts = { ...troubled, trouble: trouble(), hasLeader, known, alive, averageHealth };
+    const format = formatView(state.format, this.#everybody());
+    const outdated = format.behind.filter((each) => each.format < state.format).map(({ id }) => id);
+    const facts = { ...troubled, outdated, trouble: trouble(), hasLeader, known, alive, averageHealth };
     const unmet = statistics.unmet();
     const health = fleetHealth({ ...facts, unmet, unmetMore: statistics.unmetKinds - unmet.length });
     const at = ledgerNow();
     const pace = statistics.pace(at);
-    return statusView(state, { fleet, hasLeader, at, health, agents, pace, broker: broker() });
+    return statusView(state, { fleet, hasLeader, at, health, agents, pace, format, broker: broker() });
   }
 
   /** The latest, oldest first. */

@@ -21,6 +21,7 @@ import type { TermView } from '../../wire/history.ts';
 import type {
   AgentView,
   AttemptView,
+  FormatView,
   OutcomeView,
   ProgressView,
   ProposalView,
@@ -187,6 +188,7 @@ export interface StatusFacts {
   readonly health: Health;
   readonly agents: StatusView['agents'];
   readonly pace: TaskPace;
+  readonly format: FormatView;
   /** Null: this process has not looked at it yet. */
   readonly broker: Broker | null;
 }
@@ -226,6 +228,7 @@ export function statusView(state: FleetState, of: StatusFacts): StatusView {
     proposals: { total: state.proposals.size, byStatus: { ...counts.proposals } },
     recovery: { deaths: counts.deaths, reassigned: counts.reassigned, reElections: counts.reElections },
     durability: durabilityView(of.broker),
+    format: of.format,
   };
 }
 

@@ -33,7 +33,12 @@ async function appendAs({ fleet, stream }: Scene, change: object): Promise<numbe
 
 test.each([
   ['of an unknown kind', { events: [{ type: 'fleet.merged', with: 'other' }] }, 'fleet.merged'],
-  ['of a newer version', { v: 2 }, 'not an entry of a known version'],
+  ['of a newer version', { v: 2 }, 'written by a newer release: upgrade this process'],
+  [
+    'of a newer format',
+    { events: [{ type: 'format.raised', format: 4 }] },
+    'written by a newer release: upgrade this process',
+  ],
 ])(
   'an entry %s stops everybody who cannot read it, and nothing is written behind it',
   async (_, change, says) => {

@@ -1,5 +1,5 @@
 /** Why the fleet is not healthy, in short sentences with what follows from it. The rules are those of `health.ts`. */
-import { unmetReason, type Unmet } from '../../../domain/health.ts';
+import { outdatedReason, unmetReason, type Unmet } from '../../../domain/health.ts';
 import type { FleetState } from '../../../domain/state.ts';
 import type { InTense } from '../../../domain/tense.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
@@ -43,6 +43,9 @@ export function reasonsOf(judged: Judged): Reason[] {
   reasons.push(...groupReasons(survey.dead, judged), ...groupReasons(suspects, judged));
   for (const each of judged.unmet)
     reasons.push(reason('bad', 'none', unmetReason(each, verb), { view: 'tasks' }));
+  for (const { id, format } of status.format?.behind ?? [])
+    if (format < state.format)
+      reasons.push(reason('warn', 'attention', outdatedReason(id), { view: 'agents', id }));
   const average = status.reasons.find((text) => text.startsWith('average health'));
   if (average !== undefined) reasons.push(reason('warn', 'attention', average, { view: 'agents' }));
   return reasons.slice(0, REASONS_MAX);

@@ -4,7 +4,7 @@
  */
 import { ConclaveError } from '../../../domain/errors.ts';
 import type { Entry } from '../../../domain/events.ts';
-import { decodeEntry } from '../../../wire/entry.ts';
+import { decodeEntry, newerEntry } from '../../../wire/entry.ts';
 import { piecesOf, type Sequences, type PastSource } from './source.ts';
 
 const BYTES_MAX = 67_108_864;
@@ -58,6 +58,10 @@ export class EntryCache {
 
 export function entryOf(data: Uint8Array, sequence: number): Entry {
   const entry = decodeEntry(data);
-  if (entry === null) throw new ConclaveError('LEDGER_BROKEN', `entry ${sequence} is not of a known version`);
+  if (entry === null)
+    throw (
+      newerEntry(sequence, data) ??
+      new ConclaveError('LEDGER_BROKEN', `entry ${sequence} is not of a known version`)
+    );
   return entry;
 }
