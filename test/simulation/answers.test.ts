@@ -85,7 +85,7 @@ test.each(names)('a report that is answered with %s is sent again until it is re
   const { heard } = answering(world, 'reports', unusable[name] as Said, { term: 3, answers: ['recorded'] });
   const terms: number[] = [];
   const { reportOutbox, rejections } = reportOutboxOn(world, (term) => terms.push(term));
-  reportOutbox.add({ kind: 'completed', id: 'x' as TaskId, attempt: 1, result: 1 });
+  reportOutbox.add({ kind: 'completed', id: 'x' as TaskId, attempt: 1, result: '1' });
   world.runFor(100);
   expect([reportOutbox.pending, rejections.total > 0]).toEqual([1, true]);
   world.runFor(5_000);
@@ -99,7 +99,7 @@ test('an answer that does not speak of every report is none', () => {
   answering(world, 'reports', bad, { term: 3, answers: ['recorded', 'recorded'] });
   const { reportOutbox, rejections } = reportOutboxOn(world);
   for (const attempt of [1, 2])
-    reportOutbox.add({ kind: 'completed', id: 'x' as TaskId, attempt, result: 1 });
+    reportOutbox.add({ kind: 'completed', id: 'x' as TaskId, attempt, result: '1' });
   world.runFor(100);
   expect([reportOutbox.pending, rejections.total > 0]).toEqual([2, true]);
   world.runFor(5_000);
@@ -348,7 +348,7 @@ test('a report that is refused for good and is no result is dropped, and the log
   });
   const error = { message: 'long', code: 'LONG' };
   reportOutbox.add({ kind: 'failed', id: 'x' as TaskId, attempt: 2, error, isFinal: false });
-  reportOutbox.add({ kind: 'completed', id: 'y' as TaskId, attempt: 1, result: 1 });
+  reportOutbox.add({ kind: 'completed', id: 'y' as TaskId, attempt: 1, result: '1' });
   world.runFor(2_000);
   expect([taken, reportOutbox.pending]).toEqual([['y'], 0]);
   expect(said).toEqual([

@@ -400,7 +400,7 @@ test('a report that is not answered is sent again, and no more once it is', () =
     rejections: new Rejections(clock, silentLog),
     ...callbacks,
   });
-  reportOutbox.add({ kind: 'completed', id: 'x' as TaskId, attempt: 1, result: 1 });
+  reportOutbox.add({ kind: 'completed', id: 'x' as TaskId, attempt: 1, result: '1' });
   world.runFor(10_000);
   expect(heard.length).toBeGreaterThan(2);
   isAnswering = true;
