@@ -268,8 +268,28 @@ export interface LedgerFollower {
   readonly begun?: (last: number) => void;
 }
 
+/** Where and when a stream was created. */
+export interface StreamIdentity {
+  /** Its JetStream domain; empty if it has none. */
+  readonly domain: string;
+  /** Microseconds since 1970, by the server's clock. */
+  readonly createdUs: number;
+}
+
+/** For brokers on which one fleet can have several ledgers: one in each JetStream domain. */
+export interface LedgerTopology {
+  /** As of the latest connection; null before the first. */
+  readonly stream: StreamIdentity | null;
+  /** Whether more than one stream captures the ledger's subject. False if that cannot be determined now. */
+  isDuplicated(done: (isDuplicated: boolean) => void): void;
+  /** Stops this stream from capturing the fleet's subjects, and keeps its entries. `failure` is null on success. */
+  supersede(done: (failure: string | null) => void): void;
+}
+
 /** The fleet's stream. Creates it when missing and verifies its configuration whenever a connection is opened. */
 export interface Ledger {
+  /** Absent if the broker can hold only one ledger for a fleet. */
+  readonly topology?: LedgerTopology;
   /** As it was when it was last looked at: when a connection was opened, or its bounds were read. Null: never yet. */
   readonly broker: Broker | null;
   /** Why it cannot be reached or followed now, in words; null: it can, as far as is known here. */

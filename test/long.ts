@@ -13,6 +13,7 @@ export const longFiles: readonly string[] = [
   'test/integration/doctor.test.ts',
   'test/integration/broken-stream.test.ts',
   'test/infra/two-regions.test.ts',
+  'test/infra/one-ledger.test.ts',
   'test/integration/endings.test.ts',
   'test/e2e/work.test.ts',
   'test/integration/cli-up.test.ts',

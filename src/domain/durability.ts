@@ -27,6 +27,8 @@ export interface Broker {
   readonly fsync: Fsync | null;
   /** What of the stream's configuration breaks a guarantee, in words. */
   readonly faults: readonly string[];
+  /** Describes a second ledger of this fleet, while one answers on the same subject. */
+  readonly duplicate?: string;
 }
 
 export const durabilityWords = ['durable', 'unknown', 'at_risk'] as const;
@@ -55,8 +57,8 @@ export function durabilityOf(broker: Broker | null): Durability {
   return { word, meaning: meaningOf(broker), reasons: [...risks, ...gaps] };
 }
 
-function risksOf({ version, isSound, fsync, faults }: Broker): string[] {
-  const risks = [...faults];
+function risksOf({ version, isSound, fsync, faults, duplicate }: Broker): string[] {
+  const risks = duplicate === undefined ? [...faults] : [duplicate, ...faults];
   if (isSound === false) risks.push(`nats-server ${version ?? ''} may lose what it has acknowledged`);
   if (fsync?.policy === 'lazy')
     risks.push('the server writes to disk some time after it has acknowledged: a power cut loses entries');

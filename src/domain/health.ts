@@ -15,6 +15,8 @@ export interface Health {
 export interface HealthFacts {
   /** Why what follows may be old, or comes to pass: NATS or the ledger cannot be reached. Null: they can. */
   readonly trouble: string | null;
+  /** Describes a second ledger of this fleet, if there is one. */
+  readonly duplicate?: string | undefined;
   readonly hasLeader: boolean;
   /** Members without those that left. */
   readonly known: number;
@@ -55,7 +57,11 @@ const REASONS_MAX = 10;
 
 export function fleetHealth(facts: HealthFacts): Health {
   const grave = [...graveReasons(facts)];
-  const reasons = [...grave, ...mildReasons(facts)];
+  const reasons = [
+    ...grave,
+    ...(facts.duplicate === undefined ? [] : [facts.duplicate]),
+    ...mildReasons(facts),
+  ];
   const word = grave.length > 0 ? 'unhealthy' : reasons.length > 0 ? 'degraded' : 'healthy';
   return { word, reasons: bounded(reasons, facts.unmetMore) };
 }

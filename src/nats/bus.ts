@@ -23,6 +23,7 @@ import { IncomingMessage } from './message.ts';
 import { OutboundGauge } from './outbound-gauge.ts';
 import { connectionsSubject, listenersOf, PresenceQuestions } from './presence.ts';
 import { publish, RequestMux } from './request-mux.ts';
+import { countStreams, type Census } from './stream-census.ts';
 import { keepSubscribed } from './subscription.ts';
 
 /** Requests that wait at once; one more is not sent. */
@@ -131,6 +132,10 @@ export class NatsBus implements Bus {
   /** Who hears a subject now; empty also where the broker does not tell. */
   listenersOf(subject: string, timeoutMs: number): Promise<readonly string[]> {
     return new Promise((resolve) => listenersOf(this.#mux, { subject, timeoutMs }, resolve));
+  }
+
+  countStreams(census: Census): Promise<number> {
+    return this.isOnline ? countStreams(this.#mux, census) : Promise.resolve(0);
   }
 
   subscribe(subject: string, handle: (message: Incoming) => void): Subscription {

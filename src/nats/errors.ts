@@ -178,5 +178,6 @@ export const jetStreamMissing = (): ConclaveError =>
   new ConclaveError(
     'JETSTREAM_MISSING',
     'the NATS server has JetStream off, and the ledger is a JetStream stream; ' +
-      'start it with `nats-server -js`, or add `jetstream {}` to its configuration (and to the account)',
+      'on a leaf node, leave it off and set jetstreamDomain (--js-domain) to the domain of the hub; ' +
+      'on any other server, add `jetstream {}` to its configuration (and to the account), or start it with `nats-server -js`',
   );

@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - An append carries the expected last sequence and never a message id (rule 4).
- * - `stored` and `refused` are said only on the broker's word, `notStored` only on its 503; all else is `unknown`.
+ * - `stored` and `refused` are said only on the broker's word (`stored` on that of the stream's own domain), `notStored` only on its 503; all else is `unknown`.
  * - When the connection closes, every append that waits ends as `unknown` in that turn.
  */
 import type { NatsConnection } from 'nats';
@@ -21,6 +21,7 @@ import type {
 } from '../ports.ts';
 import { fullnessOf } from './account.ts';
 import { watchConnection, type RefusalHeard } from './connection.ts';
+import type { DuplicateWatch } from './duplicate-watch.ts';
 import { reasonOf } from './errors.ts';
 import {
   callApi,
@@ -29,8 +30,10 @@ import {
   isFault,
   numberAt,
   objectAt,
+  parseObject,
   readOutcome,
   whyNot,
+  type Json,
   type SendRequest,
 } from './jetstream-api.ts';
 import { fence, type NatsLog } from './log.ts';
@@ -38,14 +41,13 @@ import { RequestMux } from './request-mux.ts';
 import { natsSnapshots } from './snapshot-parts.ts';
 import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import { boundsOf, purgeUpTo } from './stream-bounds.ts';
+import { countStreams, domainOf, neverStored } from './stream-census.ts';
 import type { StreamConfig, StreamWish } from './stream-config.ts';
 
-/** No stream can have this name, nor this end: a message that asks for them is stored nowhere, however late it comes. */
-const neverStored = {
-  'Nats-Expected-Stream': '.',
-  'Nats-Expected-Last-Sequence': String(Number.MAX_SAFE_INTEGER),
-};
 const rehearsalTimeoutMs = 2_000;
+/** How long the first append waits for a second stream to answer, and how often it yields to one. */
+const firstAppendCensusMs = 1_000;
+const firstAppendDelaysMax = 3;
 /** Assumed for a broker that has not said how much one message may hold. */
 const payloadBytesMin = 64 * 1024;
 
@@ -61,11 +63,14 @@ export interface NatsLedgerConnectionOptions {
   readonly onConfig: (config: StreamConfig) => void;
   /** Each thing that the broker's permissions forbid. */
   readonly refused: RefusalHeard;
+  readonly duplicates: DuplicateWatch;
 }
 
 export class NatsLedgerConnection implements LedgerConnection {
   /** Known once the stream has been looked at. */
   replicas = 1;
+  /** The stream's JetStream domain, likewise. Acknowledgements from any other are ignored. */
+  domain = '';
   /** Sends requests to JetStream's API, also before the stream is known to be good. */
   readonly request: SendRequest;
   readonly #nc: NatsConnection;
@@ -76,6 +81,9 @@ export class NatsLedgerConnection implements LedgerConnection {
   readonly #onConfig: (config: StreamConfig) => void;
   readonly snapshots: Snapshots;
   readonly #listeners: (() => void)[] = [];
+  readonly #duplicates: DuplicateWatch;
+  #census: Promise<boolean> | null = null;
+  #firstAppendDelays = 0;
   #isClosed = false;
   #hasBroken = false;
   /** These credentials may not ask about the account. */
@@ -87,8 +95,9 @@ export class NatsLedgerConnection implements LedgerConnection {
     this.#stream = options.wish.stream;
     this.#subject = options.wish.subject;
     this.#onConfig = options.onConfig;
-    this.#mux = new RequestMux(nc, options);
-    this.request = inDomain((message, done) => this.#mux.request(message, done), options.jetstreamDomain);
+    this.#duplicates = options.duplicates;
+    this.#mux = new RequestMux(nc, { ...options, onStray: (data) => this.#heardStray(data) });
+    this.request = inDomain((message, done) => this.#request(message, done), options.jetstreamDomain);
     this.snapshots = this.#snapshotsOf(options);
     const heard = (change: BusStatus): void => {
       if (!this.#isClosed) this.#hasBroken = change === 'closed' || change === 'offline';
@@ -119,6 +128,31 @@ export class NatsLedgerConnection implements LedgerConnection {
     entry: { readonly data: Uint8Array; readonly expectedLast: number; readonly timeoutMs: number },
     done: (outcome: AppendOutcome) => void,
   ): void {
+    const isContestable = entry.expectedLast === 0 && this.domain !== '';
+    if (!isContestable || this.#firstAppendDelays >= firstAppendDelaysMax) {
+      this.#append(entry, done);
+      return;
+    }
+    // Two ledgers that were created together are both empty, so each would store the other's entries.
+    void this.isDuplicated(firstAppendCensusMs).then((isDuplicated) => {
+      this.#firstAppendDelays += 1;
+      if (isDuplicated) fence(this.#log, 'ledger append', () => done({ kind: 'refused' }));
+      else this.#append(entry, done);
+    });
+  }
+
+  /** Whether a second stream captures the ledger's subject. */
+  isDuplicated(timeoutMs = rehearsalTimeoutMs): Promise<boolean> {
+    const census = { subject: this.#subject, stream: this.#stream, enough: 2, timeoutMs };
+    this.#census ??= countStreams(this.#mux, census).then((count) => {
+      this.#census = null;
+      if (count > 1) this.#duplicates.found();
+      return count > 1;
+    });
+    return this.#census;
+  }
+
+  #append(entry: Parameters<LedgerConnection['append']>[0], done: (outcome: AppendOutcome) => void): void {
     const message = {
       data: entry.data,
       headers: { 'Nats-Expected-Last-Sequence': String(entry.expectedLast) },
@@ -202,7 +236,10 @@ export class NatsLedgerConnection implements LedgerConnection {
           : { kind: 'unknown', reason: answer.reason };
       case 'answer': {
         const sequence = numberAt(answer.body, 'seq');
-        if (sequence === slot && answer.body['stream'] === this.#stream) return { kind: 'stored', sequence };
+        const isOurs = sequence === slot && answer.body['stream'] === this.#stream;
+        // Two streams may have the same domain name, or none. `refused` makes the appender read the slot.
+        if (isOurs)
+          return this.#duplicates.fault === null ? { kind: 'stored', sequence } : { kind: 'refused' };
         return {
           kind: 'unknown',
           reason: `an acknowledgement of another slot: ${JSON.stringify(answer.body)}`,
@@ -263,11 +300,35 @@ export class NatsLedgerConnection implements LedgerConnection {
       return;
     }
     try {
-      this.#mux.request({ ...message, subject: this.#subject }, on.done);
+      this.#request({ ...message, subject: this.#subject }, on.done);
     } catch (error) {
       this.#log.error({ reason: reasonOf(error), bytes: message.data.length }, 'an entry was not sent');
       this.#later(() => on.failed(reasonOf(error)));
     }
+  }
+
+  /** Waits past acknowledgements from other domains. */
+  #request(message: Parameters<SendRequest>[0], done: (outcome: RequestOutcome) => void): () => void {
+    if (message.subject.startsWith('$JS.')) return this.#mux.request(message, done);
+    const isOwn = (outcome: RequestOutcome): boolean =>
+      outcome.kind !== 'reply' || !this.#isStoredElsewhere(parseObject(outcome.data) ?? {});
+    return this.#mux.request(message, done, isOwn);
+  }
+
+  #isStoredElsewhere(acknowledgement: Json): boolean {
+    const sequence = numberAt(acknowledgement, 'seq') ?? 0;
+    const domain = domainOf(acknowledgement);
+    if (sequence === 0 || domain === this.domain) return false;
+    if (acknowledgement['stream'] === this.#stream) this.#duplicates.storedElsewhere(domain, sequence);
+    return true;
+  }
+
+  /** A reply may be merely late, so a census decides whether it came from a second stream. */
+  #heardStray(data: Uint8Array): void {
+    const body = parseObject(data);
+    if (body?.['stream'] !== this.#stream || this.#isStoredElsewhere(body)) return;
+    if (this.#duplicates.fault === null) void this.isDuplicated();
+    else this.#duplicates.found();
   }
 
   #later(run: () => void): void {

@@ -2,28 +2,44 @@
  * The Ledger on JetStream: opens connections that do not reconnect, each after the stream has been verified,
  * and followers on the bus.
  */
-import type { Bus, Clock, Ledger, LedgerFollower, OpenOutcome, Random, Subscription } from '../ports.ts';
+import type { ServerInfo } from 'nats';
+import type {
+  Clock,
+  Ledger,
+  LedgerFollower,
+  LedgerTopology,
+  OpenOutcome,
+  Random,
+  StreamIdentity,
+  Subscription,
+} from '../ports.ts';
 import type { Broker, Fsync } from '../domain/durability.ts';
 import { ConclaveError } from '../domain/errors.ts';
 import { given } from '../domain/fields.ts';
 import { found, type Streak } from '../domain/streak.ts';
 import { brokerOf, lacksJetStream } from './broker.ts';
+import type { NatsBus } from './bus.ts';
 import { connectNats, type ReadyAddress, type RefusalHeard } from './connection.ts';
+import { DuplicateWatch } from './duplicate-watch.ts';
 import { jetStreamMissing, reasonOf } from './errors.ts';
 import { Follower } from './follower.ts';
 import { inDomain } from './jetstream-api.ts';
 import { NatsLedgerConnection } from './ledger-connection.ts';
+import { findLedgerElsewhere } from './ledger-elsewhere.ts';
 import { fence, type NatsLog } from './log.ts';
 import { Outage } from './outage.ts';
 import { onceDue, Redial, type DialFailure } from './redial.ts';
 import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import { streamMismatch, type StreamConfig, type StreamWish } from './stream-config.ts';
 import { setUpStream, streamGone, type SetupOutcome } from './stream-setup.ts';
+import { supersede } from './superseded.ts';
 
 /** A broker that restarts, or fails over, may not know a stream for a while: NATS's own fail-over takes 4–10 s. */
 const gonePatienceMs = 12_000;
 /** For the whole of connecting, creating and verifying. */
 const openTimeoutMs = 5_000;
+/** Added for the first connection, which may have to look for the ledger in other domains. */
+const searchTimeoutMs = 5_000;
 /** Who wants a connection hears after so long that there is none, and may ask again. */
 const turnPatienceMs = 5_000;
 /** A ledger that cannot be reached for so long is told of. */
@@ -35,15 +51,19 @@ export interface NatsLedgerOptions {
   readonly snapshots: SnapshotSubjects;
   /** Whether streams that are not there are created. */
   readonly mayCreate: boolean;
+  /** False: a missing ledger is waited for. */
+  readonly createLedger: boolean;
   /** What is known of the server's writing to disk, which it does not tell. */
   readonly fsync?: Fsync;
-  readonly bus: Bus;
+  readonly bus: NatsBus;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: NatsLog;
 }
 
-export class NatsLedger implements Ledger {
+export class NatsLedger implements Ledger, LedgerTopology {
+  readonly #duplicates: DuplicateWatch;
+  #stream: StreamIdentity | null = null;
   readonly #options: NatsLedgerOptions;
   readonly #connections = new Set<NatsLedgerConnection>();
   readonly #followers = new Set<Follower>();
@@ -61,6 +81,7 @@ export class NatsLedger implements Ledger {
 
   constructor(options: NatsLedgerOptions) {
     this.#options = options;
+    this.#duplicates = new DuplicateWatch(options, options.wish.stream);
     this.#redial = new Redial(options);
     this.#outage = new Outage({
       ...options,
@@ -75,7 +96,30 @@ export class NatsLedger implements Ledger {
   }
 
   get broker(): Broker | null {
-    return this.#broker;
+    const { fault } = this.#duplicates;
+    return fault === null || this.#broker === null ? this.#broker : { ...this.#broker, duplicate: fault };
+  }
+
+  get topology(): LedgerTopology {
+    return this;
+  }
+
+  get stream(): StreamIdentity | null {
+    return this.#stream;
+  }
+
+  isDuplicated(done: (isDuplicated: boolean) => void): void {
+    const [connection] = this.#connections;
+    void (connection?.isDuplicated() ?? Promise.resolve(false)).then((isDuplicated) =>
+      fence(this.#options.log, 'ledger census', () => done(isDuplicated)),
+    );
+  }
+
+  supersede(done: (failure: string | null) => void): void {
+    const { address, bus, log } = this.#options;
+    void supersede(inDomain(bus.request.bind(bus), address.jetstreamDomain), address.fleet).then((failure) =>
+      fence(log, 'ledger superseded', () => done(failure)),
+    );
   }
 
   get trouble(): string | null {
@@ -110,7 +154,9 @@ export class NatsLedger implements Ledger {
       if (!isOver) this.#failed(why, reason);
       end({ kind: 'unavailable', reason });
     };
-    const timer = setTimeout(() => fail('unready', `no ledger within ${openTimeoutMs} ms`), openTimeoutMs);
+    const searches = this.#options.mayCreate && !this.#hasOpened;
+    const timeoutMs = openTimeoutMs + (searches ? searchTimeoutMs : 0);
+    const timer = setTimeout(() => fail('unready', `no ledger within ${timeoutMs} ms`), timeoutMs);
     this.#open().then(
       (outcome) => {
         if (outcome.kind === 'unavailable') fail('unready', outcome.reason);
@@ -185,23 +231,28 @@ export class NatsLedger implements Ledger {
       ...this.#options,
       onConfig: (config) => this.#saw(nc.info?.version, config),
       refused: refusal.heard,
+      duplicates: this.#duplicates,
       ...given({ inboxPrefix, jetstreamDomain }),
     });
     // A server that we only pass through need not have it.
     const hasJetStream = this.#hasOpened || jetstreamDomain !== undefined || nc.info?.jetstream === true;
-    const outcome = await new Promise<SetupOutcome>((resolve) => {
-      refusal.told = (error) => resolve({ kind: 'broken', error });
-      setUpStream(
-        {
-          request: connection.request,
-          wish,
-          hasJetStream,
-          mayCreate: mayCreate && !this.#hasOpened,
-          isMissingFinal: !mayCreate,
-        },
-        resolve,
-      );
-    });
+    const setUp = (creates: boolean): Promise<SetupOutcome> =>
+      new Promise((resolve) => {
+        refusal.told = (error) => resolve({ kind: 'broken', error });
+        setUpStream(
+          {
+            request: connection.request,
+            wish,
+            hasJetStream,
+            mayCreate: creates,
+            isMissingFinal: !mayCreate,
+          },
+          resolve,
+        );
+      });
+    let outcome = await setUp(false);
+    if (outcome.kind === 'unavailable' && outcome.isMissing === true && !this.#hasOpened)
+      outcome = await this.#create(connection, nc.info, setUp);
     refusal.told = null;
     if (outcome.kind !== 'ready' || this.#isClosed) {
       connection.close();
@@ -211,6 +262,8 @@ export class NatsLedger implements Ledger {
       return outcome.kind === 'ready' ? { kind: 'unavailable', reason: 'closed' } : this.#judged(outcome);
     }
     this.#gone = null;
+    this.#stream = outcome.identity;
+    connection.domain = outcome.identity.domain;
     connection.replicas = Number(outcome.config['num_replicas']);
     this.#saw(nc.info?.version, outcome.config);
     this.#hasOpened = true;
@@ -222,6 +275,26 @@ export class NatsLedger implements Ledger {
       if (connection.hasBroken) this.#redial.broke();
     });
     return { kind: 'opened', connection };
+  }
+
+  /** Creates the missing stream, unless the fleet has a ledger elsewhere or this agent must not create one. */
+  async #create(
+    { request }: NatsLedgerConnection,
+    server: ServerInfo | undefined,
+    setUp: (creates: boolean) => Promise<SetupOutcome>,
+  ): Promise<SetupOutcome> {
+    const { address, bus, wish, createLedger } = this.#options;
+    const { fleet, jetstreamDomain } = address;
+    const error = await findLedgerElsewhere({ fleet, bus, request, server, jetstreamDomain });
+    if (error !== null) return { kind: 'broken', error };
+    if (!createLedger) {
+      const remedy = 'start an agent that may create it, or check jetstreamDomain (--js-domain)';
+      const reason = `there is no stream ${wish.stream}, and createLedger is false; ${remedy}`;
+      return { kind: 'unavailable', reason };
+    }
+    const created = await setUp(true);
+    // A cluster's reply to a create request omits the domain.
+    return created.kind === 'ready' ? setUp(false) : created;
   }
 
   /** A stream that somebody changes while it is used goes on being used: who is there hears what is wrong with it. */

@@ -1,6 +1,7 @@
 /** All four ports on one NATS server or cluster: the only place of this folder that puts the parts together. */
 import type { ServerInfo } from 'nats';
 import type { Fsync } from '../domain/durability.ts';
+import type { ConclaveError } from '../domain/errors.ts';
 import { given } from '../domain/fields.ts';
 import type { Ports } from '../ports.ts';
 import { subjectsOf } from '../wire/subjects.ts';
@@ -13,6 +14,8 @@ import {
   type NatsAddress,
   type RefusalHeard,
 } from './connection.ts';
+import { inDomain } from './jetstream-api.ts';
+import { checkLedgerDomain } from './ledger-elsewhere.ts';
 import { NatsLedger } from './ledger.ts';
 import type { NatsLog } from './log.ts';
 import { watchOutages } from './outage.ts';
@@ -34,6 +37,10 @@ export interface NatsPortsOptions extends NatsAddress {
   readonly ledgerBytesMax?: number;
   /** Whether a ledger that is not there is created. Default true. */
   readonly mayCreate?: boolean;
+  /** False: an agent waits for a missing ledger instead of creating it, but still creates the snapshot stream. */
+  readonly createLedger?: boolean;
+  /** Whether a ledger that was superseded by an older one may be read. Default false. */
+  readonly acceptsSuperseded?: boolean;
   /** What is known of the server's writing to disk, which it does not tell. */
   readonly fsync?: Fsync;
   readonly log: NatsLog;
@@ -45,6 +52,8 @@ export interface NatsPorts extends Ports {
   readonly bus: NatsBus;
   /** The server that the bus connected to first. */
   readonly serverInfo: ServerInfo | undefined;
+  /** The error to refuse an electable agent with, if the ledger is in another JetStream domain than it would use. */
+  checkLedgerDomain(): Promise<ConclaveError | null>;
   /** Sends what was just published, then closes the bus, every follower and every ledger connection. */
   close(): Promise<void>;
 }
@@ -54,7 +63,18 @@ export interface NatsPorts extends Ports {
  * when one refuses the credentials, NATS_TOO_OLD.
  */
 export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPorts> {
-  const { replicas, ledgerBytesMax, placement, mayCreate = true, fsync, log, refused, ...where } = options;
+  const {
+    replicas,
+    ledgerBytesMax,
+    placement,
+    mayCreate = true,
+    fsync,
+    log,
+    refused,
+    createLedger = true,
+    acceptsSuperseded,
+    ...where
+  } = options;
   const { fleet } = where;
   const { stream, ledger: subject } = subjectsOf(fleet);
   const address = readyAddress(where);
@@ -70,16 +90,33 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
     isBrought: connection !== undefined,
     ...given({ inboxPrefix, refused }),
   });
-  const wish = { stream, subject, ...given({ replicas, bytesMax: ledgerBytesMax, placement }) };
+  const wish = {
+    stream,
+    subject,
+    ...given({ replicas, bytesMax: ledgerBytesMax, placement, acceptsSuperseded }),
+  };
   const snapshots = snapshotSubjectsOf(fleet);
   const parts = { bus, clock: realClock, random: realRandom, log };
-  const ledger = new NatsLedger({ ...parts, ...given({ fsync }), address, wish, snapshots, mayCreate });
+  const ledger = new NatsLedger({
+    ...parts,
+    ...given({ fsync }),
+    address,
+    wish,
+    snapshots,
+    mayCreate,
+    createLedger,
+  });
   return {
     clock: realClock,
     random: realRandom,
     bus,
     ledger,
     serverInfo: nc.info,
+    checkLedgerDomain: () => {
+      const { jetstreamDomain } = address;
+      const request = inDomain(bus.request.bind(bus), jetstreamDomain);
+      return checkLedgerDomain({ fleet, bus, request, server: nc.info, jetstreamDomain });
+    },
     close: async () => {
       ledger.close();
       await bus.close();

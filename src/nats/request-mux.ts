@@ -18,7 +18,15 @@ interface Waiting {
   why?: string;
 }
 
+export interface RequestMuxOptions {
+  readonly inboxPrefix?: string;
+  readonly log: NatsLog;
+  /** Receives replies that no request waits for, such as the second of two. */
+  readonly onStray?: (data: Uint8Array) => void;
+}
+
 export class RequestMux {
+  readonly #onStray: RequestMuxOptions['onStray'];
   readonly #nc: NatsConnection;
   readonly #log: NatsLog;
   readonly #inbox: string;
@@ -27,7 +35,8 @@ export class RequestMux {
   readonly #waiting = new Map<string, Waiting>();
   #count = 0;
 
-  constructor(nc: NatsConnection, options: { readonly inboxPrefix?: string; readonly log: NatsLog }) {
+  constructor(nc: NatsConnection, options: RequestMuxOptions) {
+    this.#onStray = options.onStray;
     this.#nc = nc;
     this.#log = options.log;
     this.#inbox = `${createInbox(options.inboxPrefix)}.`;
@@ -76,7 +85,10 @@ export class RequestMux {
   #answered(message: Msg): void {
     const token = message.subject.slice(this.#inbox.length);
     const waiting = this.#waiting.get(token);
-    if (waiting === undefined) return;
+    if (waiting === undefined) {
+      this.#onStray?.(message.data);
+      return;
+    }
     const headers = message.headers;
     if (headers?.code === 503 && message.data.length === 0) {
       this.#end(token, { kind: 'noResponders' });

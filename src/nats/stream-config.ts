@@ -4,6 +4,7 @@
  * Every field here carries a guarantee; those that carry none are not looked at.
  */
 import { ConclaveError, type FieldProblem } from '../domain/errors.ts';
+import { isSuperseded, supersededError } from './superseded.ts';
 
 export interface StreamWish {
   readonly stream: string;
@@ -15,6 +16,8 @@ export interface StreamWish {
   readonly bytesMax?: number;
   /** Where a new stream is placed. An existing stream may have been moved, and keeps every guarantee where it is. */
   readonly placement?: StreamPlacement;
+  /** Accepts a ledger that was superseded by an older one, to read it. Default false. */
+  readonly acceptsSuperseded?: boolean;
 }
 
 /** Which servers of a supercluster may hold it: those of a cluster, and that have all the tags. */
@@ -82,6 +85,7 @@ export function newStreamConfig(wish: StreamWish): StreamConfig {
 
 /** The fields that are not as we need them, as an error that says how to change them; null when all are. */
 export function streamMismatch(actual: StreamConfig, wish: StreamWish): ConclaveError | null {
+  if (isSuperseded(actual)) return wish.acceptsSuperseded === true ? null : supersededError(wish.stream);
   const fields = mismatchesOf(actual, wish);
   if (fields.length === 0) return null;
   const { stream } = wish;

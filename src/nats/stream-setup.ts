@@ -3,12 +3,14 @@
  * second finds the stream.
  */
 import { ConclaveError } from '../domain/errors.ts';
+import type { StreamIdentity } from '../ports.ts';
 import { jetStreamMissing } from './errors.ts';
 import { callApi, isFault, objectAt, whyNot, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
+import { identityOf } from './stream-census.ts';
 import { newStreamConfig, streamMismatch, type StreamConfig, type StreamWish } from './stream-config.ts';
 
 export type SetupOutcome =
-  | { readonly kind: 'ready'; readonly config: StreamConfig }
+  | { readonly kind: 'ready'; readonly config: StreamConfig; readonly identity: StreamIdentity }
   | { readonly kind: 'unavailable'; readonly reason: string; readonly isMissing?: true }
   | { readonly kind: 'broken'; readonly error: ConclaveError };
 
@@ -44,7 +46,9 @@ function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
   if (outcome.kind === 'answer') {
     const config = objectAt(outcome.body, 'config');
     const error = streamMismatch(config, setup.wish);
-    return error === null ? { kind: 'ready', config } : { kind: 'broken', error };
+    return error === null
+      ? { kind: 'ready', config, identity: identityOf(outcome.body) }
+      : { kind: 'broken', error };
   }
   if (outcome.kind === 'noResponders' && !setup.hasJetStream)
     return { kind: 'broken', error: jetStreamMissing() };

@@ -11,11 +11,14 @@ import type { AgentId, Incarnation } from '../domain/ids.ts';
 import { scoreOf } from '../domain/score.ts';
 import { goodbyeMs, type Settings } from '../domain/settings.ts';
 import type { Charts } from '../domain/transitions.ts';
-import type { Ports, Subscription, TimerHandle } from '../ports.ts';
+import type { LedgerTopology, Ports, Subscription, TimerHandle } from '../ports.ts';
+import type { LedgerId } from '../wire/ledger-id.ts';
 import type { Subjects } from '../wire/subjects.ts';
 import type { Handler } from './agent/attempts.ts';
 import type { Machines } from './election/coordinator.ts';
 import { Elector } from './election/elector.ts';
+import { GuardedBus } from './ledger/guarded-bus.ts';
+import { LedgerGuard, supersededProblem } from './ledger/ledger-guard.ts';
 import { Inspector } from './messaging/inspector.ts';
 import type { Log } from './messaging/log.ts';
 import { OrderWatch } from './heartbeats/order-watch.ts';
@@ -92,7 +95,8 @@ export class FleetNode {
   #brokenBy: string | null = null;
   #isEnded = false;
 
-  constructor(options: NodeOptions) {
+  constructor(given: NodeOptions) {
+    const options = { ...given, ports: this.#guarded(given) };
     this.#options = options;
     const { ports, log, profile } = options;
     this.id = options.id;
@@ -194,6 +198,39 @@ export class FleetNode {
     this.#inspector.close();
     this.#discovery?.close();
     this.#bus.close();
+  }
+
+  #guarded(options: NodeOptions): Ports {
+    const { ports, settings, log } = options;
+    const { topology } = ports.ledger;
+    if (topology === undefined) return ports;
+    const guard = new LedgerGuard({
+      clock: ports.clock,
+      log,
+      topology,
+      genesis: () => (this.elector?.isStandby === true ? this.elector.replica.state.genesis : null),
+      silenceMs: settings.deadAfterIntervals * settings.heartbeatIntervalMs,
+      onSwitched: () => {
+        this.#term = this.elector?.isStandby === true ? this.elector.replica.state.term : 0;
+        this.worker.forgetTerms();
+      },
+      onSuperseded: (own, older) => {
+        this.#supersede(topology, own, older);
+      },
+    });
+    return { ...ports, bus: new GuardedBus(ports.bus, guard, options) };
+  }
+
+  /** Stops without a handover, which would be one more append that could reach the other ledger. */
+  #supersede(topology: LedgerTopology, own: LedgerId, older: LedgerId): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    const { ports, subjects, onEnded } = this.#options;
+    ports.clock.setTimeout(() => {
+      this.worker.attempts.abortAll('the fleet has an older ledger');
+      this.close();
+      topology.supersede((failure) => onEnded?.(supersededProblem({ subjects, own, older, failure })));
+    }, 0);
   }
 
   #createElector(shared: Shared, roster: Roster): Elector {

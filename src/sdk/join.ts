@@ -44,11 +44,14 @@ async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
   const ports = await openNatsPorts({
     ...addressOf(options, { role: 'agent', id, log }),
     inboxPrefix: subjectsOf(options.fleet ?? DEFAULT_FLEET).replies(id as AgentId),
+    createLedger: options.createLedger ?? true,
     ...(options.replicas === undefined ? {} : { replicas: options.replicas }),
     ...(options.ledgerPlacement === undefined ? {} : { placement: given(options.ledgerPlacement) }),
   });
   try {
     checkBroker(ports, settings, log);
+    const wrongDomain = profile.electable ? await ports.checkLedgerDomain() : null;
+    if (wrongDomain !== null) throw wrongDomain;
     if (options.fsync === 'lazy')
       log.warn({}, 'this NATS server may lose acknowledged entries with its power');
   } catch (error) {

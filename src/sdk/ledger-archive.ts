@@ -46,6 +46,7 @@ export async function withArchive<T>(
   const ports = await openNatsPorts({
     ...addressOf(options, { role: 'archive', id: realRandom.id(), log }),
     mayCreate: false,
+    acceptsSuperseded: true,
   });
   try {
     const connection = await connectLedger(ports.ledger);

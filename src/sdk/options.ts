@@ -88,6 +88,11 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    * not answer. Default: for ever, with a warning in the log after 5 s and then every 30 s.
    */
   readonly joinTimeoutMs?: number | undefined;
+  /**
+   * Whether this agent creates the ledger if the fleet has none. With `false` it waits for the ledger instead. Set that on
+   * leaf nodes, where a link that is down would hide the existing ledger. Default true.
+   */
+  readonly createLedger?: boolean | undefined;
   /** Copies of the ledger, if this agent creates it. Default 1. */
   readonly replicas?: 1 | 3 | undefined;
   /**
@@ -147,6 +152,7 @@ export const joinNames: NamesOf<JoinOptions> = {
   vote: true,
   joinTimeoutMs: duration,
   replicas: true,
+  createLedger: flag,
   ledgerPlacement: true,
   arePrefixesPinned: flag,
   handleSignals: flag,

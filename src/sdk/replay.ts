@@ -8,12 +8,12 @@ import { ConclaveError } from '../domain/errors.ts';
 import type { Entry } from '../domain/events.ts';
 import { HistoryChecker } from '../domain/history.ts';
 import type { Restored } from '../domain/snapshot.ts';
-import type { FleetState } from '../domain/state.ts';
+import { isEnded, type FleetState } from '../domain/state.ts';
 import type { Queries } from '../runtime/reads/queries.ts';
 import { stillQueries } from '../runtime/reads/still-reader.ts';
 import type { AgentView, ProposalView, StatusView, TaskView } from '../wire/views.ts';
 import { unshortened, withArchive, type Archive } from './ledger-archive.ts';
-import { callback, wholeNumber } from './option-values.ts';
+import { callback, flag, wholeNumber } from './option-values.ts';
 import { connectNames, checkConnect, type ConnectOptions } from './options.ts';
 import { uncovered } from './verify.ts';
 
@@ -22,6 +22,8 @@ export interface ReplayOptions extends ConnectOptions {
   readonly at?: number | undefined;
   /** No entry that was written later than this, in milliseconds since 1970 by the ledger's own time. */
   readonly untilMs?: number | undefined;
+  /** Stops before the first entry that does not continue the hash chain, such as one of another ledger. Default false. */
+  readonly stopAtDamage?: boolean | undefined;
   /** After each entry: how many were read, of how many. */
   readonly onProgress?: ((read: number, total: number) => void) | undefined;
 }
@@ -40,6 +42,8 @@ export interface Replayed {
   task(id: string): TaskView | null;
   proposal(id: string): ProposalView | null;
   agent(id: string): AgentView | null;
+  /** The tasks that had not ended, oldest first. */
+  openTasks(): TaskView[];
 }
 
 /**
@@ -47,7 +51,13 @@ export interface Replayed {
  * there is no ledger; `NO_NATS` when it cannot be read; `LEDGER_BROKEN` when an entry on the way cannot be applied.
  */
 export async function replayLedger(options: ReplayOptions = {}): Promise<Replayed> {
-  checkConnect(options, { ...connectNames, at: wholeNumber, untilMs: wholeNumber, onProgress: callback });
+  checkConnect(options, {
+    ...connectNames,
+    at: wholeNumber,
+    untilMs: wholeNumber,
+    stopAtDamage: flag,
+    onProgress: callback,
+  });
   return withArchive(options, async (archive) => {
     if (archive === null) throw noLedger(options);
     return unshortened(() => replay(archive, options));
@@ -91,7 +101,10 @@ async function replay(archive: Archive, options: ReplayOptions): Promise<Replaye
   if (start !== null) checker.begin(start);
   const from = checker.state.sequence + 1;
   const later: { at: number | null } = { at: null };
+  let previous = start?.lastHash ?? '';
   await archive.read({ from, last: at }, (record) => {
+    if (options.stopAtDamage === true && record.entry?.previous !== previous) return 'enough';
+    previous = record.hash;
     onProgress?.(record.sequence - from + 1, at - from + 1);
     if (record.entry !== null && record.entry.at > untilMs) {
       later.at = record.entry.at;
@@ -103,7 +116,7 @@ async function replay(archive: Archive, options: ReplayOptions): Promise<Replaye
   if (checker.newerFormat !== null) throw checker.newerFormat;
   const { state } = checker;
   const { problems } = checker.report();
-  if (later.at === null && state.sequence !== at)
+  if (later.at === null && state.sequence !== at && options.stopAtDamage !== true)
     throw broken(problems.at(-1) ?? `entry ${at} cannot be applied`);
   if (state.sequence === 0) throw notFound(beforeTheFirst(untilMs, later.at));
   return replayedOf(state, stillQueries(state, options.fleet ?? DEFAULT_FLEET), problems);
@@ -140,6 +153,11 @@ function replayedOf(state: FleetState, queries: Queries, problems: readonly stri
     task: (id) => queries.task(id),
     proposal: (id) => queries.proposal(id),
     agent: (id) => queries.agent(id),
+    openTasks: () =>
+      [...state.tasks.values()]
+        .filter((task) => !isEnded(task))
+        .sort((a, b) => a.ordinal - b.ordinal)
+        .flatMap(({ spec }) => queries.task(spec.id) ?? []),
   };
 }
 

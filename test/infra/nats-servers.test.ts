@@ -41,14 +41,15 @@ describe('a configuration', () => {
   const regions = Object.fromEntries(
     ['west-a', 'west-b', 'west-c', 'east-a'].map((name) => [name, `two-regions/${name}.conf`]),
   );
-  const files = Object.values({ ...single, ...three, ...regions });
+  const leaves = ['hub', 'leaf', 'leaf-with-jetstream'].map((name) => `hub-and-leaf/${name}.conf`);
+  const files = [...Object.values({ ...single, ...three, ...regions }), ...leaves];
   const example = exampleEnvironment();
 
   test.each(files)('%s is accepted by nats-server', async (file) => {
     expect(await checkConfiguration(file, example)).toMatch(/configuration file .* is valid/);
   });
 
-  test.each(files)('%s names what it lacks', async (file) => {
+  test.each(files.filter((file) => !file.endsWith('/leaf.conf')))('%s names what it lacks', async (file) => {
     const { NATS_STORE_DIR: _, ...without } = example;
     expect(await checkConfiguration(file, without)).toMatch(/NATS_STORE_DIR/);
   });

@@ -9,6 +9,7 @@ import { messages } from './messages.ts';
 import type { Mutant } from './mutant.ts';
 import { permissions } from './permissions.ts';
 import { reading } from './reading.ts';
+import { topology } from './topology.ts';
 import { writing } from './writing.ts';
 
 export const mutants: readonly Mutant[] = [
@@ -17,6 +18,7 @@ export const mutants: readonly Mutant[] = [
   ...reading,
   ...messages,
   ...permissions,
+  ...topology,
   ...liveness,
   ...limits,
 ];

@@ -135,7 +135,7 @@ export async function startTwoRegions({ delayMs }: { readonly delayMs: number })
 }
 
 /** What every server needs, as in infra/nats/server.conf. */
-async function commonEnvironment(name: string, folder: string): Promise<Environment> {
+export async function commonEnvironment(name: string, folder: string): Promise<Environment> {
   return {
     NATS_SERVER_NAME: name,
     NATS_LISTEN: `127.0.0.1:${await freePort()}`,
@@ -168,7 +168,7 @@ async function clusterEnvironments(
   return new Map(environments);
 }
 
-async function newServer(name: string, file: string, env: Environment): Promise<ConfiguredServer> {
+export async function newServer(name: string, file: string, env: Environment): Promise<ConfiguredServer> {
   const { path } = await findNatsServer({ binary });
   const { NATS_LISTEN: listen = '', NATS_MONITOR_LISTEN: monitor = '' } = env;
   let child: ChildProcess | null = null;
@@ -248,6 +248,6 @@ function configurationOf(file: string): string {
   return resolve(root, 'infra/nats', file);
 }
 
-function newFolder(): string {
+export function newFolder(): string {
   return mkdtempSync(join(tmpdir(), 'conclave-configured-'));
 }

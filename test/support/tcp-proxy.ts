@@ -25,6 +25,12 @@ export interface TcpProxy {
   judge(fateOf: ((frame: Buffer) => FrameFate) | null): void;
   /** How long every byte is on its way from now on, in each direction. The order of the bytes stays. */
   delay(ms: number): void;
+  /** Bandwidth of each connection from now on, in each direction. `Infinity` removes the limit. */
+  throttle(bytesPerSecond: number): void;
+  /** Connections accepted so far. */
+  readonly dials: number;
+  /** Bytes accepted so far, in both directions. */
+  readonly bytes: number;
   /** Connections open now. */
   readonly connections: number;
   stop(): Promise<void>;
@@ -32,20 +38,22 @@ export interface TcpProxy {
 
 /**
  * `host`: of the server, default this machine. `delayMs`: see `delay`, default 0. `edit`: what becomes of each frame for
- * the client; default itself.
+ * the client; default itself. `isRaw`: the bytes are not the client protocol (a leaf connection), and are not cut into frames.
  */
 export async function startTcpProxy(
   { host = '127.0.0.1', port }: { readonly host?: string; readonly port: number },
   {
     delayMs: delayAtFirstMs = 0,
     edit = itself,
-  }: { readonly delayMs?: number; readonly edit?: (frame: Buffer) => Buffer } = {},
+    isRaw = false,
+  }: { readonly delayMs?: number; readonly isRaw?: boolean; readonly edit?: (frame: Buffer) => Buffer } = {},
 ): Promise<TcpProxy> {
   const pairs = new Set<Readonly<Record<Direction, Socket>>>();
   let mode: 'open' | 'cut' | Direction | 'both' = 'open';
   let swallow: ((frame: Buffer) => boolean) | null = null;
   let judge: ((frame: Buffer) => FrameFate) | null = null;
   let delayMs = delayAtFirstMs;
+  const traffic = { bytesPerSecond: Infinity, bytes: 0, dials: 0 };
 
   const fateOf = (frame: Buffer): FrameFate => {
     if (swallow?.(frame) === true) {
@@ -72,9 +80,10 @@ export async function startTcpProxy(
       upstream.destroy();
       pairs.delete(pair);
     };
-    const split = frameSplitter();
-    const toClient = orderedWriter(client);
-    const toServer = orderedWriter(upstream);
+    traffic.dials += 1;
+    const split = isRaw ? (chunk: Buffer) => [chunk] : frameSplitter();
+    const toClient = throttled(orderedWriter(client), traffic);
+    const toServer = throttled(orderedWriter(upstream), traffic);
     upstream.on('data', (chunk) => {
       for (const frame of split(chunk)) {
         const fate = fateOf(frame);
@@ -106,6 +115,15 @@ export async function startTcpProxy(
     url: `nats://127.0.0.1:${(server.address() as AddressInfo).port}`,
     get connections() {
       return pairs.size;
+    },
+    get dials() {
+      return traffic.dials;
+    },
+    get bytes() {
+      return traffic.bytes;
+    },
+    throttle(bytesPerSecond) {
+      traffic.bytesPerSecond = bytesPerSecond;
     },
     cut() {
       mode = 'cut';
@@ -140,8 +158,30 @@ export async function startTcpProxy(
   };
 }
 
+type Writer = (bytes: Buffer, delayMs: number) => void;
+
+const PACKET_BYTES = 1_400;
+
+/** Delays each packet until the link has had the time to send those before it. */
+function throttled(write: Writer, traffic: { readonly bytesPerSecond: number; bytes: number }): Writer {
+  let freeAt = 0;
+  return (bytes, delayMs) => {
+    traffic.bytes += bytes.length;
+    if (traffic.bytesPerSecond === Infinity) {
+      write(bytes, delayMs);
+      return;
+    }
+    const now = performance.now();
+    for (let from = 0; from < bytes.length; from += PACKET_BYTES) {
+      const packet = bytes.subarray(from, from + PACKET_BYTES);
+      freeAt = Math.max(freeAt, now) + (1_000 * packet.length) / traffic.bytesPerSecond;
+      write(packet, freeAt - now + delayMs);
+    }
+  };
+}
+
 /** Writes in the order in which it was told to, however the delay changes between. */
-function orderedWriter(to: Socket): (bytes: Buffer, delayMs: number) => void {
+function orderedWriter(to: Socket): Writer {
   const waiting: { readonly at: number; readonly bytes: Buffer }[] = [];
   const flush = (): void => {
     const now = performance.now();

@@ -45,6 +45,7 @@ export function addAgent(program: Command): void {
     ['agent.slots', '--slots <n>', 'how many tasks at once (default: 1)'],
     ['agent.labels', '--label <key=value>', 'free-form; may be repeated'],
     ['agent.electable', '--no-electable', 'never leads'],
+    ['agent.createLedger', '--no-create-ledger', 'waits for the ledger instead of creating it'],
     ['agent.replicas', '--replicas <n>', 'copies of the ledger, if this agent creates it: 1 or 3'],
     [
       'agent.ledgerCluster',
@@ -91,6 +92,7 @@ async function agent(options: Options, command: Command): Promise<void> {
     slots: configuration.value('agent.slots'),
     electable: configuration.value('agent.electable'),
     labels: configuration.value('agent.labels'),
+    createLedger: configuration.value('agent.createLedger'),
     arePrefixesPinned: configuration.value('agent.arePrefixesPinned'),
     ...given({
       replicas: configuration.value('agent.replicas'),

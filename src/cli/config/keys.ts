@@ -168,6 +168,11 @@ const agent = {
   'agent.replicas': optional(choice([1, 3]), 'Copies of the ledger, if this agent creates it. Default: 1.', {
     unit: 'copies',
   }),
+  'agent.createLedger': set(
+    flag,
+    true,
+    'Whether the agent creates the ledger if the fleet has none. If not, it waits for one.',
+  ),
   'agent.ledgerCluster': optional(
     words(255),
     'NATS cluster of the ledger, if this agent creates it. Default: the cluster that it is connected to.',

@@ -11,6 +11,7 @@ import type { Clock } from '../../ports.ts';
 import { silentLog } from '../../runtime/messaging/log.ts';
 import { addressOf } from '../../sdk/connect.ts';
 import { connectNames, checkConnect, type ConnectOptions } from '../../sdk/options.ts';
+import { subjectsOf } from '../../wire/subjects.ts';
 import { within } from '../time-limit.ts';
 import {
   checkClock,
@@ -23,6 +24,7 @@ import {
 import { checkAgents, checkHealth, checkLeader } from './check-fleet.ts';
 import { checkAccount, checkJetStream, checkReplicas, checkSpace, checkStreams } from './check-jetstream.ts';
 import { checkLedger } from './check-ledger.ts';
+import { checkOneLedger, surveyLedgers } from './check-one-ledger.ts';
 import { checkPermissions } from './check-permissions.ts';
 import { unknown, type Finding } from './finding.ts';
 import { diagnose, type Diagnostics } from './diagnostics.ts';
@@ -45,15 +47,19 @@ export async function examine(options: ExamineOptions): Promise<Finding[]> {
     ...addressOf(options, { role: 'doctor', id: realRandom.id(), log: silentLog }),
     mayCreate: false,
     refused: (refusal) => {
-      refusals.push(refusal);
+      // Only electable agents may publish there, and the check for a second ledger has other sources.
+      if (refusal.subject !== subjectsOf(fleet).ledger) refusals.push(refusal);
       return 'handled';
     },
   });
   try {
     const { bus, random, serverInfo } = ports;
     const parts = { bus, clock, random, serverInfo };
-    const diagnostics = await diagnose(parts, { fleet, refusals, listenMs });
-    return await checksOf(diagnostics, options);
+    const [diagnostics, ledgers] = await Promise.all([
+      diagnose(parts, { fleet, refusals, listenMs }),
+      surveyLedgers(parts, subjectsOf(fleet), listenMs),
+    ]);
+    return [...(await checksOf(diagnostics, options)), checkOneLedger(diagnostics, ledgers)];
   } finally {
     await ports.close();
   }

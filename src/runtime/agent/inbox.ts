@@ -55,6 +55,10 @@ export class Inbox {
     if (!this.#isOpen) this.close();
   }
 
+  forgetTerms(): void {
+    this.#servedTerm = 0;
+  }
+
   close(): void {
     this.#isOpen = false;
     this.#subscription?.close();

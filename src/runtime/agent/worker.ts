@@ -161,6 +161,11 @@ export class Worker {
     else this.heartbeatTimer.now();
   }
 
+  /** It works for another ledger now, whose terms may be lower. */
+  forgetTerms(): void {
+    this.#inbox.forgetTerms();
+  }
+
   /** Tells the leader of a changed profile: now, or as soon as it is a member and connected. */
   update(): void {
     this.#requests.update();

@@ -200,7 +200,12 @@ export class Queries {
     const outdated = format.behind.filter((each) => each.format < state.format).map(({ id }) => id);
     const facts = { ...troubled, outdated, trouble: trouble(), hasLeader, known, alive, averageHealth };
     const unmet = statistics.unmet();
-    const health = fleetHealth({ ...facts, unmet, unmetMore: statistics.unmetKinds - unmet.length });
+    const health = fleetHealth({
+      ...facts,
+      duplicate: broker()?.duplicate,
+      unmet,
+      unmetMore: statistics.unmetKinds - unmet.length,
+    });
     const at = ledgerNow();
     const pace = statistics.pace(at);
     return statusView(state, { fleet, hasLeader, at, health, agents, pace, format, broker: broker() });

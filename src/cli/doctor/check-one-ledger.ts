@@ -1,0 +1,65 @@
+/** Whether the fleet has exactly one ledger, in the JetStream domain that this process is configured to use. */
+import { isFault } from '../../nats/jetstream-api.ts';
+import { identityOf } from '../../nats/stream-census.ts';
+import { supersededSubject } from '../../nats/superseded.ts';
+import {
+  areDifferentLedgers,
+  describeLedger,
+  domainRemedy,
+  LEDGER_HEADER,
+  parseLedgerId,
+  RECOVERY_GUIDE,
+  type LedgerId,
+} from '../../wire/ledger-id.ts';
+import type { Subjects } from '../../wire/subjects.ts';
+import type { Diagnostics } from './diagnostics.ts';
+import { error, ok, type Finding } from './finding.ts';
+
+const check = 'one ledger';
+const CENSUS_MS = 2_000;
+
+export interface LedgerSurvey {
+  /** Streams that answer on the ledger's subject; 0 also if these credentials may not publish there. */
+  readonly active: number;
+  readonly superseded: number;
+  /** The different ledgers that heartbeats named. */
+  readonly heard: readonly LedgerId[];
+}
+
+export async function surveyLedgers(
+  { bus, clock }: Diagnostics['ports'],
+  subjects: Subjects,
+  listenMs: number,
+): Promise<LedgerSurvey> {
+  const heard: LedgerId[] = [];
+  const heartbeats = bus.subscribe(subjects.agent('heartbeat', '*'), ({ headers }) => {
+    const id = parseLedgerId(headers[LEDGER_HEADER]);
+    if (id !== null && heard.every((known) => areDifferentLedgers(known, id))) heard.push(id);
+  });
+  const census = { stream: subjects.stream, timeoutMs: CENSUS_MS };
+  const [active, superseded] = await Promise.all([
+    bus.countStreams({ ...census, subject: subjects.ledger, enough: 2 }),
+    bus.countStreams({ ...census, subject: supersededSubject(subjects.fleet), enough: 1 }),
+    new Promise<void>((resolve) => clock.setTimeout(resolve, listenMs)),
+  ]);
+  heartbeats.close();
+  return { active, superseded, heard };
+}
+
+export function checkOneLedger({ ledgerStream, status }: Diagnostics, survey: LedgerSurvey): Finding {
+  const { active, superseded, heard } = survey;
+  const reasons = 'value' in status ? status.value.reasons : [];
+  if (active > 1 || heard.length > 1 || reasons.some((reason) => reason.includes(RECOVERY_GUIDE))) {
+    const where = heard.length > 1 ? heard.map(describeLedger).join('; ') : 'in different JetStream domains';
+    return error(check, `the fleet has two ledgers (${where})`, RECOVERY_GUIDE);
+  }
+  if (superseded > 0)
+    return error(check, 'a second ledger was superseded, and may hold tasks that never ran', RECOVERY_GUIDE);
+  if (ledgerStream.kind === 'answer') return ok(check, describeLedger(identityOf(ledgerStream.body)));
+  const [elsewhere] = heard;
+  const isMissing = ledgerStream.kind === 'noResponders' || isFault(ledgerStream, 'streamMissing');
+  if (!isMissing || (active === 0 && (elsewhere?.domain ?? '') === ''))
+    return ok(check, 'no other was found');
+  const where = elsewhere === undefined ? 'in another JetStream' : describeLedger(elsewhere);
+  return error(check, `the ledger is not here but ${where}`, domainRemedy(elsewhere?.domain ?? null));
+}

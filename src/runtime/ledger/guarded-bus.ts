@@ -1,0 +1,52 @@
+/** Passes all of an agent's traffic through its `LedgerGuard`. */
+import type { Bus, Incoming, Outgoing, RequestOutcome, Subscription } from '../../ports.ts';
+import type { AgentId } from '../../domain/ids.ts';
+import type { Subjects } from '../../wire/subjects.ts';
+import { BusDecorator } from '../messaging/bus-decorator.ts';
+import type { LedgerGuard, Sender } from './ledger-guard.ts';
+
+export class GuardedBus extends BusDecorator {
+  readonly #guard: LedgerGuard;
+  /** By the subject that is subscribed to or requested. */
+  readonly #senders: ReadonlyMap<string, Sender>;
+
+  constructor(inner: Bus, guard: LedgerGuard, agent: { readonly subjects: Subjects; readonly id: AgentId }) {
+    super(inner);
+    const { subjects, id } = agent;
+    this.#guard = guard;
+    this.#senders = new Map([
+      [subjects.agent('orders', '*'), 'leader'],
+      [subjects.agent('join', id), 'leader'],
+      [subjects.agent('heartbeat', '*'), 'agent'],
+    ]);
+  }
+
+  override publish(message: Outgoing): boolean {
+    return super.publish({ ...message, headers: this.#guard.stamp(message.headers) });
+  }
+
+  override request(
+    message: Parameters<Bus['request']>[0],
+    done: (outcome: RequestOutcome) => void,
+  ): () => void {
+    const sender = this.#senders.get(message.subject) ?? 'anybody';
+    return super.request({ ...message, headers: this.#guard.stamp(message.headers) }, (outcome) => {
+      const isForeign = outcome.kind === 'reply' && !this.#guard.admit(outcome.headers, sender);
+      done(isForeign ? { kind: 'timeout' } : outcome);
+    });
+  }
+
+  override subscribe(subject: string, handle: (message: Incoming) => void): Subscription {
+    const sender = this.#senders.get(subject) ?? 'anybody';
+    return super.subscribe(subject, (message) => {
+      if (!this.#guard.admit(message.headers, sender)) return;
+      handle({
+        subject: message.subject,
+        data: message.data,
+        headers: message.headers,
+        replyTo: message.replyTo,
+        respond: (data, headers) => message.respond(data, this.#guard.stamp(headers)),
+      });
+    });
+  }
+}

@@ -1,0 +1,51 @@
+/** A Bus that forwards everything to another. Subclasses override what they change. */
+import type {
+  Bus,
+  BusStatus,
+  Incoming,
+  Outgoing,
+  PresenceQuestion,
+  RequestOutcome,
+  SubscriberPresence,
+  Subscription,
+} from '../../ports.ts';
+
+export abstract class BusDecorator implements Bus {
+  readonly #inner: Bus;
+
+  constructor(inner: Bus) {
+    this.#inner = inner;
+  }
+
+  get isOnline(): boolean {
+    return this.#inner.isOnline;
+  }
+
+  get serverId(): string | null {
+    return this.#inner.serverId;
+  }
+
+  get payloadBytesMax(): number {
+    return this.#inner.payloadBytesMax;
+  }
+
+  publish(message: Outgoing): boolean {
+    return this.#inner.publish(message);
+  }
+
+  request(message: Parameters<Bus['request']>[0], done: (outcome: RequestOutcome) => void): () => void {
+    return this.#inner.request(message, done);
+  }
+
+  findSubscriber(question: PresenceQuestion, done: (presence: SubscriberPresence) => void): () => void {
+    return this.#inner.findSubscriber(question, done);
+  }
+
+  subscribe(subject: string, handle: (message: Incoming) => void): Subscription {
+    return this.#inner.subscribe(subject, handle);
+  }
+
+  onStatus(listen: (status: BusStatus) => void): Subscription {
+    return this.#inner.onStatus(listen);
+  }
+}
