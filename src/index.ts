@@ -2,7 +2,11 @@
 export { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from './domain/errors.ts';
 export type { Decision, Entry, Profile, Weighting } from './domain/events.ts';
 export type { FsyncPolicy } from './domain/durability.ts';
-export { defaultSettings, type GivenSettings, type Settings } from './domain/settings.ts';
+export {
+  publicDefaults as defaultSettings,
+  type GivenPublicSettings as GivenSettings,
+  type PublicSettings as Settings,
+} from './compat/settings.ts';
 export { DoNotRetry, type Handler, type HandlerContext, type RunningTask } from './runtime/agent/attempts.ts';
 export type { Log } from './runtime/messaging/log.ts';
 export type {

@@ -3,7 +3,7 @@
  * behind. Owns the order of these steps; processes and server know how to end themselves.
  */
 import { ConclaveError } from '../domain/errors.ts';
-import { settingsFrom } from '../domain/settings.ts';
+import { effectiveSettings } from '../compat/settings.ts';
 import { connectFleet } from '../sdk/connect.ts';
 import type { HttpServer } from '../http/options.ts';
 import { startHttpServer } from '../http/start.ts';
@@ -35,7 +35,7 @@ const START_PATIENCE_MS = 30_000;
 /** Resolves when it was told to end and nothing is left. Throws when it cannot start, leaving nothing either. */
 export async function runLocalFleet(options: LocalFleetOptions): Promise<void> {
   const { configuration, shared } = options;
-  const { leaveGraceMs } = settingsFrom({ ...shared.settings });
+  const { leaveGraceMs } = effectiveSettings(shared.settings);
   const interrupt = new Interrupt();
   if (options.hasHttp) await refuseTaken(configuration.given('http.port'));
   const server = await startLocalServer(configuration, shared);

@@ -3,14 +3,20 @@ import { present } from './assert.ts';
 import { bytesWithGate } from './bytes.ts';
 import type { DecisionContext } from './decision.ts';
 import type { ProposalId, TaskId } from './ids.ts';
-import { DECIDED_BYTES_PARTS, ENDED_BYTES_PARTS, oldestToDrop, type Kept } from './retention.ts';
+import { oldestToDrop, type Kept } from './retention.ts';
 import type { Settings } from './settings.ts';
 import type { FleetState } from './state.ts';
 
-export type RetentionSettings = Pick<Settings, 'endedTasksMax' | 'endedTasksMs' | 'keptBytesMax'>;
+export type RetentionSettings = Pick<
+  Settings,
+  | 'endedTasksMax'
+  | 'endedTasksBytesMax'
+  | 'endedTasksMs'
+  | 'decidedProposalsMax'
+  | 'decidedProposalsBytesMax'
+  | 'decidedProposalsMs'
+>;
 
-/** However few tasks are kept: whoever asked for a vote has to have the time to read its outcome. */
-const DECIDED_PROPOSALS_MAX = 1_000;
 /** An id in an entry, at the most. */
 const ID_BYTES = 32;
 
@@ -34,10 +40,9 @@ export function decideProposalsDrop(context: DecisionContext): void {
 
 export function keptTasks(
   state: FleetState,
-  { endedTasksMax: max, endedTasksMs: ms, keptBytesMax }: RetentionSettings,
+  { endedTasksMax: max, endedTasksBytesMax: bytesMax, endedTasksMs: ms }: RetentionSettings,
 ): Kept<TaskId> {
   const { tasks, ended: ids } = state;
-  const bytesMax = keptBytesMax / ENDED_BYTES_PARTS;
   const endedAt = (id: TaskId): number => present(tasks.get(id)?.endedAt, 'end of task ', id);
   const bytesOf = (id: TaskId): number => bytesWithGate(state, present(tasks.get(id), 'task ', id));
   return { ids, endedAt, bytesOf, bytes: () => state.bytes.ended, max, bytesMax, ms };
@@ -45,10 +50,8 @@ export function keptTasks(
 
 export function keptProposals(
   { proposals, decided: ids, bytes }: FleetState,
-  { endedTasksMs: ms, keptBytesMax }: RetentionSettings,
+  { decidedProposalsMax: max, decidedProposalsBytesMax: bytesMax, decidedProposalsMs: ms }: RetentionSettings,
 ): Kept<ProposalId> {
-  const max = DECIDED_PROPOSALS_MAX;
-  const bytesMax = keptBytesMax / DECIDED_BYTES_PARTS;
   const endedAt = (id: ProposalId): number =>
     present(proposals.get(id)?.decidedAt, `decision on proposal ${id}`);
   const bytesOf = (id: ProposalId): number => present(proposals.get(id), `proposal ${id}`).bytes;

@@ -7,9 +7,6 @@ import type { AgentId, Incarnation } from './ids.ts';
 import { lossAtDeathOf } from './running-alone.ts';
 import { isPresent, presentMember, type Member } from './state.ts';
 
-/** A process that was removed by hand cannot join again for a day. After that, nobody restarts it by mistake. */
-const REFUSE_REMOVED_MS = 86_400_000;
-
 export interface JoinRequest {
   readonly id: AgentId;
   readonly incarnation: Incarnation;
@@ -136,7 +133,7 @@ export function decideRemove(context: DecisionContext, id: AgentId): Verdict<nul
     return refused('LIMIT_REACHED', `the fleet remembers ${settings.membersMax} removed processes`);
   if (isPresent(member)) decideDeath(context, member, 'was removed', 'excused');
   const { incarnation } = member;
-  const refusedUntil = at + REFUSE_REMOVED_MS;
+  const refusedUntil = at + settings.refuseRemovedMs;
   context.emit({ type: 'member.removed', id, incarnation, refusedUntil, ...context.asked });
   return accepted(null);
 }

@@ -22,9 +22,6 @@ import { finalOutcome, outcomeNow, PEOPLE_TIMEOUT_MS } from './people.ts';
 import { weightOf } from './quorum.ts';
 import { isPresent, type FleetState, type Proposal } from './state.ts';
 
-/** So many take up to 1 MB in the ledger: the longest message that NATS takes by default. */
-const VOTERS_MAX = 10_000;
-
 /** Checked at the door. */
 export interface ProposalRequest extends Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer'> {
   readonly quorum: number | null;
@@ -65,10 +62,10 @@ export function refusalOf(context: DecisionContext, requests: readonly ProposalR
   for (const request of requests) {
     if (!request.hasFleet) continue;
     const electorate = electorateOf(context, request);
-    if (electorate.length > VOTERS_MAX) {
+    if (electorate.length > settings.votersMax) {
       return refused(
         'TOO_LARGE',
-        `a proposal has at most ${VOTERS_MAX} voters, this one would have ${electorate.length}`,
+        `a proposal has at most ${settings.votersMax} voters, this one would have ${electorate.length}`,
       );
     }
     if (electorate.every(({ weight }) => weight === 0)) {

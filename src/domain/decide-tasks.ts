@@ -24,9 +24,6 @@ export interface SubmitRequest extends NamedRequest {
   readonly tasks: readonly TaskRequest[];
 }
 
-/** The pause before a retry grows up to this. */
-const RETRY_BACKOFF_MS_MAX = 60_000;
-
 /** All or nothing. A repeat answers with the first one's ids. */
 export function decideSubmit(context: DecisionContext, request: SubmitRequest): Verdict<readonly TaskId[]> {
   const { state } = context;
@@ -286,7 +283,7 @@ export function fail(
   const delay = backoffMs({
     failures,
     baseMs: settings.retryBackoffMs,
-    maxMs: Math.max(RETRY_BACKOFF_MS_MAX, settings.retryBackoffMs),
+    maxMs: settings.retryBackoffMsMax,
     chance: context.chance(),
   });
   const { end, error } = how;

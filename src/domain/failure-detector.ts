@@ -2,9 +2,8 @@
  * Who is late and who is silent, as arithmetic over `now`: SPEC A5, DESIGN §6. Counted in multiples of the
  * interval that the member's own last beat announced, so a member that beats slower is not suspected for it.
  */
+import type { Settings } from './settings.ts';
 
-/** An agent is suspect after so many missing heartbeats. One heartbeat can be lost. */
-export const SUSPECT_AFTER_INTERVALS = 3;
 /** An agent that sends heartbeats is suspect when it has not answered its inbox for this long: several messages. */
 export const INBOX_SILENCE_MS = 3_000;
 
@@ -32,12 +31,12 @@ export type Freshness = 'fresh' | 'late' | 'silent';
 export function judge(
   hearing: Hearing,
   now: number,
-  settings: { readonly deadAfterIntervals: number; readonly unreachableMs: number },
+  settings: Pick<Settings, 'suspectAfterIntervals' | 'deadAfterIntervals' | 'unreachableMs'>,
 ): Freshness {
   const silence = now - hearing.lastHeardAt;
   if (silence >= settings.deadAfterIntervals * hearing.intervalMs) return 'silent';
   if (hearing.unreachableSince !== null) {
     return now - hearing.unreachableSince >= settings.unreachableMs ? 'silent' : 'late';
   }
-  return silence >= SUSPECT_AFTER_INTERVALS * hearing.intervalMs ? 'late' : 'fresh';
+  return silence >= settings.suspectAfterIntervals * hearing.intervalMs ? 'late' : 'fresh';
 }

@@ -1,13 +1,10 @@
 /**
  * How a repeat of a request is told from a new one: by the key that its caller gave it. A key of one call's own
- * repeats lives for `REQUEST_WINDOW_MS`, an idempotency key for `idempotencyWindowMs`; each kind has a store of its own.
+ * repeats lives for `requestWindowMs`, an idempotency key for `idempotencyWindowMs`; each kind has a store of its own.
  */
 import { refused, type DecisionContext, type Refusal } from './decision.ts';
 import type { RequestKey } from './events.ts';
 import type { Remembered } from './state.ts';
-
-/** How long a request can be repeated with the same key. Callers stop trying before it ends. */
-export const REQUEST_WINDOW_MS = 120_000;
 
 /** A key with the digest of the body that it stands for. */
 export type NamedRequest = Omit<RequestKey, 'expiresAt'>;
@@ -25,7 +22,7 @@ export function repeatOf(
 
 /** The key as it is remembered from now on. */
 export function rememberedKey({ at, settings }: DecisionContext, request: NamedRequest): RequestKey {
-  const windowMs = request.isIdempotency === true ? settings.idempotencyWindowMs : REQUEST_WINDOW_MS;
+  const windowMs = request.isIdempotency === true ? settings.idempotencyWindowMs : settings.requestWindowMs;
   const { key, digest } = request;
   const expiresAt = at + windowMs;
   return { key, digest, expiresAt, ...(request.isIdempotency === true ? { isIdempotency: true } : {}) };

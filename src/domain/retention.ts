@@ -13,7 +13,7 @@ const DROP_SLACK_MAX = 256;
 const DROP_SLACK_MS_MAX = 60_000;
 const DROP_SLACK_PARTS = 20;
 /**
- * What has ended may take these parts of `keptBytesMax`: ended tasks with the proposals that they waited for, and decided
+ * By default, what has ended may take these parts of `keptBytesMax`: ended tasks with the proposals that they waited for, and decided
  * proposals. Most of it is for what has not ended.
  */
 export const ENDED_BYTES_PARTS = 3;

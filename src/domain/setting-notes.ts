@@ -19,10 +19,14 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'Most heartbeats of the whole fleet together. In a large fleet, the leader makes the interval longer, up to a minute.',
   },
-  deadAfterIntervals: {
+  suspectAfterIntervals: {
     unit: 'intervals',
     reason:
-      'An agent is dead after this many missing heartbeats. It is suspect after 3, so this must be more.',
+      'An agent is suspect after this many missing heartbeats. At least 2, since one heartbeat can be lost.',
+  },
+  deadAfterIntervals: {
+    unit: 'intervals',
+    reason: 'An agent is dead after this many missing heartbeats. Above `suspectAfterIntervals`.',
   },
   unreachableMs: {
     unit: 'ms',
@@ -30,6 +34,10 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
       'An agent is dead when NATS has said for this long that its process is not connected. Longer than a reconnect takes.',
   },
   forgetMembersMs: { unit: 'ms', reason: 'How long lists show agents that have left or died.' },
+  refuseRemovedMs: {
+    unit: 'ms',
+    reason: 'How long a process that was removed by an operator cannot join again.',
+  },
   leaveGraceMs: {
     unit: 'ms',
     reason:
@@ -74,13 +82,24 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'The largest request, and the largest entry of the ledger that holds more than one. At most half of what the NATS server allows for a message (1 MiB by default), and not below `payloadBytesMax`.',
   },
+  entryEventsMax: {
+    unit: 'events',
+    reason:
+      'An entry of the ledger is closed once it has this many events. The events of one request stay together.',
+  },
   snapshotEntries: {
     unit: 'entries',
     reason: 'The fleet saves a snapshot after this many entries. Older entries can then be deleted.',
   },
+  snapshotBytes: { unit: 'bytes', reason: 'A snapshot is also due after this many bytes of entries.' },
   snapshotLookMs: {
     unit: 'ms',
     reason: 'How often an agent checks whether a snapshot is due, and how full the ledger is.',
+  },
+  ledgerFullShare: {
+    unit: 'share',
+    reason:
+      'When the ledger uses more than this share of its byte limit, submits and proposals are refused until old entries are deleted. At most 1.',
   },
   ledgerKeptMs: {
     unit: 'ms',
@@ -104,9 +123,14 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   retryBackoffMs: {
     unit: 'ms',
     reason:
-      'The pause before the first retry. It doubles each time, up to a minute, and half of it is random.',
+      'The pause before the first retry. It doubles each time, up to `retryBackoffMsMax`, and half of it is random.',
+  },
+  retryBackoffMsMax: {
+    unit: 'ms',
+    reason: 'The longest pause before a retry. Unless set, it is at least `retryBackoffMs`.',
   },
   payloadBytesMax: { unit: 'bytes', reason: 'The largest payload, result, or proposal.' },
+  submitTasksMax: { unit: 'tasks', reason: 'Most tasks in one submit.' },
   tasksMax: {
     unit: 'tasks',
     reason: 'Most tasks that the fleet keeps, ended ones included. Above it, submits are refused.',
@@ -114,17 +138,26 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   keptBytesMax: {
     unit: 'bytes',
     reason:
-      'Most bytes of tasks, proposals and keys that the fleet keeps. Above it, submits and proposals are refused. Ended tasks may take a third of it, decided proposals a twelfth. A snapshot has room for 256 MiB, and needs some of it for other things.',
+      'Most bytes of tasks, proposals and keys that the fleet keeps. Above it, submits and proposals are refused. A snapshot has room for 256 MiB, and needs some of it for other things.',
   },
   endedTasksMax: {
     unit: 'tasks',
     reason:
       'Most ended tasks that the fleet keeps. The oldest are dropped first. At least a twentieth below `tasksMax`.',
   },
+  endedTasksBytesMax: {
+    unit: 'bytes',
+    reason: 'Most bytes of ended tasks that the fleet keeps. Unless set, a third of `keptBytesMax`.',
+  },
   endedTasksMs: {
     unit: 'ms',
     reason:
-      'How long an ended task or a decided proposal is kept, if there is room for it. A day is enough to look at what failed overnight.',
+      'How long an ended task is kept, if there is room for it. A day is enough to look at what failed overnight.',
+  },
+  requestWindowMs: {
+    unit: 'ms',
+    reason:
+      'How long a request can be retried with the same key. Give clients the same value: they stop retrying before it ends.',
   },
   idempotencyWindowMs: { unit: 'ms', reason: "How long a task's idempotency key returns the first task." },
   requestKeysMax: {
@@ -137,6 +170,29 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason: 'Most agents that the fleet knows, with those that have left or died.',
   },
   proposalsOpenMax: { unit: 'proposals', reason: 'Most open proposals.' },
+  decidedProposalsMax: {
+    unit: 'proposals',
+    reason:
+      'Most decided proposals that the fleet keeps, without approvals of tasks. The oldest are dropped first.',
+  },
+  decidedProposalsBytesMax: {
+    unit: 'bytes',
+    reason: 'Most bytes of decided proposals that the fleet keeps. Unless set, a twelfth of `keptBytesMax`.',
+  },
+  decidedProposalsMs: {
+    unit: 'ms',
+    reason: 'How long a decided proposal is kept, if there is room for it. Unless set, `endedTasksMs`.',
+  },
+  votersMax: { unit: 'voters', reason: 'Most voters in one vote.' },
+  agentRequestsPerSecondMax: {
+    unit: 'requests/s',
+    reason: 'Most joins, reports and ballots of one agent that the leader answers in a second.',
+  },
+  clientRequestsPerSecondMax: {
+    unit: 'requests/s',
+    reason:
+      'Most requests of one client that the leader answers in a second. An HTTP server is one client, however many people use it.',
+  },
   quorum: {
     unit: 'share',
     reason:

@@ -3,10 +3,9 @@
  * means, in which unit, and why it is as it is: `setting-notes.ts`, which docs/reference/limits.md prints.
  */
 import { invalidFields, type FieldProblem } from './errors.ts';
-import { SUSPECT_AFTER_INTERVALS } from './failure-detector.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from './format-numbers.ts';
 import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN } from './pace.ts';
-import { DECIDED_BYTES_PARTS, slackOf } from './retention.ts';
+import { DECIDED_BYTES_PARTS, ENDED_BYTES_PARTS, slackOf } from './retention.ts';
 
 /** What each means: docs/reference/limits.md. Numbers of the units there; names in `Ms` are milliseconds. */
 export type Settings = Readonly<typeof defaults>;
@@ -17,6 +16,7 @@ export type GivenSettings = { readonly [Name in keyof Settings]?: Settings[Name]
 const defaults = {
   heartbeatIntervalMs: 1_000,
   heartbeatsPerSecondMax: 500,
+  suspectAfterIntervals: 3,
   deadAfterIntervals: 5,
   unreachableMs: 2_000,
   probeIntervalMs: 250,
@@ -28,22 +28,36 @@ const defaults = {
   preemptTenureMs: 60_000,
   maxRetries: 3,
   retryBackoffMs: 500,
+  retryBackoffMsMax: 60_000,
   payloadBytesMax: 262_144,
+  submitTasksMax: 1_000,
   tasksMax: 1_000_000,
   keptBytesMax: 201_326_592,
   endedTasksMax: 50_000,
+  endedTasksBytesMax: 67_108_864,
   endedTasksMs: 86_400_000,
+  requestWindowMs: 120_000,
   idempotencyWindowMs: 3_600_000,
   requestKeysMax: 1_000_000,
   membersMax: 10_000,
   proposalsOpenMax: 1_000,
+  decidedProposalsMax: 1_000,
+  decidedProposalsBytesMax: 16_777_216,
+  decidedProposalsMs: 86_400_000,
+  votersMax: 10_000,
+  agentRequestsPerSecondMax: 2_000,
+  clientRequestsPerSecondMax: 10_000,
   quorum: 0.5,
   proposalTimeoutMs: 30_000,
   forgetMembersMs: 600_000,
   entryBytesMax: 450_000,
+  entryEventsMax: 5_000,
   snapshotEntries: 10_000,
+  snapshotBytes: 67_108_864,
   snapshotLookMs: 5_000,
+  ledgerFullShare: 0.8,
   ledgerKeptMs: 86_400_000,
+  refuseRemovedMs: 86_400_000,
   leaveGraceMs: 10_000,
   formatMax: FORMAT_LATEST as number,
   formatDelayMs: 60_000,
@@ -52,6 +66,8 @@ export const defaultSettings: Settings = defaults;
 
 /** Time for a leaving agent's last messages, each of which may have to be repeated. */
 const GOODBYE_MS = 2_000;
+/** The fewest payloads and results of the largest size that `endedTasksBytesMax` must hold. */
+const VALUES_KEPT_MIN = 4;
 
 type Key = keyof Settings;
 const keys = Object.keys(defaultSettings) as Key[];
@@ -61,7 +77,7 @@ export const mayBeZero: ReadonlySet<string> = new Set<Key>(['ledgerKeptMs', 'max
 /** Fills in defaults. Throws `INVALID` naming every unknown, wrong or contradictory setting. */
 export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> = {}): Settings {
   const problems: FieldProblem[] = [];
-  const values: Record<string, number> = { ...defaultSettings };
+  const values: Record<string, number> = {};
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined) continue;
     if (!keys.includes(name as Key)) {
@@ -78,8 +94,8 @@ export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> =
       values[name] = value;
     }
   }
-  const settings = values as Settings;
-  problems.push(...relations(settings));
+  const settings = { ...defaults, ...derivedSettings({ ...defaults, ...values }), ...values };
+  problems.push(...relations(settings, (name) => name in values));
   if (problems.length > 0) throw invalidFields(problems);
   return settings;
 }
@@ -89,7 +105,17 @@ export function goodbyeMs({ leaveGraceMs }: Settings): number {
   return Math.min(GOODBYE_MS, leaveGraceMs / 2);
 }
 
-function relations(settings: Settings): FieldProblem[] {
+/** The settings whose default follows from another one. */
+export function derivedSettings({ keptBytesMax, endedTasksMs, retryBackoffMs }: Settings): Partial<Settings> {
+  return {
+    endedTasksBytesMax: keptBytesMax / ENDED_BYTES_PARTS,
+    decidedProposalsBytesMax: keptBytesMax / DECIDED_BYTES_PARTS,
+    decidedProposalsMs: endedTasksMs,
+    retryBackoffMsMax: Math.max(defaults.retryBackoffMsMax, retryBackoffMs),
+  };
+}
+
+function relations(settings: Settings, isGiven: (name: Key) => boolean): FieldProblem[] {
   const rules: [Key, boolean, string][] = [
     [
       'heartbeatIntervalMs',
@@ -99,8 +125,18 @@ function relations(settings: Settings): FieldProblem[] {
     ['standbysMax', settings.standbysMax >= 1, 'must be at least 1: somebody has to follow the leader'],
     [
       'deadAfterIntervals',
-      settings.deadAfterIntervals > SUSPECT_AFTER_INTERVALS,
-      `must be above ${SUSPECT_AFTER_INTERVALS}: an agent is suspect first`,
+      settings.deadAfterIntervals > settings.suspectAfterIntervals,
+      'must be above suspectAfterIntervals: an agent is suspect first',
+    ],
+    [
+      'suspectAfterIntervals',
+      settings.suspectAfterIntervals >= 2,
+      'must be 2 or more: one heartbeat can be lost',
+    ],
+    [
+      'retryBackoffMsMax',
+      settings.retryBackoffMsMax >= settings.retryBackoffMs,
+      'must not be below retryBackoffMs',
     ],
     [
       'leaderSilenceMs',
@@ -119,7 +155,8 @@ function relations(settings: Settings): FieldProblem[] {
     ],
     [
       'keptBytesMax',
-      settings.keptBytesMax >= DECIDED_BYTES_PARTS * settings.entryBytesMax,
+      isGiven('decidedProposalsBytesMax') ||
+        settings.keptBytesMax >= DECIDED_BYTES_PARTS * settings.entryBytesMax,
       `must be at least ${DECIDED_BYTES_PARTS} times entryBytesMax: what has ended must not go at once`,
     ],
     [
@@ -127,6 +164,23 @@ function relations(settings: Settings): FieldProblem[] {
       Number.isInteger(settings.formatMax) && settings.formatMax >= FORMAT_BASE,
       `must be a whole number of at least ${FORMAT_BASE}`,
     ],
+    [
+      'keptBytesMax',
+      settings.keptBytesMax > 1.05 * (settings.endedTasksBytesMax + settings.decidedProposalsBytesMax),
+      'must be a twentieth above endedTasksBytesMax plus decidedProposalsBytesMax: open work needs room',
+    ],
+    [
+      'endedTasksBytesMax',
+      !isGiven('endedTasksBytesMax') ||
+        settings.endedTasksBytesMax >= VALUES_KEPT_MIN * settings.payloadBytesMax,
+      `must be at least ${VALUES_KEPT_MIN} times payloadBytesMax: a task must not be dropped as soon as it ends`,
+    ],
+    [
+      'decidedProposalsBytesMax',
+      !isGiven('decidedProposalsBytesMax') || settings.decidedProposalsBytesMax >= settings.entryBytesMax,
+      'must not be below entryBytesMax: a proposal must not be dropped as soon as it is decided',
+    ],
+    ['ledgerFullShare', settings.ledgerFullShare <= 1, 'must not be above 1'],
     ['quorum', settings.quorum <= 1, 'must not be above 1'],
     [
       'entryBytesMax',

@@ -1,6 +1,6 @@
 /** What whoever starts an HTTP server says, checked at once, and what they get. */
+import type { GivenPublicSettings } from '../compat/settings.ts';
 import { invalidField } from '../domain/errors.ts';
-import type { GivenSettings } from '../domain/settings.ts';
 import {
   connectNames,
   checkConnect,
@@ -31,7 +31,7 @@ export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
   /** Taken per second of one client. Default 1,000. */
   readonly requestsPerSecond?: number | undefined;
   /** Those that the fleet's agents have: what is shown of silent agents and of limits depends on them. */
-  readonly settings?: GivenSettings | undefined;
+  readonly settings?: GivenPublicSettings | undefined;
 }
 
 export interface HttpServer {

@@ -5,7 +5,7 @@
 import type { FastifyInstance } from 'fastify';
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
 import { ConclaveError, invalidField } from '../domain/errors.ts';
-import { settingsFrom } from '../domain/settings.ts';
+import { effectiveSettings } from '../compat/settings.ts';
 import { openNatsPorts, type NatsPorts } from '../nats/ports.ts';
 import { realRandom } from '../nats/random.ts';
 import type { Clock } from '../ports.ts';
@@ -66,7 +66,7 @@ export async function serve(options: HttpOptions): Promise<HttpServer> {
 function partsOn(ports: NatsPorts, options: HttpOptions, log: Log) {
   const { bus, clock, ledger, random } = ports;
   const subjects = subjectsOf(options.fleet ?? DEFAULT_FLEET);
-  const settings = settingsFrom({ ...options.settings });
+  const settings = effectiveSettings(options.settings);
   const readReplica = new ReadReplica({ ...ports, subjects, settings, log });
   const caller = new Caller({
     ports,
@@ -74,6 +74,7 @@ function partsOn(ports: NatsPorts, options: HttpOptions, log: Log) {
     rejections: readReplica.rejections,
     trouble: () => readReplica.cutOffBy,
     timeoutMs: options.timeoutMs ?? WRITE_PATIENCE_MS,
+    requestWindowMs: settings.requestWindowMs,
   });
   const { queries } = readReplica;
   const events = new EventLog({ readReplica });

@@ -6,7 +6,7 @@
  */
 import { backoffMs } from '../domain/backoff.ts';
 import { troubleIn } from '../domain/health.ts';
-import { REQUEST_WINDOW_MS } from '../domain/request-keys.ts';
+import { defaultSettings } from '../domain/settings.ts';
 import { ConclaveError, errorKinds, errorOf, problem, type Problem } from '../domain/errors.ts';
 import { isRecord } from '../domain/fields.ts';
 import type { Headers, Ports, RequestOutcome, Subscription, Outgoing } from '../ports.ts';
@@ -34,6 +34,8 @@ export interface CallerOptions {
    * Default 0.
    */
   readonly electionPatienceMs?: number;
+  /** How long the fleet remembers the key of a call; the call is not retried after that. Default: the setting's. */
+  readonly requestWindowMs?: number | undefined;
   readonly wait?: Wait;
   /** Why the ledger cannot be used, as far as this process can tell by itself; null: nothing is known against it. */
   readonly trouble?: () => string | null;
@@ -212,10 +214,11 @@ export class Caller {
 
   /** Whether a key that is sent for the first time now is sure to be known still; wall time goes on in a suspended machine. */
   #keyWindow(): () => boolean {
-    const { clock } = this.#options.ports;
+    const { ports, requestWindowMs = defaultSettings.requestWindowMs } = this.#options;
+    const { clock } = ports;
+    const windowMs = Math.max(requestWindowMs / 2, requestWindowMs - KEY_MARGIN_MS);
     const [begun, begunWall] = [clock.now(), clock.wallNow()];
-    return () =>
-      Math.max(clock.now() - begun, clock.wallNow() - begunWall) < REQUEST_WINDOW_MS - KEY_MARGIN_MS;
+    return () => Math.max(clock.now() - begun, clock.wallNow() - begunWall) < windowMs;
   }
 
   /**
@@ -251,6 +254,9 @@ export class Caller {
 
   #read(verb: ApiVerb, outcome: RequestOutcome): Answered<Answer> {
     const { subjects, rejections } = this.#options;
+    // A ballot may have another subject to try, so a publish that the broker forbids is not retried.
+    if (verb === 'vote' && outcome.kind === 'timeout' && outcome.why !== undefined)
+      return { kind: 'refused', problem: problem('FORBIDDEN', outcome.why) };
     const door = answerDoor(verb);
     const heard = answered(outcome, { door, subject: subjects.api(verb), rejections });
     if (outcome.kind !== 'reply' || heard.kind === 'unusable') return heard as Answered<never>;

@@ -1,4 +1,6 @@
 /** A client of a fleet: submit tasks, open proposals, vote, trigger elections, look. Runs on ports, so also simulated. */
+import { warnOfApprovalVoters } from '../compat/approval-voters.ts';
+import type { CheckedPattern } from '../compat/types.ts';
 import type { BulkChange } from '../domain/decide-bulk.ts';
 import { ConclaveError, errorOf, invalidField, problem, type Problem } from '../domain/errors.ts';
 import type { OrderVerb } from '../domain/orders.ts';
@@ -6,7 +8,7 @@ import { isRecord } from '../domain/fields.ts';
 import type { Ports, Subscription } from '../ports.ts';
 import { silentLog, type Log } from '../runtime/messaging/log.ts';
 import { Rejections } from '../runtime/messaging/rejections.ts';
-import { eventPatternOf, type EventKind, type EventPattern } from '../wire/event-kinds.ts';
+import { eventPatternOf, type EventKind } from '../wire/event-kinds.ts';
 import type { ExplanationView } from '../wire/explanation.ts';
 import { subjectsOf, type Subjects } from '../wire/subjects.ts';
 import {
@@ -117,6 +119,7 @@ export class Fleet {
       subjects: this.#subjects,
       rejections: this.#rejections,
       timeoutMs: this.#timeoutMs,
+      requestWindowMs: options.defaults?.requestWindowMs,
       electionPatienceMs: options.timeoutMs === undefined ? ELECTION_PATIENCE_MS : 0,
       wait: this.#wait,
       ...(options.trouble === undefined ? {} : { trouble: options.trouble }),
@@ -406,8 +409,8 @@ export class Fleet {
    * while this connection is down, and events that are too large for one message. If you must not miss any, read the
    * event stream of an HTTP server. Throws `INVALID` for an unknown kind. Ends with `close()`, or with the connection.
    */
-  onEvent(
-    kind: EventPattern,
+  onEvent<Kind extends string>(
+    kind: CheckedPattern<Kind>,
     listen: (item: Item, kind: EventKind, where: EventPlace) => void,
   ): Subscription {
     if (this.#end !== null) throw errorOf(this.#end);
@@ -449,6 +452,7 @@ export class Fleet {
   /** With this client's defaults, and in the trace that is active. */
   #asSent(given: TaskInput): TaskInput {
     const task = taskWith(this.#defaults, untyped(given));
+    warnOfApprovalVoters(this.#options.log ?? silentLog, task);
     const openTelemetry = this.#options.openTelemetry ?? null;
     if (openTelemetry === null || !isRecord(task) || task.traceparent !== undefined) return task;
     const traceparent = activeTrace(openTelemetry);

@@ -13,7 +13,7 @@ import { startAgent, type Agent } from './agent.ts';
 import { addressOf } from './connect.ts';
 import { defaultLog } from './log.ts';
 import { checkJoin, checkLedgerWay, profileFrom, settingsOf, type JoinOptions } from './options.ts';
-import { isEnding, leaveOnSignals } from './signals.ts';
+import { endOfProcess, isEnding, leaveOnSignals } from './signals.ts';
 import { Takeover } from './takeover.ts';
 
 /**
@@ -73,7 +73,7 @@ async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
     });
   } catch (error) {
     // A signal ends this process in a moment: that it has not joined is no failure to be told.
-    if (isEnding()) await new Promise(() => undefined);
+    if (isEnding()) await endOfProcess();
     throw error;
   }
 }

@@ -1,10 +1,18 @@
 /** What users may pass, checked at once: every bad field is named, with what is allowed. */
+import { inheritedMembers, warnOfInheritedHandlers } from '../compat/handler-objects.ts';
+import {
+  effectiveSettings,
+  publicDefaults,
+  warnOfIgnoredSettings,
+  type GivenPublicSettings,
+} from '../compat/settings.ts';
+import { ownOptions, warnOfForeignOptions } from '../compat/shared-options.ts';
 import { fsyncPolicies, fsyncSources, type Fsync } from '../domain/durability.ts';
 import { invalidField, invalidFields, type FieldProblem } from '../domain/errors.ts';
 import type { Profile } from '../domain/events.ts';
 import { isRecord, given } from '../domain/fields.ts';
 import { isName } from '../domain/ids.ts';
-import { defaultSettings, settingsFrom, type GivenSettings, type Settings } from '../domain/settings.ts';
+import type { Settings } from '../domain/settings.ts';
 import type { BroughtConnections } from '../nats/connection.ts';
 import type { NatsAuth } from '../nats/credentials.ts';
 import type { Handler } from '../runtime/agent/attempts.ts';
@@ -16,6 +24,7 @@ import { plain } from '../wire/plain.ts';
 import { isReplyPrefix } from '../wire/subjects.ts';
 import { checkNames, type NamesOf } from '../wire/unknown-name.ts';
 import type { FleetOptions } from './fleet.ts';
+import { defaultLog } from './log.ts';
 import { addresses, duration, flag, callback, logger } from './option-values.ts';
 import type { OpenTelemetryApi } from './tracing.ts';
 import type { TaskHandler } from './task-type.ts';
@@ -52,7 +61,7 @@ export interface ConnectOptions extends NatsAuth, BroughtConnections {
    * The fleet's settings. The leader's times and sizes apply, so give every agent the same ones. A client's `maxRetries`,
    * `quorum` and `proposalTimeoutMs` apply to each of its requests that does not name its own.
    */
-  readonly settings?: GivenSettings | undefined;
+  readonly settings?: GivenPublicSettings | undefined;
   /**
    * The module `@opentelemetry/api`. Tasks then belong to the trace in which they are submitted, and their handlers run in
    * it. Default: no traces.
@@ -108,8 +117,8 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    */
   readonly arePrefixesPinned?: boolean | undefined;
   /**
-   * The agent leaves at SIGTERM, SIGINT and SIGHUP, and the process ends when its last agent has left. A second signal
-   * ends it at once. If your program listens to a signal itself, wait for `agent.ended` there and then end the process.
+   * The agent leaves at SIGTERM, SIGINT and SIGHUP. When its last agent has left, the program has 3 s to finish; then the signal
+   * ends the process. A second signal ends it at once. If your program listens to a signal itself, wait for `agent.ended` there and then end the process.
    * Default true; false: the agent ignores signals.
    */
   readonly handleSignals?: boolean | undefined;
@@ -158,6 +167,8 @@ export const joinNames: NamesOf<JoinOptions> = {
   handleSignals: flag,
 };
 
+const clientNames = { ...connectNames, ...joinNames };
+
 const profileDoor = doorFor(ProfileSchema);
 
 /** Throws `INVALID`. */
@@ -200,11 +211,6 @@ export function handlersOf(tasks: JoinOptions['tasks']): Readonly<Record<string,
   return handlers;
 }
 
-function inheritedBy(object: object): string[] {
-  const parent = Object.getPrototypeOf(object) as object | null;
-  return parent === null ? [] : [...Object.getOwnPropertyNames(parent), ...inheritedBy(parent)];
-}
-
 function handlersIn(
   tasks: JoinOptions['tasks'] = {},
   fields: FieldProblem[],
@@ -217,8 +223,8 @@ function handlersIn(
     for (const [type, handler] of Object.entries(tasks))
       if (typeof handler !== 'function')
         fields.push({ field: `tasks.${type}`, message: 'must be a function' });
-    for (const type of inheritedBy(tasks))
-      if (!(type in Object.prototype) && !Object.hasOwn(tasks, type))
+    if (Object.keys(tasks).length === 0)
+      for (const type of inheritedMembers(tasks))
         fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
     return tasks;
   }
@@ -239,6 +245,7 @@ function isTaskHandler(given: unknown): given is TaskHandler {
 /** Throws `INVALID`. */
 export function checkJoin(options: JoinOptions): void {
   checkConnect(options, joinNames);
+  if (isRecord(options.tasks)) warnOfInheritedHandlers(warningLogOf(options), options.tasks);
   if (options.ledgerPlacement !== undefined)
     checkNames(options.ledgerPlacement, { cluster: true, tags: true }, 'ledgerPlacement');
 }
@@ -248,7 +255,7 @@ export function checkConnect<T extends Omit<ConnectOptions, 'inboxPrefix'> = Con
   options: T & Pick<ConnectOptions, 'inboxPrefix'>,
   names: NamesOf<T>,
 ): void {
-  checkNames(options, names);
+  checkNames(ownOptions(options, names, clientNames), names);
   if (options.inboxPrefix !== undefined && !isReplyPrefix(options.inboxPrefix))
     throw invalidField('inboxPrefix', 'must be _INBOX, or start with it');
   if (options.jetstreamDomain !== undefined && !isDomain(options.jetstreamDomain)) {
@@ -261,15 +268,23 @@ export function checkConnect<T extends Omit<ConnectOptions, 'inboxPrefix'> = Con
   checkWord('fsyncSource', options.fsyncSource, fsyncSources);
   if (options.fleet !== undefined && !isName(options.fleet))
     throw invalidField('fleet', 'must be 1–63 of A-Z a-z 0-9 _ -');
+  const log = warningLogOf(options);
+  warnOfForeignOptions(log, options, names);
+  if (isRecord(options.settings)) warnOfIgnoredSettings(log, options.settings);
+}
+
+/** The default logger is made only if there is a warning. */
+function warningLogOf({ log }: Pick<ConnectOptions, 'log'>): Pick<Log, 'warn'> {
+  return log ?? { warn: (fields, message) => defaultLog('client').warn(fields, message) };
 }
 
 /**
  * A fleet's settings, with defaults for those that are not given. Throws `INVALID`, which names every unknown, wrong or
  * contradictory one.
  */
-export function settingsOf(given: GivenSettings = {}): Settings {
-  checkNames(given, defaultSettings, 'settings');
-  return settingsFrom({ ...given });
+export function settingsOf(given: GivenPublicSettings = {}): Settings {
+  checkNames(given, publicDefaults, 'settings');
+  return effectiveSettings(given);
 }
 
 function checkWord(field: string, given: string | undefined, words: readonly string[]): void {

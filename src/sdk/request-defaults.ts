@@ -8,7 +8,10 @@ import { checkObject } from '../wire/unknown-name.ts';
 import type { PeopleInput, ProposalInput } from './proposal.ts';
 import type { TaskInput } from './task.ts';
 
-export type RequestDefaults = Pick<GivenSettings, 'maxRetries' | 'quorum' | 'proposalTimeoutMs'>;
+export type RequestDefaults = Pick<
+  GivenSettings,
+  'maxRetries' | 'quorum' | 'proposalTimeoutMs' | 'requestWindowMs'
+>;
 
 export function taskWith(defaults: RequestDefaults, task: TaskInput): TaskInput {
   // A program without types can give anything: it is refused by its place in the list.

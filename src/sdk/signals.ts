@@ -1,6 +1,6 @@
 /**
- * What a signal does to the agents of this process. They leave, and when the last one has gone the signal is raised
- * again: the process ends by it, as if nobody had listened. A second signal ends the process at once.
+ * What a signal does to the agents of this process. They leave, and the program has `FINISH_MS` to end by itself. If the
+ * process is still there then, the signal is raised again and ends it. A second signal ends the process at once.
  *
  * A program that listens to the signal itself ends in its own way: then the agents leave, and no more is done. It
  * is asked before any listener has run, since one that listens once is not listed afterwards.
@@ -17,6 +17,8 @@ export const endingSignals = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 
 /** Ctrl-C may arrive twice: from the terminal, and from a parent that passes it on. */
 export const SAME_PRESS_MS = 50;
+/** Time for the code after `await agent.ended`, counted from when the last agent has left. */
+const FINISH_MS = 3_000;
 /** A raised signal ends a process before this is over, unless the process is the first of a container. */
 const RAISED_MS = 100;
 
@@ -30,10 +32,13 @@ interface Told {
 /** One listener, from whichever copy of this module came first, serves the agents of all copies. */
 const shared = processWide('signals', () => ({ agents: new Set<Leaver>(), told: null as Told | null, hear }));
 const { agents } = shared;
+/** The program waits for a join that the signal has cut short, so it cannot finish. */
+let isStuck = false;
 
 /** For as long as the agent has not ended. */
 export function leaveOnSignals(agent: Leaver): void {
-  if (agents.size === 0) for (const signal of endingSignals) process.prependListener(signal, shared.hear);
+  if (agents.size === 0 && !isEnding())
+    for (const signal of endingSignals) process.prependListener(signal, shared.hear);
   agents.add(agent);
   const forget = (): void => {
     agents.delete(agent);
@@ -43,9 +48,16 @@ export function leaveOnSignals(agent: Leaver): void {
   if (isEnding()) leave(agent);
 }
 
-/** A signal ends this process as soon as its agents have left. */
+/** A signal ends this process once its agents have left. */
 export function isEnding(): boolean {
   return shared.told?.isOurs === true;
+}
+
+/** For a join that the signal has cut short. Never settles: the process ends as soon as its agents have left. */
+export function endOfProcess(): Promise<never> {
+  isStuck = true;
+  if (agents.size === 0) allGone();
+  return new Promise(() => undefined);
 }
 
 /** Whether a signal is the one before it once more, and not a second one. */
@@ -80,9 +92,9 @@ function leave(agent: Leaver): void {
 
 function allGone(): void {
   const last = shared.told;
-  // What waited for `ended` has its turn first: it may end the process as it likes.
-  if (last?.isOurs === true) setImmediate(raise, last.signal);
-  else forgetSignals();
+  if (last?.isOurs !== true) forgetSignals();
+  else if (isStuck) setImmediate(raise, last.signal);
+  else setTimeout(raise, FINISH_MS, last.signal).unref();
 }
 
 function forgetSignals(): void {

@@ -52,6 +52,11 @@ export interface TaskApproval extends PeopleInput {
    * people are asked.
    */
   readonly timeoutMs?: number | undefined;
+  /**
+   * Outside voters, who vote beside the agents. Default none.
+   * @deprecated The agents can outvote them. To require somebody's approval, use `people`.
+   */
+  readonly voters?: readonly string[] | undefined;
 }
 
 /** What can be said of a task beside its type and payload. */

@@ -3,7 +3,7 @@ import { DEFAULT_FLEET } from '../sdk/defaults.ts';
 import type { Profile } from '../domain/events.ts';
 import { given } from '../domain/fields.ts';
 import type { AgentId } from '../domain/ids.ts';
-import { settingsFrom, type Settings } from '../domain/settings.ts';
+import { effectiveSettings, ignoredSettings, type PublicSettings } from '../compat/settings.ts';
 import type { Handler } from '../runtime/agent/attempts.ts';
 import { silentLog, type Log } from '../runtime/messaging/log.ts';
 import { FleetNode, type NodeCharts, type NodeOptions } from '../runtime/node.ts';
@@ -28,7 +28,7 @@ export interface SimulatedAgentOptions {
 
 export interface SimulatedFleetOptions {
   readonly fleet?: string;
-  readonly settings?: Partial<Settings>;
+  readonly settings?: Partial<PublicSettings>;
   readonly charts?: NodeCharts;
   readonly log?: (id: string) => Log;
   readonly rank?: NodeOptions['rank'];
@@ -37,7 +37,7 @@ export interface SimulatedFleetOptions {
 export class SimulatedFleet implements Victims {
   readonly world: SimulatedWorld;
   readonly name: string;
-  readonly settings: Settings;
+  readonly settings: PublicSettings;
   /** What runs now, by host. */
   readonly nodes = new Map<string, FleetNode>();
   /** By host: agents that have ended by themselves, and why; null: they left as they were told to. */
@@ -51,7 +51,7 @@ export class SimulatedFleet implements Victims {
     this.world = world;
     this.name = options.fleet ?? DEFAULT_FLEET;
     this.#options = options;
-    this.settings = settingsFrom({ ...options.settings });
+    this.settings = { ...ignoredSettings, ...effectiveSettings(options.settings) };
   }
 
   /** Starts an agent in a process of its own. */

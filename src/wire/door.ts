@@ -20,13 +20,6 @@ export interface Door<T> {
   check(value: unknown): Admitted<T>;
 }
 
-/** Fields that a sender may well expect where none is taken, and what to give instead. */
-const instead: readonly (readonly [path: RegExp, message: string])[] = [
-  [
-    /(^|\.)approval\.voters$/,
-    'is not taken: those would be outvoted by agents; name in people who must approve',
-  ],
-];
 // typebox stops at 8 findings, several of which may be about one field.
 Settings.Set({ maxErrors: 8 * PROBLEMS_MAX });
 
@@ -109,8 +102,7 @@ function spread(error: SchemaError, errors: readonly SchemaError[], schema: TSch
 
 function unknownField(field: string, known: readonly string[]): FieldProblem {
   const name = field.replace(/^.*\./, '');
-  const [, message = unknownText(name, known)] = instead.find(([path]) => path.test(field)) ?? [];
-  return { field, message };
+  return { field, message: unknownText(name, known) };
 }
 
 /** The fields that the object may have which has one too many. */

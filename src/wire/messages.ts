@@ -89,8 +89,8 @@ export const unsaid = {
 } as const;
 export const HeartbeatSchema = Type.Object({
   incarnation: Id,
-  /** Rises with every beat of this process: one that is overtaken on its way, or said again, is old. */
-  number: Count,
+  /** Rises with every beat of this process: one that is overtaken on its way, or said again, is old. Without it, none is. */
+  number: Type.Optional(Count),
   intervalMs: Ms(3_600_000),
   running: Type.Array(RunningSchema, { maxItems: 10_000 }),
   /** Reports that wait for their answer; while there are any, a missing attempt proves nothing. */
@@ -296,6 +296,7 @@ export const TaskSchema = Closed({
       description: Type.Optional(Text(4_096)),
       quorum: Type.Optional(Type.Number({ exclusiveMinimum: 0, maximum: 1 })),
       timeoutMs: Type.Optional(Ms(LONGEST_MS)),
+      voters: Type.Optional(Type.Array(Name, { maxItems: 256, deprecated: true })),
       ...people,
     }),
   ),

@@ -3,6 +3,7 @@
  * arrives is plain data that every reader sees alike, over JSON and MessagePack: null, true, false, finite numbers,
  * texts, lists, and objects with texts as keys. `docs/reference/values.md` has the table.
  */
+import { convertInstance, fieldNameOf } from '../compat/values.ts';
 import { truncated } from '../domain/cut-text.ts';
 import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/errors.ts';
 
@@ -125,6 +126,7 @@ class Copy {
     if (given instanceof Map) return this.#map(given);
     if (given instanceof Uint8Array) return this.#list(given);
     if (isPlainObject(given)) return this.#fields(given);
+    if (given instanceof Date && !Number.isNaN(given.getTime())) return this.#text(given.toISOString());
     return this.#refuse(`is an extension of MessagePack (${classOf(given)}): send plain data`);
   }
 
@@ -134,15 +136,14 @@ class Copy {
     const copy: unknown[] = [];
     for (let i = 0; i < length; i += 1) {
       this.#path.push(i);
-      copy.push(this.#value(given[i]));
+      copy.push(this.#value(given[i] ?? null));
       this.#path.pop();
     }
     return copy;
   }
 
   #fields(given: object): unknown {
-    if (!isPlainObject(given))
-      return this.#refuse(`is a ${classOf(given)}: send plain data, or give it a method toJSON`);
+    if (!isPlainObject(given)) return this.#instance(given);
     if (hasSymbols(given)) this.#refuse('has a symbol as a key');
     const copy = {};
     for (const key of Object.keys(given)) {
@@ -153,12 +154,21 @@ class Copy {
     return copy;
   }
 
+  #instance(given: object): unknown {
+    const converted = convertInstance(given);
+    if (converted === null)
+      return this.#refuse(`is a ${classOf(given)}: send plain data, or give it a method toJSON`);
+    return Array.isArray(converted) ? this.#list(converted) : this.#map(converted);
+  }
+
   #map(given: ReadonlyMap<unknown, unknown>): unknown {
     const copy = {};
     for (const [key, value] of given) {
-      this.#path.push(String(key));
-      if (typeof key === 'string') this.#put(copy, key, value);
-      else this.#refuse(`has a ${typeof key} as its key: only texts can be keys`);
+      const name = fieldNameOf(key);
+      this.#path.push(name ?? typeof key);
+      if (name === null) this.#refuse('cannot be a key: only texts, numbers and booleans can');
+      else if (Object.hasOwn(copy, name)) this.#refuse('is a key twice, once as text');
+      else this.#put(copy, name, value);
       this.#path.pop();
     }
     return copy;

@@ -269,7 +269,7 @@ export const reading: readonly Mutant[] = [
     rule: '3.7',
     breaks: 'a ledger that is nearly full takes more',
     file: 'src/runtime/leader/ledger-watch.ts',
-    find: 'if (share <= LEDGER_FULL_SHARE) return null;',
+    find: 'if (share <= settings.ledgerFullShare) return null;',
     replace: 'if (share <= 2) return null;',
     tests: snapshots(
       'a ledger that is nearly full takes nothing new until it was shortened, and loses nothing',

@@ -162,7 +162,7 @@ export const writing: readonly Mutant[] = [
     rule: '3.3',
     breaks: 'an entry takes whatever comes while it waits',
     file: 'src/runtime/leader/committer.ts',
-    find: 'if (size > this.#options.settings.entryBytesMax) this.#open();',
+    find: 'if (size > entryBytesMax || entry.events.length >= entryEventsMax) this.#open();',
     replace: '',
     tests: of('simulation/committer', 'an entry is bounded by its bytes and by its events'),
   },

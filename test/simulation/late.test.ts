@@ -430,7 +430,7 @@ function ears() {
 test('orders of a term that is over are not heeded', () => {
   const { parts, subjects, say } = ears();
   const heard: number[] = [];
-  const settings = { heartbeatIntervalMs: 1_000, deadAfterIntervals: 5 };
+  const settings = { heartbeatIntervalMs: 1_000, suspectAfterIntervals: 3, deadAfterIntervals: 5 };
   const onOrders = ({ term }: { readonly term: number }): void => {
     heard.push(term);
   };

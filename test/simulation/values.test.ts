@@ -109,7 +109,6 @@ test('what an agent says of itself arrives as it was said, or is refused', async
   const simulation = simulateFleet({ seed: 1 });
   const wrongs: readonly (readonly [string, object])[] = [
     ['capabilities', { capabilities: 'gpu' }],
-    ['labels', { labels: new Map([['zone', 'eu']]) }],
     ['labels', { labels: ['eu'] }],
   ];
   const ada = await simulation.joinFleet({ id: 'ada', priority: 3 });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isDeaf, judge, type Hearing } from '../../src/domain/failure-detector.ts';
 
-const settings = { deadAfterIntervals: 5, unreachableMs: 2_000 };
+const settings = { suspectAfterIntervals: 3, deadAfterIntervals: 5, unreachableMs: 2_000 };
 const heard = (given: Partial<Hearing> = {}): Hearing => ({
   lastHeardAt: 10_000,
   intervalMs: 1_000,

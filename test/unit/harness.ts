@@ -21,7 +21,7 @@ import type {
   Profile,
 } from '../../src/domain/events.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../../src/domain/ids.ts';
-import { defaultSettings, type Settings } from '../../src/domain/settings.ts';
+import { defaultSettings, derivedSettings, type Settings } from '../../src/domain/settings.ts';
 import {
   emptyState,
   type Attempt,
@@ -92,7 +92,11 @@ export class Harness implements DecisionContext {
   #keys = 0;
 
   constructor(settings: Partial<Settings> = {}, chances: readonly number[] = [0.5]) {
-    this.settings = { ...defaultSettings, ...settings };
+    this.settings = {
+      ...defaultSettings,
+      ...derivedSettings({ ...defaultSettings, ...settings }),
+      ...settings,
+    };
     this.chance = cycle(chances);
     this.lead();
   }

@@ -45,6 +45,7 @@ async function config({ all = false, schema = false, check }: Options, command: 
       { ok: true, file: check, keys: given },
       () => `${check} is right: ${given.length} keys`,
     );
+    if (!isJson) for (const warning of checked.warnings) remark(`conclave: ${warning}`);
     return;
   }
   const line = commandLineOf(command);

@@ -1,5 +1,6 @@
-/** `conclave vote`: the ballot of a person, or of an outside voter, on the subject that is theirs alone. */
+/** `conclave vote`: the ballot of a person, or of an outside voter. */
 import type { Command } from 'commander';
+import { castOwnBallot, isForbidden } from '../../compat/ballots.ts';
 import { given } from '../../domain/fields.ts';
 import type { Decision } from '../../domain/events.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
@@ -34,6 +35,15 @@ async function vote(
   options: Options,
 ): Promise<void> {
   const { as: person, reason } = options;
-  await fleet.vote({ proposal, person, decision, ...given({ reason }) });
+  const ballot = { proposal, decision, ...given({ reason }) };
+  await castOwnBallot({
+    name: person,
+    proposal: await fleet.proposal(proposal).catch((error: unknown) => {
+      if (isForbidden(error)) return null;
+      throw error;
+    }),
+    asVoter: () => fleet.vote({ ...ballot, voter: person }),
+    asPerson: () => fleet.vote({ ...ballot, person }),
+  });
   print({ proposal, voter: person, decision }, () => `${person} votes ${decision} on ${proposal}`);
 }

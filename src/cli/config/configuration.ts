@@ -2,8 +2,9 @@
  * The configuration of one run of the command: every key with its value and where that came from. What holds between
  * keys is checked here, over all places together.
  */
+import { effectiveSettings, ignoredSettingText, isIgnoredSetting } from '../../compat/settings.ts';
 import { ConclaveError, invalidFields } from '../../domain/errors.ts';
-import { settingsFrom, type Settings } from '../../domain/settings.ts';
+import type { Settings } from '../../domain/settings.ts';
 import { nearName } from '../../wire/unknown-name.ts';
 import { variableNames } from '../environment.ts';
 import { isKeyPath, keyAt, keyPaths, loginPaths, variablesOf, type KeyPath, type ValueOf } from './keys.ts';
@@ -41,7 +42,11 @@ export function configurationOf(read: Layers, of: { readonly hasLogin: boolean }
       value: keyAt(path).fallback,
       source: { kind: 'default' },
     };
-  const settings = checkedSettings(entry);
+  const givenSettings = Object.entries(checkedSettings(entry));
+  const settings = Object.fromEntries(givenSettings.filter(([name]) => !isIgnoredSetting(name)));
+  const deprecations = givenSettings.flatMap(([name]) =>
+    isIgnoredSetting(name) ? ignoredSettingText(name) : [],
+  );
   const configuration: Configuration = {
     entry,
     isGiven: (path) => entry(path).source.kind !== 'default',
@@ -52,7 +57,7 @@ export function configurationOf(read: Layers, of: { readonly hasLogin: boolean }
     },
     file: read.file,
     settings,
-    warnings: [...(read.context?.warnings ?? []), ...unknownVariables()],
+    warnings: [...(read.context?.warnings ?? []), ...unknownVariables(), ...deprecations],
   };
   checkPairs(configuration);
   return configuration;
@@ -95,7 +100,7 @@ function checkedSettings(entry: (path: KeyPath) => Given): Partial<Settings> {
       given[path.slice('settings.'.length)] = value;
   }
   try {
-    settingsFrom(given);
+    effectiveSettings(given);
     return given;
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;

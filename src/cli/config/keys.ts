@@ -3,6 +3,7 @@
  * variables mean the same. The file's schema, the variables, `conclave config` and docs/reference/configuration.md all come from
  * here.
  */
+import { ignoredSettings } from '../../compat/settings.ts';
 import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/defaults.ts';
 import { fsyncPolicies } from '../../domain/durability.ts';
 import { defaultSettings, mayBeZero, type Settings } from '../../domain/settings.ts';
@@ -245,7 +246,14 @@ const settings = Object.fromEntries(
   }),
 ) as Readonly<Record<SettingPath, ConfigKey<number, number>>>;
 
-export const keys = { ...general, ...login, ...agent, ...http, ...up, ...settings };
+const ignored = Object.fromEntries(
+  Object.entries(ignoredSettings).map(([name, fallback]) => [
+    `settings.${name}`,
+    set(aboveZero, fallback, 'Deprecated: has no effect.', { unit: 'ms' }),
+  ]),
+) as Readonly<Record<`settings.${keyof typeof ignoredSettings}`, ConfigKey<number, number>>>;
+
+export const keys = { ...general, ...login, ...agent, ...http, ...up, ...settings, ...ignored };
 
 type Keys = typeof keys;
 export type KeyPath = keyof Keys;

@@ -3,7 +3,6 @@ import { JETSTREAM_SILENT } from '../../domain/health.ts';
 import { numberAt, objectAt, whyNot, type ApiOutcome, type Json } from '../../nats/jetstream-api.ts';
 import { snapshotSubjectsOf } from '../../nats/snapshot-subjects.ts';
 import { streamMismatch } from '../../nats/stream-config.ts';
-import { LEDGER_FULL_SHARE } from '../../runtime/ledger/snapshotter.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 
@@ -125,7 +124,7 @@ export function checkReplicas({ ledgerStream }: Diagnostics): Finding[] {
 /** Above it, only half of what is left until nothing is taken. */
 const CROWDED_SHARE = 0.6;
 
-export function checkSpace({ ledgerStream }: Diagnostics): Finding[] {
+export function checkSpace({ ledgerStream, settings }: Diagnostics): Finding[] {
   if (ledgerStream.kind !== 'answer') return [];
   const { body } = ledgerStream;
   const bytes = numberAt(objectAt(body, 'state'), 'bytes') ?? 0;
@@ -135,7 +134,7 @@ export function checkSpace({ ledgerStream }: Diagnostics): Finding[] {
   const found = `${Math.floor(share * 100)} % of ${bytesMax} bytes`;
   const advice =
     'see that an electable agent runs and can save snapshots (they shorten the ledger), or raise max_bytes of the stream';
-  if (share >= LEDGER_FULL_SHARE)
+  if (share >= settings.ledgerFullShare)
     return [error('ledger space', `${found}: submits and proposals are refused`, advice)];
   return [share >= CROWDED_SHARE ? warning('ledger space', found, advice) : ok('ledger space', found)];
 }

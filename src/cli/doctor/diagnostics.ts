@@ -2,7 +2,7 @@
  * What the checks of `conclave doctor` look at: one connection, what was asked of the broker and of the fleet over it
  * before the checks began, and what was heard meanwhile. Each question is asked once and waits for a bounded time.
  */
-import { settingsFrom, type Settings } from '../../domain/settings.ts';
+import type { Settings } from '../../domain/settings.ts';
 import type { PermissionViolation } from '../../nats/connection.ts';
 import { readOutcome, type ApiOutcome } from '../../nats/jetstream-api.ts';
 import type { NatsPorts } from '../../nats/ports.ts';
@@ -42,11 +42,11 @@ const QUESTION_MS = 2_000;
 /** `listenMs`: how long heartbeats are listened to. */
 export async function diagnose(
   ports: Diagnostics['ports'],
-  of: Pick<Diagnostics, 'refusals'> & { readonly fleet: string; readonly listenMs: number },
+  of: Pick<Diagnostics, 'refusals' | 'settings'> & { readonly fleet: string; readonly listenMs: number },
 ): Promise<Diagnostics> {
-  const { fleet, refusals, listenMs } = of;
+  const { fleet, refusals, settings, listenMs } = of;
   const subjects = subjectsOf(fleet);
-  const parts = { ports, subjects, settings: settingsFrom(), refusals };
+  const parts = { ports, subjects, settings, refusals };
   const listening = listen(parts);
   const client = new Fleet(ports, fleet, { timeoutMs: QUESTION_MS });
   const api = (verb: string): Promise<ApiOutcome> => ask(ports, `$JS.API.${verb}`);

@@ -10,7 +10,7 @@ import { realRandom } from '../../nats/random.ts';
 import type { Clock } from '../../ports.ts';
 import { silentLog } from '../../runtime/messaging/log.ts';
 import { addressOf } from '../../sdk/connect.ts';
-import { connectNames, checkConnect, type ConnectOptions } from '../../sdk/options.ts';
+import { connectNames, checkConnect, settingsOf, type ConnectOptions } from '../../sdk/options.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { within } from '../time-limit.ts';
 import {
@@ -42,6 +42,7 @@ const READING_MS = 10_000;
 export async function examine(options: ExamineOptions): Promise<Finding[]> {
   checkConnect(options, { ...connectNames, listenMs: true, clock: true });
   const { fleet = DEFAULT_FLEET, listenMs, clock = realClock } = options;
+  const settings = settingsOf(options.settings);
   const refusals: PermissionViolation[] = [];
   const ports = await openNatsPorts({
     ...addressOf(options, { role: 'doctor', id: realRandom.id(), log: silentLog }),
@@ -56,7 +57,7 @@ export async function examine(options: ExamineOptions): Promise<Finding[]> {
     const { bus, random, serverInfo } = ports;
     const parts = { bus, clock, random, serverInfo };
     const [diagnostics, ledgers] = await Promise.all([
-      diagnose(parts, { fleet, refusals, listenMs }),
+      diagnose(parts, { fleet, refusals, settings, listenMs }),
       surveyLedgers(parts, subjectsOf(fleet), listenMs),
     ]);
     return [...(await checksOf(diagnostics, options)), checkOneLedger(diagnostics, ledgers)];

@@ -138,7 +138,7 @@ async function joinsAgain(trial: Trial, after: () => void | Promise<void>): Prom
 
 /** A leader takes a beat that does not count on for one that was late. */
 function checkNumbers({ leader }: Trial): void {
-  const numbers = leader.beats.map(({ value }) => value.number);
+  const numbers = leader.beats.flatMap(({ value }) => value.number ?? []);
   numbers.forEach((number, i) => {
     const before = numbers[i - 1];
     if (before !== undefined && number <= before)

@@ -1,5 +1,5 @@
 /** A copy of a fleet's ledger in this process, with the heartbeats and the candidates that it hears. */
-import { settingsFrom } from '../../domain/settings.ts';
+import { effectiveSettings } from '../../compat/settings.ts';
 import { openNatsPorts } from '../../nats/ports.ts';
 import { realRandom } from '../../nats/random.ts';
 import { ElectionWatch } from '../../runtime/reads/election-watch.ts';
@@ -24,7 +24,7 @@ export async function lookOn(shared: SharedOptions): Promise<Onlooker> {
   const readReplica = new ReadReplica({
     ...ports,
     subjects,
-    settings: settingsFrom({ ...shared.settings }),
+    settings: effectiveSettings(shared.settings),
     log,
   });
   const elections = new ElectionWatch({

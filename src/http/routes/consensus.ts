@@ -1,5 +1,6 @@
 /** Votes: propose, list, look at, and cast the ballot of an outside voter. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { castOwnBallot } from '../../compat/ballots.ts';
 import { noProposal } from '../../domain/decide-proposals.ts';
 import type { BallotMessage, ProposeMessage } from '../../wire/messages.ts';
 import type { ProposalsPage } from '../../wire/views.ts';
@@ -108,7 +109,7 @@ const cast = exactly({
   as_of: asOf,
 });
 
-function addBallots(app: FastifyInstance, { reads, writes, hasTokens }: Backend): void {
+function addBallots(app: FastifyInstance, { queries, reads, writes, hasTokens }: Backend): void {
   const { required = [], ...ballot } = shapes.ballotInput.schema;
   app.post<ById & { Body: Omit<BallotMessage, 'proposal'> & { readonly voter?: string } }>(
     `${path}/proposals/:proposal_id/ballots`,
@@ -135,8 +136,12 @@ function addBallots(app: FastifyInstance, { reads, writes, hasTokens }: Backend)
       const { decision, reason } = request.body;
       const voter = actorOf(request, 'voter', request.body.voter);
       const ballot = { proposal, decision, ...(reason === undefined ? {} : { reason }) };
-      if (isOwnWord(request, voter)) await writes.write({ request, reply, person: voter }, 'vote', ballot);
-      else await writes.write({ request, reply }, 'vote', { ...ballot, voter });
+      const asVoter = (): Promise<unknown> => writes.write({ request, reply }, 'vote', { ...ballot, voter });
+      const asPerson = (): Promise<unknown> =>
+        writes.write({ request, reply, person: voter }, 'vote', ballot);
+      if (isOwnWord(request, voter))
+        await castOwnBallot({ name: voter, proposal: queries.proposal(proposal), asVoter, asPerson });
+      else await asVoter();
       void reply.code(201);
       return reads.answer(reply, { proposal_id: proposal, voter, decision, reason: reason ?? null });
     },

@@ -1,4 +1,5 @@
 /** An agent's votes: its author's handler is asked once per proposal, the ballot is sent until answered. SPEC V7. */
+import type { UncheckedJson } from '../../compat/types.ts';
 import { firstCharacters } from '../../domain/cut-text.ts';
 import { errorKinds } from '../../domain/errors.ts';
 import type { Decision } from '../../domain/events.ts';
@@ -12,7 +13,7 @@ import { taskErrorOf } from './task-error.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
 /** What a voter is asked to judge. `data` is what the proposer gave: of a task's approval `{ type, target, payload }`. */
-export type JudgedProposal = Readonly<VoteRequest>;
+export type JudgedProposal = Readonly<Omit<VoteRequest, 'data'>> & { readonly data: UncheckedJson };
 
 /** A decision with its reason, which is kept with the ballot: its first 1,024 characters. */
 export interface ReasonedDecision {

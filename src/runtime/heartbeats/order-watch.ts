@@ -3,7 +3,6 @@
  * a leader says them all the time.
  */
 import type { AgentId } from '../../domain/ids.ts';
-import { SUSPECT_AFTER_INTERVALS } from '../../domain/failure-detector.ts';
 import type { Settings } from '../../domain/settings.ts';
 import type { Subscription } from '../../ports.ts';
 import { doorFor } from '../../wire/door.ts';
@@ -12,7 +11,7 @@ import { hear } from '../messaging/hearing.ts';
 import type { Surroundings } from '../messaging/surroundings.ts';
 
 export interface OrderWatchOptions extends Surroundings {
-  readonly settings: Pick<Settings, 'heartbeatIntervalMs' | 'deadAfterIntervals'>;
+  readonly settings: Pick<Settings, 'heartbeatIntervalMs' | 'suspectAfterIntervals' | 'deadAfterIntervals'>;
   /** Highest term that this process has heard of. */
   readonly term: () => number;
   /** `from`: who says so; whether it leads, only the ledger knows. */
@@ -42,7 +41,7 @@ export class OrderWatch {
 
   /** Several repetitions were missed. */
   get isLate(): boolean {
-    return this.#silenceMs() >= SUSPECT_AFTER_INTERVALS * this.#repeatMs();
+    return this.#silenceMs() >= this.#options.settings.suspectAfterIntervals * this.#repeatMs();
   }
 
   /** Silent for longer than this, whoever said them leads no more; if none were heard yet, nobody leads. */
@@ -67,7 +66,10 @@ export class OrderWatch {
 
   /** A later leader was heard since, and not just once: in the time of three of these it would have been heard again. */
   #isOutdone({ term, repeatMs }: OrdersMessage): boolean {
-    return term < (this.last?.term ?? 0) && this.#silenceMs() < SUSPECT_AFTER_INTERVALS * repeatMs;
+    return (
+      term < (this.last?.term ?? 0) &&
+      this.#silenceMs() < this.#options.settings.suspectAfterIntervals * repeatMs
+    );
   }
 
   #heard(orders: OrdersMessage, from: AgentId): void {

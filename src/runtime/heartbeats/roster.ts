@@ -197,5 +197,6 @@ export class Roster {
 
 /** Not later than what the same process has said: bytes of a link that was given up may come behind those of a new one. */
 function isOld(said: HeartbeatMessage, known: Beat | undefined): boolean {
-  return said.incarnation === known?.incarnation && said.number <= known.number;
+  if (said.number === undefined || known?.number === undefined) return false;
+  return said.incarnation === known.incarnation && said.number <= known.number;
 }

@@ -37,9 +37,6 @@ import type { Leader } from './leader.ts';
 import { bytesOfSurvivors } from './request-bytes.ts';
 import type { Request } from './request-queue.ts';
 
-/** Joins, reports and ballots of one agent: more than the busiest one sends. */
-const AGENT_REQUESTS_PER_SECOND_MAX = 2_000;
-
 const joinDoor = doorFor(JoinSchema);
 const reportDoor = doorFor(ReportSchema);
 const ballotDoor = doorFor(BallotSchema);
@@ -49,7 +46,7 @@ const nobody = problem('INVALID', 'the subject names no agent: an id is 1–63 o
 
 export function openAgentEndpoints(leader: Leader): Subscription[] {
   const { bus, subjects, settings } = leader.options;
-  const enter = openAdmission(leader, { perSecondMax: AGENT_REQUESTS_PER_SECOND_MAX });
+  const enter = openAdmission(leader, { perSecondMax: settings.agentRequestsPerSecondMax });
   const serve = <T>(
     verb: AgentVerb,
     door: Door<T>,

@@ -2,6 +2,7 @@
  * What clients ask of the leader: the endpoints of the micro service `conclave-api-<fleet>`. A process that does not lead
  * answers nothing, so that a frozen old leader swallows nothing; only `trigger` is also for a fleet without one.
  */
+import { warnOfApprovalVoters } from '../../compat/approval-voters.ts';
 import type { DecisionContext, Verdict } from '../../domain/decision.ts';
 import { noAgent } from '../../domain/decide-members.ts';
 import {
@@ -41,8 +42,6 @@ type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
 const nobody = problem('INVALID', 'the subject names no person: a name is 1–63 of A-Z a-z 0-9 _ -');
 
-/** Requests of one client. An HTTP server is one client, however many people use it. */
-const CLIENT_REQUESTS_PER_SECOND_MAX = 10_000;
 /** Time that the leader spends on all clients together in a second: agents have to be heard, too. */
 const CLIENTS_MS_MAX = 800;
 const tooManyWait = problem('LIMIT_REACHED', 'too many tasks are waited for; ask again shortly');
@@ -100,9 +99,9 @@ const ballotDoor = doorFor(BallotSchema);
 
 /** One endpoint for each verb, and one where people vote, each on a subject of their own. */
 export function clientEndpoints(leader: Leader): Endpoint[] {
-  const { subjects } = leader.options;
+  const { subjects, settings } = leader.options;
   const enter = openAdmission(leader, {
-    perSecondMax: CLIENT_REQUESTS_PER_SECOND_MAX,
+    perSecondMax: settings.clientRequestsPerSecondMax,
     busyMsMax: CLIENTS_MS_MAX,
   });
   const endpoint = (
@@ -188,13 +187,14 @@ function change<T extends object | null>(
 }
 
 function submit(leader: Leader, _: unknown, message: Incoming): void {
-  const { settings, random, author } = leader.options;
+  const { settings, random, author, log } = leader.options;
   const read = readSubmission(message, { settings, key: () => random.id(), proposer: author.id });
   if (read.kind === 'bad') {
     leader.requestQueue.reject(message, read.problem);
     return;
   }
   const { request, isMany } = read.value;
+  for (const task of request.tasks) warnOfApprovalVoters(log, task);
   leader.requestQueue.decide(message, {
     bytes: bytesOfTasks(request.tasks, leader.state),
     events: request.tasks.length,

@@ -60,7 +60,8 @@ export class Committer {
   /** Events that the entry which is open can still take. */
   get room(): number {
     const { inputBytes = 0, events = [] } = this.#openEntry() ?? {};
-    const eventsMax = Math.floor((this.#options.settings.entryBytesMax - inputBytes) / EVENT_BYTES);
+    const { entryBytesMax, entryEventsMax } = this.#options.settings;
+    const eventsMax = Math.min(entryEventsMax, Math.floor((entryBytesMax - inputBytes) / EVENT_BYTES));
     return Math.max(0, eventsMax - events.length);
   }
 
@@ -115,7 +116,8 @@ export class Committer {
     const entry = this.#openEntry();
     if (entry === undefined || entry.events.length === 0) return;
     const size = entry.inputBytes + (entry.events.length + events) * EVENT_BYTES + bytes;
-    if (size > this.#options.settings.entryBytesMax) this.#open();
+    const { entryBytesMax, entryEventsMax } = this.#options.settings;
+    if (size > entryBytesMax || entry.events.length >= entryEventsMax) this.#open();
   }
 
   /**

@@ -1,10 +1,9 @@
 /**
  * How the ledger does, as its broker says now and then to whoever leads: a fleet that has nothing to write would not notice that
- * it could not. Beyond `LEDGER_FULL_SHARE`, what would make the ledger grow for good is refused, so that what is
+ * it could not. Beyond `ledgerFullShare`, what would make the ledger grow for good is refused, so that what is
  * under way can still be recorded (rule 7).
  */
 import type { BoundsOutcome, LedgerConnection } from '../../ports.ts';
-import { LEDGER_FULL_SHARE } from '../ledger/snapshotter.ts';
 import type { LeaderOptions } from './options.ts';
 import { Timeout } from '../messaging/timeout.ts';
 
@@ -31,10 +30,10 @@ export class LedgerWatch {
 
   /** Why nothing new is taken, with the ledger as its subject; null: it is. */
   get fullness(): string | null {
-    const { replica } = this.#options;
+    const { replica, settings } = this.#options;
     // What was written since the broker was asked counts too.
     const share = (this.#bytes + replica.bytes - this.#seen) / this.#bytesMax;
-    if (share <= LEDGER_FULL_SHARE) return null;
+    if (share <= settings.ledgerFullShare) return null;
     const percent = Math.floor(share * 100);
     return `holds ${percent} % of what it may; nothing new is taken until it has been shortened`;
   }

@@ -1,4 +1,5 @@
 /** Where a leader is found: the subjects on which agents ask it, and the NATS micro service on which clients do. */
+import { FORMER_SERVICE_NAME } from '../../compat/wire.ts';
 import type { Subscription } from '../../ports.ts';
 import { openMicroService } from '../messaging/micro-service.ts';
 import { openAgentEndpoints } from './agent-endpoints.ts';
@@ -12,6 +13,7 @@ export function openService(leader: Leader): Subscription {
   const forAgents = openAgentEndpoints(leader);
   const forClients = openMicroService(leader.options, {
     name: subjects.services.api,
+    alias: FORMER_SERVICE_NAME,
     id,
     version,
     description: `${id} leads fleet ${subjects.fleet} in term ${term}`,

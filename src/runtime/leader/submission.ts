@@ -28,15 +28,13 @@ export interface Submission {
 }
 
 export interface SubmissionOptions {
-  readonly settings: Pick<Settings, 'entryBytesMax' | 'payloadBytesMax'>;
+  readonly settings: Pick<Settings, 'entryBytesMax' | 'payloadBytesMax' | 'submitTasksMax'>;
   /** Makes a key for a submit that has none. */
   readonly key: () => string;
   /** Who proposes approvals. */
   readonly proposer: string;
 }
 
-/** Most tasks in one submit. Larger ones would keep the leader from everybody else for too long. */
-const SUBMIT_TASKS_MAX = 1_000;
 const one = doorFor(TaskSchema);
 const many = doorFor(SubmitManySchema);
 
@@ -91,13 +89,10 @@ function orderedJson(body: object): string {
 
 function limitsOf(
   tasks: readonly TaskRequest[],
-  { entryBytesMax, payloadBytesMax }: SubmissionOptions['settings'],
+  { entryBytesMax, payloadBytesMax, submitTasksMax }: SubmissionOptions['settings'],
 ): Problem | null {
-  if (tasks.length > SUBMIT_TASKS_MAX) {
-    return problem(
-      'TOO_LARGE',
-      `a submit has at most ${SUBMIT_TASKS_MAX} tasks, this one has ${tasks.length}`,
-    );
+  if (tasks.length > submitTasksMax) {
+    return problem('TOO_LARGE', `a submit has at most ${submitTasksMax} tasks, this one has ${tasks.length}`);
   }
   let total = 0;
   for (const [i, task] of tasks.entries()) {

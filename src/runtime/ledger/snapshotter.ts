@@ -27,7 +27,10 @@ import { KEPT, pointOf, StoredSnapshots, type Point, type Sorted } from './store
 export interface SnapshotterOptions {
   readonly clock: Clock;
   readonly ledger: Ledger;
-  readonly settings: Pick<Settings, 'ledgerKeptMs' | 'snapshotEntries' | 'snapshotLookMs'>;
+  readonly settings: Pick<
+    Settings,
+    'ledgerFullShare' | 'ledgerKeptMs' | 'snapshotBytes' | 'snapshotEntries' | 'snapshotLookMs'
+  >;
   readonly replica: Pick<Replica, 'state' | 'lastHash' | 'committedSequence' | 'bytes'>;
   readonly roster: Pick<Roster, 'candidates'>;
   readonly id: AgentId;
@@ -43,11 +46,7 @@ export interface SnapshotterOptions {
   readonly isVacant: () => boolean;
 }
 
-/** When the ledger uses more than this share of its byte limit, the fleet takes nothing new until old entries are deleted. */
-export const LEDGER_FULL_SHARE = 0.8;
-/** A snapshot is also due after so many bytes of entries: whoever starts has to read them. */
-const SNAPSHOT_BYTES = 67_108_864;
-/** And after so many completed tasks for each of `snapshotEntries`: like tasks take hardly any bytes, but time to replay. */
+/** A snapshot is also due after so many completed tasks for each of `snapshotEntries`: like tasks take hardly any bytes, but time to replay. */
 const SNAPSHOT_TASKS_PER_ENTRY = 30;
 /** Nobody leads for so many looks: perhaps because the ledger is full. */
 const VACANT_LOOKS = 3;
@@ -129,7 +128,7 @@ export class Snapshotter {
     const bytes = replica.bytes - this.#bytes;
     const completed = replica.state.counts.outcomes.completed - this.#completed;
     if (completed >= SNAPSHOT_TASKS_PER_ENTRY * settings.snapshotEntries * patience) return true;
-    return entries >= settings.snapshotEntries * patience || bytes >= SNAPSHOT_BYTES * patience;
+    return entries >= settings.snapshotEntries * patience || bytes >= settings.snapshotBytes * patience;
   }
 
   /** How many come before this one. */
@@ -164,7 +163,9 @@ export class Snapshotter {
   /** Nobody leads: if it is because nothing fits into the ledger any more, whoever can makes room. */
   *#isFull(connection: LedgerConnection): Steps<boolean> {
     const bounds = yield* answerTo(connection.readBounds.bind(connection));
-    return bounds.kind === 'bounds' && bounds.bytes > LEDGER_FULL_SHARE * bounds.bytesMax;
+    return (
+      bounds.kind === 'bounds' && bounds.bytes > this.#options.settings.ledgerFullShare * bounds.bytesMax
+    );
   }
 
   /** Somebody else may have taken one since. */

@@ -3,6 +3,7 @@
  * `noResponders`, by which a death is known at once, also comes where somebody watches everything and the broker has
  * whom to give the message to: when nobody answers soon, the broker is asked who subscribes.
  */
+import { inboxReplyHeaders } from '../../compat/wire.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import { contentTypes, type Format } from '../../wire/codec.ts';
@@ -56,7 +57,7 @@ export function askInbox(
     clock.clearTimeout(doubt);
     forgetQuestion();
     if (outcome.kind === 'reply') {
-      const reply = rejections.admit(door, { subject, data: outcome.data, headers: outcome.headers });
+      const reply = rejections.admit(door, { subject, data: outcome.data, headers: inboxReplyHeaders });
       done(reply === null ? { kind: 'timeout' } : { kind: 'reply', reply });
     } else done(outcome);
   });

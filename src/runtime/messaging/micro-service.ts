@@ -13,6 +13,8 @@ import { asOne } from './hearing.ts';
 export interface MicroService {
   /** `[A-Za-z0-9_-]`, as the id. Instances of one name are listed together. */
   readonly name: string;
+  /** Another name that it answers to when asked by name. It is not listed under it. */
+  readonly alias?: string;
   /** Unique among the instances. */
   readonly id: string;
   /** Semantic version. */
@@ -29,7 +31,7 @@ export interface MicroService {
 /** Answers at the endpoints and to whoever looks for services, until it is closed. */
 export function openMicroService(host: Surroundings, service: MicroService): Subscription {
   const { bus, clock } = host;
-  const { name, id, version, description, metadata, figures } = service;
+  const { name, alias, id, version, description, metadata, figures } = service;
   const startedAt = new Date(clock.wallNow()).toISOString();
   const endpoints = service.endpoints.map((endpoint) => new CountedEndpoint(endpoint, clock));
   const stats = (): object[] =>
@@ -43,14 +45,17 @@ export function openMicroService(host: Surroundings, service: MicroService): Sub
     ['STATS', () => ({ started: startedAt, endpoints: stats() })],
   ]);
   const found = (message: Incoming): void => {
-    const [, verb = ''] = message.subject.split('.');
+    const [, verb = '', asked = name] = message.subject.split('.');
     const answer = answers.get(verb);
     if (answer === undefined || !mayAnswer(message, null, host)) return;
     const type = `io.nats.micro.v1.${verb.toLowerCase()}_response`;
-    message.respond(encode({ type, name, id, version, metadata, ...answer() }, 'json'));
+    message.respond(encode({ type, name: asked, id, version, metadata, ...answer() }, 'json'));
   };
+  const names = alias === undefined ? [name] : [name, alias];
   return asOne([
-    ...['$SRV.*', `$SRV.*.${name}`, `$SRV.*.${name}.${id}`].map((subject) => bus.subscribe(subject, found)),
+    ...['$SRV.*', ...names.flatMap((each) => [`$SRV.*.${each}`, `$SRV.*.${each}.${id}`])].map((subject) =>
+      bus.subscribe(subject, found),
+    ),
     ...endpoints.map((endpoint) =>
       bus.subscribe(endpoint.place.subject, (message) => {
         endpoint.handle(message);

@@ -4,7 +4,6 @@
  */
 import { charts } from '../../../actors/table.ts';
 import type { Entry } from '../../domain/events.ts';
-import { SUSPECT_AFTER_INTERVALS } from '../../domain/failure-detector.ts';
 import { ledgerTrouble } from '../../domain/health.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Settings } from '../../domain/settings.ts';
@@ -298,13 +297,14 @@ export class ReadReplica {
 
   /** Who has not been heard yet is believed until we have listened for as long as we would wait for a late one. */
   #isHeard(id: AgentId, incarnation: string): boolean {
+    const { suspectAfterIntervals } = this.#options.settings;
     const beat = this.roster.get(id);
     if (beat?.incarnation !== incarnation) {
       const joinedAt = this.state.members.get(id)?.joinedAt ?? this.state.leaderSince;
-      const graceMs = SUSPECT_AFTER_INTERVALS * this.roster.intervalMs;
+      const graceMs = suspectAfterIntervals * this.roster.intervalMs;
       return this.roster.listeningMs < graceMs || this.ledgerNow() - joinedAt < graceMs;
     }
-    return this.roster.silenceMs(beat) < SUSPECT_AFTER_INTERVALS * beat.intervalMs;
+    return this.roster.silenceMs(beat) < suspectAfterIntervals * beat.intervalMs;
   }
 
   /** How far the stream is now. A fleet that nobody has led has none yet: there is nothing to catch up with. */

@@ -159,7 +159,6 @@ describe('garbage is INVALID:', () => {
     ['an error', new Error('x')],
     ['an integer of 100 bits', 10n ** 30n],
     ['a typed array', new Float64Array([1])],
-    ['a time', new Date(5)],
   ])('%s, which only MessagePack extensions can say', (_, value) => {
     expect(problemOf(extended.pack({ payload: [value] }))).toMatch(/^payload\.0 is /);
   });

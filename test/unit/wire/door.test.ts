@@ -99,15 +99,6 @@ describe('a task', () => {
     ]);
   });
 
-  it('is told what to give instead of voters, who would be outvoted', () => {
-    const word = 'is not taken: those would be outvoted by agents; name in people who must approve';
-    const task = { type: 'scan', approval: { voters: ['alice'], quorum: 1 } };
-    expect(problemsOf(door, task)).toEqual({ 'approval.voters': word });
-    expect(problemsOf(doorFor(SubmitManySchema), { tasks: [task] })).toEqual({
-      'tasks.0.approval.voters': word,
-    });
-  });
-
   it('gets a list that ends, however much is wrong', () => {
     const bad = Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`field${i}`, 1]));
     expect(Object.keys(problemsOf(door, { type: 'scan', ...bad }))).toHaveLength(20);
@@ -198,9 +189,9 @@ describe('between our own processes', () => {
     expect(problemsOf(door, { ...beat, load: NaN })).toHaveProperty('load');
   });
 
-  it('a heartbeat needs five fields', () => {
+  it('a heartbeat needs four fields', () => {
     const door = doorFor(HeartbeatSchema);
-    const least = { incarnation: 'i', number: 1, intervalMs: 1_000, running: [], reportsPending: 0 };
+    const least = { incarnation: 'i', intervalMs: 1_000, running: [], reportsPending: 0 };
     expect(problemsOf(door, least)).toBe('ok');
     for (const name of Object.keys(least))
       expect(problemsOf(door, { ...least, [name]: undefined })).toEqual({ [name]: expect.any(String) });

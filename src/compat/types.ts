@@ -1,0 +1,12 @@
+/** Types that are as wide as they were in 0.1.0, so that its programs compile. */
+import type { EventPattern } from '../wire/event-kinds.ts';
+
+/** Parsed JSON, which may be read without narrowing. */
+export type UncheckedJson = ReturnType<typeof JSON.parse>;
+
+/** A literal must be a known pattern. Any other string is accepted, and checked at run time. */
+export type CheckedPattern<Kind extends string> = Kind extends EventPattern | '*.*' | '*.>'
+  ? Kind
+  : Record<never, never> extends Record<Kind, true>
+    ? Kind
+    : EventPattern;
