@@ -53,6 +53,11 @@ spec:
             - secretRef: { name: nats-login }
           ports:
             - { name: http, containerPort: 8200 }
+          # Keep serving until the Service has stopped sending requests here. SIGTERM then finishes those in flight, within 9 s.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, '5']
           # It listens once it is connected to NATS, and is ready when it has read the ledger.
           startupProbe:
             httpGet: { path: /healthz, port: http }

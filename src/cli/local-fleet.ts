@@ -137,7 +137,11 @@ async function refuseTaken(httpPort: number | undefined): Promise<void> {
 async function startHttp(configuration: Configuration, shared: SharedOptions): Promise<HttpServer> {
   const { timeoutMs: _, ...where } = await connectOptionsOf(shared, 'http');
   const requestsPerSecond = configuration.value('http.requestsPerSecond');
-  const start = (port = 0): Promise<HttpServer> => startHttpServer({ ...where, requestsPerSecond, port });
+  const proxy = configuration.value('http.proxyAuthenticates')
+    ? { proxyAuthenticates: true, publicUrl: configuration.given('http.publicUrl') }
+    : {};
+  const start = (port = 0): Promise<HttpServer> =>
+    startHttpServer({ ...where, ...proxy, requestsPerSecond, port });
   const port = configuration.given('http.port');
   return port === undefined ? onUsualPort(DEFAULT_HTTP_PORT, start) : start(port);
 }

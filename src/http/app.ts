@@ -1,6 +1,6 @@
 /**
  * The Fastify application: which plugins, checks and routes there are, and in which order. Owns nothing but that
- * order. A request passes: id and log line, origin, CORS, token, rate, scope, body, schema, route.
+ * order. A request passes: id and log line, origin, CORS, token, shutdown, rate, scope, body, schema, route.
  */
 import cors from '@fastify/cors';
 import helmet from '@fastify/helmet';
@@ -39,6 +39,7 @@ import { addProbes } from './routes/probes.ts';
 import { addSessionRoutes } from './routes/session.ts';
 import { addStatusRoutes } from './routes/status.ts';
 import { addTaskRoutes } from './routes/tasks.ts';
+import type { Shutdown } from './shutdown.ts';
 import { addSocketRoutes } from './sockets.ts';
 import { refuseUnknownRoutes } from './unknown-route.ts';
 import { compileCheck, readJsonOnly } from './validation.ts';
@@ -55,6 +56,7 @@ export interface AppOptions extends Access, LiveSources {
   readonly backend: Backend;
   readonly requestsPerSecond: number;
   readonly metrics: Metrics;
+  readonly shutdown: Shutdown;
 }
 
 export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
@@ -94,6 +96,7 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
   readJsonOnly(app);
   lineUp(app, options);
   await guard(app, options);
+  options.shutdown.track(app);
   refuseUnknownRoutes(app);
   await describeApi(app, { hasTokens: options.tokens !== null, path: publicUrl?.path ?? '' });
   if (publicUrl !== null && publicUrl.path !== '') publishBelow(app, publicUrl.path);

@@ -7,9 +7,9 @@ import type { Socket } from 'node:net';
 import { ConclaveError, invalidField } from '../domain/errors.ts';
 import type { KnownTokens } from './known-tokens.ts';
 import { URL_LENGTH_MAX } from './limits.ts';
-import { isAllowedOrigin, isLoopback } from './origin.ts';
+import { nonLocalRefusal, type ProxyOptions } from './local-only.ts';
+import { isAllowedOrigin } from './origin.ts';
 import { HttpError } from './problem.ts';
-import type { PublicUrl } from './public-url.ts';
 import { sessionOf } from './session-cookie.ts';
 import type { Session } from './session.ts';
 import { identify, type Identity, type Scope, type TokenEntry } from './tokens.ts';
@@ -25,30 +25,30 @@ declare module 'fastify' {
   }
 }
 
-export interface Access {
+export interface Access extends ProxyOptions {
   /** Null: there are none, and only this machine is served. */
   readonly tokens: KnownTokens | null;
   /** Origins of foreign pages that may call, with a token of their own. */
   readonly origins: readonly string[];
-  /** Where this server's own page is, as browsers see it; null: at the host that they name. */
-  readonly publicUrl: PublicUrl | null;
 }
 
 /** Pages that come from plugins, which cannot say it themselves. */
 const openPaths = /^\/docs(\/|$)/;
 
 /** Refuses what comes from elsewhere than it may. Before CORS, whose answers are for those who may. */
-export function guardOrigin(app: FastifyInstance, { tokens, origins, publicUrl }: Access): void {
+export function guardOrigin(app: FastifyInstance, access: Access): void {
+  const { tokens, origins, publicUrl } = access;
   const allowed = publicUrl === null ? origins : [publicUrl.origin, ...origins];
   app.addHook('onRequest', (request, _reply, done) => {
     const { host, origin } = request.headers;
+    const refusal = tokens === null ? nonLocalRefusal(request.headers, access) : null;
     if (request.url.length > URL_LENGTH_MAX) {
       done(new HttpError('URL_TOO_LONG', `a URL has at most ${URL_LENGTH_MAX} characters`));
     } else if (!request.url.startsWith('/')) {
       // As to a proxy; the host in it would be another than the one that is looked at.
       done(invalidField('url', 'must be a path'));
-    } else if (tokens === null && !isLoopback(host)) {
-      done(new ConclaveError('FORBIDDEN', 'without tokens only requests to localhost are served'));
+    } else if (refusal !== null) {
+      done(new ConclaveError('FORBIDDEN', refusal));
     } else if (!isAllowedOrigin(origin, host, allowed)) {
       done(new ConclaveError('FORBIDDEN', 'pages of that origin may not call this server'));
     } else done();

@@ -6,6 +6,7 @@ import type { Queries } from '../runtime/reads/queries.ts';
 import type { PastThread } from './past/thread.ts';
 import type { MachineViews } from './machines.ts';
 import type { Reads } from './reads.ts';
+import type { Shutdown } from './shutdown.ts';
 import type { Writes } from './writes.ts';
 
 export interface Backend {
@@ -19,8 +20,8 @@ export interface Backend {
   /** Random. */
   readonly freshKey: () => string;
   /**
-   * Looks now and after each entry of the ledger until there is something to see. Undefined: it took too long, or
-   * whoever asked has hung up.
+   * Looks now and after each entry of the ledger until there is something to see. Undefined: it took too long,
+   * whoever asked has hung up, or the server must close.
    */
   readonly until: <T>(
     request: FastifyRequest,
@@ -33,12 +34,13 @@ export function untilSeen<T>(
   of: {
     readonly clock: Clock;
     readonly readReplica: Pick<ReadReplica, 'onEntry' | 'onGap'>;
+    readonly shutdown: Pick<Shutdown, 'onDeadline'>;
     readonly request: FastifyRequest;
     readonly timeoutMs: number;
   },
   look: () => T | undefined,
 ): Promise<T | undefined> {
-  const { clock, readReplica, request, timeoutMs } = of;
+  const { clock, readReplica, shutdown, request, timeoutMs } = of;
   const { socket } = request.raw;
   return new Promise((resolve) => {
     const end = (value: T | undefined): void => {
@@ -54,7 +56,7 @@ export function untilSeen<T>(
       const seen = look();
       if (seen !== undefined) end(seen);
     };
-    const heard = [readReplica.onEntry(see), readReplica.onGap(see)];
+    const heard = [readReplica.onEntry(see), readReplica.onGap(see), shutdown.onDeadline(giveUp)];
     const timer = clock.setTimeout(giveUp, timeoutMs);
     socket.once('close', giveUp);
     see();

@@ -24,6 +24,11 @@ export const REQUESTS_PER_SECOND = 1_000;
 /** Clients whose rate is remembered. */
 export const RATED_CLIENTS_MAX = 10_000;
 
+/** How long requests in flight may take once a shutdown has begun. Docker kills a container after 10 s. */
+export const SHUTDOWN_GRACE_MS = 7_000;
+/** After the grace period, the time to send the answers of requests that were still waiting. */
+export const SHUTDOWN_FLUSH_MS = 2_000;
+
 /** How long a browser stays logged in. */
 export const SESSION_MS = 43_200_000;
 

@@ -8,7 +8,7 @@ import {
   settingsOf,
   type ConnectOptions,
 } from '../sdk/options.ts';
-import { texts } from '../sdk/option-values.ts';
+import { flag, texts } from '../sdk/option-values.ts';
 import type { NamesOf } from '../wire/unknown-name.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { isLoopback, isOrigin } from './origin.ts';
@@ -28,6 +28,11 @@ export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
   readonly origins?: readonly string[] | undefined;
   /** Where browsers find this server, if a proxy stands before it: like `https://ops.example.org/conclave`. */
   readonly publicUrl?: string | undefined;
+  /**
+   * States that the proxy in front of this server authenticates every caller. Without it, a server that has no `tokens`
+   * refuses forwarded requests, and all requests if `publicUrl` is not local. No effect with `tokens`. Default false.
+   */
+  readonly proxyAuthenticates?: boolean | undefined;
   /** Taken per second of one client. Default 1,000. */
   readonly requestsPerSecond?: number | undefined;
   /** Those that the fleet's agents have: what is shown of silent agents and of limits depends on them. */
@@ -43,7 +48,10 @@ export interface HttpServer {
    * was. Throws `INVALID`, also where the server was started without `tokens`.
    */
   setTokens(tokens: readonly TokenEntry[]): void;
-  /** Ends connections and sockets at once, then leaves NATS. Idempotent. */
+  /**
+   * Fails `/readyz`, refuses new requests with 503, and answers those in flight, within 9 s. Then closes connections and
+   * WebSockets, and leaves NATS. Idempotent.
+   */
   close(): Promise<void>;
 }
 
@@ -54,6 +62,7 @@ const names: NamesOf<HttpOptions> = {
   tokens: true,
   origins: texts,
   publicUrl: true,
+  proxyAuthenticates: flag,
   requestsPerSecond: true,
 };
 

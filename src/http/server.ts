@@ -4,8 +4,8 @@
  */
 import type { FastifyInstance } from 'fastify';
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
-import { ConclaveError, invalidField } from '../domain/errors.ts';
 import { effectiveSettings } from '../compat/settings.ts';
+import { ConclaveError, invalidField, problem } from '../domain/errors.ts';
 import { openNatsPorts, type NatsPorts } from '../nats/ports.ts';
 import { realRandom } from '../nats/random.ts';
 import type { Clock } from '../ports.ts';
@@ -22,6 +22,7 @@ import { newSocketCounts } from './event-socket.ts';
 import { CATCH_UP_LOOK_MS, CATCH_UP_WAIT_MS, REQUESTS_PER_SECOND, WRITE_PATIENCE_MS } from './limits.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { KnownTokens } from './known-tokens.ts';
+import { publicUrlRefusal, type ProxyOptions } from './local-only.ts';
 import { MachineViews } from './machines.ts';
 import { createMetrics } from './metrics.ts';
 import { checkHttp, type HttpOptions, type HttpServer } from './options.ts';
@@ -29,6 +30,7 @@ import { LedgerSource } from './past/ledger-source.ts';
 import { PastThread } from './past/thread.ts';
 import { publicUrlOf } from './public-url.ts';
 import { readsOf } from './reads.ts';
+import { Shutdown, SHUTTING_DOWN } from './shutdown.ts';
 import { writesOf } from './writes.ts';
 
 export async function serve(options: HttpOptions): Promise<HttpServer> {
@@ -38,8 +40,13 @@ export async function serve(options: HttpOptions): Promise<HttpServer> {
   const ports = await openNatsPorts({ ...address, mayCreate: false });
   const { close: closeParts, ...parts } = partsOn(ports, options, log);
   const tokens = options.tokens === undefined ? null : new KnownTokens(options.tokens);
+  const proxy = proxyOptionsOf(options);
+  const refusal = tokens === null ? publicUrlRefusal(proxy) : null;
+  if (refusal !== null) log.error({ publicUrl: options.publicUrl }, refusal);
   let app: FastifyInstance | undefined;
   const close = once(async () => {
+    const requests = await parts.shutdown.drain();
+    if (requests > 0) log.warn({ requests }, 'closing connections whose requests did not finish in time');
     await app?.close();
     await closeParts();
     await ports.close();
@@ -49,7 +56,7 @@ export async function serve(options: HttpOptions): Promise<HttpServer> {
       ...parts,
       tokens,
       origins: options.origins ?? [],
-      publicUrl: options.publicUrl === undefined ? null : publicUrlOf(options.publicUrl),
+      ...proxy,
       requestsPerSecond: options.requestsPerSecond ?? REQUESTS_PER_SECOND,
     });
     parts.readReplica.start();
@@ -60,6 +67,10 @@ export async function serve(options: HttpOptions): Promise<HttpServer> {
     await close();
     throw error;
   }
+}
+
+function proxyOptionsOf({ publicUrl, proxyAuthenticates = false }: HttpOptions): ProxyOptions {
+  return { publicUrl: publicUrl === undefined ? null : publicUrlOf(publicUrl), proxyAuthenticates };
 }
 
 /** All that hears the ledger does so from its first entry: nothing is started here. */
@@ -76,6 +87,8 @@ function partsOn(ports: NatsPorts, options: HttpOptions, log: Log) {
     timeoutMs: options.timeoutMs ?? WRITE_PATIENCE_MS,
     requestWindowMs: settings.requestWindowMs,
   });
+  const shutdown = new Shutdown(clock);
+  shutdown.onDeadline(() => caller.close(problem('CLOSED', SHUTTING_DOWN)));
   const { queries } = readReplica;
   const events = new EventLog({ readReplica });
   const counts = newSocketCounts();
@@ -91,13 +104,14 @@ function partsOn(ports: NatsPorts, options: HttpOptions, log: Log) {
     machines: new MachineViews({ bus, readReplica, subjects }),
     hasTokens: options.tokens !== undefined,
     freshKey: () => random.id(),
-    until: (request, timeoutMs, look) => untilSeen({ clock, readReplica, request, timeoutMs }, look),
+    until: (request, timeoutMs, look) =>
+      untilSeen({ clock, readReplica, shutdown, request, timeoutMs }, look),
   };
   const close = async (): Promise<void> => {
     await past.close();
     for (const part of [source, events, metrics, readReplica, caller]) part.close();
   };
-  return { bus, clock, log, subjects, readReplica, events, counts, metrics, backend, close };
+  return { bus, clock, log, subjects, readReplica, events, counts, metrics, backend, shutdown, close };
 }
 
 function setterOf(known: KnownTokens | null): HttpServer['setTokens'] {

@@ -47,7 +47,12 @@ export async function startEventServer(options: {
   const app = Fastify();
   app.setSerializerCompiler(() => JSON.stringify);
   app.setErrorHandler((error, request, reply) => sendProblem(reply, request, error));
-  guardOrigin(app, { tokens: null, origins: ['https://allowed.example'], publicUrl: null });
+  guardOrigin(app, {
+    tokens: null,
+    origins: ['https://allowed.example'],
+    publicUrl: null,
+    proxyAuthenticates: false,
+  });
   const route = eventsRoute({
     readReplica,
     log,

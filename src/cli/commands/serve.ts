@@ -16,8 +16,8 @@ import { addKeyOptions, configurationFor, sharedOptionsOf } from '../shared-opti
 const TOKENS_LOOK_MS = 1_000;
 
 const help = `
-Without --tokens everybody on this machine may do everything, and nobody else gets in: no other machine, no web page of
-another origin. With --tokens each caller has the scopes of its token: see \`conclave token --help\`.
+Without --tokens everybody on this machine may do everything, and nobody else gets in: no other machine, no proxy, no web
+page of another origin. With --tokens each caller has the scopes of its token: see \`conclave token --help\`.
 The file is read again when it changes: a token that was taken out of it opens nothing any more.
 The server keeps a copy of the fleet's ledger and answers reads from it; any number of them may run.`;
 
@@ -32,6 +32,7 @@ export function addServe(program: Command): void {
     ['http.tokens', '--tokens <file>', 'who may call: lines of `conclave token`'],
     ['http.origins', '--cors <origin>', 'web pages of this origin may call; may be repeated'],
     ['http.publicUrl', '--public-url <url>', 'where browsers find it, if a proxy stands before it'],
+    ['http.proxyAuthenticates', '--proxy-authenticates', 'without --tokens: the proxy checks every caller'],
     ['http.requestsPerSecond', '--rate-limit <n>', 'requests per second of one client (default: 1000)'],
   ])
     .addHelpText('after', help)
@@ -47,6 +48,7 @@ async function serve(_options: object, command: Command): Promise<void> {
     host: configuration.value('http.host'),
     origins: configuration.value('http.origins'),
     requestsPerSecond: configuration.value('http.requestsPerSecond'),
+    proxyAuthenticates: configuration.value('http.proxyAuthenticates'),
     timeoutMs: configuration.value('http.timeoutMs'),
     ...given({ publicUrl: configuration.given('http.publicUrl') }),
   };

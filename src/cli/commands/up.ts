@@ -23,6 +23,11 @@ export function addUp(program: Command): void {
     ['up.port', '--port <n>', 'of the server (default: 4222, or a free one)'],
     ['up.dir', '--dir <folder>', 'keeps the data there; started again, the fleet goes on'],
     ['http.port', '--http <n>', `port of the HTTP API (default: ${DEFAULT_HTTP_PORT}, or a free one)`],
+    [
+      'http.proxyAuthenticates',
+      '--proxy-authenticates',
+      'serve HTTP through a proxy that checks every caller',
+    ],
   ])
     .option('--no-http', 'no HTTP API')
     .addHelpText('after', help)

@@ -211,6 +211,11 @@ const http = {
     publicUrl,
     'Address of the server for browsers, if it is behind a proxy. It may have a path.',
   ),
+  'http.proxyAuthenticates': set(
+    flag,
+    false,
+    'Set it if a proxy authenticates every caller. Otherwise a server without tokens refuses requests through a proxy.',
+  ),
   'http.requestsPerSecond': set(
     whole({ min: 1, max: 1_000_000 }),
     REQUESTS_PER_SECOND,

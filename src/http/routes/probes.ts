@@ -6,11 +6,13 @@ import type { FastifyInstance } from 'fastify';
 import type { ReadReplica } from '../../runtime/reads/read-replica.ts';
 import type { Metrics } from '../metrics.ts';
 import { onlyProblems } from '../openapi.ts';
+import { SHUTTING_DOWN, type Shutdown } from '../shutdown.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
 
 export interface ProbeSources {
   readonly readReplica: ReadReplica;
   readonly metrics: Pick<Metrics, 'contentType' | 'text'>;
+  readonly shutdown: Pick<Shutdown, 'hasBegun'>;
 }
 
 const liveness: JsonSchema = {
@@ -53,7 +55,7 @@ export function addProbes(app: FastifyInstance, health: ProbeSources): void {
       schema: {
         operationId: 'isReady',
         tags: ['probes'],
-        summary: 'The server is connected, and has read the ledger',
+        summary: 'The server is connected, has read the ledger, and is not shutting down',
         security: [],
         response: {
           200: json('ready', readiness),
@@ -92,9 +94,10 @@ function addMetrics(app: FastifyInstance, { metrics }: ProbeSources): void {
 }
 
 /** The cause first. */
-function reasonsOf({ readReplica }: ProbeSources): string[] {
+function reasonsOf({ readReplica, shutdown }: ProbeSources): string[] {
   const { cutOffBy, isCaughtUp } = readReplica;
   return [
+    ...(shutdown.hasBegun ? [SHUTTING_DOWN] : []),
     ...(cutOffBy === null ? [] : [cutOffBy]),
     ...(isCaughtUp ? [] : ['the ledger has not been read to its end yet']),
   ];

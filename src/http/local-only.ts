@@ -1,0 +1,49 @@
+/**
+ * A server without tokens serves only its own machine. A reverse proxy on that machine makes every request look local,
+ * so signs of a proxy are refused unless the operator states that the proxy authenticates its callers.
+ */
+import type { IncomingHttpHeaders } from 'node:http';
+import { isLoopback } from './origin.ts';
+import type { PublicUrl } from './public-url.ts';
+
+export interface ProxyOptions {
+  /** The address of this server as browsers see it; null: the host that they name. */
+  readonly publicUrl: PublicUrl | null;
+  /** The proxy in front of this server authenticates every caller. */
+  readonly proxyAuthenticates: boolean;
+}
+
+/** Headers that reverse proxies, load balancers and tunnels add to a request. */
+const proxyHeader =
+  /^(forwarded|via|cdn-loop|x-forwarded(-.+)?|x-original-.+|x-envoy-.+|tailscale-.+|(.+-)?(real|client|connecting)-ip)$/;
+
+const REMEDY =
+  'give it tokens (--tokens), or set proxyAuthenticates (--proxy-authenticates) if the proxy authenticates every caller';
+
+/** Why a server without tokens refuses every request; null: it serves local ones. */
+export function publicUrlRefusal({ publicUrl, proxyAuthenticates }: ProxyOptions): string | null {
+  if (proxyAuthenticates || publicUrl === null || isLoopback(new URL(publicUrl.origin).host)) return null;
+  return `a server without tokens serves nothing while its publicUrl is not local: ${REMEDY}`;
+}
+
+/** Why a server without tokens refuses this request; null: it is served. */
+export function nonLocalRefusal(headers: IncomingHttpHeaders, options: ProxyOptions): string | null {
+  const { host } = headers;
+  if (options.proxyAuthenticates) {
+    // A browser on this machine can bypass the proxy, so the defence against DNS rebinding stays.
+    if (isLoopback(host) || isPublicHost(host, options.publicUrl)) return null;
+    return 'without tokens only requests to localhost or to the host of publicUrl (http.publicUrl) are served';
+  }
+  const refusal = publicUrlRefusal(options);
+  if (refusal !== null) return refusal;
+  const forwarded = Object.keys(headers).find((name) => proxyHeader.test(name));
+  if (forwarded !== undefined)
+    return `a server without tokens refuses requests through a proxy (header ${forwarded}): ${REMEDY}`;
+  return isLoopback(host) ? null : `without tokens only requests to localhost are served: ${REMEDY}`;
+}
+
+/** Ignores the port, which proxies often drop from `Host`. */
+function isPublicHost(host: string | undefined, publicUrl: PublicUrl | null): boolean {
+  if (host === undefined || publicUrl === null) return false;
+  return host.toLowerCase().replace(/:\d+$/, '') === new URL(publicUrl.origin).hostname;
+}
