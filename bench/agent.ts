@@ -29,7 +29,8 @@ function usage(): Usage {
   const { user, system } = process.cpuUsage();
   const { rss: residentBytes, heapUsed: heapBytes, external: bufferBytes } = process.memoryUsage();
   const cpuMs = (user + system) / 1_000;
-  return { id: agent.id, isLeader: agent.isLeader, cpuMs, residentBytes, heapBytes, bufferBytes };
+  const peakBytes = process.resourceUsage().maxRSS * 1_024;
+  return { id: agent.id, isLeader: agent.isLeader, cpuMs, residentBytes, peakBytes, heapBytes, bufferBytes };
 }
 
 process.on('message', (question: Question) => {

@@ -12,6 +12,8 @@ export interface Usage {
   readonly isLeader: boolean;
   readonly cpuMs: number;
   readonly residentBytes: number;
+  /** The most that was ever resident. */
+  readonly peakBytes: number;
   /** What its objects take. */
   readonly heapBytes: number;
   /** What its buffers take outside of the heap. */

@@ -50,6 +50,13 @@ groups:
         annotations:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
+      - alert: ConclaveWorkNotDone
+        expr: max by (job, cause) (conclave_work_problems) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Agents are alive, but work does not get done.
+          description: The label `cause` says why. `conclave status` names the agent or the task type, and the remedy.
       - alert: ConclaveUnhealthy
         expr: max by (job) (conclave_fleet_health{health="unhealthy"}) > 0
         for: 1m

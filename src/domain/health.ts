@@ -5,6 +5,7 @@
 import { canHandle, canTake, type Ability } from './ability.ts';
 import type { Requirement } from './waiting.ts';
 import { present } from './tense.ts';
+import { problemReason, type WorkProblem } from './work-problems.ts';
 
 export interface Health {
   readonly word: 'healthy' | 'degraded' | 'unhealthy';
@@ -29,6 +30,8 @@ export interface HealthFacts {
   readonly outdated?: readonly string[];
   /** 0–1, of the members present; null: nobody is. */
   readonly averageHealth: number | null;
+  /** Why work does not get done, as the leader finds. Default: none. */
+  readonly problems?: readonly WorkProblem[];
   readonly unmet: readonly Unmet[];
   /** How many more such kinds of work there are: `unmet` may name only the first. */
   readonly unmetMore: number;
@@ -60,6 +63,7 @@ export function fleetHealth(facts: HealthFacts): Health {
   const reasons = [
     ...grave,
     ...(facts.duplicate === undefined ? [] : [facts.duplicate]),
+    ...(facts.problems ?? []).map(problemReason),
     ...mildReasons(facts),
   ];
   const word = grave.length > 0 ? 'unhealthy' : reasons.length > 0 ? 'degraded' : 'healthy';

@@ -83,6 +83,11 @@ export class Placement {
     return this.#waiting.size;
   }
 
+  /** The next task of each queue. */
+  *queueHeads(): Iterable<Task> {
+    for (const queue of this.#waiting.queues()) yield first(queue) as Task;
+  }
+
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     if (event.type === 'task.assigned' && this.#tookSlot(event.agent)) return;

@@ -4,6 +4,7 @@
  */
 import type { IntervalHistogram } from 'node:perf_hooks';
 import type { Entry, LedgerEvent } from '../domain/events.ts';
+import { workProblemCauses } from '../domain/work-problems.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import { attemptOf } from '../runtime/reads/recoveries.ts';
 import type { StatusView } from '../wire/views.ts';
@@ -12,7 +13,7 @@ import type { SocketCounts } from './event-socket.ts';
 import type { MetricNamesOf } from './metric-list.ts';
 
 export interface FigureSources {
-  readonly readReplica: Pick<ReadReplica, 'state' | 'isCaughtUp' | 'cutOffBy' | 'rejections'>;
+  readonly readReplica: Pick<ReadReplica, 'state' | 'isCaughtUp' | 'cutOffBy' | 'rejections' | 'queries'>;
   /** As `readReplica.queries.status` gives it. Asked once for each scrape. */
   readonly status: () => StatusView;
   readonly log: Pick<EventLog, 'first' | 'end' | 'bytes'>;
@@ -77,6 +78,7 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
     [view.health, 1],
     ...others.map((each) => [each, 0] as const),
   ]);
+  fleet.set('conclave_work_problems', 'cause', problemCounts(readReplica));
   fleet.set('conclave_agents', 'state', Object.entries(states));
   fleet.setOne('conclave_agent_health_average', averageHealth);
   fleet.setOne('conclave_agent_load_average', averageLoad);
@@ -98,6 +100,12 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   fleet.setTotal('conclave_agent_deaths_total', counts.deaths);
   fleet.setTotal('conclave_task_retries_total', counts.retries);
   fleet.setTotal('conclave_tasks_reassigned_total', counts.reassigned);
+}
+
+/** Every known cause has a series, so that an alert sees it rise from 0. */
+function problemCounts({ queries }: FigureSources['readReplica']): (readonly [string, number])[] {
+  const problems = queries.problems();
+  return workProblemCauses.map((cause) => [cause, problems.find((each) => each.cause === cause)?.count ?? 0]);
 }
 
 /** The first types that a fleet had keep their series; the rest share one. */

@@ -42,6 +42,11 @@ export const metricList = {
     '1 for what the fleet is now: healthy, degraded or unhealthy',
     'health',
   ),
+  conclave_work_problems: gauge(
+    'fleet',
+    'Agents or task types that degrade the fleet, by cause: hung_handlers, starved_tasks, failing_tasks, snapshots_failing',
+    'cause',
+  ),
   conclave_agents: gauge('fleet', 'Agents by state: alive, suspect, draining, dead, left', 'state'),
   conclave_agent_health_average: gauge('fleet', 'Mean health of the agents that are present, 0 to 1'),
   conclave_agent_load_average: gauge('fleet', 'Mean load of the agents that are present, 0 to 1'),

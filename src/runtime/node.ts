@@ -272,6 +272,8 @@ export class FleetNode {
       ended: this.#ended,
       appends: () => this.elector?.leader?.committer.appendTimes.figures() ?? null,
       deaf: (max) => this.elector?.leader?.liveness.deaf(max) ?? [],
+      problems: () => this.elector?.leader?.workHealth.check() ?? [],
+      snapshotError: () => this.elector?.snapshotter.error ?? null,
       term: () => this.#term,
       joinTimeoutMs: joinTimeoutMs ?? null,
       onWelcome: ({ term, ledgerAt, heartbeatIntervalMs }) => {

@@ -8,6 +8,7 @@ import { FORMAT_BASE } from '../domain/format-numbers.ts';
 import { NAME_PATTERN } from '../domain/ids.ts';
 import { HEARTBEAT_MS_MAX } from '../domain/pace.ts';
 import { memberStates, proposalStatuses, taskStatuses } from '../domain/statuses.ts';
+import { PROBLEM_TEXT_MAX } from '../domain/work-problems.ts';
 import { Closed, closed, PAGE_ITEMS_MAX, type Shown } from './views.ts';
 
 /** W3C Trace Context: version, trace, parent and flags. */
@@ -87,6 +88,13 @@ export const unsaid = {
   term: 0,
   format: FORMAT_BASE,
 } as const;
+const WorkProblemSchema = Type.Object({
+  cause: Text(64),
+  subject: Text(PROBLEM_TEXT_MAX),
+  count: Count,
+  text: Text(PROBLEM_TEXT_MAX),
+  remedy: Text(PROBLEM_TEXT_MAX),
+});
 export const HeartbeatSchema = Type.Object({
   incarnation: Id,
   /** Rises with every beat of this process: one that is overtaken on its way, or said again, is old. Without it, none is. */
@@ -116,6 +124,10 @@ export const HeartbeatSchema = Type.Object({
   server: Type.Optional(Text(64)),
   /** Why the ledger takes no entry, as this agent found. The leader says it; while nobody leads, the others do. */
   trouble: Type.Optional(Text(512)),
+  /** Why this agent could not save the snapshot that is due. */
+  snapshotError: Type.Optional(Text(512)),
+  /** Why work does not get done. Only the leader says it. */
+  problems: Type.Optional(Type.Array(WorkProblemSchema, { maxItems: 16 })),
   /** Members that send heartbeats but do not answer their inbox. Only the leader says it. */
   deaf: Type.Optional(Names),
   /** How long appends took since the term began. Only the leader says it. `buckets`: by the bounds of `append-times.ts`. */

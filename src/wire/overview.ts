@@ -42,6 +42,13 @@ const ReasonSchema = Closed({
   since: Nullable(Type.Number(), 'since when, if that is known; glyph suspect: when it was heard last'),
   view: Nullable(words(['agents', 'tasks', 'elections'], 'a view'), 'where more is to be seen'),
   id: Nullable(Type.String(), 'the agent or the task, if it is one'),
+  filter: Type.Optional(
+    Described('the tasks that it is about', {
+      status: Text('a task status, or open'),
+      type: Text('a task type'),
+    }),
+  ),
+  remedy: Type.Optional(Text('what to do about it')),
 });
 
 const LeaderSchema = Closed({

@@ -2,6 +2,7 @@
 import { duration } from '../../domain/duration.ts';
 import { ConclaveError } from '../../domain/errors.ts';
 import { isLedgerTrouble, troubleIn } from '../../domain/health.ts';
+import { hasRemedy } from '../../domain/work-problems.ts';
 import type { Beat } from '../../runtime/heartbeats/roster.ts';
 import { checkJetStream } from './check-jetstream.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
@@ -43,6 +44,7 @@ export function checkHealth({ status }: Diagnostics): Finding[] {
 
 function adviceFor(reasons: readonly string[]): string {
   if (reasons.some(isLedgerTrouble)) return MEND_LEDGER;
+  if (reasons.every(hasRemedy)) return 'each reason says how to fix it';
   const isStuck = reasons.some((each) => each.includes('pending task'));
   if (isStuck)
     return 'start an agent that can take these tasks, or cancel them: `conclave tasks --status pending` lists them';

@@ -38,7 +38,10 @@ export function linesOf(frame: Frame): string[] {
   const parts = [
     [
       headOf(overview, width),
-      ...overview.reasons.map((each) => fit(reasonOf(each, overview.at), paints[each.tone])),
+      ...overview.reasons.flatMap((each) => [
+        fit(reasonOf(each, overview.at), paints[each.tone]),
+        ...(each.remedy === undefined ? [] : [fit(`  To fix: ${each.remedy}`)]),
+      ]),
     ],
     chartsOf(rates, width),
     [

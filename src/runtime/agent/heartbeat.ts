@@ -4,6 +4,7 @@ import type { Profile } from '../../domain/events.ts';
 import { supportedFormat } from '../../domain/format.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Settings } from '../../domain/settings.ts';
+import type { WorkProblem } from '../../domain/work-problems.ts';
 import type { Heartbeat } from '../../wire/messages.ts';
 import type { AppendFigures } from '../ledger/append-times.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
@@ -36,6 +37,10 @@ export interface HeartbeatSource extends AgentSurroundings {
   readonly appends: () => AppendFigures | null;
   /** While it leads: members that beat and do not answer their inbox, so many at the most. */
   readonly deaf: (max: number) => readonly AgentId[];
+  /** While it leads: why work does not get done. */
+  readonly problems: () => readonly WorkProblem[];
+  /** Why it could not save the snapshot that is due; null: it could, or none is due. */
+  readonly snapshotError: () => string | null;
   readonly term: () => number;
 }
 
@@ -55,6 +60,8 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const { isStandby, ledgerAt, trouble } = standing();
   const appends = source.appends();
   const deaf = source.deaf(DEAF_TOLD_MAX);
+  const problems = source.problems();
+  const snapshotError = source.snapshotError();
   return {
     incarnation,
     number: now.number,
@@ -74,6 +81,8 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     reportsPending: now.reportsPending,
     ...(serverId === null ? {} : { server: serverId }),
     ...(trouble === null ? {} : { trouble: firstCharacters(trouble, TROUBLE_CHARS_MAX) }),
+    ...(snapshotError === null ? {} : { snapshotError: firstCharacters(snapshotError, TROUBLE_CHARS_MAX) }),
+    ...(problems.length === 0 ? {} : { problems: [...problems] }),
     ...(deaf.length === 0 ? {} : { deaf: [...deaf] }),
     ...(appends === null ? {} : { appends: { ...appends, buckets: [...appends.buckets] } }),
   };

@@ -36,13 +36,13 @@ export interface ElectorOptions extends CoordinatorParts {
 export class Elector {
   readonly replica: Replica;
   readonly ledgerTime: LedgerTime;
+  readonly snapshotter: Snapshotter;
   readonly #options: ElectorOptions;
   readonly #following: Following;
   readonly #appender: Appender;
   readonly #coordinator: Coordinator;
   readonly #campaign: Campaign;
   readonly #watch: LeaderWatch;
-  readonly #snapshotter: Snapshotter;
   readonly #candidacy: Candidacy;
   readonly #dormancy: Dormancy;
   #leaderlessEndpoints: Subscription | null = null;
@@ -78,7 +78,7 @@ export class Elector {
     });
     this.#watch = this.#createWatch();
     this.#campaign = this.#createCampaign();
-    this.#snapshotter = new Snapshotter({
+    this.snapshotter = new Snapshotter({
       ...options,
       replica: this.replica,
       isLeader: () => this.#coordinator.leader !== null,
@@ -96,7 +96,7 @@ export class Elector {
   start(): void {
     this.#campaign.start();
     this.#coordinator.start();
-    this.#snapshotter.start();
+    this.snapshotter.start();
   }
 
   /** Nobody answers for the fleet. */
@@ -160,7 +160,7 @@ export class Elector {
 
   close(): void {
     this.#watch.close();
-    this.#snapshotter.close();
+    this.snapshotter.close();
     this.#campaign.messages.close();
     this.#leaderlessEndpoints?.close();
     this.#dormancy.end();
@@ -207,7 +207,7 @@ export class Elector {
       replica: this.replica,
       ledgerTime: this.ledgerTime,
       onFull: () => {
-        this.#snapshotter.urge();
+        this.snapshotter.urge();
       },
       onClaimWon: () => {
         this.#options.onLeading();

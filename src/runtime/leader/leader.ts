@@ -33,6 +33,7 @@ import type { Voice } from '../messaging/respond.ts';
 import { Queries, type QueriesSource } from '../reads/queries.ts';
 import { RequestQueue, type Phase } from './request-queue.ts';
 import { Waits } from './waits.ts';
+import { WorkHealth } from './work-health/work-health.ts';
 import type { LeaderOptions } from './options.ts';
 
 export class Leader {
@@ -44,6 +45,7 @@ export class Leader {
   readonly placement: Placement;
   readonly requestQueue: RequestQueue;
   readonly waits: Waits;
+  readonly workHealth: WorkHealth;
   /** What is shown of the fleet, as it will be when the open entry is stored. */
   readonly queries: Queries;
   readonly #members: MemberWatch;
@@ -88,6 +90,7 @@ export class Leader {
       loadOf: (id) => options.roster.setLoadOf(id),
       isEligible: (id) => this.liveness.stateOf(id) === 'alive',
     });
+    this.workHealth = this.#createWorkHealth();
     this.queries = new Queries(this.#shown());
     this.#ledgerWatch = new LedgerWatch(options);
     this.#formatWatch = new FormatWatch(this);
@@ -249,6 +252,16 @@ export class Leader {
     return by === null ? {} : { by };
   }
 
+  #createWorkHealth(): WorkHealth {
+    return new WorkHealth({
+      ...this.options,
+      fleet: this.options.subjects.fleet,
+      state: this.state,
+      queueHeads: () => this.placement.queueHeads(),
+      memberState: (id) => this.liveness.stateOf(id),
+    });
+  }
+
   #shown(): QueriesSource {
     const { clock, subjects, roster, ledgerNow, ledger } = this.options;
     return {
@@ -261,6 +274,7 @@ export class Leader {
       ledgerNow,
       hasLeader: () => true,
       trouble: () => ledgerTrouble(this.trouble),
+      problems: () => this.workHealth.check(),
       broker: () => ledger.broker,
     };
   }
@@ -269,6 +283,7 @@ export class Leader {
     this.placement.observe(event);
     this.#alarm.observe(event);
     this.queries.touch(event);
+    this.workHealth.observe(event);
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
   }

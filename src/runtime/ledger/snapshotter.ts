@@ -65,6 +65,7 @@ export class Snapshotter {
   #isUrged = false;
   #vacantLooks = 0;
   #failures = 0;
+  #lastError: string | null = null;
   #notBefore = 0;
   readonly #stored: StoredSnapshots;
   #isClosed = false;
@@ -77,6 +78,12 @@ export class Snapshotter {
   constructor(options: SnapshotterOptions) {
     this.#options = options;
     this.#stored = new StoredSnapshots(options.log);
+  }
+
+  /** Why the last pass failed, for as long as a snapshot is due; otherwise null. */
+  get error(): string | null {
+    if (this.#lastError === null || !this.#options.isFollowing()) return null;
+    return this.#isUrged || this.#isDue() ? this.#lastError : null;
   }
 
   start(): void {
@@ -308,6 +315,7 @@ export class Snapshotter {
   /** Over, for now. `reason`: it did not work, and is tried again, later each time; null: it did, or need not. */
   #end(reason: string | null): void {
     const { clock, log, settings } = this.#options;
+    this.#lastError = this.#isUrged || this.#isDue() ? reason : null;
     if (reason === null) this.#failures = 0;
     else if (!this.#isClosed) {
       this.#failures += 1;

@@ -10,6 +10,7 @@ import { explain } from '../../domain/explain.ts';
 import { fleetHealth } from '../../domain/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/ids.ts';
 import type { FleetState, Member, Task } from '../../domain/state.ts';
+import type { WorkProblem } from '../../domain/work-problems.ts';
 import type { ExplanationView } from '../../wire/explanation.ts';
 import type { TermView } from '../../wire/history.ts';
 import type { AgentsQuery, ProposalsQuery, TasksQuery } from '../../wire/messages.ts';
@@ -57,6 +58,8 @@ export interface QueriesSource {
   readonly broker: () => Broker | null;
   /** What this process suffers from and the fleet may not, or what the whole fleet does: it is told first. Null: nothing. */
   readonly trouble: () => string | null;
+  /** Why work does not get done, as the leader finds. Default: not known. */
+  readonly problems?: () => readonly WorkProblem[];
   /** For the overview, of a process that looks on all the time. */
   readonly told?: () => Pick<OverviewSources, 'news' | 'heard'>;
   /** The state is that after an entry of the past. */
@@ -203,12 +206,18 @@ export class Queries {
     const health = fleetHealth({
       ...facts,
       duplicate: broker()?.duplicate,
+      problems: this.problems(),
       unmet,
       unmetMore: statistics.unmetKinds - unmet.length,
     });
     const at = ledgerNow();
     const pace = statistics.pace(at);
     return statusView(state, { fleet, hasLeader, at, health, agents, pace, format, broker: broker() });
+  }
+
+  /** Why work does not get done. */
+  problems(): readonly WorkProblem[] {
+    return this.#source.problems?.() ?? [];
   }
 
   /** The latest, oldest first. */
@@ -227,6 +236,7 @@ export class Queries {
       catalog: this.#catalogNow(),
       flows: this.#flowsNow(),
       unmet: this.#statisticsNow().unmet(),
+      problems: this.problems(),
       trouble: trouble(),
       ...(told?.() ?? { news: [], heard: [] }),
       isPast,

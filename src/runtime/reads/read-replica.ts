@@ -8,6 +8,7 @@ import { ledgerTrouble } from '../../domain/health.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Settings } from '../../domain/settings.ts';
 import { isPresent, type FleetState, type MemberStatus } from '../../domain/state.ts';
+import type { WorkProblem } from '../../domain/work-problems.ts';
 import type { Bus, Clock, Ledger, Random, Subscription, TimerHandle } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { AsOf } from '../../wire/views.ts';
@@ -112,6 +113,7 @@ export class ReadReplica {
       hasLeader: () => this.hasLeader,
       broker: () => ledger.broker,
       trouble: () => this.cutOffBy ?? ledgerTrouble(this.#hearsay()),
+      problems: () => this.#problems(),
       told: () => ({ news: this.#news.stories(), heard: this.#heard }),
     });
   }
@@ -190,6 +192,14 @@ export class ReadReplica {
     if (leader === null || member === undefined || !this.#isHeard(id, member.incarnation)) return false;
     const beat = this.roster.get(leader.id);
     return beat?.incarnation === leader.incarnation && beat.deaf?.includes(id) === true;
+  }
+
+  /** As the leader's latest heartbeat lists them. */
+  #problems(): readonly WorkProblem[] {
+    const { leader } = this.state;
+    if (leader === null || !this.hasLeader) return [];
+    const beat = this.roster.get(leader.id);
+    return beat?.incarnation === leader.incarnation ? (beat.problems ?? []) : [];
   }
 
   /** Waits until an entry has been applied; false when it takes too long. */

@@ -73,6 +73,11 @@ function Why({ reason, fleet }: { readonly reason: Reason; readonly fleet: Overv
             <span>{more}</span>
           </>
         )}
+        {reason.remedy !== undefined && (
+          <span class="remedy">
+            <Said text={`To fix: ${reason.remedy}`} />
+          </span>
+        )}
       </p>
     </li>
   );
@@ -83,7 +88,8 @@ function asSentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
-function filterOf({ view, glyph }: Reason): Readonly<Record<string, string>> {
+function filterOf({ view, glyph, filter }: Reason): Readonly<Record<string, string>> {
+  if (filter !== undefined) return filter;
   if (view === 'tasks') return { status: 'pending' };
   return view === 'agents' && (glyph === 'dead' || glyph === 'suspect') ? { state: glyph } : {};
 }

@@ -6,6 +6,7 @@ import { getOrMake } from '../../../domain/get-or-make.ts';
 import type { Unmet } from '../../../domain/health.ts';
 import type { FleetState } from '../../../domain/state.ts';
 import { past, present } from '../../../domain/tense.ts';
+import type { WorkProblem } from '../../../domain/work-problems.ts';
 import { MEMBERS_SHOWN, type OverviewView } from '../../../wire/overview.ts';
 import type { StatusView } from '../../../wire/views.ts';
 import type { Catalog } from '../catalog.ts';
@@ -32,6 +33,7 @@ export interface OverviewSources {
   /** By kind exactly if the fleet is too large to show each agent. */
   readonly flows: Flows;
   readonly unmet: readonly Unmet[];
+  readonly problems: readonly WorkProblem[];
   readonly trouble: string | null;
   /** What mattered lately, the newest first. */
   readonly news: readonly StoryView[];

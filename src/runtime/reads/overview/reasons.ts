@@ -2,6 +2,7 @@
 import { outdatedReason, unmetReason, type Unmet } from '../../../domain/health.ts';
 import type { FleetState } from '../../../domain/state.ts';
 import type { InTense } from '../../../domain/tense.ts';
+import type { WorkProblem } from '../../../domain/work-problems.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 import type { StatusView } from '../../../wire/views.ts';
 import type { Seen } from '../views.ts';
@@ -19,6 +20,7 @@ export interface Judged {
   readonly survey: Survey;
   readonly standing: RowContext;
   readonly unmet: readonly Unmet[];
+  readonly problems: readonly WorkProblem[];
   /** NATS or the ledger cannot be reached; null: they can. */
   readonly trouble: string | null;
   readonly verb: InTense;
@@ -40,6 +42,7 @@ export function reasonsOf(judged: Judged): Reason[] {
   if (!status.hasLeader) reasons.push(...leaderless(judged));
   else if (survey.members.length === 0)
     reasons.push(reason('bad', 'none', `there ${verb('are', 'were')} no agents`, { view: 'agents' }));
+  reasons.push(...judged.problems.map(workReason));
   reasons.push(...groupReasons(survey.dead, judged), ...groupReasons(suspects, judged));
   for (const each of judged.unmet)
     reasons.push(reason('bad', 'none', unmetReason(each, verb), { view: 'tasks' }));
@@ -49,6 +52,15 @@ export function reasonsOf(judged: Judged): Reason[] {
   const average = status.reasons.find((text) => text.startsWith('average health'));
   if (average !== undefined) reasons.push(reason('warn', 'attention', average, { view: 'agents' }));
   return reasons.slice(0, REASONS_MAX);
+}
+
+function workReason({ cause, subject, count, text, remedy }: WorkProblem): Reason {
+  const links: Readonly<Record<string, Partial<Reason>>> = {
+    hung_handlers: { view: 'agents', id: count === 1 ? subject : null },
+    starved_tasks: { view: 'tasks', filter: { status: 'open', type: subject } },
+    failing_tasks: { view: 'tasks', filter: { status: 'failed', type: subject } },
+  };
+  return reason('warn', 'attention', text, { ...links[cause], remedy });
 }
 
 function leaderless({ state, status, standing, survey, verb }: Judged): Reason[] {

@@ -1,0 +1,28 @@
+/** Finds agents that cannot save a snapshot that is due. Any standby may take one, so each reports in its heartbeat. */
+import type { AgentId } from '../../../domain/ids.ts';
+import { isPresent, type FleetState } from '../../../domain/state.ts';
+import { commandText, type WorkProblem } from '../../../domain/work-problems.ts';
+import type { Roster } from '../../heartbeats/roster.ts';
+
+export function failingSnapshots(
+  fleet: string,
+  { members }: FleetState,
+  roster: Pick<Roster, 'get'>,
+): WorkProblem | null {
+  const failures: { readonly id: AgentId; readonly error: string }[] = [];
+  for (const member of members.values()) {
+    if (!member.profile.electable || !isPresent(member)) continue;
+    const beat = roster.get(member.id);
+    if (beat?.incarnation === member.incarnation && beat.snapshotError !== undefined)
+      failures.push({ id: member.id, error: beat.snapshotError });
+  }
+  const [first] = failures;
+  if (first === undefined) return null;
+  return {
+    cause: 'snapshots_failing',
+    subject: first.id,
+    count: failures.length,
+    text: `snapshots cannot be saved, so the ledger will fill up (agent \`${first.id}\`: ${first.error})`,
+    remedy: `give the snapshot stream storage, and the agents permission to write it; ${commandText(fleet, 'doctor')} checks both`,
+  };
+}

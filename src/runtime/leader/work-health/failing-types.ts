@@ -1,0 +1,103 @@
+/** Finds task types of which most tasks have failed lately. A task counts once, when it ends; attempts that are retried do not. */
+import type { LedgerEvent } from '../../../domain/events.ts';
+import type { FleetState, Task } from '../../../domain/state.ts';
+import { commandText, nameList, type WorkProblem } from '../../../domain/work-problems.ts';
+
+const WINDOW_MS = 300_000;
+const BUCKET_MS = 10_000;
+/** Fewer failures in the window say nothing about a type. */
+const FAILED_MIN = 10;
+/** Types that are counted at once. Further ones are ignored until others have been idle for a whole window. */
+const TYPES_MAX = 10_000;
+
+interface Outcomes {
+  completed: number;
+  failed: number;
+}
+
+export class FailingTypes {
+  readonly #fleet: string;
+  readonly #state: FleetState;
+  /** Outcomes by type, then by ledger time divided by `BUCKET_MS`. */
+  readonly #types = new Map<string, Map<number, Outcomes>>();
+
+  /** Starts from the ended tasks that the state keeps, so a fail-over does not hide a failing type. */
+  constructor(fleet: string, state: FleetState) {
+    this.#fleet = fleet;
+    this.#state = state;
+    if (state.counts.tasks.completed + state.counts.tasks.failed === 0) return;
+    const since = Math.max(state.at - WINDOW_MS, successesKeptSince(state));
+    for (const task of state.tasks.values()) if ((task.endedAt ?? -1) >= since) this.#count(task);
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    if (event.type !== 'task.completed' && event.type !== 'task.failed') return;
+    const task = this.#state.tasks.get(event.id);
+    if (task !== undefined) this.#count(task);
+  }
+
+  /** `at`: ledger time. */
+  check(at: number): WorkProblem | null {
+    const oldest = Math.floor((at - WINDOW_MS) / BUCKET_MS);
+    const failing: (Outcomes & { readonly type: string })[] = [];
+    for (const [type, buckets] of this.#types) {
+      const { completed, failed } = sumFrom(buckets, oldest);
+      if (buckets.size === 0) this.#types.delete(type);
+      if (failed >= FAILED_MIN && failed > completed) failing.push({ type, completed, failed });
+    }
+    const [worst, ...rest] = failing.sort((a, b) => b.failed - a.failed);
+    if (worst === undefined) return null;
+    const { type, completed, failed } = worst;
+    const others =
+      rest.length === 0 ? '' : `; so did most tasks of ${nameList(rest.map((each) => each.type))}`;
+    const list = commandText(this.#fleet, `tasks --status failed --type ${type}`);
+    return {
+      cause: 'failing_tasks',
+      subject: type,
+      count: failing.length,
+      text: `${failed} of ${completed + failed} tasks of type \`${type}\` failed in the last 5 minutes${others}`,
+      remedy: `read the errors with ${list}, fix their cause, and retry the tasks`,
+    };
+  }
+
+  #count({ spec, status, endedAt }: Task): void {
+    if (endedAt === null || (status !== 'completed' && status !== 'failed')) return;
+    let buckets = this.#types.get(spec.type);
+    if (buckets === undefined) {
+      if (this.#types.size >= TYPES_MAX) return;
+      buckets = new Map();
+      this.#types.set(spec.type, buckets);
+    }
+    const index = Math.floor(endedAt / BUCKET_MS);
+    let outcomes = buckets.get(index);
+    if (outcomes === undefined) {
+      outcomes = { completed: 0, failed: 0 };
+      buckets.set(index, outcomes);
+    }
+    outcomes[status] += 1;
+  }
+}
+
+/** Deletes the buckets before `oldest`. */
+function sumFrom(buckets: Map<number, Outcomes>, oldest: number): Outcomes {
+  const sum = { completed: 0, failed: 0 };
+  for (const [index, { completed, failed }] of buckets) {
+    if (index < oldest) {
+      buckets.delete(index);
+      continue;
+    }
+    sum.completed += completed;
+    sum.failed += failed;
+  }
+  return sum;
+}
+
+/** Failures are kept longer than successes. Those before this ledger time would look like a majority when they were not. */
+function successesKeptSince({ counts, tasks }: FleetState): number {
+  if (counts.outcomes.completed === counts.tasks.completed || counts.tasks.completed === 0) return 0;
+  let oldest = Infinity;
+  for (const { status, endedAt } of tasks.values())
+    if (status === 'completed') oldest = Math.min(oldest, endedAt ?? Infinity);
+  return oldest;
+}

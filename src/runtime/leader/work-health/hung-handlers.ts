@@ -1,0 +1,51 @@
+/** Finds agents whose slots are all held by handlers that were told to stop and did not. */
+import type { AgentId } from '../../../domain/ids.ts';
+import { isPresent, usedSlots, type FleetState, type Member } from '../../../domain/state.ts';
+import { nameList, type WorkProblem } from '../../../domain/work-problems.ts';
+
+/** A handler gets this long to react to its abort signal. */
+const ABORT_GRACE_MS = 5_000;
+
+interface Blocked {
+  /** The oldest handler that holds a slot. When it returns, the agent has made progress. */
+  readonly handler: string;
+  readonly since: number;
+}
+
+export class HungHandlers {
+  #blocked = new Map<AgentId, Blocked>();
+
+  /** `now`: monotonic. Costs one pass over the members. */
+  check(state: FleetState, now: number): WorkProblem | null {
+    const before = this.#blocked;
+    this.#blocked = new Map();
+    const hung: AgentId[] = [];
+    for (const member of state.members.values()) {
+      const handler = blockingHandler(state, member);
+      if (handler === undefined) continue;
+      const known = before.get(member.id);
+      const since = known?.handler === handler ? known.since : now;
+      this.#blocked.set(member.id, { handler, since });
+      if (now - since >= ABORT_GRACE_MS) hung.push(member.id);
+    }
+    const [subject] = hung;
+    if (subject === undefined) return null;
+    const isOne = hung.length === 1;
+    return {
+      cause: 'hung_handlers',
+      subject,
+      count: hung.length,
+      text: `handlers that timed out or were cancelled still hold every slot of ${isOne ? 'agent' : 'agents'} ${nameList(hung)}`,
+      remedy: `restart ${isOne ? 'the agent' : 'these agents'}, and make the handlers stop when their \`signal\` aborts`,
+    };
+  }
+}
+
+/** Undefined if the agent has a free slot, or a handler whose result is still wanted. */
+function blockingHandler({ tasks }: FleetState, member: Member): string | undefined {
+  if (!isPresent(member) || usedSlots(member) < member.profile.slots) return undefined;
+  for (const id of member.held) if (tasks.get(id)?.status !== 'cancelling') return undefined;
+  const [lingering] = member.lingering;
+  const [cancelling] = member.held;
+  return lingering ?? cancelling;
+}

@@ -1,0 +1,157 @@
+/**
+ * Finds tasks that wait although no pause holds them and a capable agent has a free slot. It looks only at the first task of
+ * each queue, so its cost does not grow with the backlog.
+ */
+import { abilityKeyOf, abilityOf, canTake, type Ability } from '../../../domain/ability.ts';
+import { duration } from '../../../domain/duration.ts';
+import { obstaclesOf } from '../../../domain/explain.ts';
+import { getOrMake } from '../../../domain/get-or-make.ts';
+import type { AgentId } from '../../../domain/ids.ts';
+import { pauseOf } from '../../../domain/pauses.ts';
+import { emptiedFor, waitingAloneOn } from '../../../domain/running-alone.ts';
+import { usedSlots, type FleetState, type Member, type Task } from '../../../domain/state.ts';
+import { requirementOf } from '../../../domain/waiting.ts';
+import { commandText, nameList, type WorkProblem } from '../../../domain/work-problems.ts';
+
+/** A task is starved when it has waited this long, */
+const WAITED_MS = 120_000;
+/** and a slot was free at every check for this long: in a moving backlog, slots are free for an instant all the time. */
+const FREE_MS = 30_000;
+/** Long-waiting tasks that one check compares with the agents. */
+const CANDIDATES_MAX = 1_000;
+
+export interface StarvedTasksOptions {
+  readonly fleet: string;
+  readonly state: FleetState;
+  /** The first task of each queue. */
+  readonly queueHeads: () => Iterable<Task>;
+  /** As the leader sees the member: alive, suspect, draining, dead or left. */
+  readonly memberState: (id: AgentId) => string;
+}
+
+/** Agents with the same handlers and capabilities. */
+interface AgentGroup {
+  readonly ability: Ability;
+  hasAlive: boolean;
+  /** One of each state that has a free slot. */
+  alive: Member | null;
+  draining: Member | null;
+}
+
+interface Starved {
+  readonly task: Task;
+  readonly member: Member;
+  readonly waitedMs: number;
+}
+
+export class StarvedTasks {
+  readonly #options: StarvedTasksOptions;
+  /** Monotonic time since which each task was seen waiting beside a free slot. */
+  #freeSince = new Map<Task, number>();
+
+  constructor(options: StarvedTasksOptions) {
+    this.#options = options;
+  }
+
+  /** `now`: monotonic. `at`: ledger time. */
+  check(now: number, at: number): WorkProblem | null {
+    const before = this.#freeSince;
+    this.#freeSince = new Map();
+    const candidates = this.#candidates(at);
+    if (candidates.length === 0) return null;
+    const groups = this.#groups();
+    const starved: Starved[] = [];
+    for (const task of candidates) {
+      const member = emptiedFor(this.#options.state, task) ?? freeAgentFor(task, groups);
+      if (member === null || usedSlots(member) > member.profile.slots) continue;
+      const since = before.get(task) ?? now;
+      this.#freeSince.set(task, since);
+      if (now - since >= FREE_MS) starved.push({ task, member, waitedMs: at - readySince(task) });
+    }
+    return this.#problemOf(starved.sort((a, b) => b.waitedMs - a.waitedMs));
+  }
+
+  #candidates(at: number): Task[] {
+    const found: Task[] = [];
+    for (const task of this.#waiting()) {
+      if (at - readySince(task) < WAITED_MS) continue;
+      if (pauseOf(this.#options.state, requirementOf(task.spec)) === undefined) found.push(task);
+      if (found.length >= CANDIDATES_MAX) break;
+    }
+    return found;
+  }
+
+  *#waiting(): Iterable<Task> {
+    const { state, queueHeads } = this.#options;
+    for (const member of state.members.values()) {
+      const task = waitingAloneOn(state, member);
+      if (task !== null) yield task;
+    }
+    yield* queueHeads();
+  }
+
+  #groups(): AgentGroup[] {
+    const { state, memberState } = this.#options;
+    const groups = new Map<string, AgentGroup>();
+    for (const member of state.members.values()) {
+      const seen = memberState(member.id);
+      if (seen !== 'alive' && seen !== 'draining') continue;
+      const group = getOrMake(groups, abilityKeyOf(member.profile), () => ({
+        ability: abilityOf(member.profile),
+        hasAlive: false,
+        alive: null,
+        draining: null,
+      }));
+      group.hasAlive ||= seen === 'alive';
+      if (usedSlots(member) < member.profile.slots) group[seen] ??= member;
+    }
+    return [...groups.values()];
+  }
+
+  #problemOf(starved: readonly Starved[]): WorkProblem | null {
+    const [worst] = starved;
+    if (worst === undefined) return null;
+    const { task, member, waitedMs } = worst;
+    const types = [...new Set(starved.map((each) => each.task.spec.type))];
+    const others = types.length === 1 ? '' : `; so have tasks of ${nameList(types.slice(1))}`;
+    const { why, remedy } = this.#diagnosis(task, member);
+    return {
+      cause: 'starved_tasks',
+      subject: task.spec.type,
+      count: types.length,
+      text: `a task of type \`${task.spec.type}\` has waited ${duration(waitedMs)} although agent \`${member.id}\` has a free slot (${why})${others}`,
+      remedy,
+    };
+  }
+
+  #diagnosis(task: Task, member: Member): { readonly why: string; readonly remedy: string } {
+    const { fleet } = this.#options;
+    if (member.status === 'draining') {
+      const remedy = `run ${commandText(fleet, `resume ${member.id}`)}, or start another agent for these tasks`;
+      return { why: 'the agent is draining', remedy };
+    }
+    const details = `${commandText(fleet, `explain ${task.spec.id}`)} has the details`;
+    if (member.apart !== null) {
+      const remedy = `start another agent, or cancel task ${member.apart}; ${details}`;
+      return { why: 'the agent is reserved for a task that must run alone', remedy };
+    }
+    const [obstacle] = obstaclesOf(member, member.status, task);
+    if (obstacle === undefined)
+      return { why: 'the task is not placed there', remedy: `start another agent; ${details}` };
+    return { why: `the agent ${obstacle.text}`, remedy: `${obstacle.remedy}; ${details}` };
+  }
+}
+
+/** Draining is deliberate, so a draining agent counts only if no other agent could ever run the task. */
+function freeAgentFor({ spec }: Task, groups: readonly AgentGroup[]): Member | null {
+  const requirement = requirementOf(spec);
+  const capable = groups.filter(({ ability }) => canTake(ability, requirement));
+  const state = capable.some(({ hasAlive }) => hasAlive) ? 'alive' : 'draining';
+  return capable.find((group) => group[state] !== null)?.[state] ?? null;
+}
+
+/** Ledger time. An attempt that was handed back never ran, so it does not end the wait. */
+function readySince({ spec, submittedAt, attempts }: Task): number {
+  const ran = attempts.findLast(({ end }) => end !== null && end !== 'returned');
+  return Math.max(submittedAt, spec.notBefore ?? 0, ran?.endedAt ?? 0);
+}

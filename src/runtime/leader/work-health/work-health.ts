@@ -1,0 +1,84 @@
+/** Runs the leader's checks on whether work gets done, and logs what they find. Its heartbeats and status requests drive it. */
+import { firstCharacters } from '../../../domain/cut-text.ts';
+import type { LedgerEvent } from '../../../domain/events.ts';
+import { PROBLEM_TEXT_MAX, problemReason, type WorkProblem } from '../../../domain/work-problems.ts';
+import type { Clock } from '../../../ports.ts';
+import type { Roster } from '../../heartbeats/roster.ts';
+import type { Log } from '../../messaging/log.ts';
+import { failingSnapshots } from './failing-snapshots.ts';
+import { FailingTypes } from './failing-types.ts';
+import { HungHandlers } from './hung-handlers.ts';
+import { StarvedTasks, type StarvedTasksOptions } from './starved-tasks.ts';
+
+export interface WorkHealthOptions extends StarvedTasksOptions {
+  readonly clock: Pick<Clock, 'now'>;
+  readonly ledgerNow: () => number;
+  readonly roster: Pick<Roster, 'get'>;
+  readonly log: Log;
+}
+
+/** A problem that comes and goes, or whose subject changes, is logged at most this often. */
+const WARNING_PAUSE_MS = 60_000;
+
+interface Warning {
+  /** Null: the problem has ended since. */
+  readonly key: string | null;
+  readonly at: number;
+}
+
+export class WorkHealth {
+  readonly #options: WorkHealthOptions;
+  readonly #hung = new HungHandlers();
+  readonly #starved: StarvedTasks;
+  readonly #failing: FailingTypes;
+  /** The last one of each cause. */
+  readonly #warnings = new Map<string, Warning>();
+
+  constructor(options: WorkHealthOptions) {
+    this.#options = options;
+    this.#starved = new StarvedTasks(options);
+    this.#failing = new FailingTypes(options.fleet, options.state);
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    this.#failing.observe(event);
+  }
+
+  /** The problems of this moment. Its cost grows with members, queues and task types, not with tasks. */
+  check(): WorkProblem[] {
+    const { clock, ledgerNow, fleet, state, roster } = this.#options;
+    const [now, at] = [clock.now(), ledgerNow()];
+    const problems = [
+      this.#hung.check(state, now),
+      this.#starved.check(now, at),
+      this.#failing.check(at),
+      failingSnapshots(fleet, state, roster),
+    ].flatMap((problem) => (problem === null ? [] : [withinLimits(problem)]));
+    this.#logChanges(problems, now);
+    return problems;
+  }
+
+  #logChanges(problems: readonly WorkProblem[], now: number): void {
+    const { log } = this.#options;
+    for (const problem of problems) {
+      const { cause, subject, count } = problem;
+      const key = `${subject} ${count}`;
+      const last = this.#warnings.get(cause);
+      if (last !== undefined && (last.key === key || now - last.at < WARNING_PAUSE_MS)) continue;
+      this.#warnings.set(cause, { key, at: now });
+      log.warn({ cause, subject }, `the fleet is degraded: ${problemReason(problem)}`);
+    }
+    for (const [cause, { key, at }] of this.#warnings) {
+      if (key === null || problems.some((each) => each.cause === cause)) continue;
+      this.#warnings.set(cause, { key: null, at });
+      log.info({ cause }, 'a problem that degraded the fleet has ended');
+    }
+  }
+}
+
+/** A longer text would make the whole heartbeat invalid. */
+function withinLimits(problem: WorkProblem): WorkProblem {
+  const text = firstCharacters(problem.text, PROBLEM_TEXT_MAX);
+  return { ...problem, text, remedy: firstCharacters(problem.remedy, PROBLEM_TEXT_MAX) };
+}

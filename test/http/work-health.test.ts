@@ -1,0 +1,65 @@
+/** What the leader finds about work that does not get done reaches HTTP, the console's overview and the metrics. */
+import { connect } from 'nats';
+import { expect, test } from 'vitest';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { subjectsOf } from '../../src/wire/subjects.ts';
+import { root, withSites, type Site } from './site.ts';
+
+const open = withSites();
+
+async function reasonsOf(site: Site): Promise<unknown> {
+  return (await site.call(`${root}/status`)).body['reasons'];
+}
+
+test('a failing type has the same reason everywhere', async () => {
+  const mail = (): never => {
+    throw new Error('refused');
+  };
+  const site = await open({ agents: [{ id: 'a', tasks: { mail } }] });
+  expect((await site.call('/metrics')).text).toContain('conclave_work_problems{cause="failing_tasks"} 0');
+  const tasks = Array.from({ length: 10 }, () => ({ task_type: 'mail', max_retries: 0 }));
+  expect((await site.call(`${root}/tasks`, { json: { tasks } })).status).toBe(201);
+
+  await expect
+    .poll(() => reasonsOf(site))
+    .toEqual([expect.stringContaining('10 of 10 tasks of type `mail`')]);
+  expect(await reasonsOf(site)).toEqual((await site.agents[0]?.fleet.status())?.reasons);
+  expect((await site.call(`${root}/overview`)).body['reasons']).toMatchObject([
+    {
+      view: 'tasks',
+      filter: { status: 'failed', type: 'mail' },
+      remedy: expect.stringContaining('conclave tasks --status failed --type mail'),
+    },
+  ]);
+  const { text } = await site.call('/metrics');
+  expect(text).toContain('conclave_work_problems{cause="failing_tasks"} 1');
+  expect(text).toContain('conclave_fleet_health{health="degraded"} 1');
+});
+
+test('a full snapshot stream degrades the fleet until it has room again', async () => {
+  const warnings: string[] = [];
+  const log = { ...silentLog, warn: (_: object, message: string) => void warnings.push(message) };
+  const settings = { snapshotEntries: 5, snapshotLookMs: 20, heartbeatIntervalMs: 200, leaveGraceMs: 200 };
+  const site = await open({ agents: [{ id: 'a', settings, log }] });
+  const submit = (): Promise<unknown> => site.call(`${root}/tasks`, { json: { task_type: 'x' } });
+  await site.agents[0]?.fleet.pause('*');
+  const nc = await connect({ servers: site.servers });
+  const { streams } = await nc.jetstreamManager();
+  const name = subjectsOf(site.fleet).snapshotStream;
+  const saved = async (): Promise<number> => {
+    await submit();
+    return (await streams.info(name)).state.messages;
+  };
+  await expect.poll(saved).toBeGreaterThan(0);
+  const { config } = await streams.info(name);
+
+  await streams.update(name, { ...config, max_bytes: 64 });
+  const failing = expect.arrayContaining([expect.stringMatching(/snapshots cannot be saved.*To fix: give/)]);
+  await expect.poll(() => submit().then(() => reasonsOf(site))).toEqual(failing);
+  expect(warnings).toEqual(failing);
+  expect((await site.call('/metrics')).text).toContain('conclave_work_problems{cause="snapshots_failing"} 1');
+
+  await streams.update(name, config);
+  await expect.poll(() => reasonsOf(site)).not.toEqual(failing);
+  await nc.close();
+});
