@@ -7,6 +7,9 @@
 export const longFiles: readonly string[] = [
   'test/integration/faults.test.ts',
   'test/chaos/chaos.test.ts',
+  'test/compat/rolling-upgrade.test.ts',
+  'test/compat/format-1.test.ts',
+  'test/compat/stores.test.ts',
   'test/integration/try-agent.test.ts',
   'test/e2e/everybody.test.ts',
   'test/package/projects.test.ts',

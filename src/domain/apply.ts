@@ -9,7 +9,7 @@ import { applyProposal } from './apply-proposal.ts';
 import { applyTask } from './apply-task.ts';
 import { keyBytes } from './bytes.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent, RequestKey } from './events.ts';
-import { FORMAT_LATEST } from './format-numbers.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from './format-numbers.ts';
 import { NewerFormat } from './format.ts';
 import { applyPause } from './pauses.ts';
 import { attemptKey, noteCompany, TERMS_MAX, type FleetState, type Remembered } from './state.ts';
@@ -146,6 +146,7 @@ function startTerm(state: FleetState, event: EventOf<'term.started'>, author: Au
   if (state.leader?.id !== author.id) counts.leaderChanges += 1;
   if (event.cause === 'leader.gone' || event.cause === 'leader.silent') counts.reElections += 1;
   if (state.genesis === '') state.genesis = author.genesis;
+  state.format = event.format ?? Math.max(state.format, FORMAT_BASE);
   state.term = author.term;
   state.fencingToken = state.sequence;
   state.previousLeader = state.leader;

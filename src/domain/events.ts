@@ -160,6 +160,8 @@ interface EventFields {
     readonly vacancyMs: number;
     /** Who asked for the election while nobody led. A leader that is asked for one says so in its handover. */
     readonly by?: string;
+    /** Never stored. The reader sets it on a term that release 0.1.0 led. */
+    readonly format?: 1;
   };
   /** `by`: who asked for an election. */
   'term.handedOver': { readonly reason: HandoverReason; readonly by?: string };

@@ -170,7 +170,8 @@ function checkMember(state: FleetState, member: Member, check: Check): void {
 /** The latest terms without a gap, the last of them the present one. */
 function checkTerms(state: FleetState, check: Check): void {
   const { terms, term, leader, fencingToken, leaderSince } = state;
-  check(terms.length === Math.min(term, TERMS_MAX), `${terms.length} terms are kept of ${term}`);
+  // Fewer are kept after a snapshot of format 1, which holds only its own term.
+  check(terms.length <= Math.min(term, TERMS_MAX), `${terms.length} terms are kept of ${term}`);
   const last = terms.at(-1);
   const isPresent =
     last === undefined

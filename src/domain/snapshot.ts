@@ -45,7 +45,7 @@ export interface Restored {
 /** Takes a state that stands between two entries. `lastHash`: of the bytes of its last entry. */
 export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash: string }) {
   return {
-    v: state.format + VERSION_OFFSET,
+    v: Math.max(state.format, FORMAT_BASE) + VERSION_OFFSET,
     genesis: state.genesis,
     sequence: state.sequence,
     term: state.term,

@@ -189,7 +189,7 @@ export interface Removed {
 
 export interface FleetState {
   genesis: string;
-  /** The ledger format in force. It never decreases. */
+  /** The ledger format in force. */
   format: number;
   /** Sequence of the last entry applied, or begun to be applied. */
   sequence: number;

@@ -4,6 +4,7 @@
  * another answer comes from a leader that is none any more, and counts as no answer; so does one that is not of its
  * verb's shape, which is also counted.
  */
+import { guardAgainstFormat1Leader } from '../compat/format-1/leader.ts';
 import { backoffMs } from '../domain/backoff.ts';
 import { troubleIn } from '../domain/health.ts';
 import { defaultSettings } from '../domain/settings.ts';
@@ -292,6 +293,7 @@ function messageOf(verb: ApiVerb, body: object, bytesMax: number): Uint8Array {
   // Texts and numbers may take less than they seem to: how much it is in the end, the bytes say.
   const sent = plain(body, { depthMax: DEPTH_MAX, bytesMax: 4 * bytesMax });
   if (verb === 'submit') packPayloads(sent);
+  if (isRecord(sent)) guardAgainstFormat1Leader(sent);
   const data = encode(sent, 'columns');
   if (data.length <= bytesMax) return data;
   throw new ConclaveError('TOO_LARGE', `the message has ${data.length} bytes; NATS takes ${bytesMax}`);

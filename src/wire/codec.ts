@@ -4,6 +4,8 @@
  * MessagePack map or array at 0x80 or above). An empty message is an empty object.
  */
 import { Packr, Unpackr } from 'msgpackr';
+import { isFormat1Entry } from '../compat/format-1/entries.ts';
+import { jsonValue } from '../compat/format-1/values.ts';
 import { ConclaveError } from '../domain/errors.ts';
 import type { Encoding } from '../domain/events.ts';
 import { isRecord } from '../domain/fields.ts';
@@ -77,7 +79,10 @@ export function decodeAnswer(data: Uint8Array, headers: Headers): unknown {
 
 /** As `decodeTrusted`, for people: with lists as rows, and the values of events, however they were written. */
 export function decodeShown(data: Uint8Array): unknown {
-  return withLists(withIds(decodeTrusted(data), IDS_MAX), (list) => fromColumns(list).map(withValues));
+  // Format 1 stores values as they are, not as JSON text.
+  const value = decodeTrusted(data);
+  if (isFormat1Entry(data) && isRecord(value) && value['v'] === 1) return jsonValue(value);
+  return withLists(withIds(value, IDS_MAX), (list) => fromColumns(list).map(withValues));
 }
 
 /** An event, or an item of a message, with the values that stand in it as text. */

@@ -1,5 +1,4 @@
 /** Where inbound messages are checked, once: bytes in, a typed value or a problem that names every bad field out. */
-import { createHash } from 'node:crypto';
 import { Compile, Settings, type Static, type TSchema } from './schema.ts';
 import { invalid, problemOf, PROBLEMS_MAX, type FieldProblem, type Problem } from '../domain/errors.ts';
 import { isRecord } from '../domain/fields.ts';
@@ -134,9 +133,4 @@ function allowedAt(instancePath: string, errors: readonly SchemaError[]): string
       : [],
   );
   return [...new Set(words)];
-}
-
-/** A short name for a body, to tell a repeat from a different one. */
-export function digestOf(data: Uint8Array | string): string {
-  return createHash('sha256').update(data).digest('base64url').slice(0, 22);
 }

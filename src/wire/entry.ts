@@ -1,5 +1,6 @@
 /** Ledger entries as bytes, and the chain of hashes that makes a lost or foreign tail visible (DESIGN §3, rule 6). */
 import { createHash } from 'node:crypto';
+import { fromFormat1Event, isFormat1Entry } from '../compat/format-1/entries.ts';
 import type { Entry, LedgerEvent } from '../domain/events.ts';
 import { isRecord } from '../domain/fields.ts';
 import { NewerFormat } from '../domain/format.ts';
@@ -15,7 +16,9 @@ export function encodeEntry(entry: Entry): Uint8Array {
 export function decodeEntry(data: Uint8Array): Entry | null {
   try {
     const value = decodeTrusted(data);
-    return isEntry(value) ? { ...value, events: fromColumns(value.events) as LedgerEvent[] } : null;
+    if (!isEntry(value)) return null;
+    const events = isFormat1Entry(data) ? value.events.map(fromFormat1Event) : fromColumns(value.events);
+    return { ...value, events: events as LedgerEvent[] };
   } catch {
     return null;
   }

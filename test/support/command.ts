@@ -46,6 +46,8 @@ export interface Ended {
 export interface Surroundings {
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
+  /** The command of another release. */
+  readonly program?: string;
 }
 
 /** Runs it to its end. */
@@ -53,7 +55,7 @@ export async function conclave(
   words: readonly string[],
   given: Surroundings & { readonly input?: string | Uint8Array } = {},
 ): Promise<Ended> {
-  const child = execa(process.execPath, [program, ...words], {
+  const child = execa(process.execPath, [given.program ?? program, ...words], {
     ...options,
     input: given.input ?? '',
     env: { ...env, ...given.env },
@@ -93,7 +95,7 @@ export function startConclave(words: readonly string[], given: Surroundings = {}
 }
 
 function launch(words: readonly string[], given: Surroundings = {}): Running {
-  const child = execa(process.execPath, [program, ...words], {
+  const child = execa(process.execPath, [given.program ?? program, ...words], {
     ...options,
     timeout: 0,
     env: { ...env, ...given.env },

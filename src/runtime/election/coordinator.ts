@@ -7,6 +7,7 @@ import type { Claim, coordinatorMachine } from '../../../actors/coordinator.ts';
 import type { electionMachine } from '../../../actors/election.ts';
 import type { memberMachine } from '../../../actors/member.ts';
 import type { Entry, HandoverReason, LedgerEvent } from '../../domain/events.ts';
+import { FORMAT_BASE } from '../../domain/format-numbers.ts';
 import { supportedFormat } from '../../domain/format.ts';
 import type { BoundsOutcome, Subscription } from '../../ports.ts';
 import { encodeEntry } from '../../wire/entry.ts';
@@ -264,13 +265,15 @@ export class Coordinator {
     });
   }
 
-  /** A new fleet starts in the newest format that its first leader allows. */
+  /**
+   * A new fleet starts in the newest format that its first leader allows. So does one that comes from format 1: it has no way back,
+   * and the event stops a leftover process of release 0.1.0 before it misreads newer entries.
+   */
   #initialFormat(): LedgerEvent[] {
     const { replica, settings } = this.#options;
     const format = supportedFormat(settings);
-    return replica.state.sequence === 0 && format > replica.state.format
-      ? [{ type: 'format.raised', format }]
-      : [];
+    const isFresh = replica.state.sequence === 0 || replica.state.format < FORMAT_BASE;
+    return isFresh && format > FORMAT_BASE ? [{ type: 'format.raised', format }] : [];
   }
 
   #beginTerm(): void {

@@ -3,6 +3,7 @@
  * answers nothing, so that a frozen old leader swallows nothing; only `trigger` is also for a fleet without one.
  */
 import { warnOfApprovalVoters } from '../../compat/approval-voters.ts';
+import { withFormat1ProposalKey, withFormat1SubmitKeys } from '../../compat/format-1/keys.ts';
 import type { DecisionContext, Verdict } from '../../domain/decision.ts';
 import { noAgent } from '../../domain/decide-members.ts';
 import {
@@ -193,12 +194,12 @@ function submit(leader: Leader, _: unknown, message: Incoming): void {
     leader.requestQueue.reject(message, read.problem);
     return;
   }
-  const { request, isMany } = read.value;
+  const { request, isMany, sent } = read.value;
   for (const task of request.tasks) warnOfApprovalVoters(log, task);
   leader.requestQueue.decide(message, {
     bytes: bytesOfTasks(request.tasks, leader.state),
     events: request.tasks.length,
-    decide: (context) => decideSubmit(context, request),
+    decide: (context) => decideSubmit(context, withFormat1SubmitKeys(context, request, sent)),
     view: (ids) => (isMany ? { ids } : { id: ids[0] }),
   });
 }
@@ -223,7 +224,7 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
   const name = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide(message, {
     bytes: bytesOfProposals([request], leader.state),
-    decide: (context) => decidePropose(context, request, name),
+    decide: (context) => decidePropose(context, request, withFormat1ProposalKey(context, name, body)),
     view: (id) => ({ id }),
   });
 }

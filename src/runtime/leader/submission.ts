@@ -16,7 +16,8 @@ import {
 import type { Settings } from '../../domain/settings.ts';
 import type { Incoming } from '../../ports.ts';
 import { decode, formatOf, type Format } from '../../wire/codec.ts';
-import { digestOf, doorFor, type Admitted } from '../../wire/door.ts';
+import { digestOf, digestOfValue } from '../../wire/digest.ts';
+import { doorFor, type Admitted } from '../../wire/door.ts';
 import { SubmitManySchema, TaskSchema, type TaskMessage, type ProposeMessage } from '../../wire/messages.ts';
 import { storedBytes, storedFrom, unpacked } from '../../wire/packed.ts';
 import { decidersOf, wrongDeciders } from './deciders.ts';
@@ -25,6 +26,8 @@ export interface Submission {
   readonly request: SubmitRequest;
   /** A list was sent, and a list of ids is the answer. */
   readonly isMany: boolean;
+  /** Task number `i` as it was sent, with its payload as a value. */
+  readonly sent: (i: number) => TaskMessage;
 }
 
 export interface SubmissionOptions {
@@ -64,7 +67,11 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   const wrong = limitsOf(tasks, options.settings);
   if (wrong !== null) return { kind: 'bad', problem: wrong };
   const said = 'idempotencyKey' in list ? { ...list, tasks: tasks.map(comparable) } : list;
-  return { kind: 'ok', value: { request: { ...nameOf(said, data, options.key), tasks }, isMany } };
+  const sent = (i: number): TaskMessage => {
+    const task = list.tasks[i] as TaskMessage;
+    return task.payload === undefined ? task : { ...task, payload: unpacked(tasks[i]?.payload) };
+  };
+  return { kind: 'ok', value: { request: { ...nameOf(said, data, options.key), tasks }, isMany, sent } };
 }
 
 /** What repeats of a request are known by. An idempotency key is for callers that may encode it anew each time. */
@@ -75,16 +82,7 @@ export function nameOf(
 ): NamedRequest {
   const { key, idempotencyKey, ...rest } = body;
   if (idempotencyKey === undefined) return { key: key ?? freshKey(), digest: digestOf(data) };
-  return { key: idempotencyKey, digest: digestOf(orderedJson(rest)), isIdempotency: true };
-}
-
-/** JSON with the keys of every object in order: maps that are encoded anew may have them in any. */
-function orderedJson(body: object): string {
-  return JSON.stringify(body, (_, value: unknown) =>
-    value === null || typeof value !== 'object' || Array.isArray(value)
-      ? value
-      : Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))),
-  );
+  return { key: idempotencyKey, digest: digestOfValue(rest), isIdempotency: true };
 }
 
 function limitsOf(
@@ -113,7 +111,7 @@ function taskRequest(task: TaskMessage, format: Format, proposer: string): TaskR
   const request = traceparent === undefined ? untraced : { ...untraced, traceparent };
   return task.idempotencyKey === undefined
     ? request
-    : { ...request, digest: digestOf(orderedJson(comparable(request))) };
+    : { ...request, digest: digestOfValue(comparable(request)) };
 }
 
 /** The same for the same task, however a caller says it, and in whatever trace. */

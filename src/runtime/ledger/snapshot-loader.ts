@@ -2,6 +2,7 @@
  * Finds the newest snapshot that is whole, of a known version and of this ledger: one that was made anew may have
  * those of its predecessor beside it. Owns the connection that it is read over.
  */
+import { fromFormat1Snapshot, isFormat1Snapshot } from '../../compat/format-1/snapshots.ts';
 import { NewerFormat } from '../../domain/format.ts';
 import { restore, type Restored } from '../../domain/snapshot.ts';
 import type { Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
@@ -83,7 +84,7 @@ export function readSnapshot(
   log: Log,
 ): Restored | NewerFormat | null {
   try {
-    const restored = restore(decodeTrusted(data));
+    const restored = restoreAnyFormat(decodeTrusted(data));
     if (restored.state.sequence === sequence) return restored;
     log.warn(
       { name, sequence: restored.state.sequence },
@@ -94,4 +95,11 @@ export function readSnapshot(
     if (error instanceof NewerFormat) return error;
   }
   return null;
+}
+
+function restoreAnyFormat(snapshot: unknown): Restored {
+  if (!isFormat1Snapshot(snapshot)) return restore(snapshot);
+  const restored = restore(fromFormat1Snapshot(snapshot));
+  restored.state.format = 1;
+  return restored;
 }

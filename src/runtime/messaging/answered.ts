@@ -2,6 +2,7 @@
  * What came of a request to the leader: its answer, checked at the door; its refusal, told by the micro service's error
  * header; or no answer. What is neither an answer nor a refusal is counted, and is no answer either.
  */
+import { explainFormat1Leader } from '../../compat/format-1/leader.ts';
 import type { Problem } from '../../domain/errors.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import { ProblemSchema } from '../../wire/answers.ts';
@@ -37,6 +38,6 @@ export function answered<T>(
     return { kind: 'unusable', why: admitted.problem };
   }
   return isRefusal
-    ? { kind: 'refused', problem: admitted.value as Problem }
+    ? { kind: 'refused', problem: explainFormat1Leader(admitted.value as Problem) }
     : { kind: 'answer', value: admitted.value as T };
 }

@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import Type from 'typebox';
 import { encode } from '../../../src/wire/codec.ts';
-import { digestOf, doorFor, type Door } from '../../../src/wire/door.ts';
+import { digestOf } from '../../../src/wire/digest.ts';
+import { doorFor, type Door } from '../../../src/wire/door.ts';
 import {
   BallotSchema,
   HeartbeatSchema,

@@ -1,0 +1,72 @@
+/**
+ * Idempotency keys that release 0.1.0 stored. It digested a request as it was sent, not its normal form, and did not prefix a key
+ * with the name of the HTTP token. A retry of such a request is rewritten to the stored key and digest before it is decided.
+ */
+import type { SubmitRequest } from '../../domain/decide-tasks.ts';
+import type { DecisionContext } from '../../domain/decision.ts';
+import type { NamedRequest } from '../../domain/request-keys.ts';
+import { digestOfValue } from '../../wire/digest.ts';
+import type { ProposeMessage, TaskMessage } from '../../wire/messages.ts';
+
+/** Not in the alphabet of a digest. */
+const MARK = '1:';
+
+/** Marks a digest as one of format 1 when it is read, so that no later key is matched by the old rules. */
+export function markedDigest(digest: string): string {
+  return MARK + digest;
+}
+
+/** `sent`: task number `i` as the client sent it, with its payload as a value. Called only if a key of format 1 is met. */
+export function withFormat1SubmitKeys(
+  context: DecisionContext,
+  request: SubmitRequest,
+  sent: (i: number) => TaskMessage,
+): SubmitRequest {
+  if (context.state.keys.size === 0) return request;
+  const body = (i: number): TaskMessage => {
+    const { traceparent: _, idempotencyKey, ...task } = sent(i);
+    return idempotencyKey === undefined
+      ? task
+      : { ...task, idempotencyKey: withoutToken(context, idempotencyKey) };
+  };
+  const tasks = request.tasks.map((task, i) => {
+    if (task.idempotencyKey === null) return task;
+    const stored = storedKey(context, task.idempotencyKey, () => ({ ...body(i), idempotencyKey: undefined }));
+    return stored === null ? task : { ...task, idempotencyKey: stored.key, digest: stored.digest };
+  });
+  const batch =
+    request.isIdempotency === true
+      ? storedKey(context, request.key, () => ({ tasks: tasks.map((_, i) => body(i)) }))
+      : null;
+  return { ...request, ...batch, tasks };
+}
+
+export function withFormat1ProposalKey(
+  context: DecisionContext,
+  name: NamedRequest,
+  sent: ProposeMessage,
+): NamedRequest {
+  if (name.isIdempotency !== true) return name;
+  return {
+    ...name,
+    ...storedKey(context, name.key, () => ({ ...sent, key: undefined, idempotencyKey: undefined })),
+  };
+}
+
+/** The key of format 1 under which this body was stored, or null. */
+function storedKey(
+  context: DecisionContext,
+  given: string,
+  body: () => object,
+): { key: string; digest: string } | null {
+  const { keys } = context.state;
+  const key = keys.has(given) ? given : withoutToken(context, given);
+  const digest = keys.get(key)?.digest;
+  return digest?.startsWith(MARK) === true && digest === markedDigest(digestOfValue(body()))
+    ? { key, digest }
+    : null;
+}
+
+function withoutToken({ asked }: DecisionContext, key: string): string {
+  return asked?.by !== undefined && key.startsWith(`${asked.by}:`) ? key.slice(asked.by.length + 1) : key;
+}

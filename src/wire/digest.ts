@@ -1,0 +1,16 @@
+/** Digests by which a retry of a request is told from another request with the same key. */
+import { createHash } from 'node:crypto';
+
+export function digestOf(data: Uint8Array | string): string {
+  return createHash('sha256').update(data).digest('base64url').slice(0, 22);
+}
+
+/** Independent of the order of keys in objects, which may change when a client encodes the request again. */
+export function digestOfValue(body: object): string {
+  const ordered = JSON.stringify(body, (_, value: unknown) =>
+    value === null || typeof value !== 'object' || Array.isArray(value)
+      ? value
+      : Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))),
+  );
+  return digestOf(ordered);
+}

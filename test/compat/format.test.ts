@@ -1,0 +1,110 @@
+/** Negotiation of the ledger format, in the simulation. */
+import { expect, test } from 'vitest';
+import { statusText } from '../../src/cli/commands/status.ts';
+import { requireFormat } from '../../src/domain/format.ts';
+import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
+import { SimulatedFleet } from '../../src/simulation/fleet.ts';
+import { simulateFleet, SimulatedWorld } from '../../src/simulation/index.ts';
+import { foreignAgent } from '../simulation/support/foreign-agent.ts';
+
+/** A fleet at format 2 that `a` leads with default settings. */
+async function fleetAtFormat2() {
+  const simulation = simulateFleet({ seed: 1 });
+  const first = await simulation.joinFleet({ id: 'first', settings: { formatMax: 2 } });
+  const { fleet } = await simulation.joinFleet({ id: 'a' });
+  const format = async () => (await fleet.status()).format?.current;
+  return { simulation, first, fleet, format };
+}
+
+test.each([
+  [{}, 3],
+  [{ formatMax: 2 }, 2],
+  [{ formatMax: 9 }, 3],
+])('a new fleet with settings %j starts at format %i', async (settings, current) => {
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'a', settings });
+  expect((await fleet.status()).format?.current).toBe(current);
+});
+
+test.each([1, 2.5])('formatMax %d is refused', async (formatMax) => {
+  const joining = simulateFleet({ seed: 1 }).joinFleet({ id: 'a', settings: { formatMax } });
+  await expect(joining).rejects.toMatchObject({ code: 'INVALID', fields: [{ field: 'settings.formatMax' }] });
+});
+
+test('formatMax holds the fleet back, and the format is raised a minute after that agent has left', async () => {
+  const { simulation, first, fleet, format } = await fleetAtFormat2();
+  await simulation.pass(120_000);
+  const status = await fleet.status();
+  expect(status).toMatchObject({
+    health: 'healthy',
+    format: { current: 2, behind: [{ id: 'first', format: 2 }] },
+  });
+  expect(statusText(status)).toContain('format 3 waits for first');
+  await first.leave();
+  await simulation.pass(55_000);
+  expect(await format()).toBe(2);
+  await simulation.pass(10_000);
+  expect(await format()).toBe(3);
+  expect(simulation.report().problems).toEqual([]);
+});
+
+test('an old electable agent restarts the minute; a dead one and a non-electable one do not count', async () => {
+  const { simulation, first, format } = await fleetAtFormat2();
+  foreignAgent(simulation.world, 'worker', {});
+  await first.leave();
+  await simulation.pass(50_000);
+  const old = foreignAgent(simulation.world, 'old', { electable: true });
+  await simulation.pass(120_000);
+  old.isSilent = true;
+  await simulation.pass(55_000);
+  expect(await format()).toBe(2);
+  await simulation.pass(20_000);
+  expect(await format()).toBe(3);
+});
+
+test('an agent below the format is never made a standby, and the status names it', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const { fleet } = await simulation.joinFleet({ id: 'a' });
+  await simulation.joinFleet({ id: 'behind', priority: 9, settings: { formatMax: 2 } });
+  await simulation.joinFleet({ id: 'b' });
+  await simulation.pass(10_000);
+  const standbys = (await fleet.agents()).filter(({ isStandby, isLeader }) => isStandby && !isLeader);
+  expect(standbys.map(({ id }) => id)).toEqual(['b']);
+  expect(await fleet.status()).toMatchObject({
+    health: 'degraded',
+    reasons: [expect.stringMatching(/^behind cannot be a standby/)],
+  });
+});
+
+test('a request that needs the next format is refused with the obstacle, or raises it at once', () => {
+  const world = new SimulatedWorld({ seed: 1 });
+  const held = new SimulatedFleet(world, { settings: { formatMax: 2 } });
+  const upgraded = new SimulatedFleet(world);
+  const ask = (of: SimulatedFleet) => {
+    const leader = of.leader()?.elector?.leader;
+    if (leader === null || leader === undefined) throw new Error('nobody leads');
+    return { refusal: requireFormat(leader.context(), 3, 'a schedule')?.problem, state: leader.state };
+  };
+  const conflict = (text: RegExp) => ({ code: 'CONFLICT', message: expect.stringMatching(text) as string });
+  held.join('old');
+  world.runFor(3_000);
+  upgraded.join('new', { priority: 9 });
+  world.runFor(3_000);
+  expect(ask(held).refusal).toEqual(conflict(/^a schedule needs ledger format 3.*formatMax is 2$/));
+  const before = snapshotOf(ask(held).state, { lastHash: '' });
+
+  held.kill('old');
+  world.runFor(3_000);
+  held.revive('old');
+  world.runFor(10_000);
+  expect(ask(upgraded).refusal).toEqual(conflict(/older release.*: old$/));
+
+  held.leave('old');
+  world.runFor(3_000);
+  const { refusal, state } = ask(upgraded);
+  expect([refusal, state.format]).toEqual([undefined, 3]);
+  const after = snapshotOf(state, { lastHash: '' });
+  expect([before, after].map((each) => [each.v, restore(each).state.format])).toEqual([
+    [6, 2],
+    [7, 3],
+  ]);
+});
