@@ -3,6 +3,7 @@
  * said to guard the rule, and fails if they still pass. A rule without a line here is only hoped for.
  */
 import { answers } from './answers.ts';
+import { formats } from './formats.ts';
 import { limits } from './limits.ts';
 import { liveness } from './liveness.ts';
 import { messages } from './messages.ts';
@@ -16,6 +17,7 @@ export const mutants: readonly Mutant[] = [
   ...writing,
   ...answers,
   ...reading,
+  ...formats,
   ...messages,
   ...permissions,
   ...topology,

@@ -26,6 +26,7 @@ export const reliability: readonly string[] = [
 
 /** By a mutant's `rule`. */
 export const sentences: Readonly<Record<string, string>> = {
+  formats: 'The fleet writes only what every electable member has announced that it reads.',
   '3, the stream': 'The stream is made as the ledger needs it, and verified; a mismatch names the field.',
   '3, answers':
     'Every answer and effect waits for what it rests on; what makes a caller stop, for a fresh append.',

@@ -1,0 +1,40 @@
+/** Mutants of the format negotiation. */
+import { of, type Mutant } from './mutant.ts';
+
+const rule = 'formats';
+const tests = of('compat/format');
+
+export const formats: readonly Mutant[] = [
+  {
+    rule,
+    breaks: 'the format is raised although an electable member has not announced it',
+    file: 'src/domain/format.ts',
+    find: 'if (ids.length === 0) return null;',
+    replace: 'if (ids.length >= 0) return null;',
+    tests,
+  },
+  {
+    rule,
+    breaks: 'the format is raised without the delay',
+    file: 'src/runtime/leader/format-watch.ts',
+    find: '< settings.formatDelayMs',
+    replace: '< 0',
+    tests,
+  },
+  {
+    rule,
+    breaks: "an agent that cannot read the fleet's format is made a standby",
+    file: 'src/runtime/heartbeats/orders.ts',
+    find: '< state.format) return null;',
+    replace: '< 0) return null;',
+    tests,
+  },
+  {
+    rule,
+    breaks: 'a snapshot in format 2 gets the version of format 3',
+    file: 'src/domain/snapshot.ts',
+    find: 'Math.max(state.format, FORMAT_BASE)',
+    replace: 'FORMAT_LATEST',
+    tests,
+  },
+];
