@@ -59,7 +59,9 @@ test.skipIf(release === null)(
     const oldClient = await old.connectFleet({ ...address, timeoutMs: 100_000 });
     const client = await current.connectFleet({ ...address, timeoutMs: 100_000 });
     const http = await current.startHttpServer({ ...address, port: 0 });
-    onTestFinished(async () => void (await Promise.all([oldClient.close(), client.close(), http.close()])));
+    onTestFinished(async () => {
+      await Promise.all([oldClient.close(), client.close(), http.close()]);
+    });
 
     // Each client keeps two kinds of task under way. Only the old worker can take the pinned ones.
     const load = {

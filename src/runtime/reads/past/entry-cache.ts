@@ -58,10 +58,8 @@ export class EntryCache {
 
 export function entryOf(data: Uint8Array, sequence: number): Entry {
   const entry = decodeEntry(data);
-  if (entry === null)
-    throw (
-      newerEntry(sequence, data) ??
-      new ConclaveError('LEDGER_BROKEN', `entry ${sequence} is not of a known version`)
-    );
-  return entry;
+  if (entry !== null) return entry;
+  const newer = newerEntry(sequence, data);
+  if (newer !== null) throw newer;
+  throw new ConclaveError('LEDGER_BROKEN', `entry ${sequence} is not of a known version`);
 }
