@@ -78,5 +78,6 @@ export const longFiles: readonly string[] = [
   'test/integration/cli-filters.test.ts',
   'test/chaos/scenarios/blocked.test.ts',
   'test/infra/image.test.ts',
+  'test/compat/bridge-ballots.test.ts',
   'test/infra/compose.test.ts',
 ];

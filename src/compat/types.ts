@@ -7,6 +7,6 @@ export type UncheckedJson = ReturnType<typeof JSON.parse>;
 /** A literal must be a known pattern. Any other string is accepted, and checked at run time. */
 export type CheckedPattern<Kind extends string> = Kind extends EventPattern | '*.*' | '*.>'
   ? Kind
-  : Record<never, never> extends Record<Kind, true>
+  : Partial<Record<Kind, true>> extends Record<Kind, true>
     ? Kind
     : EventPattern;

@@ -19,6 +19,8 @@ export const endingSignals = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 export const SAME_PRESS_MS = 50;
 /** Time for the code after `await agent.ended`, counted from when the last agent has left. */
 const FINISH_MS = 3_000;
+/** Node's exit code for a program that waits at its top level for what never comes. Such a one relies on the signal to end it. */
+const UNSETTLED_AWAIT = 13;
 /** A raised signal ends a process before this is over, unless the process is the first of a container. */
 const RAISED_MS = 100;
 
@@ -94,7 +96,16 @@ function allGone(): void {
   const last = shared.told;
   if (last?.isOurs !== true) forgetSignals();
   else if (isStuck) setImmediate(raise, last.signal);
-  else setTimeout(raise, FINISH_MS, last.signal).unref();
+  else letFinish(last.signal);
+}
+
+function letFinish(signal: NodeJS.Signals): void {
+  setTimeout(raise, FINISH_MS, signal).unref();
+  process.once('exit', () => {
+    if (process.exitCode !== UNSETTLED_AWAIT) return;
+    process.exitCode = exitCodeOfSignal(signal);
+    raise(signal);
+  });
 }
 
 function forgetSignals(): void {

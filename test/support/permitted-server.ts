@@ -31,16 +31,18 @@ export interface Login {
 export const permissionsFolder = join(root, 'infra/nats/permissions');
 const everything = 'root';
 
-/** `users`: names by role. */
+/** `users`: names by role. `folder`: where users.sh and the roles are. */
 export async function startPermittedServer(
   fleet: string,
   users: Readonly<Partial<Record<Role, readonly string[]>>>,
+  folder = permissionsFolder,
 ): Promise<PermittedServer> {
   const named = Object.entries(users).flatMap(([role, names]) => names.map((name) => ({ role, name })));
   const configuration = (gone?: string): Promise<string> =>
     configurationOf(
       fleet,
       named.filter(({ name }) => name !== gone),
+      folder,
     );
   const server = await startRawServer(await configuration());
   return {
@@ -56,11 +58,12 @@ export async function startPermittedServer(
 async function configurationOf(
   fleet: string,
   users: readonly { readonly role: string; readonly name: string }[],
+  folder: string,
 ): Promise<string> {
   const names = [...users.map(({ name }) => name), everything];
   const passwords = names.map((name) => `${passwordVariable(name)}: "${passwordOf(name)}"`);
   const words = users.map(({ role, name }) => `${role}:${name}`);
-  const { stdout } = await execa(join(permissionsFolder, 'users.sh'), [fleet, ...words]);
+  const { stdout } = await execa(join(folder, 'users.sh'), [fleet, ...words]);
   const free = `{ user: ${everything}, password: $${passwordVariable(everything)} }`;
   return [
     'jetstream { store_dir: "$FOLDER/js" }',

@@ -1,0 +1,67 @@
+/** Calls that worked in 0.1.0 and that 0.2.0 refused. */
+import { expect, test } from 'vitest';
+import type { JoinOptions } from '../../src/index.ts';
+import { silentLog as log } from '../../src/runtime/messaging/log.ts';
+import { simulateFleet } from '../../src/simulation/index.ts';
+
+class Host {
+  readonly name = 'a';
+  readonly ports = new Set([80]);
+  get label(): string {
+    return this.name;
+  }
+}
+
+test('instances, maps, sets and undefined in lists become plain data, in payloads, results and proposals', async () => {
+  const value = [new Host(), new Map([[7, 'a']]), undefined];
+  const arrived = [{ name: 'a', ports: [80] }, { 7: 'a' }, null];
+  const tasks = { both: ({ payload }: { readonly payload: unknown }) => [payload, value] };
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'ada', tasks });
+  const handle = await fleet.submit({ type: 'both', payload: value });
+  expect(await handle.result()).toEqual([arrived, arrived]);
+  expect((await fleet.propose({ type: 'change', data: value })).proposal.data).toEqual(arrived);
+  await expect(fleet.submit({ type: 'both', payload: handle })).rejects.toThrow(
+    'payload.status is a function',
+  );
+});
+
+test('approval.voters vote beside the agents, who can outvote them', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const agent = { tasks: { wipe: () => 'wiped' }, vote: () => 'approve' as const };
+  const { fleet } = await simulation.joinFleet({ id: 'ada', ...agent });
+  const task = { type: 'wipe', approval: { voters: ['grace'], quorum: 1 } };
+  const rejected = async (): Promise<string> => {
+    const handle = await fleet.submit(task);
+    await fleet.vote({
+      proposal: (await fleet.task(handle.id)).proposal ?? '',
+      voter: 'grace',
+      decision: 'reject',
+    });
+    return (await handle.outcome()).status;
+  };
+  expect(await rejected()).toBe('failed');
+  await simulation.joinFleet({ id: 'bob', ...agent });
+  expect(await rejected()).toBe('completed');
+});
+
+test('one options object serves joinFleet and connectFleet, and a misspelt name is still refused', async () => {
+  const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
+  const options = { id: 'ada', slots: 2, inboxPrefix: '_INBOX_shop', port: 0, log };
+  await joinFleet(options);
+  expect((await (await connectFleet(options)).agent('ada')).slots).toBe(2);
+  const misspelt = { ...options, fleat: 'night' };
+  await expect(connectFleet(misspelt)).rejects.toThrow('fleat is unknown; did you mean fleet?');
+});
+
+test('handlers may be the own properties of an instance that also has methods', async () => {
+  class Handlers {
+    readonly greet = (): string => this.word();
+    word(): string {
+      return 'hello';
+    }
+  }
+  const options = { id: 'ada', tasks: new Handlers(), log } as unknown as JoinOptions;
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet(options);
+  expect(await (await fleet.submit({ type: 'greet' })).result()).toBe('hello');
+  expect((await fleet.agent('ada')).handles).toEqual(['greet']);
+});

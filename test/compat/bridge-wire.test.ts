@@ -1,0 +1,64 @@
+/** Agents and tools that speak NATS as 0.1.0 described it. */
+import { pack } from 'msgpackr';
+import { expect, test } from 'vitest';
+import { silentLog as log } from '../../src/runtime/messaging/log.ts';
+import { withFleets } from '../support/fleets.ts';
+import { withServer } from '../support/nats-server.ts';
+import { PATIENCE_MS } from '../support/until.ts';
+
+const { join, stranger, freshName } = withFleets(withServer());
+const patient = { timeout: PATIENCE_MS };
+
+test('the leader answers as the micro service conclave, and under its own name', async () => {
+  const fleet = freshName();
+  await join({ id: 'ada', fleet, log });
+  const nc = await stranger();
+  for (const name of ['conclave', `conclave-api-${fleet}`])
+    for (const subject of [`$SRV.PING.${name}`, `$SRV.INFO.${name}`, `$SRV.STATS.${name}.ada`])
+      expect((await nc.request(subject, '', patient)).json()).toMatchObject({ name, metadata: { fleet } });
+});
+
+test('an agent that numbers no heartbeat, and answers in MessagePack under the headers of the request', async () => {
+  const name = freshName();
+  const { fleet } = await join({ id: 'ada', fleet: name, log, settings: { deadAfterIntervals: 600 } });
+  const nc = await stranger();
+  const subject = (verb: string): string => `conclave.${name}.agent.${verb}.py`;
+  const incarnation = 'first';
+  nc.subscribe(`_conclave.${name}.inbox.py`, {
+    callback: (_, message) => {
+      const reply = pack({ incarnation, isLeading: false, term: 1, sequence: 0 });
+      // As `respond` of nats-py does.
+      message.respond(reply, message.headers === undefined ? {} : { headers: message.headers });
+    },
+  });
+  const profile = {
+    capabilities: [],
+    priority: 0,
+    slots: 1,
+    electable: false,
+    labels: {},
+    handles: ['count'],
+  };
+  await nc.request(subject('join'), pack({ kind: 'join', incarnation, profile }), patient);
+  for (const health of [0.5, 0.25]) {
+    nc.publish(
+      subject('heartbeat'),
+      pack({ incarnation, health, intervalMs: 60_000, running: [], reportsPending: 1 }),
+    );
+    await expect.poll(async () => (await fleet.agent('py')).health).toBe(health);
+  }
+
+  const answered = nc.subscribe(`_INBOX_agent.${name}.ada.>`);
+  await nc.flush();
+  const task = await fleet.submit({ type: 'count' });
+  for await (const { data } of answered) if (Buffer.from(data).includes('isLeading')) break;
+  const result = new Map<unknown, unknown>([
+    [404, 2],
+    ['at', new Date(0)],
+  ]);
+  const reports = [{ kind: 'completed', id: task.id, attempt: 1, result }];
+  await nc.request(subject('report'), pack({ incarnation, reports }), patient);
+  expect(await task.result()).toEqual({ 404: 2, at: '1970-01-01T00:00:00.000Z' });
+  const stats = await nc.request(`$SRV.STATS.conclave-api-${name}`, '', patient);
+  expect(stats.json<{ endpoints: unknown[] }>().endpoints[0]).toMatchObject({ data: { messagesRefused: 0 } });
+});
