@@ -2,13 +2,13 @@
 # Finds a nats-server, or gets one into .local/bin without touching the system. Does nothing when there is one.
 #
 # Looks at CONCLAVE_NATS_SERVER (if set, only there), PATH, /usr/sbin, .local/bin: the same places, in the same
-# order, as src/nats/server-binary.ts. Wants >= 2.14.6, because that is what durability is promised on; takes
+# order, as src/nats/server-binary.ts. Wants a durable release (src/nats/server-version.ts); takes
 # >= 2.10 with a warning. On Debian and Ubuntu the package comes from the mirror that this machine is configured
 # with, checked with that mirror's own keys, from a newer suite; apt's lists and caches for it are in a temporary
 # folder under .local.
 set -euo pipefail
 
-readonly oldest=2.10.0 wanted=2.14.6
+readonly oldest=2.10.0 wanted='2.15.1 or newer (in 2.14: 2.14.8 or newer)'
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 readonly root local_bin="$root/.local/bin/nats-server"
 
@@ -18,6 +18,9 @@ say() { printf 'nats-server: %s\n' "$*" >&2; }
 version_of() { "$1" --version 2>/dev/null | sed -nE 's/^nats-server: v([0-9]+\.[0-9]+\.[0-9]+).*/\1/p' || true; }
 
 at_least() { [ -n "$1" ] && [ "$(printf '%s\n%s\n' "$2" "$1" | sort -t. -k1,1n -k2,2n -k3,3n | head -n 1)" = "$2" ]; }
+
+is_usable() { at_least "$1" "$oldest"; }
+is_durable() { at_least "$1" 2.15.1 || { at_least "$1" 2.14.8 && ! at_least "$1" 2.15.0; }; }
 
 candidates() {
   if [ -n "${CONCLAVE_NATS_SERVER:-}" ]; then
@@ -29,12 +32,12 @@ candidates() {
   fi
 }
 
-# Sets `found` and `version` to the first candidate of at least the version given.
+# Sets `found` and `version` to the first candidate whose version passes the given test.
 find_server() {
   found='' version=''
   while read -r path; do
     version=$(version_of "$path")
-    if at_least "$version" "$1"; then found=$path && return 0; fi
+    if "$1" "$version"; then found=$path && return 0; fi
   done < <(candidates)
   version=''
   return 1
@@ -123,7 +126,7 @@ get_with_apt() {
 
 # Moves a binary that runs here and is new enough to .local/bin, in one step.
 install_binary() {
-  at_least "$(version_of "$1")" "$wanted" || return 1
+  is_durable "$(version_of "$1")" || return 1
   mkdir -p "$(dirname "$local_bin")"
   mv -f "$1" "$local_bin"
 }
@@ -139,16 +142,16 @@ get_server() {
   fi
 }
 
-if find_server "$wanted" || { get_server && find_server "$wanted"; }; then
+if find_server is_durable || { get_server && find_server is_durable; }; then
   say "$found, version $version"
-elif find_server "$oldest"; then
-  say "WARNING: $found is version $version. Durability is promised on $wanted or newer only:"
+elif find_server is_usable; then
+  say "WARNING: $found is version $version. Durability is promised on $wanted only:"
   say "WARNING: an older server may acknowledge what it can still lose. Install a newer one before you rely on it."
 else
   [ -z "${CONCLAVE_NATS_SERVER:-}" ] || say "CONCLAVE_NATS_SERVER is set to $CONCLAVE_NATS_SERVER, which is not a nats-server >= $oldest."
   cat >&2 <<HELP
 nats-server: none found, and none could be installed here. Do one of these, then run this again:
-  - download nats-server $wanted or newer from the releases page of the project nats-io/nats-server, and put the
+  - download nats-server $wanted from the releases page of the project nats-io/nats-server, and put the
     binary in PATH or at $local_bin;
   - copy it out of the container image nats:latest (docker create, then docker cp .../nats-server);
   - set CONCLAVE_NATS_SERVER to the path of one that you have.

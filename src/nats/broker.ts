@@ -2,7 +2,7 @@
 import type { ServerInfo } from 'nats';
 import type { ConclaveError } from '../domain/errors.ts';
 import type { Broker, Fsync } from '../domain/durability.ts';
-import { isAtLeast, isVersion, wantedVersion } from './server-version.ts';
+import { isDurableVersion, isVersion } from './server-version.ts';
 import type { StreamConfig } from './stream-config.ts';
 
 export interface BrokerFacts {
@@ -33,5 +33,5 @@ export function lacksJetStream(info: ServerInfo | undefined): boolean {
 /** Null: it does not say which version it has, in a form that we know. */
 export function isSound(version: string | undefined): boolean | null {
   if (version === undefined || !isVersion(version)) return null;
-  return isAtLeast({ version, floor: wantedVersion });
+  return isDurableVersion(version);
 }

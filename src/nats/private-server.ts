@@ -20,7 +20,7 @@ import { ConclaveError } from '../domain/errors.ts';
 import { checkNames, type NamesOf } from '../wire/unknown-name.ts';
 import { makeFolder } from './make-folder.ts';
 import { findNatsServer } from './server-binary.ts';
-import { wantedVersion } from './server-version.ts';
+import { durableVersions } from './server-version.ts';
 
 const host = '127.0.0.1';
 const logLinesKept = 40;
@@ -99,7 +99,7 @@ export async function startPrivateServer(options: PrivateServerOptions = {}): Pr
     const { path, version } = binary;
     options.log?.warn(
       { path, version },
-      `this nats-server may lose acknowledged entries: use ${wantedVersion} or newer`,
+      `this nats-server may lose acknowledged entries: use ${durableVersions}`,
     );
   }
   const isTemporary = options.storeDir === undefined;

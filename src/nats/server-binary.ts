@@ -8,19 +8,19 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ConclaveError } from '../domain/errors.ts';
-import { isAtLeast, oldestVersion, wantedVersion } from './server-version.ts';
+import { isAtLeast, isDurableVersion, oldestVersion } from './server-version.ts';
 
 export interface NatsServerBinary {
   /** A path or, when it was found through `PATH`, the bare name: either can be spawned. */
   readonly path: string;
   /** `major.minor.patch`, at least 2.10.0. */
   readonly version: string;
-  /** False for versions before 2.14.6, on which an acknowledged entry may be lost. Warn about it. */
+  /** False for releases on which an acknowledged entry may be lost. Warn about it. */
   readonly isDurable: boolean;
 }
 
 /**
- * The first server of at least 2.14.6, else the first of at least 2.10. With `binary` (where a caller
+ * The first durable server, else the first of at least 2.10. With `binary` (where a caller
  * that reads the environment passes `CONCLAVE_NATS_SERVER`) only that one is looked at.
  * Throws `NATS_SERVER_MISSING`, saying what to do.
  */
@@ -34,7 +34,7 @@ export async function findNatsServer(
   for (const path of candidates) {
     const version = await versionOf(path);
     if (version === undefined || !isAtLeast({ version, floor: oldestVersion })) continue;
-    if (isAtLeast({ version, floor: wantedVersion })) return { path, version, isDurable: true };
+    if (isDurableVersion(version)) return { path, version, isDurable: true };
     older ??= { path, version, isDurable: false };
   }
   if (older !== undefined) return older;

@@ -3,8 +3,22 @@ import { ConclaveError } from '../domain/errors.ts';
 
 /** Older servers lack what the ledger needs. */
 export const oldestVersion = '2.10.0';
-/** Older ones may lose what they have acknowledged. */
-export const wantedVersion = '2.14.6';
+/**
+ * Earlier releases compact a stream without fsync, whatever `sync_interval` says, and compaction is how the ledger is
+ * shortened. The fix was released in two lines, so 2.15.0 is not durable although 2.14.8 is.
+ */
+const durableFrom = '2.15.1';
+const durableBackport = { from: '2.14.8', before: '2.15.0' };
+/** The durable releases, for messages. */
+export const durableVersions = `${durableFrom} or newer (in 2.14: ${durableBackport.from} or newer)`;
+
+/** Whether this release keeps what it has acknowledged. A pre-release of a fixed release may lack the fix. */
+export function isDurableVersion(version: string): boolean {
+  const hasFixOf = (floor: string): boolean =>
+    isAtLeast({ version, floor }) && !version.replace(/^v/, '').startsWith(`${floor}-`);
+  if (hasFixOf(durableFrom)) return true;
+  return hasFixOf(durableBackport.from) && !isAtLeast({ version, floor: durableBackport.before });
+}
 
 /** Both `major.minor.patch`; what stands behind a dash (`-beta.1`) is not looked at. */
 export function isAtLeast(compared: { readonly version: string; readonly floor: string }): boolean {
@@ -21,7 +35,7 @@ export function tooOld(where: string, version: string | undefined): ConclaveErro
   return new ConclaveError(
     'NATS_TOO_OLD',
     `the NATS server at ${where} has version ${version}, and the ledger needs ${oldestVersion} or newer; ` +
-      `upgrade it, best to ${wantedVersion} or newer`,
+      `upgrade it, best to ${durableVersions}`,
   );
 }
 

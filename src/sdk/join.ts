@@ -6,7 +6,7 @@ import type { Settings } from '../domain/settings.ts';
 import type { AgentId } from '../domain/ids.ts';
 import { openNatsPorts, type NatsPorts } from '../nats/ports.ts';
 import { isSound } from '../nats/broker.ts';
-import { wantedVersion } from '../nats/server-version.ts';
+import { durableVersions } from '../nats/server-version.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { startAgent, type Agent } from './agent.ts';
@@ -82,7 +82,7 @@ async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
 function checkBroker({ bus, serverInfo }: NatsPorts, { entryBytesMax }: Settings, log: Log): void {
   const version = serverInfo?.version;
   if (isSound(version) === false)
-    log.warn({ version }, `this NATS server may lose acknowledged entries: use ${wantedVersion} or newer`);
+    log.warn({ version }, `this NATS server may lose acknowledged entries: use ${durableVersions}`);
   const bytesMax = Math.floor(bus.payloadBytesMax / 2);
   if (entryBytesMax <= bytesMax) return;
   const message =

@@ -83,7 +83,7 @@ test('an older server is a risk, and loudly so', async () => {
     reasons: ['nats-server 2.12.1 may lose what it has acknowledged'],
     version: '2.12.1',
   });
-  expect(said).toEqual([expect.stringContaining('use 2.14.6 or newer')]);
+  expect(said).toEqual([expect.stringContaining('use 2.15.1 or newer (in 2.14: 2.14.8 or newer)')]);
 });
 
 test('a stream that is changed while it is used: the status and the log name the field, and no more once it is mended', async () => {

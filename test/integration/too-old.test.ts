@@ -1,7 +1,7 @@
 /** A real nats-server that is older than what Conclave works on is refused, in words that say what to do. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connectFleet, joinFleet } from '../../src/index.ts';
-import { oldestVersion, wantedVersion } from '../../src/nats/server-version.ts';
+import { oldestVersion, durableVersions } from '../../src/nats/server-version.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave } from '../support/command.ts';
 import { olderServer } from '../support/older-servers.ts';
@@ -20,7 +20,7 @@ describe.skipIf(program === undefined)('a server below the minimum', () => {
 
   test('is refused to an agent, a client and the command, with its version and the one that is needed', async () => {
     const where = { servers: server.url, log: silentLog };
-    const needed = `and the ledger needs ${oldestVersion} or newer; upgrade it, best to ${wantedVersion} or newer`;
+    const needed = `and the ledger needs ${oldestVersion} or newer; upgrade it, best to ${durableVersions}`;
     const refusal = {
       code: 'NATS_TOO_OLD',
       message: expect.stringMatching(/^the NATS server at nats:\S+ has version 2\.\d\.\d+, /),

@@ -73,8 +73,8 @@ export const limits: readonly Mutant[] = [
     breaksAlso: [15],
     breaks: 'a server that may lose what it acknowledged is worked with in silence',
     file: 'src/nats/broker.ts',
-    find: 'return isAtLeast({ version, floor: wantedVersion });',
-    replace: 'return isAtLeast({ version, floor: wantedVersion }) || version !== "";',
+    find: 'return isDurableVersion(version);',
+    replace: 'return isDurableVersion(version) || version !== "";',
     tests: of('integration/durability', 'an older server is a risk, and loudly so'),
   },
   {

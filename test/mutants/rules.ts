@@ -16,7 +16,7 @@ export const reliability: readonly string[] = [
   'Snapshots are immutable, content-hashed, named by sequence, verified; two are kept; then purge by sequence, never to empty.',
   'Pipelined appends chain their expectations, or are one batch with the expectation on its first message.',
   'Ledger stream: file, `discard: new`, a byte limit, no age or per-subject limits, no deletes; verified at every start.',
-  'A server of 2.14.6 or newer that syncs always; otherwise refuse, or warn loudly.',
+  'A server of a durable release that syncs always; otherwise refuse, or warn loudly.',
   "The leader's ledger connection does not reconnect; control messages use another connection, with pings every second or two.",
   'Timers respect NATS: its own fail-over takes 4–10 s; suspicion is faster, but harmless.',
   'Reads say how fresh they are; a linearizable read costs a ledger round trip by the current leader.',

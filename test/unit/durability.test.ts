@@ -47,10 +47,18 @@ test('a broker that nobody has looked at promises nothing', () => {
 });
 
 test.each([
-  ['2.14.6', true],
-  ['2.14.5', false],
+  ['2.14.6', false],
+  ['2.14.7', false],
+  ['2.14.8-RC.1', false],
+  ['2.14.8', true],
+  ['2.14.10', true],
+  ['2.15.0', false],
+  ['2.15.1-RC.2', false],
+  ['v2.15.1', true],
+  ['2.15.10-RC.1', true],
+  ['2.16.0-dev', true],
   ['2.10.29', false],
-  ['2.15.0-beta.1', true],
+  ['2.15.0-beta.1', false],
   ['3.0.0', true],
   ['dev', null],
   [undefined, null],

@@ -2,7 +2,7 @@
 import { duration } from '../../domain/duration.ts';
 import { objectAt, type ApiOutcome } from '../../nats/jetstream-api.ts';
 import { isSound } from '../../nats/broker.ts';
-import { wantedVersion } from '../../nats/server-version.ts';
+import { durableVersions } from '../../nats/server-version.ts';
 import type { Fsync } from '../../domain/durability.ts';
 import type { ConnectOptions } from '../../sdk/options.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
@@ -12,17 +12,13 @@ import { request, type Diagnostics } from './diagnostics.ts';
 export function checkServer({ ports }: Diagnostics): Finding {
   const { serverInfo } = ports;
   if (serverInfo === undefined)
-    return unknown(
-      'server',
-      'it says nothing of itself',
-      `see that it is nats-server ${wantedVersion} or newer`,
-    );
+    return unknown('server', 'it says nothing of itself', `see that it is nats-server ${durableVersions}`);
   const { server_name: name, version, cluster } = serverInfo;
   const found = `${name}, version ${version}${cluster === undefined ? '' : `, cluster ${cluster}`}`;
   const sound = isSound(version);
-  if (sound === null) return unknown('server', found, `see that it is ${wantedVersion} or newer`);
+  if (sound === null) return unknown('server', found, `see that it is ${durableVersions}`);
   if (sound) return ok('server', found);
-  const advice = `upgrade to ${wantedVersion} or newer: before it, an acknowledged entry may be lost`;
+  const advice = `upgrade to ${durableVersions}: with this release, an acknowledged entry may be lost`;
   return warning('server', found, advice);
 }
 
