@@ -24,6 +24,8 @@ export interface Broker {
   readonly isSound: boolean | null;
   readonly replicas: number;
   readonly storage: string;
+  /** Byte limit of the ledger's stream. */
+  readonly bytesMax: number;
   readonly fsync: Fsync | null;
   /** What of the stream's configuration breaks a guarantee, in words. */
   readonly faults: readonly string[];

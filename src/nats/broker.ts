@@ -20,6 +20,7 @@ export function brokerOf({ version, config, fsync, mismatch }: BrokerFacts): Bro
     isSound: isSound(version),
     replicas: Number(config['num_replicas']),
     storage: String(config['storage']),
+    bytesMax: Number(config['max_bytes']),
     fsync: fsync ?? null,
     faults: mismatch === null ? [] : [mismatch.message],
   };

@@ -1,6 +1,6 @@
 /**
  * What NATS's errors mean to Conclave: the client library's codes, and the numbers of JetStream's API errors
- * (nats-server, server/errors.json). By code, never by text. No other file looks at either.
+ * (nats-server, server/errors.json). By code, wherever there is one. No other file looks at either.
  */
 import { ErrorCode, NatsError, type Status } from 'nats';
 import { ConclaveError, invalidField } from '../domain/errors.ts';
@@ -15,6 +15,12 @@ export type JetStreamFault =
   | 'subjectTaken'
   | 'noCluster'
   | 'noResources'
+  | 'noStorage'
+  | 'noPeers'
+  | 'noTier'
+  | 'streamTooLarge'
+  | 'tooManyStreams'
+  | 'tooManyConsumers'
   | 'noJetStream'
   | 'accountFull'
   | 'other';
@@ -31,7 +37,12 @@ const faults: Readonly<Record<number, JetStreamFault>> = {
   10074: 'noCluster',
   10023: 'noResources',
   10028: 'noResources',
-  10047: 'noResources',
+  10047: 'noStorage',
+  10005: 'noPeers',
+  10120: 'noTier',
+  10122: 'streamTooLarge',
+  10027: 'tooManyStreams',
+  10026: 'tooManyConsumers',
   10039: 'noJetStream',
   10076: 'noJetStream',
   10002: 'accountFull',
@@ -44,7 +55,10 @@ export interface JetStreamError {
 }
 
 export function faultOf(error: JetStreamError): JetStreamFault {
-  return faults[error.err_code] ?? 'other';
+  const fault = faults[error.err_code] ?? 'other';
+  // A cluster reports its servers' storage limits only in the text of a placement error. An offline server may have room.
+  const isFull = fault === 'noPeers' && /^(?!.*offline).*insufficient storage/.test(error.description);
+  return isFull ? 'noStorage' : fault;
 }
 
 /** For logs and reasons, which nobody parses. */
@@ -60,6 +74,10 @@ export const ACCOUNT_FULL_REMEDY = "raise the account's JetStream limits, or rem
 const remedies: Partial<Record<JetStreamFault, string>> = {
   noJetStream: 'add `jetstream: enabled` to the account in the configuration of the NATS server',
   accountFull: ACCOUNT_FULL_REMEDY,
+  noPeers:
+    'check that enough servers run for the replicas, and that they match ledgerPlacement (--ledger-cluster, --ledger-tag)',
+  tooManyConsumers:
+    "raise the account's max_consumers, or lower settings.standbysMax: each standby and each HTTP server needs a consumer",
 };
 
 export function jetStreamReason(error: JetStreamError): string {

@@ -11,7 +11,15 @@
  */
 import { backoffMs } from '../domain/backoff.ts';
 import type { Bus, Clock, Incoming, LedgerFollower, Random, Subscription, TimerHandle } from '../ports.ts';
-import { callApi, whyNot, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
+import {
+  callApi,
+  numberAt,
+  objectAt,
+  whyNot,
+  type ApiFault,
+  type ApiOutcome,
+  type SendRequest,
+} from './jetstream-api.ts';
 import { fence, type NatsLog } from './log.ts';
 import { boundsOf } from './stream-bounds.ts';
 
@@ -52,6 +60,8 @@ export class Follower {
   #next: number;
   #consumer: Consumer | null = null;
   #attempts = 0;
+  /** Of the consumer. One is enough, but a consumer counts in the account's tier for its own number of replicas. */
+  #replicas = 1;
   #heardAt: number;
   #watchedAt: number;
   #retry: TimerHandle | null = null;
@@ -94,7 +104,11 @@ export class Follower {
     };
     this.#consumer = consumer;
     this.#heardAt = this.#host.clock.now();
-    const body = { stream_name: stream, action: 'create', config: consumerConfig(name, inbox, this.#next) };
+    const body = {
+      stream_name: stream,
+      action: 'create',
+      config: { ...consumerConfig(name, inbox, this.#next), num_replicas: this.#replicas },
+    };
     callApi(request, { verb: `CONSUMER.CREATE.${stream}.${name}`, body }, (outcome) => {
       if (this.#consumer === consumer) this.#created(consumer, outcome);
     });
@@ -102,13 +116,33 @@ export class Follower {
 
   #created(consumer: Consumer, outcome: ApiOutcome): void {
     if (outcome.kind === 'fault' && outcome.fault === 'streamMissing') this.#stop(outcome.reason, 0);
-    else if (outcome.kind !== 'answer') {
-      this.#host.onTrouble(whyNot(outcome));
-      this.#startLater();
-    } else {
+    else if (outcome.kind === 'fault' && outcome.fault === 'noTier')
+      this.#matchStreamReplicas(consumer, outcome);
+    else if (outcome.kind !== 'answer') this.#failed(outcome);
+    else {
       this.#heardAt = this.#host.clock.now();
       this.#lookForTheEnd(consumer);
     }
+  }
+
+  #failed(outcome: Exclude<ApiOutcome, { kind: 'answer' }>): void {
+    this.#host.onTrouble(whyNot(outcome));
+    this.#startLater();
+  }
+
+  /** The account has no tier for this consumer. It has one for the stream. */
+  #matchStreamReplicas(consumer: Consumer, refusal: ApiFault): void {
+    const { request, stream } = this.#host;
+    callApi(request, { verb: `STREAM.INFO.${stream}` }, (info) => {
+      if (this.#consumer !== consumer) return;
+      const replicas =
+        info.kind === 'answer' ? numberAt(objectAt(info.body, 'config'), 'num_replicas') : null;
+      if (replicas === null || replicas === this.#replicas) this.#failed(refusal);
+      else {
+        this.#replicas = replicas;
+        this.#start();
+      }
+    });
   }
 
   /** A stream that was made anew, or lost its tail, would leave a consumer waiting for what never comes. */
@@ -203,7 +237,6 @@ function consumerConfig(name: string, inbox: string, from: number): Readonly<Rec
     idle_heartbeat: heartbeatMs * nanoseconds,
     inactive_threshold: abandonedAfterMs * nanoseconds,
     mem_storage: true,
-    num_replicas: 1,
   };
 }
 

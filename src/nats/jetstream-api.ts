@@ -14,9 +14,15 @@ export type SendRequest = (
 
 export type Json = Readonly<Record<string, unknown>>;
 
+export interface ApiFault {
+  readonly kind: 'fault';
+  readonly fault: JetStreamFault;
+  readonly reason: string;
+}
+
 export type ApiOutcome =
   | { readonly kind: 'answer'; readonly body: Json }
-  | { readonly kind: 'fault'; readonly fault: JetStreamFault; readonly reason: string }
+  | ApiFault
   /** Nobody serves the API: JetStream is off, or starting. */
   | { readonly kind: 'noResponders' }
   | { readonly kind: 'noAnswer'; readonly reason: string };

@@ -8,6 +8,7 @@
  * - When the connection closes, every append that waits ends as `unknown` in that turn.
  */
 import type { NatsConnection } from 'nats';
+import { LEDGER_BYTES_DEFAULT } from '../domain/ledger-size.ts';
 import type {
   AppendOutcome,
   BoundsOutcome,
@@ -69,6 +70,7 @@ export interface NatsLedgerConnectionOptions {
 export class NatsLedgerConnection implements LedgerConnection {
   /** Known once the stream has been looked at. */
   replicas = 1;
+  bytesMax = LEDGER_BYTES_DEFAULT;
   /** The stream's JetStream domain, likewise. Acknowledgements from any other are ignored. */
   domain = '';
   /** Sends requests to JetStream's API, also before the stream is known to be good. */
@@ -216,7 +218,13 @@ export class NatsLedgerConnection implements LedgerConnection {
       log,
       request: this.request,
       // As many copies as the ledger has: once that is purged, there is nothing else.
-      wish: () => ({ ...wish, stream: subjects.stream, subject: subjects.all, replicas: this.replicas }),
+      wish: () => ({
+        ...wish,
+        stream: subjects.stream,
+        subject: subjects.all,
+        replicas: this.replicas,
+        bytesMax: this.bytesMax,
+      }),
       payloadBytesMax: () => this.#nc.info?.max_payload ?? payloadBytesMin,
     });
   }

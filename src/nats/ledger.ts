@@ -31,6 +31,7 @@ import { Outage } from './outage.ts';
 import { onceDue, Redial, type DialFailure } from './redial.ts';
 import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import { streamMismatch, type StreamConfig, type StreamWish } from './stream-config.ts';
+import { createLedgerStreams } from './stream-creation.ts';
 import { setUpStream, streamGone, type SetupOutcome } from './stream-setup.ts';
 import { supersede } from './superseded.ts';
 
@@ -245,6 +246,7 @@ export class NatsLedger implements Ledger, LedgerTopology {
             wish,
             hasJetStream,
             mayCreate: creates,
+            create: () => createLedgerStreams({ ...this.#options, request: connection.request }),
             isMissingFinal: !mayCreate,
           },
           resolve,
@@ -265,6 +267,7 @@ export class NatsLedger implements Ledger, LedgerTopology {
     this.#stream = outcome.identity;
     connection.domain = outcome.identity.domain;
     connection.replicas = Number(outcome.config['num_replicas']);
+    connection.bytesMax = Number(outcome.config['max_bytes']);
     this.#saw(nc.info?.version, outcome.config);
     this.#hasOpened = true;
     this.#redial.opened();
@@ -337,7 +340,7 @@ function refusalOf(stream: string): RefusalWatch {
   const watch: RefusalWatch = {
     told: null,
     heard: ({ operation, subject }) => {
-      const isOurs = subject.startsWith('$JS.API.STREAM.') || subject.startsWith('_INBOX');
+      const isOurs = /^\$JS\.([^.]+\.)?API\.STREAM\./.test(subject) || subject.startsWith('_INBOX');
       if (!isOurs || watch.told === null) return 'open';
       const verb = operation === 'publish' ? 'publish' : 'subscribe';
       const message =

@@ -27,13 +27,13 @@ import { inTurn } from './turns.ts';
 
 export interface NatsPortsOptions extends NatsAddress {
   /**
-   * Copies of the ledger's stream. Default: 1 for a new stream; an existing one may have any number. The snapshots have
+   * Copies of the ledger's stream. Default for a new stream: 1, or 3 if the account allows only that; an existing one may have any number. The snapshots have
    * as many.
    */
   readonly replicas?: 1 | 3;
   /** Where the two streams are created. Not given: in the cluster that this process is connected to. */
   readonly placement?: StreamPlacement;
-  /** Limit of the ledger's stream; the snapshots may take as much again. Default 1 GiB. */
+  /** Limit of a new ledger's stream; the snapshots take as much again. Default 1 GiB, or what fits. */
   readonly ledgerBytesMax?: number;
   /** Whether a ledger that is not there is created. Default true. */
   readonly mayCreate?: boolean;

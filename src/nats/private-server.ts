@@ -41,7 +41,7 @@ export interface PrivateServerOptions {
    * (default): everybody may log in as they like.
    */
   readonly hasSystemUser?: boolean | undefined;
-  /** What JetStream may keep on disk. Default 16 GiB; reserved by nobody. */
+  /** What JetStream may keep on disk. Each fleet counts as 2 GiB, however little it uses. Default 1 PiB: only the disk limits it. */
   readonly fileStoreBytesMax?: number | undefined;
   /** How long a start may take, recovery of the store included. Default 30 s. */
   readonly startTimeoutMs?: number | undefined;
@@ -232,7 +232,7 @@ function configOf(options: RunOptions, pidFile: string): string {
     'jetstream {',
     `  store_dir: ${JSON.stringify(options.storeDir)}`,
     '  max_memory_store: 64MB',
-    `  max_file_store: ${options.fileStoreBytesMax ?? 16 * 1024 ** 3}`,
+    `  max_file_store: ${options.fileStoreBytesMax ?? 1024 ** 5}`,
     ...(options.syncAlways === false ? [] : ['  sync_interval: always']),
     '}',
     ...(options.hasSystemUser === true ? systemUser : []),

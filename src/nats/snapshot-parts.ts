@@ -20,6 +20,7 @@ import { fence, type NatsLog } from './log.ts';
 import { realRandom } from './random.ts';
 import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import type { StreamWish } from './stream-config.ts';
+import { createStream } from './stream-creation.ts';
 import { setUpStream } from './stream-setup.ts';
 
 /** For one part, which may be half as large as the broker takes. */
@@ -30,7 +31,7 @@ const chunkBytesMax = 512 * 1024;
 export interface NatsSnapshotsOptions {
   readonly request: SendRequest;
   readonly subjects: SnapshotSubjects;
-  /** How the stream should be configured. The first save creates it; each connection's first save verifies it. */
+  /** How the stream should be configured. A save creates it if it is missing; each connection's first save verifies it. */
   readonly wish: () => StreamWish;
   readonly mayCreate: boolean;
   readonly payloadBytesMax: () => number;
@@ -57,7 +58,8 @@ export class SnapshotParts implements PartStore {
 
   *prepare(): Steps<void> {
     const { request, wish, mayCreate, log } = this.#options;
-    const setup = { request, wish: wish(), hasJetStream: true, mayCreate, isMissingFinal: false };
+    const create = createStream.bind(null, request, wish(), { mayShrink: true });
+    const setup = { request, wish: wish(), hasJetStream: true, mayCreate, create, isMissingFinal: false };
     const outcome = available(yield* answerTo(setUpStream.bind(null, setup)));
     if (outcome.kind === 'ready') return;
     log.error({ err: outcome.error }, 'snapshots cannot be saved');

@@ -4,15 +4,16 @@
  * Every field here carries a guarantee; those that carry none are not looked at.
  */
 import { ConclaveError, type FieldProblem } from '../domain/errors.ts';
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN } from '../domain/ledger-size.ts';
 import { isSuperseded, supersededError } from './superseded.ts';
 
 export interface StreamWish {
   readonly stream: string;
   /** The one subject that it captures; with a wildcard, all below it. */
   readonly subject: string;
-  /** Not given: a new stream gets 1, and an existing one may have any. */
+  /** Not given: a new stream gets 1, or 3 if the account allows only that, and an existing one may have any. */
   readonly replicas?: number;
-  /** An existing stream may have more. Default 1 GiB. */
+  /** Limit of a new stream. Not given: 1 GiB, or what fits. An existing stream may have another. */
   readonly bytesMax?: number;
   /** Where a new stream is placed. An existing stream may have been moved, and keeps every guarantee where it is. */
   readonly placement?: StreamPlacement;
@@ -25,8 +26,6 @@ export interface StreamPlacement {
   readonly cluster?: string;
   readonly tags?: readonly string[];
 }
-
-const ledgerBytesMaxDefault = 1024 ** 3;
 
 /** A JetStream stream configuration as the broker's API has it. */
 export type StreamConfig = Readonly<Record<string, unknown>>;
@@ -78,7 +77,7 @@ export function newStreamConfig(wish: StreamWish): StreamConfig {
   return {
     ...required(wish),
     num_replicas: wish.replicas ?? 1,
-    max_bytes: wish.bytesMax ?? ledgerBytesMaxDefault,
+    max_bytes: wish.bytesMax ?? LEDGER_BYTES_DEFAULT,
     ...(wish.placement === undefined ? {} : { placement: wish.placement }),
   };
 }
@@ -89,10 +88,31 @@ export function streamMismatch(actual: StreamConfig, wish: StreamWish): Conclave
   const fields = mismatchesOf(actual, wish);
   if (fields.length === 0) return null;
   const { stream } = wish;
-  const message =
-    `stream ${stream}: ${fields.map(({ field, message }) => `${field} ${message}`).join('; ')}; ` +
-    `change it with \`nats stream edit ${stream}\`, or move the stream away and let Conclave create its own`;
+  const found = fields.map(({ field, message }) => `${field} ${message}`).join('; ');
+  const message = `stream ${stream}: ${found}; ${mismatchRemedy(stream, fields)}`;
   return new ConclaveError('LEDGER_MISCONFIGURED', message, { fields });
+}
+
+/** Fields that a server refuses to change back (server/stream.go, `configUpdateCheck`). */
+const permanent: ReadonlySet<string> = new Set([
+  ...['storage', 'sealed', 'deny_purge', 'first_seq', 'persist_mode'],
+  ...['allow_msg_ttl', 'allow_msg_counter', 'allow_msg_schedules'],
+]);
+
+/** How to correct these fields. Deleting a stream loses data, so it is advised only where nothing else works. */
+export function mismatchRemedy(stream: string, fields: readonly FieldProblem[]): string {
+  const isPermanent = ({ field, message }: FieldProblem): boolean =>
+    permanent.has(field) || (field === 'retention' && message.includes('workqueue'));
+  const fixed = fields.filter(isPermanent).map(({ field }) => field);
+  if (fixed.length > 0) {
+    return (
+      `NATS cannot change ${fixed.join(', ')} of an existing stream: restore both of the fleet's streams from a backup, ` +
+      "or stop the agents and delete both with `nats stream rm`, which loses the fleet's tasks"
+    );
+  }
+  const edit = `change it with \`nats stream edit ${stream}\``;
+  const isOurWish = fields.some(({ field }) => field === 'num_replicas') && stream.startsWith('CONCLAVE_');
+  return isOurWish ? `${edit}, and the snapshot stream likewise, or leave out the option replicas` : edit;
 }
 
 function mismatchesOf(actual: StreamConfig, wish: StreamWish): FieldProblem[] {
@@ -107,7 +127,7 @@ function mismatchesOf(actual: StreamConfig, wish: StreamWish): FieldProblem[] {
     note('num_replicas', shown(wish.replicas));
   }
   if (![undefined, 0, 1].includes(actual['first_seq'] as number | undefined)) note('first_seq', '1');
-  const bytesMin = wish.bytesMax ?? ledgerBytesMaxDefault;
+  const bytesMin = Math.min(wish.bytesMax ?? Infinity, LEDGER_BYTES_MIN);
   const bytes = actual['max_bytes'];
   if (typeof bytes !== 'number' || bytes < bytesMin) note('max_bytes', `a limit of at least ${bytesMin}`);
   return wrong;

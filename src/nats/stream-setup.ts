@@ -3,11 +3,21 @@
  * second finds the stream.
  */
 import { ConclaveError } from '../domain/errors.ts';
+import { LEDGER_BYTES_MIN, mebibytes } from '../domain/ledger-size.ts';
 import type { StreamIdentity } from '../ports.ts';
+import { run, type Steps } from '../steps.ts';
 import { jetStreamMissing } from './errors.ts';
-import { callApi, isFault, objectAt, whyNot, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
+import {
+  callApi,
+  isFault,
+  objectAt,
+  whyNot,
+  type ApiFault,
+  type ApiOutcome,
+  type SendRequest,
+} from './jetstream-api.ts';
 import { identityOf } from './stream-census.ts';
-import { newStreamConfig, streamMismatch, type StreamConfig, type StreamWish } from './stream-config.ts';
+import { streamMismatch, type StreamConfig, type StreamWish } from './stream-config.ts';
 
 export type SetupOutcome =
   | { readonly kind: 'ready'; readonly config: StreamConfig; readonly identity: StreamIdentity }
@@ -21,25 +31,18 @@ export interface StreamSetup {
   readonly hasJetStream: boolean;
   /** False once the stream has been seen: one that is gone is not made anew in silence. */
   readonly mayCreate: boolean;
+  /** Creates the stream, and describes it. */
+  readonly create: () => Steps<ApiOutcome>;
   /** One that is missing will not come: nobody here creates it. */
   readonly isMissingFinal: boolean;
 }
 
 export function setUpStream(setup: StreamSetup, done: (outcome: SetupOutcome) => void): void {
-  const { request, wish } = setup;
-  const { stream } = wish;
-  const look = (mayCreate: boolean): void =>
-    callApi(request, { verb: `STREAM.INFO.${stream}` }, (outcome) => {
-      if (mayCreate && isFault(outcome, 'streamMissing')) create();
-      else done(judge(outcome, setup));
-    });
-  const create = (): void =>
-    callApi(request, { verb: `STREAM.CREATE.${stream}`, body: newStreamConfig(wish) }, (outcome) => {
-      // Somebody else created it meanwhile, perhaps differently.
-      if (isFault(outcome, 'streamExists')) look(false);
-      else done(judge(outcome, setup));
-    });
-  look(setup.mayCreate);
+  callApi(setup.request, { verb: `STREAM.INFO.${setup.wish.stream}` }, (outcome) => {
+    if (setup.mayCreate && isFault(outcome, 'streamMissing'))
+      run(setup.create(), (created) => done(judge(created, setup)));
+    else done(judge(outcome, setup));
+  });
 }
 
 function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
@@ -60,7 +63,7 @@ function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
     return { kind: 'broken', error };
   }
   if (outcome.kind === 'fault') {
-    const error = lasting(outcome, setup.wish);
+    const error = creationError(outcome, setup.wish);
     if (error !== null) return { kind: 'broken', error };
   }
   const reason = whyNot(outcome);
@@ -78,7 +81,7 @@ export function streamGone(stream: string): ConclaveError {
 }
 
 /** The faults that stay until somebody changes something. */
-function lasting(outcome: Extract<ApiOutcome, { kind: 'fault' }>, wish: StreamWish): ConclaveError | null {
+export function creationError(outcome: ApiFault, wish: StreamWish): ConclaveError | null {
   const { stream } = wish;
   const misconfigured = (field: string, advice: string): ConclaveError =>
     new ConclaveError(
@@ -88,15 +91,42 @@ function lasting(outcome: Extract<ApiOutcome, { kind: 'fault' }>, wish: StreamWi
         fields: [{ field, message: outcome.reason }],
       },
     );
+  // Without an explicit size, the smallest has been tried.
+  const smaller =
+    (wish.bytesMax ?? 0) > LEDGER_BYTES_MIN
+      ? `lower ledgerBytesMax (--ledger-bytes-max; at least ${mebibytes(LEDGER_BYTES_MIN)}), leave it out to get what fits, `
+      : '';
   switch (outcome.fault) {
     case 'noJetStream':
       return jetStreamMissing();
     case 'subjectTaken':
       return misconfigured('subjects', 'another stream captures its subject: narrow or remove that one');
     case 'noCluster':
-      return misconfigured('num_replicas', 'this server is not part of a cluster: ask for 1 replica');
+      return misconfigured(
+        'num_replicas',
+        'this server is not part of a cluster: set replicas (--replicas) to 1',
+      );
     case 'noResources':
-      return misconfigured('max_bytes', "ask for a smaller ledger, or raise JetStream's storage limit");
+    case 'noStorage':
+      return misconfigured(
+        'max_bytes',
+        `${smaller}raise JetStream's storage limit (max_file_store of the server, max_file of the account), or delete unused streams`,
+      );
+    case 'streamTooLarge':
+      return misconfigured(
+        'max_bytes',
+        `${smaller}${smaller === '' ? '' : 'or '}raise the account's disk_max_stream_bytes`,
+      );
+    case 'tooManyStreams':
+      return misconfigured(
+        'name',
+        "raise the account's max_streams, or delete unused streams: a fleet has a ledger and a snapshot stream",
+      );
+    case 'noTier':
+      return misconfigured(
+        'num_replicas',
+        'set replicas (--replicas) to the 1 or 3 of a tier that `nats account info` lists, or add the tier to the account',
+      );
     default:
       return null;
   }

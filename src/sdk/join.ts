@@ -45,7 +45,7 @@ async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
     ...addressOf(options, { role: 'agent', id, log }),
     inboxPrefix: subjectsOf(options.fleet ?? DEFAULT_FLEET).replies(id as AgentId),
     createLedger: options.createLedger ?? true,
-    ...(options.replicas === undefined ? {} : { replicas: options.replicas }),
+    ...given({ replicas: options.replicas, ledgerBytesMax: options.ledgerBytesMax }),
     ...(options.ledgerPlacement === undefined ? {} : { placement: given(options.ledgerPlacement) }),
   });
   try {

@@ -1,5 +1,6 @@
 /** What the values of options may be, for programs without types. Each function says what is wrong with a value, or null. */
 import { isRecord } from '../domain/fields.ts';
+import { LEDGER_BYTES_MIN, mebibytes } from '../domain/ledger-size.ts';
 
 const logMethods = ['debug', 'info', 'warn', 'error'];
 
@@ -17,6 +18,12 @@ export function callback(value: unknown): string | null {
 
 export function wholeNumber(value: unknown): string | null {
   return Number.isSafeInteger(value) && (value as number) >= 0 ? null : 'must be a whole number from 0';
+}
+
+export function ledgerBytes(value: unknown): string | null {
+  return Number.isSafeInteger(value) && (value as number) >= LEDGER_BYTES_MIN
+    ? null
+    : `must be a whole number of bytes, at least ${LEDGER_BYTES_MIN} (${mebibytes(LEDGER_BYTES_MIN)})`;
 }
 
 export function texts(value: unknown): string | null {

@@ -25,7 +25,7 @@ import { isReplyPrefix } from '../wire/subjects.ts';
 import { checkNames, type NamesOf } from '../wire/unknown-name.ts';
 import type { FleetOptions } from './fleet.ts';
 import { defaultLog } from './log.ts';
-import { addresses, duration, flag, callback, logger } from './option-values.ts';
+import { addresses, duration, flag, callback, ledgerBytes, logger } from './option-values.ts';
 import type { OpenTelemetryApi } from './tracing.ts';
 import type { TaskHandler } from './task-type.ts';
 
@@ -102,8 +102,13 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    * leaf nodes, where a link that is down would hide the existing ledger. Default true.
    */
   readonly createLedger?: boolean | undefined;
-  /** Copies of the ledger, if this agent creates it. Default 1. */
+  /** Copies of the ledger, if this agent creates it. Default 1, or 3 if the account allows only that. */
   readonly replicas?: 1 | 3 | undefined;
+  /**
+   * Byte limit of the ledger, if this agent creates it: at least 16 MiB. JetStream reserves it twice, for the ledger and
+   * for its snapshots. Default 1 GiB, or less if the account has no room. A smaller ledger lowers `keptBytesMax`.
+   */
+  readonly ledgerBytesMax?: number | undefined;
   /**
    * Which servers hold the ledger, if this agent creates it: those of a cluster, or with all of these tags. Default:
    * the cluster that this process is connected to.
@@ -162,6 +167,7 @@ export const joinNames: NamesOf<JoinOptions> = {
   joinTimeoutMs: duration,
   replicas: true,
   createLedger: flag,
+  ledgerBytesMax: ledgerBytes,
   ledgerPlacement: true,
   arePrefixesPinned: flag,
   handleSignals: flag,

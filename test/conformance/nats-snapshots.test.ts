@@ -60,7 +60,8 @@ const saveWith = (store: Snapshots, data: Uint8Array): Promise<SaveOutcome> =>
   new Promise((resolve) => store.saveSnapshot({ sequence: 1, data }, resolve));
 
 describe('the stream of the snapshots', () => {
-  it('is made by the first save, and not by looking', async () => {
+  it('that is missing is made by the next save, and not by looking', async () => {
+    await world.manage((manager) => manager.streams.delete(world.snapshots.stream));
     await listed(world, ledger);
     await load(world, ledger, '1-x');
     expect(await streams()).not.toContain(world.snapshots.stream);
@@ -80,6 +81,7 @@ describe('the stream of the snapshots', () => {
   });
 
   it('is not made by a process that may not create', async () => {
+    await world.manage((manager) => manager.streams.delete(world.snapshots.stream));
     const log = { warn: () => undefined, error: () => undefined };
     const address = { servers: server().url, role: 'test', id: 'b', fleet: world.fleet, log };
     const ledgerBytesMax = world.ledgerBytesMax;

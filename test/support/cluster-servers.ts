@@ -143,7 +143,7 @@ function configOf(
     `  store_dir: ${JSON.stringify(store)}`,
     ...(syncAlways ? ['  sync_interval: always'] : []),
     // Not the share of a disk that it finds: what the streams may take is reserved, whatever the disk's size.
-    '  max_file_store: 8GB',
+    '  max_file_store: 1TB',
     '}',
     'cluster {',
     '  name: trio',

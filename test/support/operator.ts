@@ -17,12 +17,24 @@ export interface ScopeTemplate {
 }
 
 const unlimited = {
-  ...{ subs: -1, data: -1, payload: -1, imports: -1, exports: -1, wildcards: true, conn: -1, leaf: -1 },
-  ...{ mem_storage: -1, disk_storage: -1, streams: -1, consumer: -1 },
+  subs: -1,
+  data: -1,
+  payload: -1,
+  imports: -1,
+  exports: -1,
+  wildcards: true,
+  conn: -1,
+  leaf: -1,
 };
+const unlimitedStorage = { mem_storage: -1, disk_storage: -1, streams: -1, consumer: -1 };
 
-/** `roles`: the account has a scoped signing key for each. */
-export function makeOperator(roles: Readonly<Record<string, ScopeTemplate>> = {}): Operator {
+/** `roles`: the account has a scoped signing key for each. `accountLimits`: fields of the account JWT's limits. */
+export function makeOperator(
+  roles: Readonly<Record<string, ScopeTemplate>> = {},
+  accountLimits: object = {},
+): Operator {
+  // An account has tiers or flat JetStream limits, never both.
+  const storage = 'tiered_limits' in accountLimits ? {} : unlimitedStorage;
   const operator = createOperator();
   const account = createAccount();
   const system = createAccount();
@@ -39,7 +51,7 @@ export function makeOperator(roles: Readonly<Record<string, ScopeTemplate>> = {}
       `system_account: ${system.getPublicKey()}`,
       'resolver: MEMORY',
       'resolver_preload: {',
-      `  ${account.getPublicKey()}: ${accountJwt(account, 'A', unlimited, scopes)}`,
+      `  ${account.getPublicKey()}: ${accountJwt(account, 'A', { ...unlimited, ...storage, ...accountLimits }, scopes)}`,
       `  ${system.getPublicKey()}: ${accountJwt(system, 'SYS', { conn: -1, subs: -1, payload: -1, data: -1 })}`,
       '}',
     ].join('\n'),

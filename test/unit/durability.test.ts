@@ -7,6 +7,7 @@ import { tooOld } from '../../src/nats/server-version.ts';
 const best: Broker = {
   version: '2.15.1',
   isSound: true,
+  bytesMax: 1024 ** 3,
   replicas: 1,
   storage: 'file',
   fsync: { policy: 'always', source: 'started' },

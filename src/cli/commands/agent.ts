@@ -48,6 +48,11 @@ export function addAgent(program: Command): void {
     ['agent.createLedger', '--no-create-ledger', 'waits for the ledger instead of creating it'],
     ['agent.replicas', '--replicas <n>', 'copies of the ledger, if this agent creates it: 1 or 3'],
     [
+      'agent.ledgerBytesMax',
+      '--ledger-bytes-max <bytes>',
+      'size of the ledger, if this agent creates it (default: 1 GiB, or what fits)',
+    ],
+    [
       'agent.ledgerCluster',
       '--ledger-cluster <name>',
       'NATS cluster that holds the ledger, if this agent creates it (default: the one it is connected to)',
@@ -96,6 +101,7 @@ async function agent(options: Options, command: Command): Promise<void> {
     arePrefixesPinned: configuration.value('agent.arePrefixesPinned'),
     ...given({
       replicas: configuration.value('agent.replicas'),
+      ledgerBytesMax: configuration.value('agent.ledgerBytesMax'),
       ledgerPlacement: placementOf(configuration),
     }),
     ...(options.ownServer === true ? { fsyncSource: 'started' } : {}),

@@ -6,6 +6,7 @@
 import { ignoredSettings } from '../../compat/settings.ts';
 import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/defaults.ts';
 import { fsyncPolicies } from '../../domain/durability.ts';
+import { LEDGER_BYTES_MIN } from '../../domain/ledger-size.ts';
 import { defaultSettings, mayBeZero, type Settings } from '../../domain/settings.ts';
 import { settingNotes } from '../../domain/setting-notes.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
@@ -166,9 +167,18 @@ const agent = {
   'agent.labels': set(labels, {}, 'Free text, shown with the agent.'),
   'agent.module': optional(path, 'Handlers from a JavaScript module.'),
   'agent.run': optional(programs, 'Programs that handle tasks, by task type (`*`: any).'),
-  'agent.replicas': optional(choice([1, 3]), 'Copies of the ledger, if this agent creates it. Default: 1.', {
-    unit: 'copies',
-  }),
+  'agent.replicas': optional(
+    choice([1, 3]),
+    'Copies of the ledger, if this agent creates it. Default: 1, or 3 if the account allows only that.',
+    {
+      unit: 'copies',
+    },
+  ),
+  'agent.ledgerBytesMax': optional(
+    whole({ min: LEDGER_BYTES_MIN, max: 2 ** 50 }),
+    'Size of the ledger, if this agent creates it; its snapshots reserve as much again. Default: 1 GiB, or what fits.',
+    { unit: 'bytes' },
+  ),
   'agent.createLedger': set(
     flag,
     true,

@@ -9,6 +9,7 @@ import type { memberMachine } from '../../../actors/member.ts';
 import type { Entry, HandoverReason, LedgerEvent } from '../../domain/events.ts';
 import { FORMAT_BASE } from '../../domain/format-numbers.ts';
 import { supportedFormat } from '../../domain/format.ts';
+import { settingsWithin } from '../../domain/ledger-size.ts';
 import type { BoundsOutcome, Subscription } from '../../ports.ts';
 import { encodeEntry } from '../../wire/entry.ts';
 import { causeOf } from './leader-watch.ts';
@@ -282,6 +283,7 @@ export class Coordinator {
     ledgerTime.take();
     const leader = new Leader({
       ...this.#options,
+      settings: settingsWithin(this.#options.settings, this.#options.ledger.broker?.bytesMax),
       author: { term: state.term, id, incarnation, genesis: state.genesis },
       ledgerNow: () => ledgerTime.now(),
       onOver: (outcome) => {

@@ -301,6 +301,7 @@ export class Leader {
     this.dispatch.flush();
     this.waits.flush();
     this.#feed.publish(entry, sequence);
+    this.#ledgerWatch.written();
     this.#alarm.set();
     if (this.state.removed.has(this.options.author.incarnation)) this.#leaveIfRemoved(entry);
   }

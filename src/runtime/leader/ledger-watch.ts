@@ -3,6 +3,7 @@
  * it could not. Beyond `ledgerFullShare`, what would make the ledger grow for good is refused, so that what is
  * under way can still be recorded (rule 7).
  */
+import { burstBytes } from '../../domain/ledger-size.ts';
 import type { BoundsOutcome, LedgerConnection } from '../../ports.ts';
 import type { LeaderOptions } from './options.ts';
 import { Timeout } from '../messaging/timeout.ts';
@@ -20,6 +21,8 @@ export class LedgerWatch {
   #bytesMax = Infinity;
   /** What the replica had seen written then. */
   #seen = 0;
+  /** The count of written bytes at which the next burst is noticed. */
+  #burstAt = Infinity;
   #isClosed = false;
 
   constructor(options: LedgerWatchOptions) {
@@ -36,6 +39,20 @@ export class LedgerWatch {
     if (share <= settings.ledgerFullShare) return null;
     const percent = Math.floor(share * 100);
     return `holds ${percent} % of what it may; nothing new is taken until it has been shortened`;
+  }
+
+  /** Called after each commit. A burst in a small ledger cannot wait for the periodic check. */
+  written(): void {
+    const { appender, replica, onFull } = this.#options;
+    if (replica.bytes < this.#burstAt) return;
+    this.#burstAt = Infinity;
+    onFull();
+    appender.withConnection((connection) => {
+      const { committedSequence } = replica;
+      connection.readBounds((bounds) => {
+        if (!this.#isClosed) this.#foundBounds(bounds, committedSequence);
+      });
+    });
   }
 
   close(): void {
@@ -62,6 +79,7 @@ export class LedgerWatch {
       this.#bytes = bounds.bytes;
       this.#bytesMax = bounds.bytesMax;
       this.#seen = replica.bytes;
+      this.#burstAt = replica.bytes + burstBytes(bounds.bytesMax);
     } else if (bounds.isMissing === true) replica.foundEnd(0, committed);
     if (this.fullness !== null) onFull();
   }

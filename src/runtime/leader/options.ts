@@ -33,7 +33,7 @@ export interface LeaderOptions extends LeaderParts {
   readonly appender: Appender;
   readonly author: Author;
   readonly ledgerNow: () => number;
-  /** Each time that the ledger is found nearly full: somebody should shorten it. */
+  /** Each time that the ledger is found nearly full, or filling fast: somebody should shorten it. */
   readonly onFull: () => void;
   /** The leader itself thinks that another should lead. */
   readonly onResign: (reason: HandoverReason) => void;

@@ -12,6 +12,7 @@
  */
 import { snapshotOf } from '../../domain/snapshot.ts';
 import type { AgentId } from '../../domain/ids.ts';
+import { snapshotIntervalBytes } from '../../domain/ledger-size.ts';
 import type { Settings } from '../../domain/settings.ts';
 import type { Clock, Ledger, LedgerConnection, StoredSnapshot, TimerHandle } from '../../ports.ts';
 import { encode } from '../../wire/codec.ts';
@@ -129,13 +130,16 @@ export class Snapshotter {
   }
 
   #isDue(): boolean {
-    const { replica, settings } = this.#options;
+    const { ledger, replica, settings } = this.#options;
     const patience = 1 + TURN_SHARE * this.#turn();
     const entries = replica.committedSequence - this.#sequence;
     const bytes = replica.bytes - this.#bytes;
     const completed = replica.state.counts.outcomes.completed - this.#completed;
     if (completed >= SNAPSHOT_TASKS_PER_ENTRY * settings.snapshotEntries * patience) return true;
-    return entries >= settings.snapshotEntries * patience || bytes >= settings.snapshotBytes * patience;
+    return (
+      entries >= settings.snapshotEntries * patience ||
+      bytes >= snapshotIntervalBytes(settings, ledger.broker?.bytesMax) * patience
+    );
   }
 
   /** How many come before this one. */

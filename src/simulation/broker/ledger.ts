@@ -55,7 +55,15 @@ export class SimulatedLedger {
   get broker(): Broker {
     const fsync = { policy: 'always', source: 'started' } as const;
     const { replicas } = this;
-    return { version: 'simulated', isSound: true, replicas, storage: 'file', fsync, faults: [] };
+    return {
+      version: 'simulated',
+      isSound: true,
+      replicas,
+      storage: 'file',
+      bytesMax: this.#laws.constants.ledgerBytesMax,
+      fsync,
+      faults: [],
+    };
   }
 
   get first(): number {
