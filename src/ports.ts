@@ -6,6 +6,7 @@
  * Every `done` is called at most once and never before the call that took it has returned.
  */
 import type { Broker } from './domain/durability.ts';
+import type { Problem } from './domain/errors.ts';
 
 export type TimerHandle = object | number;
 
@@ -102,6 +103,8 @@ export interface Bus {
   /** Subject may hold wildcards. Survives reconnects. Messages are handled in order of arrival. */
   subscribe(subject: string, handle: (message: Incoming) => void): Subscription;
   onStatus(listen: (status: BusStatus) => void): Subscription;
+  /** The broker has dropped a subscription without saying which, now or earlier. */
+  onImpaired(listen: (problem: Problem) => void): Subscription;
 }
 
 export type AppendOutcome =

@@ -16,14 +16,19 @@ function scaleOf(ledgerBytesMax = LEDGER_BYTES_DEFAULT): number {
 }
 
 /** Bytes of entries after which a snapshot is due. */
-export function snapshotIntervalBytes({ snapshotBytes }: Pick<Settings, 'snapshotBytes'>, ledgerBytesMax: number | undefined): number {
+export function snapshotIntervalBytes(
+  { snapshotBytes }: Pick<Settings, 'snapshotBytes'>,
+  ledgerBytesMax: number | undefined,
+): number {
   const scale = scaleOf(ledgerBytesMax);
   return scale === 1 ? snapshotBytes : Math.min(snapshotBytes, defaultSettings.snapshotBytes * scale);
 }
 
 /** Bytes after which the leader shortens a small ledger at once: a burst can fill it between two periodic checks. */
 export function burstBytes(ledgerBytesMax: number): number {
-  return scaleOf(ledgerBytesMax) === 1 ? Infinity : 2 * snapshotIntervalBytes(defaultSettings, ledgerBytesMax);
+  return scaleOf(ledgerBytesMax) === 1
+    ? Infinity
+    : 2 * snapshotIntervalBytes(defaultSettings, ledgerBytesMax);
 }
 
 /** Lowers `keptBytesMax` for a small ledger, so that three snapshots of the state always fit in the snapshot stream. */

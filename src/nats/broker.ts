@@ -1,7 +1,7 @@
 /** What is seen of the broker that holds the ledger: its version, and the stream's configuration as it says it is. */
-import type { ServerInfo } from 'nats';
 import type { ConclaveError } from '../domain/errors.ts';
 import type { Broker, Fsync } from '../domain/durability.ts';
+import type { ServerInfo } from './client.ts';
 import { isDurableVersion, isVersion } from './server-version.ts';
 import type { StreamConfig } from './stream-config.ts';
 

@@ -3,8 +3,8 @@
  * instead of buffering (DESIGN §3 rule 9), it bounds what it has written and the broker has not yet taken, and
  * no handler's exception reaches the library's reading loop.
  */
-import type { NatsConnection } from 'nats';
 import { assert } from '../domain/assert.ts';
+import type { Problem } from '../domain/errors.ts';
 import type {
   Bus,
   BusStatus,
@@ -16,7 +16,9 @@ import type {
   Subscription,
 } from '../ports.ts';
 import { lacksJetStream } from './broker.ts';
+import type { NatsConnection } from './client.ts';
 import { watchConnection, type RefusalHeard } from './connection.ts';
+import { subscriptionsExceeded } from './connection-limits.ts';
 import { reasonOf } from './errors.ts';
 import { fence, type NatsLog } from './log.ts';
 import { IncomingMessage } from './message.ts';
@@ -51,6 +53,9 @@ export class NatsBus implements Bus {
   readonly #isBrought: boolean;
   readonly #unwatch: () => void;
   #status: BusStatus = 'online';
+  #impairment: Problem | null = null;
+  readonly #impairmentListeners = new Set<(problem: Problem) => void>();
+  /** As last seen: a connection that is down has no `info`. */
   #payloadBytesMax: number;
 
   constructor(nc: NatsConnection, options: NatsBusOptions) {
@@ -67,7 +72,13 @@ export class NatsBus implements Bus {
       this.#presence.forbid();
       return 'handled';
     };
-    this.#unwatch = watchConnection(nc, options.log, (status) => this.#changed(status), refused);
+    this.#unwatch = watchConnection(
+      nc,
+      options.log,
+      (status) => this.#changed(status),
+      refused,
+      () => this.#impair(subscriptionsExceeded()),
+    );
   }
 
   get isOnline(): boolean {
@@ -83,7 +94,13 @@ export class NatsBus implements Bus {
     return lacksJetStream(this.#nc.info);
   }
 
+  /** Why some subscription receives nothing, or null. */
+  get impairment(): Problem | null {
+    return this.#impairment;
+  }
+
   get payloadBytesMax(): number {
+    this.#payloadBytesMax = this.#nc.info?.max_payload ?? this.#payloadBytesMax;
     return this.#payloadBytesMax;
   }
 
@@ -155,6 +172,13 @@ export class NatsBus implements Bus {
     return { close: () => this.#listeners.delete(own) };
   }
 
+  onImpaired(listen: (problem: Problem) => void): Subscription {
+    this.#impairmentListeners.add(listen);
+    const earlier = this.#impairment;
+    if (earlier !== null) queueMicrotask(() => this.#impair(earlier));
+    return { close: () => this.#impairmentListeners.delete(listen) };
+  }
+
   /**
    * Sends what was published in this turn, then closes; of a connection that was brought, all that was opened on it.
    * Requests that still wait end with `timeout`.
@@ -187,7 +211,6 @@ export class NatsBus implements Bus {
   #changed(status: BusStatus): void {
     if (this.#status === status || this.#status === 'closed') return;
     this.#status = status;
-    if (status === 'online') this.#payloadBytesMax = this.#nc.info?.max_payload ?? this.#payloadBytesMax;
     if (status === 'closed') this.#mux.endAll({ kind: 'timeout' });
     for (const listen of [...this.#listeners]) {
       fence(this.#log, 'bus status', () => {
@@ -196,8 +219,15 @@ export class NatsBus implements Bus {
     }
   }
 
+  #impair(problem: Problem): void {
+    if (this.#impairment === null) this.#log.error({ code: problem.code }, problem.message);
+    this.#impairment = problem;
+    for (const listen of [...this.#impairmentListeners])
+      fence(this.#log, 'bus impaired', () => listen(problem));
+  }
+
   #notSent(message: Outgoing, error: unknown): void {
-    const fields = { subject: message.subject, bytes: message.data.length, bytesMax: this.#payloadBytesMax };
+    const fields = { subject: message.subject, bytes: message.data.length, bytesMax: this.payloadBytesMax };
     this.#log.error({ ...fields, reason: reasonOf(error) }, 'a message was not sent');
   }
 

@@ -3,18 +3,21 @@
  * name that every connection of ours has. The bus's connection reconnects for ever; the ledger's never does
  * (DESIGN §3 rule 8).
  */
-import { ErrorCode, Events, type ConnectionOptions, type NatsConnection, type Status } from 'nats';
+import { ErrorCode, type ConnectionOptions } from 'nats';
 import { given } from '../domain/fields.ts';
 import type { BusStatus } from '../ports.ts';
+import type { NatsConnection } from './client.ts';
+import { complaintOf, type Complaint, type PermissionViolation } from './complaints.ts';
+import { subscriptionsExceeded } from './connection-limits.ts';
 import { libraryAuth, type LibraryAuth, type NatsAuth } from './credentials.ts';
-import { codeOf, connectError, farewellOf, isRefusal } from './errors.ts';
+import { codeOf, connectError } from './errors.ts';
 import { fence, type NatsLog } from './log.ts';
 import { delayBefore, type Redial } from './redial.ts';
-import { serverUrls } from './server-urls.ts';
+import { refuseWebSocket, serverUrls } from './server-urls.ts';
 import { tooOld } from './server-version.ts';
-import { connectPromptly, latestComplaint } from './transport.ts';
+import { connectPromptly } from './transport.ts';
 
-/** Connections of the `nats` package that the caller brings, or opens as it likes. */
+/** Connections that the caller brings or opens, with `nats` 2, `@nats-io/transport-node` 3 or `@nats-io/nats-core` 3. */
 export interface BroughtConnections {
   /**
    * Open already, and used for everything but the ledger. It stays the caller's: never closed here. It should reconnect
@@ -61,9 +64,10 @@ export interface ReadyAddress extends LibraryAuth, Omit<NatsAddress, keyof NatsA
   readonly servers: readonly string[];
 }
 
-/** Throws INVALID for a login that cannot be used. */
+/** Throws INVALID for an address or a login that cannot be used. */
 export function readyAddress(address: NatsAddress): ReadyAddress {
   const { servers, login, isTls } = serverUrls(address.servers);
+  if (address.connect === undefined) refuseWebSocket(servers);
   const { fleet, role, id, inboxPrefix, jetstreamDomain, connection, connect, servers: _, ...ways } = address;
   const auth = libraryAuth(hasLogin(ways) ? ways : { ...ways, ...login });
   return {
@@ -139,17 +143,12 @@ export async function broughtConnection(nc: NatsConnection): Promise<NatsConnect
   return nc;
 }
 
-/** What the broker's permissions forbid. */
-export interface PermissionViolation {
-  readonly operation: 'publish' | 'subscription';
-  readonly subject: string;
-}
-
 export type RefusalHeard = (refusal: PermissionViolation) => 'handled' | 'open';
 
 /**
  * Hears every change of the connection, the last of which is `closed`. What the broker refuses is told to `refused`,
- * and logged unless that says that it has been dealt with. The function that it returns ends it: of a connection that
+ * and logged unless that says that it has been dealt with; a subscription over the limit goes to `overSubscribed`.
+ * The function that it returns ends it: of a connection that
  * stays open.
  */
 export function watchConnection(
@@ -157,36 +156,38 @@ export function watchConnection(
   log: NatsLog,
   heard: (status: BusStatus) => void,
   refused: RefusalHeard = () => 'open',
+  overSubscribed?: () => void,
 ): () => void {
   let isWatching = true;
   const tell = (status: BusStatus): void => {
     if (isWatching) fence(log, 'connection status', () => heard(status));
   };
   let complainedAt = -Infinity;
-  // A publish that the broker refused is known only from its complaint, which names the subject.
-  const complaint = (status: Status): void => {
-    const { permissionContext } = status;
-    if (permissionContext !== undefined) {
-      const { operation, subject } = permissionContext;
-      const kind = operation === 'publish' ? 'publish' : 'subscription';
-      if (refused({ operation: kind, subject }) === 'handled') return;
+  const handle = (complaint: Complaint | null): void => {
+    // The last two end the connection, and whoever loses it reports why.
+    if (complaint === null || complaint.kind === 'login' || complaint.kind === 'farewell') return;
+    if (complaint.kind === 'subscriptionLimit' && overSubscribed !== undefined) {
+      overSubscribed();
+      return;
     }
-    // It ends the connection, and whoever lost that is told why.
-    const latest = latestComplaint(nc);
-    if (isRefusal(status) || (permissionContext === undefined && farewellOf(latest) !== null)) return;
+    // A publish that the broker refused is known only from its complaint, which names the subject.
+    if (complaint.kind === 'permission' && refused(complaint.violation) === 'handled') return;
     const now = performance.now();
     if (now - complainedAt < complaintEveryMs) return;
     complainedAt = now;
-    const reason = permissionContext === undefined && latest !== undefined ? latest.message : status.data;
-    log.error({ reason, ...permissionContext }, 'the broker refused something');
+    const fields =
+      complaint.kind === 'permission'
+        ? { reason: 'PERMISSIONS_VIOLATION', ...complaint.violation }
+        : { reason: complaint.kind === 'other' ? complaint.reason : subscriptionsExceeded().message };
+    log.error(fields, 'the broker refused something');
   };
   const watch = async (): Promise<void> => {
     for await (const status of nc.status()) {
       if (!isWatching) return;
-      if (status.type === Events.Disconnect) tell('offline');
-      else if (status.type === Events.Reconnect) tell('online');
-      else if (status.type === Events.LDM) tell('lameDuck');
-      else if (status.type === Events.Error) complaint(status);
+      if (status.type === 'disconnect') tell('offline');
+      else if (status.type === 'reconnect') tell('online');
+      else if (status.type === 'ldm') tell('lameDuck');
+      else handle(complaintOf(nc, status));
     }
   };
   watch().catch((error: unknown) => log.error({ err: error }, 'the connection cannot be watched'));

@@ -2,8 +2,9 @@
  * What NATS's errors mean to Conclave: the client library's codes, and the numbers of JetStream's API errors
  * (nats-server, server/errors.json). By code, wherever there is one. No other file looks at either.
  */
-import { ErrorCode, NatsError, type Status } from 'nats';
+import { ErrorCode, NatsError } from 'nats';
 import { ConclaveError, invalidField } from '../domain/errors.ts';
+import { CONNECTIONS_REMEDY } from './connection-limits.ts';
 
 /** What a JetStream API error says, as far as it makes a difference to us. */
 export type JetStreamFault =
@@ -96,9 +97,9 @@ const refusals: ReadonlySet<string> = new Set([
   ErrorCode.PermissionsViolation,
 ]);
 
-/** Whether a server refuses whoever logs in, and not a single subject. */
-export function isRefusal({ data, permissionContext }: Status): boolean {
-  return permissionContext === undefined && typeof data === 'string' && refusals.has(data);
+/** Whether a server refuses these credentials. */
+export function isRefusalCode(code: string): boolean {
+  return refusals.has(code);
 }
 
 /** What the library calls every complaint that it does not know. */
@@ -106,14 +107,12 @@ const unnumbered: ReadonlySet<string> = new Set([ErrorCode.ProtocolError]);
 
 /** What a server said last before it ended a connection, or refused to keep one: "maximum connections exceeded", say. */
 export function farewellOf(error: unknown): string | null {
-  if (!unnumbered.has(codeOf(error))) return null;
+  if (!(error instanceof Error) || !unnumbered.has(codeOf(error))) return null;
   // The protocol has no numbers for them, and puts quotes around the words.
-  const words = reasonOf(error)
-    .replace(/^.*?: /, '')
-    .replaceAll("'", '')
-    .toLowerCase();
+  const words = error.message.replaceAll("'", '').toLowerCase();
   // After a complaint about one of these it goes on.
-  return /subject|subscription/.test(words) ? null : words;
+  if (/subject|subscription/.test(words)) return null;
+  return /^maximum .*connections/.test(words) ? `${words}; ${CONNECTIONS_REMEDY}` : words;
 }
 
 /** Somebody answers there, and closed the connection while it was being opened. */
@@ -156,7 +155,7 @@ export function connectError(cause: unknown, servers: readonly string[]): Concla
   if (farewell !== null)
     return new ConclaveError('NO_NATS', `${where} ended the connection: ${farewell}`, { cause });
   if (cutOffs.has(code)) {
-    const help = 'whether it has room for more (max_connections), and whether it is a NATS server';
+    const help = `that it is a NATS server; if it is, ${CONNECTIONS_REMEDY}`;
     return new ConclaveError('NO_NATS', `${where} ended the connection at once (${code}); check ${help}`, {
       cause,
     });
@@ -187,9 +186,23 @@ function tlsHelp(code: string): string {
   return 'check the certificates, that of the authority too, and whether the server speaks TLS first';
 }
 
-/** Node's own errors carry a code too, which their type does not say; none: empty. */
+/** Version 3 of the library has an error class where version 2 has a code. */
+const codesByClass: ReadonlyMap<string, string> = new Map([
+  ['AuthorizationError', ErrorCode.AuthorizationViolation],
+  ['UserAuthenticationExpiredError', ErrorCode.AuthenticationExpired],
+  ['PermissionViolationError', ErrorCode.PermissionsViolation],
+  ['ProtocolError', ErrorCode.ProtocolError],
+  ['TimeoutError', ErrorCode.Timeout],
+  ['ClosedConnectionError', ErrorCode.ConnectionClosed],
+]);
+
+/** The code of an error of Node or of either version of the library, in the terms of version 2; none: empty. */
 export function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';
+  if (!(error instanceof Error)) return '';
+  if ('code' in error && typeof error.code === 'string') return error.code;
+  const isUnspecific = error.name === 'ConnectionError' || error.name === 'InvalidArgumentError';
+  if (isUnspecific) return error.message.includes("'tls'") ? ErrorCode.Tls : codeOf(error.cause);
+  return codesByClass.get(error.name) ?? '';
 }
 
 export const jetStreamMissing = (): ConclaveError =>

@@ -27,8 +27,9 @@ export interface FoundFleets {
 }
 
 /** Throws as connecting does. */
-export async function findFleets(address: NatsAddress): Promise<FoundFleets> {
-  const nc = await connectNats(readyAddress(address), null);
+export async function findFleets(address: Omit<NatsAddress, 'connect'>): Promise<FoundFleets> {
+  // Without `connect` in the address, the connection is one of our own library, with its whole interface.
+  const nc = (await connectNats(readyAddress(address), null)) as NatsConnection;
   try {
     const [services, streams] = await Promise.all([servicesOf(nc), streamsOf(nc, address.jetstreamDomain)]);
     const names = new Set([

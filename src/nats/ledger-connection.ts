@@ -7,7 +7,6 @@
  * - `stored` and `refused` are said only on the broker's word (`stored` on that of the stream's own domain), `notStored` only on its 503; all else is `unknown`.
  * - When the connection closes, every append that waits ends as `unknown` in that turn.
  */
-import type { NatsConnection } from 'nats';
 import { LEDGER_BYTES_DEFAULT } from '../domain/ledger-size.ts';
 import type {
   AppendOutcome,
@@ -21,6 +20,7 @@ import type {
   Snapshots,
 } from '../ports.ts';
 import { fullnessOf } from './account.ts';
+import type { NatsConnection } from './client.ts';
 import { watchConnection, type RefusalHeard } from './connection.ts';
 import type { DuplicateWatch } from './duplicate-watch.ts';
 import { reasonOf } from './errors.ts';

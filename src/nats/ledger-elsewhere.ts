@@ -1,10 +1,10 @@
 /** Asks whether a fleet already has a ledger in another JetStream domain, before an agent creates a second one. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ServerInfo } from 'nats';
 import { ConclaveError } from '../domain/errors.ts';
 import { domainRemedy, LEDGER_HEADER, parseLedgerId } from '../wire/ledger-id.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import type { NatsBus } from './bus.ts';
+import type { ServerInfo } from './client.ts';
 import { callApi, isFault, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
 
 /** Applies only while something subscribes to the ledger's subject without answering, such as `nats sub '>'`. */
@@ -27,7 +27,7 @@ export interface LedgerSearch {
 
 /** The domain that this process is configured to use; empty if there is none. */
 function configuredDomain({ server, jetstreamDomain }: LedgerSearch): string {
-  return jetstreamDomain ?? (server as { readonly domain?: string } | undefined)?.domain ?? '';
+  return jetstreamDomain ?? server?.domain ?? '';
 }
 
 /** Whether other JetStream domains are likely. A leaf node outside a cluster uses its own name as its cluster's. */

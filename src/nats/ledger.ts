@@ -2,7 +2,6 @@
  * The Ledger on JetStream: opens connections that do not reconnect, each after the stream has been verified,
  * and followers on the bus.
  */
-import type { ServerInfo } from 'nats';
 import type {
   Clock,
   Ledger,
@@ -19,7 +18,9 @@ import { given } from '../domain/fields.ts';
 import { found, type Streak } from '../domain/streak.ts';
 import { brokerOf, lacksJetStream } from './broker.ts';
 import type { NatsBus } from './bus.ts';
+import type { ServerInfo } from './client.ts';
 import { connectNats, type ReadyAddress, type RefusalHeard } from './connection.ts';
+import { isConnectionLimit } from './connection-limits.ts';
 import { DuplicateWatch } from './duplicate-watch.ts';
 import { jetStreamMissing, reasonOf } from './errors.ts';
 import { Follower } from './follower.ts';
@@ -45,6 +46,8 @@ const searchTimeoutMs = 5_000;
 const turnPatienceMs = 5_000;
 /** A ledger that cannot be reached for so long is told of. */
 const toldAfterMs = 3_000;
+/** Within this time, a limit on connections ends the process instead of leaving it waiting. */
+const startingMs = 30_000;
 
 export interface NatsLedgerOptions {
   readonly address: ReadyAddress;
@@ -72,7 +75,10 @@ export class NatsLedger implements Ledger, LedgerTopology {
   #hasOpened = false;
   /** The broker says that the stream, which was there, is not; monotonic. */
   #gone: Streak | null = null;
+  /** Dials are refused for a limit on connections; monotonic. */
+  #overLimit: Streak | null = null;
   #broker: Broker | null = null;
+  readonly #createdAt: number;
   readonly #redial: Redial;
   readonly #outage: Outage;
   readonly #followOutage: Outage;
@@ -83,6 +89,7 @@ export class NatsLedger implements Ledger, LedgerTopology {
   constructor(options: NatsLedgerOptions) {
     this.#options = options;
     this.#duplicates = new DuplicateWatch(options, options.wish.stream);
+    this.#createdAt = options.clock.now();
     this.#redial = new Redial(options);
     this.#outage = new Outage({
       ...options,
@@ -165,9 +172,20 @@ export class NatsLedger implements Ledger, LedgerTopology {
       },
       (error: unknown) => {
         const isRefused = error instanceof ConclaveError && error.code === 'FORBIDDEN';
-        fail(isRefused ? 'refused' : 'away', reasonOf(error));
+        if (this.#isLockedOut(error)) end({ kind: 'broken', error });
+        else fail(isRefused ? 'refused' : 'away', reasonOf(error));
       },
     );
+  }
+
+  /** Whether a limit on connections has kept a starting process out for a while. One that has been at work keeps trying. */
+  #isLockedOut(error: unknown): error is ConclaveError {
+    const now = this.#options.clock.now();
+    this.#overLimit = isConnectionLimit(error)
+      ? found(this.#overLimit, { now, gapMsMax: toldAfterMs })
+      : null;
+    const isStarting = !this.#hasOpened && now - this.#createdAt < startingMs;
+    return isStarting && this.#overLimit !== null && now - this.#overLimit.since >= toldAfterMs;
   }
 
   /** The loss of the bus is told by the bus, and a broker that fails over is given a while. */

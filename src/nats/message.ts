@@ -1,14 +1,14 @@
 /** A received message as the Bus port shows it. Subject and headers are decoded when first looked at. */
-import type { Msg, ServiceMsg } from 'nats';
 import type { Headers, Incoming, Outgoing } from '../ports.ts';
+import type { NatsMessage } from './client.ts';
 import { toRecord } from './headers.ts';
 
 export class IncomingMessage implements Incoming {
-  readonly #message: Msg | ServiceMsg;
+  readonly #message: NatsMessage;
   readonly #publish: (message: Outgoing) => boolean;
   #headers: Headers | undefined;
 
-  constructor(message: Msg | ServiceMsg, publish: (message: Outgoing) => boolean) {
+  constructor(message: NatsMessage, publish: (message: Outgoing) => boolean) {
     this.#message = message;
     this.#publish = publish;
   }

@@ -2,13 +2,11 @@
  * Something that a process depends on is away: said once with the reason, and once that it is back, however often it was
  * tried between.
  */
-import type { NatsConnection } from 'nats';
-import { DebugEvents, Events } from 'nats';
 import type { Clock } from '../ports.ts';
-import { farewellOf, isRefusal } from './errors.ts';
+import type { NatsConnection } from './client.ts';
+import { complaintOf } from './complaints.ts';
 import type { NatsLog } from './log.ts';
 import type { DialFailure, Redial } from './redial.ts';
-import { latestComplaint } from './transport.ts';
 
 export interface OutageOptions {
   readonly clock: Pick<Clock, 'now'>;
@@ -71,24 +69,23 @@ export function watchOutages(
   const watch = async (): Promise<void> => {
     for await (const status of nc.status()) {
       const { type } = status;
-      if (type === Events.Disconnect) {
+      const complaint = complaintOf(nc, status);
+      if (type === 'disconnect') {
         outage.begin();
         latest = null;
-      } else if (type === DebugEvents.Reconnecting) {
+      } else if (type === 'reconnecting') {
         if (latest === 'silence') outage.explain('away', `no server answers at ${nc.getServer()}`);
         latest = 'silence';
-      } else if (type === Events.Error && isRefusal(status)) {
+      } else if (complaint?.kind === 'login') {
         outage.explain('refused', `${nc.getServer()} refused the credentials; check them`);
         redial?.wasRefused();
         latest = 'refusal';
-      } else if (type === Events.Error) {
-        const farewell = farewellOf(latestComplaint(nc));
-        if (farewell === null) continue;
+      } else if (complaint?.kind === 'farewell') {
         // It may come before the connection breaks.
         outage.begin();
-        outage.explain('unready', `${nc.getServer()} ended it: ${farewell}`);
+        outage.explain('unready', `${nc.getServer()} ended it: ${complaint.reason}`);
         latest = 'refusal';
-      } else if (type === Events.Reconnect) {
+      } else if (type === 'reconnect') {
         redial?.opened();
         outage.end({ isTold: true });
       }

@@ -1,11 +1,11 @@
 /** All four ports on one NATS server or cluster: the only place of this folder that puts the parts together. */
-import type { ServerInfo } from 'nats';
 import type { Fsync } from '../domain/durability.ts';
 import type { ConclaveError } from '../domain/errors.ts';
 import { given } from '../domain/fields.ts';
 import type { Ports } from '../ports.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { NatsBus } from './bus.ts';
+import type { ServerInfo } from './client.ts';
 import { realClock } from './clock.ts';
 import {
   broughtConnection,
@@ -90,6 +90,8 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
     isBrought: connection !== undefined,
     ...given({ inboxPrefix, refused }),
   });
+  // The limits of the account come in a second INFO, which may follow the end of the handshake. A lost link is retried.
+  if (connection === undefined) await nc.flush().catch(() => undefined);
   const wish = {
     stream,
     subject,

@@ -3,8 +3,9 @@
  * who waits. Cheaper than the library's (no promise, no error object, no stack for each), and its end is ours:
  * exactly one outcome per request, never before `request` has returned, none after it was cancelled.
  */
-import { createInbox, type Msg, type NatsConnection } from 'nats';
+import { createInbox } from 'nats';
 import type { Headers, Outgoing, RequestOutcome, Subscription } from '../ports.ts';
+import type { NatsConnection, NatsMessage } from './client.ts';
 import { toMsgHdrs, toRecord } from './headers.ts';
 import { fence, type NatsLog } from './log.ts';
 import { keepSubscribed } from './subscription.ts';
@@ -82,7 +83,7 @@ export class RequestMux {
     this.#subscription.close();
   }
 
-  #answered(message: Msg): void {
+  #answered(message: NatsMessage): void {
     const token = message.subject.slice(this.#inbox.length);
     const waiting = this.#waiting.get(token);
     if (waiting === undefined) {

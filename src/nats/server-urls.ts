@@ -2,6 +2,7 @@
  * Addresses of NATS servers, as people write them: `nats://host:4222`, `tls://host`, `host`, and with a login in front
  * of the host. The library takes digits of a password for the port, so the login is taken out here.
  */
+import { invalidField } from '../domain/errors.ts';
 
 export interface ServerUrls {
   /** Without a login. */
@@ -18,8 +19,19 @@ export function serverUrls(given: string | readonly string[]): ServerUrls {
   return {
     servers: urls.map(withoutLogin),
     login: logins[0] === undefined ? {} : loginOf(logins[0]),
-    isTls: urls.some((url) => /^(tls|wss):/.test(url)),
+    isTls: urls.some((url) => url.startsWith('tls:')),
   };
+}
+
+/** Throws `INVALID`: our own connections are TCP, which a WebSocket listener never answers. */
+export function refuseWebSocket(servers: readonly string[]): void {
+  const address = servers.find((url) => /^wss?:/i.test(url));
+  if (address === undefined) return;
+  throw invalidField(
+    'servers',
+    `has the WebSocket address ${address}, which Conclave does not dial itself; use the server's client port ` +
+      '(nats:// or tls://) or a local leaf node, or in a program pass `connect: wsconnect` of @nats-io/nats-core',
+  );
 }
 
 /** `nats://ada:secret@host` → `nats://host`. */

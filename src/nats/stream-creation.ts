@@ -6,6 +6,7 @@
  */
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../domain/ledger-size.ts';
 import { answerTo, type Steps } from '../steps.ts';
+import { realClock } from './clock.ts';
 import {
   callApi,
   isFault,
@@ -22,6 +23,8 @@ import { planStreams } from './stream-plan.ts';
 
 /** Credentials that may not ask about the account get no answer. The limits are then found by trial. */
 const accountTimeoutMs = 1_000;
+/** Servers report their reservations at most once a second, so a cluster may refuse room that a resize has just freed. */
+const reservationLagMs = 1_500;
 
 export interface LedgerCreation {
   readonly request: SendRequest;
@@ -63,7 +66,12 @@ export function* createLedgerStreams({ request, wish, snapshots, log }: LedgerCr
       );
       if (store.kind !== 'answer') return yield* existingOr(request, wish.stream, store);
     }
-    const ledger = yield* createStream(request, { ...wish, replicas, bytesMax }, { mayShrink: false });
+    const create = createStream.bind(null, request, { ...wish, replicas, bytesMax }, { mayShrink: false });
+    let ledger = yield* create();
+    if (isTooLarge(ledger) && objectAt(store.body, 'cluster')['name'] !== undefined) {
+      yield (done) => realClock.setTimeout(() => done(null), reservationLagMs);
+      ledger = yield* create();
+    }
     if (ledger.kind === 'answer' && mayShrink) warnIfSmall(log, wish.stream, bytesMaxOf(ledger.body));
     if (!mayShrink || !isTooLarge(ledger) || bytesMax <= LEDGER_BYTES_MIN) return ledger;
     bytesMax = halved(bytesMax);

@@ -63,7 +63,7 @@ function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
     return { kind: 'broken', error };
   }
   if (outcome.kind === 'fault') {
-    const error = creationError(outcome, setup.wish);
+    const error = lasting(outcome, setup.wish);
     if (error !== null) return { kind: 'broken', error };
   }
   const reason = whyNot(outcome);
@@ -81,49 +81,53 @@ export function streamGone(stream: string): ConclaveError {
 }
 
 /** The faults that stay until somebody changes something. */
-export function creationError(outcome: ApiFault, wish: StreamWish): ConclaveError | null {
-  const { stream } = wish;
-  const misconfigured = (field: string, advice: string): ConclaveError =>
-    new ConclaveError(
-      'LEDGER_MISCONFIGURED',
-      `stream ${stream} cannot be created: ${outcome.reason}; ${advice}`,
-      {
-        fields: [{ field, message: outcome.reason }],
-      },
-    );
+function lasting(outcome: ApiFault, wish: StreamWish): ConclaveError | null {
+  if (outcome.fault === 'noJetStream') return jetStreamMissing();
+  const remedy = creationRemedy(outcome, wish);
+  if (remedy === null) return null;
+  const message = `stream ${wish.stream} cannot be created: ${outcome.reason}; ${remedy.advice}`;
+  return new ConclaveError('LEDGER_MISCONFIGURED', message, {
+    fields: [{ field: remedy.field, message: outcome.reason }],
+  });
+}
+
+interface Remedy {
+  /** Of the stream's configuration. */
+  readonly field: string;
+  readonly advice: string;
+}
+
+/** What to change if a stream cannot be created; null: the fault may pass. */
+export function creationRemedy(outcome: ApiFault, wish: StreamWish): Remedy | null {
+  const remedy = (field: string, advice: string): Remedy => ({ field, advice });
   // Without an explicit size, the smallest has been tried.
   const smaller =
     (wish.bytesMax ?? 0) > LEDGER_BYTES_MIN
       ? `lower ledgerBytesMax (--ledger-bytes-max; at least ${mebibytes(LEDGER_BYTES_MIN)}), leave it out to get what fits, `
       : '';
   switch (outcome.fault) {
-    case 'noJetStream':
-      return jetStreamMissing();
     case 'subjectTaken':
-      return misconfigured('subjects', 'another stream captures its subject: narrow or remove that one');
+      return remedy('subjects', 'another stream captures its subject: narrow or remove that one');
     case 'noCluster':
-      return misconfigured(
-        'num_replicas',
-        'this server is not part of a cluster: set replicas (--replicas) to 1',
-      );
+      return remedy('num_replicas', 'this server is not part of a cluster: set replicas (--replicas) to 1');
     case 'noResources':
     case 'noStorage':
-      return misconfigured(
+      return remedy(
         'max_bytes',
         `${smaller}raise JetStream's storage limit (max_file_store of the server, max_file of the account), or delete unused streams`,
       );
     case 'streamTooLarge':
-      return misconfigured(
+      return remedy(
         'max_bytes',
         `${smaller}${smaller === '' ? '' : 'or '}raise the account's disk_max_stream_bytes`,
       );
     case 'tooManyStreams':
-      return misconfigured(
+      return remedy(
         'name',
         "raise the account's max_streams, or delete unused streams: a fleet has a ledger and a snapshot stream",
       );
     case 'noTier':
-      return misconfigured(
+      return remedy(
         'num_replicas',
         'set replicas (--replicas) to the 1 or 3 of a tier that `nats account info` lists, or add the tier to the account',
       );

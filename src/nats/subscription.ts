@@ -2,8 +2,8 @@
  * A core subscription that stays: the library brings it back after a reconnect, and this file after the broker
  * refused it (permissions change). A handler's exception is logged; see log.ts why it must not get further.
  */
-import type { Msg, NatsConnection, Subscription as NatsSubscription } from 'nats';
 import type { Subscription } from '../ports.ts';
+import type { NatsConnection, NatsMessage } from './client.ts';
 import { reasonOf } from './errors.ts';
 import { fence, type NatsLog } from './log.ts';
 
@@ -12,13 +12,13 @@ const retryWaitMsMax = 30_000;
 
 export function keepSubscribed(
   to: { readonly nc: NatsConnection; readonly subject: string; readonly log: NatsLog },
-  handle: (message: Msg) => void,
+  handle: (message: NatsMessage) => void,
 ): Subscription {
   const { nc, subject, log } = to;
   let isClosed = false;
   let waitMs = retryWaitMs;
   let timer: NodeJS.Timeout | undefined;
-  let current: NatsSubscription | undefined;
+  let current: ReturnType<NatsConnection['subscribe']> | undefined;
 
   const open = (): void => {
     if (isClosed || nc.isClosed()) return;

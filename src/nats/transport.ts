@@ -100,8 +100,3 @@ export async function connectPromptly(options: ConnectionOptions): Promise<NatsC
 function cutOff(cause: Error): Error {
   return Object.assign(new Error('the server ended it', { cause }), { code: tlsCutOff });
 }
-
-/** The latest that the server complained of; the connection's own events tell its code alone. */
-export function latestComplaint(nc: NatsConnection): Error | undefined {
-  return nc instanceof NatsConnectionImpl ? nc.protocol.lastError : undefined;
-}

@@ -81,6 +81,7 @@ export class FleetNode {
   readonly #orderWatch: OrderWatch;
   readonly #inspector: Inspector;
   readonly #bus: Subscription;
+  readonly #impairment: Subscription;
   readonly #ended = { completed: 0, failed: 0 };
   /** From when it was let in. */
   #discovery: Subscription | null = null;
@@ -131,6 +132,9 @@ export class FleetNode {
       if (status === 'lameDuck') this.elector?.lameDuck();
       // Not by us, who close it last of all.
       if (status === 'closed') this.#lose();
+    });
+    this.#impairment = ports.bus.onImpaired((problem) => {
+      this.#giveUp(problem);
     });
   }
 
@@ -198,6 +202,7 @@ export class FleetNode {
     this.#inspector.close();
     this.#discovery?.close();
     this.#bus.close();
+    this.#impairment.close();
   }
 
   #guarded(options: NodeOptions): Ports {
@@ -286,6 +291,7 @@ export class FleetNode {
         this.elector?.nobodyLeads();
       },
       onJoined: () => {
+        if (this.#brokenBy !== null) return;
         this.#hasJoined = true;
         this.#discovery ??= openDiscovery({
           ...shared,
@@ -329,6 +335,15 @@ export class FleetNode {
       this.#end(problem);
     };
     this.#deadlines.push(this.#options.ports.clock.setTimeout(end, ms));
+  }
+
+  /** This process misses messages, and cannot tell which. It must neither lead nor hold tasks. */
+  #giveUp(problem: Problem): void {
+    if (this.#brokenBy !== null) return;
+    this.#brokenBy = problem.message;
+    this.worker.heartbeatTimer.now();
+    this.worker.attempts.abortAll(problem.message);
+    this.#resignAndEnd(problem);
   }
 
   /** The bus is gone for good. */

@@ -26,7 +26,7 @@ export async function connectFleet(options: ConnectOptions = {}): Promise<Fleet>
     trouble: () =>
       bus.lacksJetStream && options.jetstreamDomain === undefined
         ? 'the NATS server has JetStream off, and the ledger is a JetStream stream'
-        : null,
+        : (bus.impairment?.message ?? null),
     onClose: () => ports.close(),
   });
 }

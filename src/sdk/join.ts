@@ -79,7 +79,11 @@ async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
 }
 
 /** Throws `INVALID`. Half of what the broker takes: a message may come on top of an entry that is nearly full. */
-function checkBroker({ bus, serverInfo }: NatsPorts, { entryBytesMax }: Settings, log: Log): void {
+function checkBroker(
+  { bus, serverInfo }: NatsPorts,
+  { entryBytesMax, payloadBytesMax }: Settings,
+  log: Log,
+): void {
   const version = serverInfo?.version;
   if (isSound(version) === false)
     log.warn({ version }, `this NATS server may lose acknowledged entries: use ${durableVersions}`);
@@ -87,6 +91,6 @@ function checkBroker({ bus, serverInfo }: NatsPorts, { entryBytesMax }: Settings
   if (entryBytesMax <= bytesMax) return;
   const message =
     `must be at most ${bytesMax}, since this broker takes messages of ${bus.payloadBytesMax} bytes; ` +
-    `lower it, or raise max_payload of the NATS server to ${2 * entryBytesMax} or more`;
+    `lower it${payloadBytesMax > bytesMax ? ' and settings.payloadBytesMax' : ''}, or raise max_payload of the NATS server to ${2 * entryBytesMax} or more`;
   throw invalidField('settings.entryBytesMax', message);
 }

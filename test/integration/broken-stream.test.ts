@@ -56,7 +56,9 @@ describe('the stream', () => {
     const changed = JSON.parse(JSON.stringify(change).replace('%', fleet)) as Partial<StreamConfig>;
     await jsm.streams.add({ ...(await configFor(fleet)), ...changed });
     const at = ['--servers', server().url, '--fleet', fleet];
-    const says = [`stream CONCLAVE_${fleet}`, wrong, `nats stream edit CONCLAVE_${fleet}`];
+    const isPermanent = 'storage' in change || 'retention' in change;
+    const remedy = isPermanent ? 'NATS cannot change' : `nats stream edit CONCLAVE_${fleet}`;
+    const says = [`stream CONCLAVE_${fleet}`, wrong, remedy];
     await expectAnswer({ words: [...agentWords, ...at], says, exitCode: 1 });
     await expectAnswer({ words: ['verify', ...at], says, exitCode: 1 });
   });
@@ -109,7 +111,7 @@ describe('the stream', () => {
       handleSignals: false,
     });
     await expect(failure).rejects.toMatchObject({ code: 'LEDGER_MISCONFIGURED' });
-    await expect(failure).rejects.toThrow('ask for 1 replica');
+    await expect(failure).rejects.toThrow('set replicas (--replicas) to 1');
   });
 });
 

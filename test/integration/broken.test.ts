@@ -115,7 +115,11 @@ authorization { users: [{ user: few, password: few, permissions: {
     );
     await expectAnswer({
       words: [...agentWords, '--servers', url, '--user', 'few', '--password', 'few'],
-      says: ['CONCLAVE_default', 'may not publish to $JS.API.STREAM.CREATE.CONCLAVE_default', 'allow it'],
+      says: [
+        'CONCLAVE_default',
+        'may not publish to $JS.API.STREAM.CREATE.CONCLAVE-SNAPSHOTS_default',
+        'allow it',
+      ],
       exitCode: 1,
     });
   });

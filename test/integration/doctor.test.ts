@@ -177,7 +177,7 @@ accounts { A { jetstream { max_streams: 1, max_store: 2000000 }, users: [{ user:
     const findings = await examine({ servers: url, user: 'a', pass: 'a', listenMs });
     expect(one(findings, 'account limits')).toMatchObject({
       verdict: 'error',
-      advice: expect.stringContaining('limit of streams'),
+      advice: expect.stringContaining('max_streams'),
     });
   });
 

@@ -75,7 +75,9 @@ test('an agent whose server is full says once that it is, and once that it is ba
   await server.reload(config('max_connections: -1'));
   await until(() => said.length > 0);
   await new Promise((resolve) => setTimeout(resolve, 3_000));
-  expect(said).toEqual([expect.stringMatching(/lost: .* ended it: maximum connections exceeded; trying/)]);
+  expect(said).toEqual([
+    expect.stringMatching(/lost: .* ended it: maximum connections exceeded; raise max_connections.*; trying/),
+  ]);
 
   await server.reload(config(''));
   await until(() => agent.state.startsWith('online.active'));

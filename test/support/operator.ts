@@ -6,7 +6,11 @@ export interface Operator {
   /** Lines for a server's configuration. */
   readonly config: string;
   /** With a role of those that the operator was made with: what that role may. Without: everything. */
-  user(name: string, role?: string): { readonly creds: string; readonly jwt: string; readonly seed: string };
+  user(
+    name: string,
+    role?: string,
+    limits?: object,
+  ): { readonly creds: string; readonly jwt: string; readonly seed: string };
 }
 
 /** What whoever a scoped signing key signs may do; `{{name()}}` is its name. */
@@ -55,9 +59,9 @@ export function makeOperator(
       `  ${system.getPublicKey()}: ${accountJwt(system, 'SYS', { conn: -1, subs: -1, payload: -1, data: -1 })}`,
       '}',
     ].join('\n'),
-    user: (name, role) => {
+    user: (name, role, userLimits = {}) => {
       const user = createUser();
-      const limits = { subs: -1, data: -1, payload: -1 };
+      const limits = { subs: -1, data: -1, payload: -1, ...userLimits };
       const signer = role === undefined ? undefined : signers.get(role);
       // Whom a scoped key signs has no limits of its own: they are all in the template.
       const jwt =

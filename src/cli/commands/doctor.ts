@@ -4,7 +4,7 @@ import type { Finding, Severity } from '../doctor/finding.ts';
 import { exitCodes, type ExitCode } from '../exit-codes.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { colors, printAnswer } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { configurationFor, sharedOptionsOf } from '../shared-options.ts';
 import { milliseconds } from '../values.ts';
 
 interface Options {
@@ -35,9 +35,15 @@ const exitCodeOf: Readonly<Record<Severity, ExitCode>> = {
 
 async function doctor({ listen }: Options, command: Command): Promise<void> {
   const shared = sharedOptionsOf(command);
+  const configuration = configurationFor(command);
   const { examine } = await import('../doctor/examine.ts');
   const { worstOf } = await import('../doctor/finding.ts');
-  const findings = await examine({ ...(await connectOptionsOf(shared, 'doctor')), listenMs: listen });
+  const findings = await examine({
+    ...(await connectOptionsOf(shared, 'doctor')),
+    replicas: configuration.value('agent.replicas'),
+    ledgerBytesMax: configuration.value('agent.ledgerBytesMax'),
+    listenMs: listen,
+  });
   const worst = worstOf(findings);
   process.exitCode = exitCodeOf[worst];
   const document = { fleet: shared.fleet, verdict: worst, findings };

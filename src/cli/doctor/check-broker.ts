@@ -81,11 +81,13 @@ function intruder(of: {
 export function checkPayload({ ports, settings }: Diagnostics): Finding {
   const { payloadBytesMax } = ports.bus;
   const { entryBytesMax } = settings;
+  const half = Math.floor(payloadBytesMax / 2);
+  const names = `settings.entryBytesMax${settings.payloadBytesMax > half ? ' and settings.payloadBytesMax' : ''}`;
   const found = `max_payload is ${payloadBytesMax} bytes; entries have up to ${entryBytesMax}`;
   if (payloadBytesMax >= 2 * entryBytesMax) return ok('message size', found);
   const advice =
     `raise max_payload of the NATS server to ${2 * entryBytesMax} or more, ` +
-    `or give every agent settings.entryBytesMax of at most ${Math.floor(payloadBytesMax / 2)}`;
+    `or give every agent ${names} of at most ${half}`;
   return error('message size', found, advice);
 }
 

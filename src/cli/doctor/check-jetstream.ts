@@ -1,20 +1,37 @@
-/** Checks of JetStream: whether it is there, what the account may use, and how the fleet's two streams are. */
+/** Checks of JetStream: whether it is there, and how the fleet's two streams are. */
 import { JETSTREAM_SILENT } from '../../domain/health.ts';
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/ledger-size.ts';
+import { limitsOf } from '../../nats/account.ts';
 import { numberAt, objectAt, whyNot, type ApiOutcome, type Json } from '../../nats/jetstream-api.ts';
 import { snapshotSubjectsOf } from '../../nats/snapshot-subjects.ts';
-import { streamMismatch } from '../../nats/stream-config.ts';
+import { mismatchRemedy, streamMismatch, type StreamWish } from '../../nats/stream-config.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 
-export function checkJetStream({ account, ports }: Diagnostics): Finding {
-  if (account.kind === 'answer') return ok('JetStream', 'is on');
-  if (isOff({ account, ports })) {
+export function checkJetStream({ account, ports, jetstreamDomain }: Diagnostics): Finding {
+  const check = 'JetStream';
+  if (account.kind === 'answer')
+    return ok(check, jetstreamDomain === undefined ? 'is on' : `is on in domain ${jetstreamDomain}`);
+  if (jetstreamDomain !== undefined && account.kind === 'noResponders') {
+    const advice = 'check the key nats.jetstreamDomain, and that the leaf node is connected to its hub';
+    return error(check, `does not answer in domain ${jetstreamDomain}`, advice);
+  }
+  if (jetstreamDomain === undefined && isOff({ account, ports })) {
     const where = ports.serverInfo?.jetstream === true ? 'for this account' : 'on this server';
     const advice =
-      'start the server with `nats-server -js`, or add `jetstream {}` to its configuration and `jetstream: enabled` to the account';
-    return error('JetStream', `is off ${where}`, advice);
+      "on a leaf node, set the key nats.jetstreamDomain to the hub's domain; on any other server, start it with " +
+      '`nats-server -js`, or add `jetstream {}` to its configuration and `jetstream: enabled` to the account';
+    return error(check, `is off ${where}`, advice);
   }
-  return unknown('JetStream', whyNot(account), 'let these credentials publish to `$JS.API.INFO`');
+  return unknown(
+    check,
+    whyNot(account),
+    `let these credentials publish to \`${apiOf(jetstreamDomain)}.INFO\``,
+  );
+}
+
+function apiOf(domain: string | undefined): string {
+  return domain === undefined ? '$JS.API' : `$JS.${domain}.API`;
 }
 
 /** A server that a reload has switched it off on is silent, but tells so to whoever connects. */
@@ -25,49 +42,56 @@ function isOff({ account, ports }: Pick<Diagnostics, 'account' | 'ports'>): bool
   return account.kind === 'noResponders';
 }
 
-const limits = [
-  ['storage', 'max_storage', 'bytes of storage'],
-  ['streams', 'max_streams', 'streams'],
-  ['consumers', 'max_consumers', 'consumers'],
-] as const;
-/** A limit with less than this share left is reported. */
-const SHARE_LEFT = 0.1;
-
-export function checkAccount({ account, ledgerStream }: Diagnostics): Finding {
-  const check = 'account limits';
-  if (account.kind !== 'answer')
-    return unknown(check, 'not told', 'see `JetStream`; `nats account info` shows them');
-  const { body } = account;
-  const of = objectAt(body, 'limits');
-  const left = limits.flatMap(([used, max, what]) => {
-    const limit = numberAt(of, max) ?? -1;
-    return limit < 0 ? [] : [{ what, limit, left: limit - (numberAt(body, used) ?? 0) }];
-  });
-  const found =
-    left.length === 0
-      ? 'none set'
-      : `left: ${left.map((each) => `${each.left} of ${each.limit} ${each.what}`).join(', ')}`;
-  const isThere = ledgerStream.kind === 'answer';
-  const out = left.find((each) => each.left <= 0 && !(each.what === 'streams' && isThere));
-  if (out !== undefined) return error(check, found, `raise the account's limit of ${out.what}`);
-  const low = left.find((each) => each.left < each.limit * SHARE_LEFT && each.what !== 'streams');
-  if (low !== undefined)
-    return warning(check, found, `raise the account's limit of ${low.what}, or remove some`);
-  return ok(check, found);
+/** Always one finding for the ledger and one for the snapshot stream. */
+export function checkStreams(diagnostics: Diagnostics): Finding[] {
+  const { ledgerStream, status, wish } = diagnostics;
+  const hasLed = 'value' in status && status.value.term > 0;
+  const ledger =
+    isMissing(ledgerStream) && hasLed
+      ? gone(wish.stream)
+      : checkStream('ledger stream', ledgerStream, wish, diagnostics);
+  return [ledger, checkSnapshotStream(diagnostics)];
 }
 
-export function checkStreams({ ledgerStream, snapshotStream, subjects, status }: Diagnostics): Finding[] {
-  const snapshots = snapshotSubjectsOf(subjects.fleet);
-  const hasLed = 'value' in status && status.value.term > 0;
-  if (isMissing(ledgerStream) && hasLed) return [gone(subjects.stream)];
-  const findings = [
-    checkStream('ledger stream', ledgerStream, { stream: subjects.stream, subject: subjects.ledger }),
-  ];
-  const { stream, all: subject } = snapshots;
-  // Created with the first snapshot: a ledger that is short has none.
-  if (ledgerStream.kind === 'answer' && !isMissing(snapshotStream))
-    findings.push(checkStream('snapshot stream', snapshotStream, { stream, subject }));
-  return findings;
+function checkSnapshotStream(diagnostics: Diagnostics): Finding {
+  const check = 'snapshot stream';
+  const { ledgerStream, snapshotStream, subjects } = diagnostics;
+  const { stream, all: subject } = snapshotSubjectsOf(subjects.fleet);
+  if (ledgerStream.kind !== 'answer')
+    return checkStream(check, snapshotStream, { stream, subject }, diagnostics);
+  const ledger = objectAt(ledgerStream.body, 'config');
+  const replicas = numberAt(ledger, 'num_replicas') ?? 1;
+  if (isMissing(snapshotStream)) return notCreatedYet(stream, replicas, diagnostics);
+  const finding = checkStream(check, snapshotStream, { stream, subject, replicas }, diagnostics);
+  if (finding.verdict !== 'ok' || snapshotStream.kind !== 'answer') return finding;
+  const bytesMax = numberAt(objectAt(snapshotStream.body, 'config'), 'max_bytes') ?? 0;
+  const needed = Math.min(numberAt(ledger, 'max_bytes') ?? 0, LEDGER_BYTES_DEFAULT);
+  if (bytesMax >= needed) return finding;
+  return warning(
+    check,
+    `${stream} holds ${mebibytes(bytesMax)}, less than the ledger: snapshots of a large backlog may not fit`,
+    `raise its max_bytes to ${needed} with \`nats stream edit ${stream}\`, after raising the account's storage limit if necessary`,
+  );
+}
+
+/** The ledger of an earlier release gets its snapshot stream with the first snapshot. */
+function notCreatedYet(stream: string, replicas: number, { account }: Diagnostics): Finding {
+  const check = 'snapshot stream';
+  const found = `${stream} is not there`;
+  if (account.kind !== 'answer')
+    return unknown(check, `${found} yet, and whether it would fit is not known`, 'see `JetStream`');
+  const limits = limitsOf(account.body, replicas);
+  const stuck = `${found} and cannot be created, so the ledger will fill up`;
+  if (limits === null) return error(check, stuck, 'see `account limits`');
+  if (limits.streamsFree < 1)
+    return error(check, stuck, "raise the account's max_streams, or delete an unused stream");
+  if (Math.min(limits.bytesFree, limits.streamBytesMax) < LEDGER_BYTES_MIN)
+    return error(
+      check,
+      stuck,
+      "raise the account's storage limit to twice the ledger's max_bytes, or delete unused streams",
+    );
+  return ok(check, `${found} yet; the first snapshot creates it`);
 }
 
 function gone(stream: string): Finding {
@@ -81,7 +105,8 @@ function gone(stream: string): Finding {
 function checkStream(
   check: string,
   outcome: ApiOutcome,
-  wish: { readonly stream: string; readonly subject: string },
+  wish: StreamWish,
+  { jetstreamDomain }: Diagnostics,
 ): Finding {
   if (isMissing(outcome))
     return unknown(
@@ -90,14 +115,13 @@ function checkStream(
       'start an electable agent',
     );
   if (outcome.kind !== 'answer') {
-    const advice = `see \`JetStream\`; these credentials need to publish to \`$JS.API.STREAM.INFO.${wish.stream}\``;
+    const advice = `see \`JetStream\`; these credentials need to publish to \`${apiOf(jetstreamDomain)}.STREAM.INFO.${wish.stream}\``;
     return unknown(check, whyNot(outcome), advice);
   }
   const mismatch = streamMismatch(objectAt(outcome.body, 'config'), wish);
   if (mismatch === null) return ok(check, `${wish.stream} is as it must be`);
   const found = mismatch.fields.map(({ field, message }) => `${field} ${message}`).join('; ');
-  const advice = `change it with \`nats stream edit ${wish.stream}\`, or move the stream away and let Conclave create its own`;
-  return error(check, found, advice);
+  return error(check, found, mismatchRemedy(wish.stream, mismatch.fields));
 }
 
 export function checkReplicas({ ledgerStream }: Diagnostics): Finding[] {
@@ -133,7 +157,7 @@ export function checkSpace({ ledgerStream, settings }: Diagnostics): Finding[] {
   const share = bytes / bytesMax;
   const found = `${Math.floor(share * 100)} % of ${bytesMax} bytes`;
   const advice =
-    'see that an electable agent runs and can save snapshots (they shorten the ledger), or raise max_bytes of the stream';
+    'see that an electable agent runs and can save snapshots (they shorten the ledger), or raise max_bytes of both streams with `nats stream edit`';
   if (share >= settings.ledgerFullShare)
     return [error('ledger space', `${found}: submits and proposals are refused`, advice)];
   return [share >= CROWDED_SHARE ? warning('ledger space', found, advice) : ok('ledger space', found)];

@@ -78,7 +78,7 @@ function uncovered(first: number): Finding {
   return error(
     'snapshots',
     `the ledger begins at entry ${first}, and no snapshot covers what is gone: agents that start now cannot join`,
-    'restore the ledger and its snapshots from a backup, or stop all agents and move both streams away',
+    "restore the ledger and its snapshots from a backup, or stop all agents and delete both streams with `nats stream rm`, which loses the fleet's tasks",
   );
 }
 

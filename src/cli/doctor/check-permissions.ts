@@ -1,5 +1,5 @@
 /** Whether the broker lets us do what a client does. It says what it forbids, so everything was tried before. */
-import type { PermissionViolation } from '../../nats/connection.ts';
+import type { PermissionViolation } from '../../nats/complaints.ts';
 import { ok, error, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 
@@ -38,8 +38,8 @@ function purposeOf(subject: string): string {
     [/^conclave\.[^.]+\.api\./, 'the fleet cannot be asked'],
     [/^conclave\.[^.]+\.event\./, 'its events cannot be seen'],
     [/^conclave\.[^.]+\.agent\.heartbeat\./, 'its heartbeats cannot be heard'],
-    [/^\$JS\.API\.INFO$/, 'the account cannot be looked at'],
-    [/^\$JS\.API\./, 'the ledger cannot be read'],
+    [/^\$JS\.([^.]+\.)?API\.INFO$/, 'the account cannot be looked at'],
+    [/^\$JS\./, 'the ledger cannot be read'],
     [/^\$SYS\./, "the server's clock cannot be asked for"],
     [/^_INBOX/, 'no answer can be received'],
   ];

@@ -3,10 +3,11 @@
  * before the checks began, and what was heard meanwhile. Each question is asked once and waits for a bounded time.
  */
 import type { Settings } from '../../domain/settings.ts';
-import type { PermissionViolation } from '../../nats/connection.ts';
-import { readOutcome, type ApiOutcome } from '../../nats/jetstream-api.ts';
+import type { PermissionViolation } from '../../nats/complaints.ts';
+import { callApi, inDomain, readOutcome, type ApiOutcome } from '../../nats/jetstream-api.ts';
 import type { NatsPorts } from '../../nats/ports.ts';
 import { snapshotSubjectsOf } from '../../nats/snapshot-subjects.ts';
+import type { StreamWish } from '../../nats/stream-config.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import { silentLog } from '../../runtime/messaging/log.ts';
 import { Rejections } from '../../runtime/messaging/rejections.ts';
@@ -21,6 +22,9 @@ export interface Diagnostics {
   readonly ports: Pick<NatsPorts, 'bus' | 'clock' | 'random' | 'serverInfo'>;
   readonly subjects: Subjects;
   readonly settings: Settings;
+  readonly jetstreamDomain: string | undefined;
+  /** What an agent with the same options asks of the ledger. */
+  readonly wish: StreamWish;
   /** What the broker's permissions forbade so far. */
   readonly refusals: readonly PermissionViolation[];
   readonly ledgerStream: ApiOutcome;
@@ -42,14 +46,19 @@ const QUESTION_MS = 2_000;
 /** `listenMs`: how long heartbeats are listened to. */
 export async function diagnose(
   ports: Diagnostics['ports'],
-  of: Pick<Diagnostics, 'refusals' | 'settings'> & { readonly fleet: string; readonly listenMs: number },
+  of: Pick<Diagnostics, 'refusals' | 'settings' | 'jetstreamDomain' | 'wish'> & {
+    readonly fleet: string;
+    readonly listenMs: number;
+  },
 ): Promise<Diagnostics> {
-  const { fleet, refusals, settings, listenMs } = of;
+  const { fleet, listenMs, ...given } = of;
   const subjects = subjectsOf(fleet);
-  const parts = { ports, subjects, settings, refusals };
+  const parts = { ports, subjects, ...given };
   const listening = listen(parts);
   const client = new Fleet(ports, fleet, { timeoutMs: QUESTION_MS });
-  const api = (verb: string): Promise<ApiOutcome> => ask(ports, `$JS.API.${verb}`);
+  const send = inDomain(ports.bus.request.bind(ports.bus), of.jetstreamDomain);
+  const api = (verb: string): Promise<ApiOutcome> =>
+    new Promise((resolve) => callApi(send, { verb, timeoutMs: QUESTION_MS }, resolve));
   const ledgerStream = await api(`STREAM.INFO.${subjects.stream}`);
   const wallAtLedger = ports.clock.wallNow();
   const user = await ask(ports, '$SYS.REQ.USER.INFO');

@@ -3,16 +3,24 @@
  * a second or two, listening lasts as long as it was given, and a check that takes longer is left as unknown.
  */
 import { DEFAULT_FLEET } from '../../sdk/defaults.ts';
+import { given } from '../../domain/fields.ts';
 import { realClock } from '../../nats/clock.ts';
-import type { PermissionViolation } from '../../nats/connection.ts';
+import type { PermissionViolation } from '../../nats/complaints.ts';
 import { openNatsPorts } from '../../nats/ports.ts';
 import { realRandom } from '../../nats/random.ts';
 import type { Clock } from '../../ports.ts';
 import { silentLog } from '../../runtime/messaging/log.ts';
 import { addressOf } from '../../sdk/connect.ts';
-import { connectNames, checkConnect, settingsOf, type ConnectOptions } from '../../sdk/options.ts';
+import {
+  connectNames,
+  checkConnect,
+  settingsOf,
+  type ConnectOptions,
+  type JoinOptions,
+} from '../../sdk/options.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { within } from '../time-limit.ts';
+import { checkAccount, checkSubscriptions } from './check-account.ts';
 import {
   checkClock,
   checkLedgerTime,
@@ -22,14 +30,14 @@ import {
   checkSync,
 } from './check-broker.ts';
 import { checkAgents, checkHealth, checkLeader } from './check-fleet.ts';
-import { checkAccount, checkJetStream, checkReplicas, checkSpace, checkStreams } from './check-jetstream.ts';
+import { checkJetStream, checkReplicas, checkSpace, checkStreams } from './check-jetstream.ts';
 import { checkLedger } from './check-ledger.ts';
 import { checkOneLedger, surveyLedgers } from './check-one-ledger.ts';
 import { checkPermissions } from './check-permissions.ts';
 import { unknown, type Finding } from './finding.ts';
 import { diagnose, type Diagnostics } from './diagnostics.ts';
 
-export interface ExamineOptions extends ConnectOptions {
+export interface ExamineOptions extends ConnectOptions, Pick<JoinOptions, 'replicas' | 'ledgerBytesMax'> {
   /** How long heartbeats are listened to. Two intervals at least: a fleet that has grown beats less often. */
   readonly listenMs: number;
   /** Default: the real one. */
@@ -40,9 +48,21 @@ const READING_MS = 10_000;
 
 /** Throws what connecting throws; whatever else goes wrong is a finding. */
 export async function examine(options: ExamineOptions): Promise<Finding[]> {
-  checkConnect(options, { ...connectNames, listenMs: true, clock: true });
-  const { fleet = DEFAULT_FLEET, listenMs, clock = realClock } = options;
+  checkConnect(options, {
+    ...connectNames,
+    listenMs: true,
+    clock: true,
+    replicas: true,
+    ledgerBytesMax: true,
+  });
+  const { fleet = DEFAULT_FLEET, listenMs, clock = realClock, jetstreamDomain } = options;
   const settings = settingsOf(options.settings);
+  const { stream, ledger: subject } = subjectsOf(fleet);
+  const wish = {
+    stream,
+    subject,
+    ...given({ replicas: options.replicas, bytesMax: options.ledgerBytesMax }),
+  };
   const refusals: PermissionViolation[] = [];
   const ports = await openNatsPorts({
     ...addressOf(options, { role: 'doctor', id: realRandom.id(), log: silentLog }),
@@ -57,7 +77,7 @@ export async function examine(options: ExamineOptions): Promise<Finding[]> {
     const { bus, random, serverInfo } = ports;
     const parts = { bus, clock, random, serverInfo };
     const [diagnostics, ledgers] = await Promise.all([
-      diagnose(parts, { fleet, refusals, settings, listenMs }),
+      diagnose(parts, { fleet, refusals, listenMs, settings, jetstreamDomain, wish }),
       surveyLedgers(parts, subjectsOf(fleet), listenMs),
     ]);
     return [...(await checksOf(diagnostics, options)), checkOneLedger(diagnostics, ledgers)];
@@ -69,6 +89,7 @@ export async function examine(options: ExamineOptions): Promise<Finding[]> {
 async function checksOf(diagnostics: Diagnostics, options: ConnectOptions): Promise<Finding[]> {
   const ledger = await inTime(checkLedger({ ...options, log: silentLog }, diagnostics), 'snapshots');
   const privateRoot = await inTime(checkPrivateRoot(diagnostics), 'private subjects');
+  const subscriptions = await inTime(checkSubscriptions(options), 'subscriptions');
   return [
     checkServer(diagnostics),
     ...privateRoot,
@@ -76,6 +97,7 @@ async function checksOf(diagnostics: Diagnostics, options: ConnectOptions): Prom
     checkClock(diagnostics),
     checkJetStream(diagnostics),
     checkAccount(diagnostics),
+    ...subscriptions,
     ...checkStreams(diagnostics),
     ...checkReplicas(diagnostics),
     ...checkSpace(diagnostics),

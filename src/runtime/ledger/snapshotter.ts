@@ -111,6 +111,8 @@ export class Snapshotter {
     this.#isBusy = true;
     this.#options.ledger.connect((outcome) => {
       if (outcome.kind !== 'opened') {
+        // Such as a limit on connections, under which everything else still works.
+        this.#lastError = outcome.kind === 'broken' ? outcome.error.message : outcome.reason;
         this.#isBusy = false;
         return;
       }

@@ -48,4 +48,8 @@ export abstract class BusDecorator implements Bus {
   onStatus(listen: (status: BusStatus) => void): Subscription {
     return this.#inner.onStatus(listen);
   }
+
+  onImpaired(listen: Parameters<Bus['onImpaired']>[0]): Subscription {
+    return this.#inner.onImpaired(listen);
+  }
 }

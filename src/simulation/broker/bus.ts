@@ -129,6 +129,11 @@ export class SimulatedBus implements Bus {
     return { close: () => this.#listeners.delete(listener) };
   }
 
+  /** The simulated broker has no limit on subscriptions. */
+  onImpaired(): Subscription {
+    return { close: () => undefined };
+  }
+
   /** For good. What was published before arrives; requests that wait end with `timeout`. */
   close(): void {
     if (this.#status === 'closed') return;

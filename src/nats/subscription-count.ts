@@ -1,0 +1,26 @@
+/** Finds a connection's limit on subscriptions by trial: a server tells clients no other way. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { createInbox } from 'nats';
+import { complaintOf } from './complaints.ts';
+import { connectNats, type ReadyAddress } from './connection.ts';
+
+/** How many of `wanted` subscriptions a new connection is allowed. Throws as connecting does. */
+export async function countSubscriptions(address: ReadyAddress, wanted: number): Promise<number> {
+  const nc = await connectNats(address, null);
+  let refused = 0;
+  const count = async (): Promise<void> => {
+    for await (const event of nc.status())
+      if (complaintOf(nc, event)?.kind === 'subscriptionLimit') refused += 1;
+  };
+  const counting = count();
+  try {
+    const inbox = createInbox(address.inboxPrefix);
+    for (let i = 0; i < wanted; i += 1) nc.subscribe(`${inbox}.${i}`);
+    // Every refusal comes before the answer to the flush. Its event is delivered within that turn.
+    await nc.flush();
+    await Promise.race([counting, nextTurn()]);
+    return wanted - refused;
+  } finally {
+    await nc.close();
+  }
+}
