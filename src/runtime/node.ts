@@ -1,21 +1,14 @@
 /** One process in a fleet: an agent, and if it is electable an elector. The one place where their parts are wired. */
-import { agentMachine } from '../../actors/agent.ts';
-import { coordinatorMachine } from '../../actors/coordinator.ts';
-import { electionMachine } from '../../actors/election.ts';
-import { memberMachine } from '../../actors/member.ts';
-import { charts as compiledCharts } from '../../actors/table.ts';
 import { removalOf } from '../domain/decide-members.ts';
 import { problem as problemWith, problemOf, type Problem } from '../domain/errors.ts';
 import type { Candidate, Profile } from '../domain/events.ts';
 import type { AgentId, Incarnation } from '../domain/ids.ts';
 import { scoreOf } from '../domain/score.ts';
 import { goodbyeMs, type Settings } from '../domain/settings.ts';
-import type { Charts } from '../domain/transitions.ts';
 import type { LedgerTopology, Ports, Subscription, TimerHandle } from '../ports.ts';
 import type { LedgerId } from '../wire/ledger-id.ts';
 import type { Subjects } from '../wire/subjects.ts';
 import type { Handler } from './agent/attempts.ts';
-import type { Machines } from './election/coordinator.ts';
 import { Elector } from './election/elector.ts';
 import { GuardedBus } from './ledger/guarded-bus.ts';
 import { LedgerGuard, supersededProblem } from './ledger/ledger-guard.ts';
@@ -29,20 +22,9 @@ import { openDiscovery } from './agent/discovery.ts';
 import type { Condition, Standing } from './agent/heartbeat.ts';
 import { Worker } from './agent/worker.ts';
 import type { AgentSurroundings } from './messaging/surroundings.ts';
+import { defaultCharts, type NodeCharts } from './node-charts.ts';
 
-/** Every chart that a node runs; a test may take an edge out of one. */
-export interface NodeCharts extends Machines {
-  readonly agent: typeof agentMachine;
-  readonly tables: Charts;
-}
-
-export const defaultCharts: NodeCharts = {
-  agent: agentMachine,
-  election: electionMachine,
-  coordinator: coordinatorMachine,
-  member: memberMachine,
-  tables: compiledCharts,
-};
+export { defaultCharts, type NodeCharts };
 
 export interface NodeOptions {
   readonly ports: Ports;

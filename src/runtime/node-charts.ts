@@ -1,0 +1,22 @@
+/** The statecharts that one process runs. */
+import { agentMachine } from '../../actors/agent.ts';
+import { coordinatorMachine } from '../../actors/coordinator.ts';
+import { electionMachine } from '../../actors/election.ts';
+import { memberMachine } from '../../actors/member.ts';
+import { charts as compiledCharts } from '../../actors/table.ts';
+import type { Charts } from '../domain/transitions.ts';
+import type { Machines } from './election/coordinator.ts';
+
+/** Every chart that a node runs; a test may take an edge out of one. */
+export interface NodeCharts extends Machines {
+  readonly agent: typeof agentMachine;
+  readonly tables: Charts;
+}
+
+export const defaultCharts: NodeCharts = {
+  agent: agentMachine,
+  election: electionMachine,
+  coordinator: coordinatorMachine,
+  member: memberMachine,
+  tables: compiledCharts,
+};
