@@ -10,6 +10,8 @@ MAKEFLAGS += --no-print-directory
 bin := node_modules/.bin
 # TypeScript 7 checks. Version 6 is there for what needs the compiler as a library.
 tsc := node_modules/typescript-native/bin/tsc
+# Builds the package; npm runs the same script as `prepare`.
+build := node infra/scripts/build.mjs
 vitest = $(bin)/vitest run $(VITEST_FLAGS)
 # Folders too: their time changes when a file goes.
 sources := $(shell find src actors examples bench test/simulation test/chaos test/support -mindepth 1 \( -name '*.ts' -o -type d \) 2>/dev/null)
@@ -35,24 +37,21 @@ help:
 setup: node_modules/.conclave-stamp ## install what is needed: the locked packages, and a nats-server if there is none
 	@infra/scripts/setup-nats-server.sh
 
-# Install scripts do not run (.npmrc). The stamp lives in node_modules, so removing that folder installs again.
+# No package's install script runs, nor our own `prepare`. The stamp lives in node_modules, so removing that folder installs again.
 node_modules/.conclave-stamp: package-lock.json .npmrc
-	npm ci
+	npm ci --ignore-scripts
 	@touch $@
 
 build: setup dist/.conclave-stamp dist/console/index.html ## pack src and the examples into dist, and the page into dist/console
 
-dist/console/index.html: $(shell find src/console -mindepth 1 2>/dev/null) $(sources) infra/console/chart-layout.ts vite.config.ts node_modules/.conclave-stamp
-	$(bin)/vite build --logLevel warn
+dist/console/index.html: $(shell find src/console -mindepth 1 2>/dev/null) $(sources) infra/console/chart-layout.ts vite.config.ts infra/scripts/build.mjs package.json node_modules/.conclave-stamp
+	$(build) console
 	@touch $@
 
-dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.ts infra/lean.ts infra/programs.config.ts node_modules/.conclave-stamp
-	rm -rf dist/lib dist/code-cache dist/examples dist/bench dist/src dist/actors dist/test dist/types
-	$(bin)/rolldown -c rolldown.config.ts >/dev/null
+dist/.conclave-stamp: $(sources) test/support/agent-process.mjs rolldown.config.ts infra/lean.ts infra/programs.config.ts infra/scripts/build.mjs package.json node_modules/.conclave-stamp
+	$(build) library
+	rm -rf dist/examples dist/bench dist/src dist/actors dist/test
 	$(bin)/rolldown -c infra/programs.config.ts >/dev/null
-	@chmod +x dist/lib/command.cjs
-	@node dist/lib/command.cjs config --schema >dist/lib/configuration.schema.json
-	@node dist/lib/command.cjs schema --dir dist/schemas
 	@touch $@
 
 check: setup format lint types package api ## everything that can be checked without running it; what CI runs
@@ -81,8 +80,7 @@ api: build ## check the OpenAPI document that a server gives, with a public lint
 	REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true $(bin)/redocly lint --config infra/redocly.yaml --format stylish dist/openapi.json
 
 dist/lib/index.d.cts: dist/.conclave-stamp infra/types.config.mjs infra/tsconfig.types.json
-	$(tsc) -p infra/tsconfig.types.json
-	$(bin)/rollup -c infra/types.config.mjs --silent
+	$(build) types
 	@touch $@
 
 test: build ## the tests that take seconds: each promise, also on a real nats-server (three minutes)

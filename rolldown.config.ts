@@ -1,6 +1,6 @@
 /**
- * Packs the package into few files, its dependencies included: dist/lib. Reading hundreds of files takes longer than all that they
- * do at a start. docs/internals/decisions/0022-the-package-brings-what-it-needs.md says more.
+ * Bundles the package into a few files in dist/lib, with every package that is not a declared dependency.
+ * docs/internals/decisions/0022-the-package-brings-what-it-needs.md has the reasons.
  */
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -4,15 +4,16 @@
 FROM node:22-bookworm-slim AS build
 WORKDIR /conclave
 COPY package.json package-lock.json .npmrc ./
-RUN npm ci
+RUN npm ci --ignore-scripts
 COPY tsconfig.json rolldown.config.ts vite.config.ts ./
 COPY infra/lean.ts infra/lean.ts
+COPY infra/scripts/build.mjs infra/scripts/build.mjs
 COPY infra/console infra/console
 COPY actors actors
 COPY src src
-RUN npx rolldown -c rolldown.config.ts \
- && npx vite build \
- && chmod +x dist/lib/command.cjs
+RUN node infra/scripts/build.mjs library console
+# Leaves only the package's declared dependencies.
+RUN npm ci --ignore-scripts --omit=dev --omit=optional
 
 FROM node:22-bookworm-slim
 # Collects the processes that an agent's programs leave behind, and passes signals on.
@@ -21,6 +22,7 @@ RUN apt-get update \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /conclave
 COPY --from=build /conclave/package.json ./
+COPY --from=build /conclave/node_modules node_modules
 COPY --from=build /conclave/dist/console dist/console
 COPY --from=build /conclave/dist/lib dist/lib
 RUN ln -s /conclave/dist/lib/command.cjs /usr/local/bin/conclave

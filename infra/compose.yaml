@@ -30,6 +30,8 @@ x-nats-health: &nats-health
 
 x-conclave: &conclave
   image: conclave
+  # The image is not published: never pull this name.
+  pull_policy: build
   build:
     context: ..
     dockerfile: infra/Dockerfile

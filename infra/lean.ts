@@ -1,46 +1,44 @@
-/** How to pack a program that is to start soon. */
+/** Bundler options for programs that must start quickly. docs/internals/decisions/0022-the-package-brings-what-it-needs.md has the reasons. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Plugin, RolldownOptions } from 'rolldown';
 
-export const modules = join(import.meta.dirname, '../node_modules');
+const root = join(import.meta.dirname, '..');
+export const modules = join(root, 'node_modules');
+
+const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+  readonly dependencies: Readonly<Record<string, string>>;
+};
 
 export const lean = {
   platform: 'node',
-  resolve: {
-    alias: {
-      // Without its native addon, which looks for its file in the whole system.
-      msgpackr: join(modules, 'msgpackr/index.js'),
-    },
-  },
+  // Declared dependencies are loaded from the user's node_modules; all other packages are bundled.
+  external: new RegExp(`^(${Object.keys(dependencies).join('|')})(/|$)`),
   plugins: [unused()],
-  // With one character beyond ASCII, V8 keeps the whole file with two bytes for each.
-  output: { charset: 'ascii', comments: false, sourcemap: true, sourcemapExcludeSources: true },
+  output: {
+    // This entry point has no native addon, which searches the system when it is loaded and cannot be bundled by users. It also
+    // has state of its own, so extensions that a program adds to msgpackr do not change what we write.
+    paths: { msgpackr: 'msgpackr/index-no-eval' },
+    // With one character beyond ASCII, V8 keeps the whole file with two bytes for each.
+    charset: 'ascii',
+    comments: false,
+    sourcemap: true,
+    sourcemapExcludeSources: true,
+  },
 } satisfies RolldownOptions;
 
-/**
- * Packages that others load and we have no use for. Bundlers that pack a user's program would look for them, or, like `next build`,
- * for the file of the thread from which pino could write its log.
- */
+/** Optional packages that bundled ones try to load. A bundler that packs a user's program would look for them. */
 function unused(): Plugin {
-  const absent = 'throw new Error("not packed");';
-  const codeOf: Readonly<Record<string, string>> = {
-    'thread-stream': 'module.exports = null;',
-    // These are tried, and done without.
-    bufferutil: absent,
-    'utf-8-validate': absent,
-    'supports-color': absent,
-  };
   const prefix = '\0unused:';
   return {
     name: 'unused',
     resolveId: {
-      filter: { id: new RegExp(`^(${Object.keys(codeOf).join('|')})$`) },
+      filter: { id: /^(bufferutil|utf-8-validate|supports-color)$/ },
       handler: (id) => prefix + id,
     },
     load: {
-      // JetStream's client is a third of `nats`. We ask the server's API ourselves: src/nats/jetstream-api.ts.
-      filter: { id: [new RegExp(`^${prefix}`), /\/nats\/lib\/jetstream\/(?!jsutil)/] },
-      handler: (id) => codeOf[id.slice(prefix.length)] ?? 'module.exports = {};',
+      filter: { id: new RegExp(`^${prefix}`) },
+      handler: () => 'throw new Error("not packed");',
     },
   };
 }

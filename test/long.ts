@@ -6,6 +6,7 @@
  */
 export const longFiles: readonly string[] = [
   'test/integration/faults.test.ts',
+  'test/package/install.test.ts',
   'test/chaos/chaos.test.ts',
   'test/compat/rolling-upgrade.test.ts',
   'test/compat/format-1.test.ts',

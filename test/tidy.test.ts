@@ -102,7 +102,6 @@ describe('each rule notices a planted violation', () => {
       { 'src/sdk/a.ts': `process.env['HOME']` },
       'src/sdk/a.ts:1: reads process.env',
     ],
-    ['JetStream is asked through its API', { 'src/a.ts': 'nc.jetstream()' }, 'has no JetStream client'],
     ['exports have names', { 'src/a.ts': `export * from './b.ts';` }, 'src/a.ts:1: exports everything'],
     ['types are not switched off', { 'src/a.ts': 'function f(x: any) {}' }, ': any'],
     ['types are not switched off', { 'actors/a.ts': 'f(x as any)' }, 'as any'],

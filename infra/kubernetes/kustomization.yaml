@@ -8,3 +8,7 @@ resources:
   - nats.yaml
   - agents.yaml
   - http.yaml
+# The image is not published. Build it with infra/Dockerfile, push it to your registry, and put its name here.
+images:
+  - name: conclave
+    newName: localhost/conclave

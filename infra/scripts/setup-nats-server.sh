@@ -1,16 +1,21 @@
 #!/usr/bin/env bash
-# Finds a nats-server, or gets one into .local/bin without touching the system. Does nothing when there is one.
+# Finds a nats-server, or installs one without touching the system. Does nothing when there is one.
 #
-# Looks at CONCLAVE_NATS_SERVER (if set, only there), PATH, /usr/sbin, .local/bin: the same places, in the same
+#   setup-nats-server.sh [folder]
+#
+# `make setup` installs into .local/bin of the repository, the default; `conclave up` passes ~/.local/bin.
+#
+# Looks at CONCLAVE_NATS_SERVER (if set, only there), PATH, /usr/sbin, the folder: the same places, in the same
 # order, as src/nats/server-binary.ts. Wants a durable release (src/nats/server-version.ts); takes
 # >= 2.10 with a warning. On Debian and Ubuntu the package comes from the mirror that this machine is configured
 # with, checked with that mirror's own keys, from a newer suite; apt's lists and caches for it are in a temporary
-# folder under .local.
+# folder. Elsewhere it uses Homebrew.
 set -euo pipefail
 
 readonly oldest=2.10.0 wanted='2.15.1 or newer (in 2.14: 2.14.8 or newer)'
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-readonly root local_bin="$root/.local/bin/nats-server"
+readonly root folder=${1:-$root/.local/bin}
+readonly local_bin="$folder/nats-server"
 
 say() { printf 'nats-server: %s\n' "$*" >&2; }
 
@@ -107,14 +112,15 @@ CONF
 }
 
 get_with_apt() {
-  local suites components work stanza suite
+  local suites components stanza suite
   case " $(. /etc/os-release && echo "${ID:-} ${ID_LIKE:-}") " in
     *' ubuntu '*) suites='devel' components='main universe' ;;
     *' debian '*) suites='forky sid' components='main' ;;
     *) return 1 ;;
   esac
-  work=$root/.local/setup.$$
-  trap 'rm -rf "$root/.local/setup.$$"' EXIT
+  # Beside the target, so that the binary can run there and is moved in one step.
+  mkdir -p "$folder" && work=$(mktemp -d "$folder/.nats-server-setup.XXXXXX") || return 1
+  trap 'rm -rf "$work"' EXIT
   for suite in $suites; do
     while IFS= read -r -d '' stanza; do
       say "trying the package of suite $suite from this machine's mirror"
@@ -124,11 +130,10 @@ get_with_apt() {
   return 1
 }
 
-# Moves a binary that runs here and is new enough to .local/bin, in one step.
+# Moves a binary that runs here and is new enough into the folder. A file that is already there is kept as a backup.
 install_binary() {
   is_durable "$(version_of "$1")" || return 1
-  mkdir -p "$(dirname "$local_bin")"
-  mv -f "$1" "$local_bin"
+  mv -f --backup=numbered "$1" "$local_bin"
 }
 
 get_server() {

@@ -1,6 +1,6 @@
 /**
- * Finds a nats-server on this machine: the same places, in the same order, as infra/scripts/setup-nats-server.sh, and then
- * where the line that it tells of installs one. It installs nothing itself.
+ * Finds a nats-server on this machine: where infra/scripts/setup-nats-server.sh looks, and then where `conclave up --install`
+ * puts one. It installs nothing itself.
  */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -29,7 +29,7 @@ export async function findNatsServer(
 ): Promise<NatsServerBinary> {
   const candidates = options.binary
     ? [options.binary]
-    : ['nats-server', '/usr/sbin/nats-server', ...[packageRoot(), homedir()].map(serverBelow)];
+    : ['nats-server', '/usr/sbin/nats-server', serverBelow(packageRoot()), userServerPath()];
   let older: NatsServerBinary | undefined;
   for (const path of candidates) {
     const version = await versionOf(path);
@@ -38,19 +38,26 @@ export async function findNatsServer(
     older ??= { path, version, isDurable: false };
   }
   if (older !== undefined) return older;
+  const remedy = options.binary
+    ? 'Correct that path (CONCLAVE_NATS_SERVER), or leave it out to search the usual places'
+    : `Install it with \`conclave up --install\` or \`${manualInstall()}\`, or set CONCLAVE_NATS_SERVER to its path`;
   throw new ConclaveError(
     'NATS_SERVER_MISSING',
-    `no nats-server of version ${oldestVersion} or newer was found (looked at ${candidates.join(', ')}). Install it with ` +
-      `\`${installLine()}\`, or set CONCLAVE_NATS_SERVER to its path`,
+    `no nats-server of version ${oldestVersion} or newer was found (looked at ${candidates.join(', ')}). ${remedy}`,
   );
+}
+
+/** Where a server is installed for the current user. */
+export function userServerPath(): string {
+  return serverBelow(homedir());
 }
 
 function serverBelow(folder: string): string {
   return join(folder, '.local', 'bin', 'nats-server');
 }
 
-/** What installs a nats-server on this system, without rights that not everybody has. */
-function installLine(): string {
+/** A shell command that installs a nats-server on this system without administrator rights. */
+export function manualInstall(): string {
   if (process.platform === 'darwin') return 'brew install nats-server';
   if (process.platform === 'win32') return 'scoop install nats-server';
   return 'mkdir -p ~/.local/bin && curl -sf https://binaries.nats.dev/nats-io/nats-server/v2@latest | PREFIX=~/.local/bin sh';
@@ -68,7 +75,7 @@ async function versionOf(path: string): Promise<string | undefined> {
 }
 
 /** The folder of Conclave's package.json, whether this file runs from src/ or from dist/. */
-function packageRoot(): string {
+export function packageRoot(): string {
   let folder = import.meta.dirname;
   while (!existsSync(join(folder, 'package.json')) && folder !== dirname(folder)) folder = dirname(folder);
   return folder;

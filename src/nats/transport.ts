@@ -13,13 +13,14 @@
  *    and the dial ends with a timeout. Here it ends with what the server said; or, when the reset of the connection was
  *    faster than what was said before it, with that.
  *
- * The library keeps one transport factory per process, set by each of its own `connect` calls: an application
- * that also uses nats.js directly brings the plain transport back for later dials, and loses only this.
+ * The library keeps one transport factory per process, and an application that uses nats.js shares it with us. So ours is
+ * installed only for the moment in which one of our connections creates its transport.
  */
 import { createConnection, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { ErrorCode, type ConnectionOptions, type NatsConnection } from 'nats';
 import { NatsConnectionImpl } from 'nats/lib/nats-base-client/nats.js';
+import { ProtocolHandler } from 'nats/lib/nats-base-client/protocol.js';
 import { setTransportFactory } from 'nats/lib/nats-base-client/transport.js';
 import { NodeTransport, nodeResolveHost } from 'nats/lib/src/node_transport.js';
 import { codeOf, tlsCutOff } from './errors.ts';
@@ -77,6 +78,43 @@ class PromptTransport extends NodeTransport {
   }
 }
 
+function useTransport(factory: () => NodeTransport): void {
+  setTransportFactory({ factory, dnsResolveFn: nodeResolveHost });
+}
+
+const plainTransport = (): NodeTransport => new NodeTransport();
+
+/** Like `NatsConnectionImpl.connect`, but every dial of this connection, and of no other, uses `transport`. */
+async function connectWith(
+  options: ConnectionOptions,
+  transport: () => NodeTransport,
+): Promise<NatsConnection> {
+  // The library reads its DNS resolver from the same setting.
+  useTransport(plainTransport);
+  // The declarations make the constructor and `prepare` private.
+  const nc = Reflect.construct(NatsConnectionImpl, [options]) as NatsConnectionImpl & NatsConnection;
+  const protocol = new ProtocolHandler(nc.options, nc);
+  const dialer = protocol as unknown as { prepare(): unknown };
+  const prepare = dialer.prepare.bind(protocol);
+  dialer.prepare = () => {
+    useTransport(transport);
+    try {
+      return prepare();
+    } finally {
+      useTransport(plainTransport);
+    }
+  };
+  await protocol.dialLoop();
+  nc.protocol = protocol;
+  void forwardStatus(nc);
+  return nc;
+}
+
+/** Ends when the connection is closed. */
+async function forwardStatus(nc: NatsConnectionImpl): Promise<void> {
+  for await (const status of nc.protocol.status()) for (const listener of nc.listeners) listener.push(status);
+}
+
 /** What ends a dial without saying why, while the socket knows more. */
 const unsaid: ReadonlySet<string> = new Set([ErrorCode.Timeout, 'ECONNRESET']);
 
@@ -85,9 +123,8 @@ export async function connectPromptly(options: ConnectionOptions): Promise<NatsC
   const failed = (error: Error): void => {
     failure = error;
   };
-  setTransportFactory({ factory: () => new PromptTransport(failed), dnsResolveFn: nodeResolveHost });
   try {
-    return await NatsConnectionImpl.connect(options);
+    return await connectWith(options, () => new PromptTransport(failed));
   } catch (error) {
     const code = codeOf(error);
     if (failure !== undefined && unsaid.has(code)) throw failure;

@@ -19,7 +19,7 @@ test('what the Dockerfile copies is enough to build all that goes into the image
     cpSync(join(root, path), join(cwd, path), { recursive: true });
   }
   symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
-  for (const line of found(build, /^RUN (npx .+)$/gm)) await execa(line, { cwd, shell: true });
+  for (const line of found(build, /^RUN (node .+)$/gm)) await execa(line, { cwd, shell: true });
   const taken = found(image, /^COPY --from=build \/conclave\/(\S+)/gm);
   expect(taken.filter((path) => !existsSync(join(cwd, path)))).toEqual([]);
   expect((await execa(join(cwd, 'dist/lib/command.cjs'), ['--help'])).stdout).toContain('agent');

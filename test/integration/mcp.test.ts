@@ -169,9 +169,11 @@ describe.each(revisions)('a client of revision %s', (revision) => {
 test('the configuration that the guide shows starts it', async () => {
   const [shown = ''] = [...blocksByHeading(textOf('docs/guides/ai-agents.md'), 'json').values()].flat();
   const { mcpServers } = JSON.parse(shown) as {
-    readonly mcpServers: { readonly conclave: { readonly args: readonly string[]; readonly env: object } };
+    readonly mcpServers: {
+      readonly conclave: { readonly command: string; readonly args: readonly string[]; readonly env: object };
+    };
   };
-  const [command, ...words] = mcpServers.conclave.args;
+  const { command, args: words } = mcpServers.conclave;
   expect([command, Object.keys(mcpServers.conclave.env)]).toEqual(['conclave', ['NATS_URL']]);
   const env = { ...getDefaultEnvironment(), NATS_URL: nats().url };
   const transport = new StdioClientTransport({ command: process.execPath, args: [program, ...words], env });

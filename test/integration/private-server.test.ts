@@ -125,7 +125,7 @@ describe('a private server', () => {
       (error: unknown) => error,
     );
     expect(failure).toMatchObject({ code: 'NATS_SERVER_MISSING' });
-    expect(String(failure)).toMatch(/Install it with `.*nats-server.*`, or set CONCLAVE_NATS_SERVER/);
+    expect(String(failure)).toMatch(/\/nowhere\/nats-server.*Correct that path \(CONCLAVE_NATS_SERVER\)/);
   });
 
   it('ends with its parent, and so does its folder, also when the parent is killed outright', async () => {

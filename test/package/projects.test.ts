@@ -1,27 +1,14 @@
 /**
- * The package as users get it: packed, installed alone into a project of each kind, compiled there with every check on, and run on
+ * The package as users get it: packed, installed into a project of each kind, compiled there with every check on, and run on
  * each Node that we support.
  */
 import { execa } from 'execa';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { fileSchema } from '../../src/cli/config/schema.ts';
-import { exitCodes } from '../../src/cli/exit-codes.ts';
-import { findNatsServer } from '../../src/nats/server-binary.ts';
-import { freePort } from '../support/free-port.ts';
-import { binary } from '../support/nats-server.ts';
 import { otherNode } from '../support/other-node.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -74,18 +61,44 @@ const projects = {
 };
 
 beforeAll(async () => {
-  const { stdout: archive } = await execa('npm', ['pack', '--silent', '--pack-destination', folder], {
-    cwd: root,
-  });
+  // Without `prepare`: other tests are running from this dist.
+  const { stdout: archive } = await execa(
+    'npm',
+    ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder],
+    {
+      cwd: root,
+    },
+  );
   mkdirSync(installed);
   write(installed, 'package.json', { name: 'theirs', private: true });
-  await execa('npm', ['install', '--offline', '--engine-strict', join(folder, archive)], { cwd: installed });
+  await execa(
+    'npm',
+    ['install', '--prefer-offline', '--ignore-scripts', '--engine-strict', join(folder, archive)],
+    { cwd: installed },
+  );
 });
 
-test('installing it installs no other package', () => {
-  expect(readdirSync(join(installed, 'node_modules')).filter((each) => !each.startsWith('.'))).toEqual([
-    'conclave',
-  ]);
+test('it declares the packages that users may audit, patch and share, with caret ranges', () => {
+  const { dependencies } = JSON.parse(
+    readFileSync(join(installed, 'node_modules/conclave/package.json'), 'utf8'),
+  ) as {
+    readonly dependencies: Readonly<Record<string, string>>;
+  };
+  const caret: unknown = expect.stringMatching(/^\^/);
+  expect(dependencies).toEqual({ msgpackr: caret, nats: caret, pino: caret, xstate: caret });
+});
+
+test('it loads those packages from the project, and has no copies of them', async () => {
+  const script = "require('conclave'); console.log(Object.keys(require.cache).join('\\n'))";
+  const { stdout: loaded } = await execa(process.execPath, ['--eval', script], { cwd: installed });
+  const bundled = readFileSync(join(installed, 'node_modules/conclave/dist/lib/LICENSES.txt'), 'utf8');
+  for (const name of ['msgpackr', 'nats', 'pino', 'xstate']) {
+    expect(loaded).toContain(join('installed', 'node_modules', name, '/'));
+    expect(bundled).not.toMatch(new RegExp(`^${name} \\d`, 'm'));
+  }
+});
+
+test('it has the schema of the configuration file', () => {
   // `docs/reference/configuration.md` tells editors of this path.
   const schema = readFileSync(
     join(installed, 'node_modules/conclave/dist/lib/configuration.schema.json'),
@@ -139,49 +152,6 @@ describe.each(Object.entries(projects))('a project of %s', (name, { type, ...opt
   });
 });
 
-test('`npx conclave up` says what a machine with only Node lacks, and starts a fleet once it is there', async () => {
-  if (existsSync('/usr/sbin/nats-server')) {
-    process.stdout.write('SKIPPED: this machine has a nats-server, in a place that cannot be hidden\n');
-    return;
-  }
-  const home = join(folder, 'home');
-  const bin = join(home, 'bin');
-  mkdirSync(bin, { recursive: true });
-  symlinkSync(process.execPath, join(bin, 'node'));
-  for (const name of ['npx', 'sh', 'mkdir', 'cp']) symlinkSync(await pathOf(name), join(bin, name));
-  const { path: server } = await findNatsServer({ binary });
-  const options = {
-    cwd: folderOf('ES modules'),
-    env: { PATH: bin, HOME: home },
-    extendEnv: false,
-    reject: false,
-  } as const;
-  const words = [
-    'conclave',
-    'up',
-    '--agents',
-    '1',
-    '--port',
-    String(await freePort()),
-    '--no-http',
-    '--json',
-  ];
-
-  const missing = await execa('npx', words, options);
-  expect(missing.exitCode).toBe(exitCodes.unavailable);
-  const [, line = ''] = /Install it with `([^`]+)`/.exec(missing.stderr) ?? [];
-  // What answers there is a script that puts a server where PREFIX says.
-  const script = `#!/bin/sh\necho 'cp "${server.includes('/') ? server : await pathOf(server)}" "$PREFIX/nats-server"'\n`;
-  writeFileSync(join(bin, 'curl'), script, { mode: 0o755 });
-  await execa(line, { ...options, reject: true, shell: true });
-
-  // What npx would run: a signal to npx itself does not reach it.
-  const up = execa('node', [`node_modules/.bin/${words[0]}`, ...words.slice(1)], options);
-  onTestFinished(() => void up.kill('SIGKILL'));
-  for await (const started of up) if (started.includes('"kind":"up"')) up.kill('SIGTERM');
-  expect((await up).stdout).toContain('"leader":"agent_1"');
-});
-
 test.each([22, 24])('the same programs run on Node %i', async (version) => {
   const node = await otherNode(version);
   if (node === null) return;
@@ -192,10 +162,6 @@ test.each([22, 24])('the same programs run on Node %i', async (version) => {
 async function run(node: string, project: string): Promise<string> {
   const { stdout } = await execa(node, ['dist/main.js'], { cwd: project });
   return stdout;
-}
-
-async function pathOf(command: string): Promise<string> {
-  return (await execa('which', [command])).stdout;
 }
 
 function folderOf(kind: string): string {

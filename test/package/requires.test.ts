@@ -8,7 +8,7 @@ import { isRecord } from '../../src/domain/fields.ts';
 
 const lib = join(import.meta.dirname, '../../dist/lib');
 
-test('the package requires its own files and those of Node, and no thread whose file is known only when it runs', () => {
+test('the package requires its own files, those of Node and its dependencies, and no thread whose file is known only when it runs', () => {
   const calls = readdirSync(lib)
     .filter((file) => file.endsWith('.cjs'))
     .flatMap((file) => callsIn(parseAst(readFileSync(join(lib, file), 'utf8'))));
@@ -16,7 +16,10 @@ test('the package requires its own files and those of Node, and no thread whose 
     name === 'require' && typeof first['value'] === 'string' ? first['value'] : [],
   );
   expect(required).toContain('node:worker_threads');
-  expect(required.filter((file) => !file.startsWith('./') && !isBuiltin(file))).toEqual([]);
+  const packages = required
+    .filter((file) => !file.startsWith('./') && !isBuiltin(file))
+    .map((file) => file.split('/')[0]);
+  expect(new Set(packages)).toEqual(new Set(['msgpackr', 'nats', 'pino', 'xstate']));
   const threads = calls.filter(({ name, first }) => name === 'Worker' && first['type'] === 'Identifier');
   expect(threads).toEqual([]);
 });

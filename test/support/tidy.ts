@@ -188,12 +188,6 @@ export const rules = {
         '(an oxlint-disable needs its reason: `-- because`).',
     ),
 
-  'JetStream is asked through its API': (files) =>
-    matches(files, isSource, /\.jetstream(?:Manager)?\(/g).map(
-      ({ path, line }) =>
-        `${path}:${line}: the package has no JetStream client. Use src/nats/jetstream-api.ts.`,
-    ),
-
   'exports have names': (files) =>
     matches(files, isSource, /^export (?:type )?\*/gm).map(
       ({ path, line }) =>

@@ -21,6 +21,19 @@ test.each(toCopy)('%s shows no TypeScript that is not in an example', (path) => 
   expect(strange).toEqual([]);
 });
 
+// The name is not ours in any registry. Only the README uses `npx`, in the folder where it has just installed the package.
+test.each(documents.filter((path) => path !== 'CHANGELOG.md'))(
+  '%s has no command that fetches `conclave` from a registry',
+  (path) => {
+    const text = textOf(path);
+    expect(text).not.toMatch(
+      /\b(?:npm|pnpm|yarn|bun) (?:install|i|add|dlx|exec)(?: [\w@-]+)* conclave(?![\w./-])/,
+    );
+    expect(text).not.toMatch(/command"?(?::| =) "npx"/);
+    if (path !== 'README.md') expect(text).not.toMatch(/\bnpx(?: -\S+)* conclave/);
+  },
+);
+
 test('the handlers of the first agent do what its page says', async () => {
   const blocks = blocksByHeading(textOf('docs/start/first-agent.md'), 'js');
   const [handlers = ''] = [...blocks.values()].flat();

@@ -5,6 +5,7 @@ import { addKeyOptions, configurationFor, configurationWords, sharedOptionsOf } 
 
 interface Options {
   readonly http: number | boolean;
+  readonly install?: boolean;
 }
 
 const help = `
@@ -12,7 +13,9 @@ The agents do \`scan\` {path}, \`echo\` and \`sleep\` {ms}. They approve every p
 threshold above 0.99. The server writes every entry to disk before it acknowledges it. Without --dir it keeps its
 data in a temporary folder, which is removed at the end. An agent that dies is reported, not started again;
 the server is.
-The HTTP API is for this machine alone; \`conclave serve\` can do more.`;
+The HTTP API is for this machine alone; \`conclave serve\` can do more.
+If there is no nats-server, it offers to install one for this user: into ~/.local/bin from this machine's apt
+mirror on Debian and Ubuntu, elsewhere with Homebrew.`;
 
 export function addUp(program: Command): void {
   const command = program
@@ -30,16 +33,25 @@ export function addUp(program: Command): void {
     ],
   ])
     .option('--no-http', 'no HTTP API')
+    .option('--install', 'if there is no nats-server, install one without asking')
     .addHelpText('after', help)
     .action(up);
 }
 
-async function up({ http }: Options, command: Command): Promise<void> {
+async function up({ http, install = false }: Options, command: Command): Promise<void> {
+  const configuration = configurationFor(command);
+  // The server is its own, and asks nobody who they are.
+  const shared = { ...sharedOptionsOf(command), login: {} };
+  const { ensureNatsServer } = await import('../server-install.ts');
+  await ensureNatsServer({
+    binary: configuration.value('natsServer'),
+    isConfirmed: install,
+    isJson: shared.isJson,
+  });
   const { runLocalFleet } = await import('../local-fleet.ts');
   await runLocalFleet({
-    configuration: configurationFor(command),
-    // The server is its own, and asks nobody who they are.
-    shared: { ...sharedOptionsOf(command), login: {} },
+    configuration,
+    shared,
     words: configurationWords(command),
     hasHttp: http !== false,
   });
