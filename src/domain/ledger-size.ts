@@ -31,12 +31,17 @@ export function burstBytes(ledgerBytesMax: number): number {
     : 2 * snapshotIntervalBytes(defaultSettings, ledgerBytesMax);
 }
 
-/** Lowers `keptBytesMax` for a small ledger, so that three snapshots of the state always fit in the snapshot stream. */
+/** Lowers `keptBytesMax` and its shares for a small ledger, so that three snapshots of the state fit in the snapshot stream. */
 export function settingsWithin(settings: Settings, ledgerBytesMax: number | undefined): Settings {
   const scale = scaleOf(ledgerBytesMax);
-  if (scale === 1) return settings;
-  const keptBytesMax = Math.min(settings.keptBytesMax, Math.floor(defaultSettings.keptBytesMax * scale));
-  return { ...settings, keptBytesMax };
+  const share = scale === 1 ? 1 : (defaultSettings.keptBytesMax * scale) / settings.keptBytesMax;
+  if (share >= 1) return settings;
+  return {
+    ...settings,
+    keptBytesMax: Math.round(settings.keptBytesMax * share),
+    endedTasksBytesMax: Math.round(settings.endedTasksBytesMax * share),
+    decidedProposalsBytesMax: Math.round(settings.decidedProposalsBytesMax * share),
+  };
 }
 
 /** For messages: `128 MiB`, rounded down. */

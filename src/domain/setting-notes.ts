@@ -138,7 +138,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   keptBytesMax: {
     unit: 'bytes',
     reason:
-      'Most bytes of tasks, proposals and keys that the fleet keeps. Above it, submits and proposals are refused. A snapshot has room for 256 MiB, and needs some of it for other things.',
+      'Most bytes of tasks, proposals and keys that the fleet keeps. Above it, submits and proposals are refused. A ledger below 1 GiB lowers it in proportion. A snapshot has room for 256 MiB, and needs some of it for other things.',
   },
   endedTasksMax: {
     unit: 'tasks',

@@ -76,7 +76,7 @@ export function streamGone(stream: string): ConclaveError {
   return new ConclaveError(
     'LEDGER_BROKEN',
     `stream ${stream} is gone: somebody deleted it, and with it the fleet's ledger; ` +
-      'restore it from a backup, or start the agents again for a new ledger',
+      "restore it from a backup, or delete the fleet's snapshot stream too and start the agents again for a new ledger",
   );
 }
 

@@ -59,6 +59,6 @@ async function begin(checker: HistoryChecker, archive: Archive, first: number): 
 export function uncovered(first: number): ConclaveError {
   const message =
     `the ledger begins at entry ${first}, and no snapshot covers the entries before it: they were removed by somebody else; ` +
-    'restore the ledger and its snapshots from a backup, or move both streams away and begin anew';
+    "restore the ledger and its snapshots from a backup, or delete both streams with `nats stream rm`, which loses the fleet's tasks";
   return new ConclaveError('LEDGER_BROKEN', message);
 }

@@ -2,6 +2,7 @@
  * Rules broken on purpose. `make mutants` makes each change in a copy of the repository, runs the tests that are
  * said to guard the rule, and fails if they still pass. A rule without a line here is only hoped for.
  */
+import { accounts } from './accounts.ts';
 import { answers } from './answers.ts';
 import { formats } from './formats.ts';
 import { limits } from './limits.ts';
@@ -21,6 +22,7 @@ export const mutants: readonly Mutant[] = [
   ...messages,
   ...permissions,
   ...topology,
+  ...accounts,
   ...liveness,
   ...limits,
 ];

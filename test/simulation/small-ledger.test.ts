@@ -1,6 +1,7 @@
 /** Retention and snapshots follow the size of the ledger's stream, with the default settings. */
 import { expect, test } from 'vitest';
-import { LEDGER_BYTES_MIN, MIB } from '../../src/domain/ledger-size.ts';
+import { LEDGER_BYTES_MIN, MIB, settingsWithin } from '../../src/domain/ledger-size.ts';
+import { defaultSettings } from '../../src/domain/settings.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
 
@@ -36,6 +37,15 @@ test.each([
   expect(await largestDuring(stage, { tasks: 100, pauseMs })).toBeLessThan(0.7 * LEDGER_BYTES_MIN);
   expect(stage.ledger.counts.outcomes.completed).toBe(100);
   expect(stage.witness.problems).toEqual([]);
+});
+
+test('ended tasks never take the room of new ones', () => {
+  const { keptBytesMax, endedTasksBytesMax, decidedProposalsBytesMax } = settingsWithin(
+    defaultSettings,
+    LEDGER_BYTES_MIN,
+  );
+  expect([keptBytesMax, endedTasksBytesMax, decidedProposalsBytesMax]).toEqual([3 * MIB, MIB, MIB / 4]);
+  expect(settingsWithin(defaultSettings, 1024 * MIB)).toBe(defaultSettings);
 });
 
 test('a backlog that three snapshots could not hold is refused', async () => {

@@ -98,7 +98,7 @@ function gone(stream: string): Finding {
   return error(
     'ledger stream',
     `${stream} is gone, and the agents that run have read it: somebody deleted it`,
-    'restore it from a backup; or stop every agent, and start them again for a new ledger',
+    "restore it from a backup; or stop every agent, delete the fleet's snapshot stream too, and start them again for a new ledger",
   );
 }
 

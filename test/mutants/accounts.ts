@@ -1,0 +1,40 @@
+/** Mutants of the rules that keep a fleet working within the limits of its NATS account. */
+import { of, type Mutant } from './mutant.ts';
+
+export const accounts: readonly Mutant[] = [
+  {
+    rule: '7, durability',
+    breaks: 'release 2.15.0 is called durable because 2.14.8 is',
+    file: 'src/nats/server-version.ts',
+    find: "before: '2.15.0' }",
+    replace: "before: '2.15.1' }",
+    tests: of('unit/durability', 'version 2.15.0 keeps what it acknowledges: false'),
+  },
+  {
+    rule: '3, the stream',
+    breaks: 'a small ledger takes a backlog that its snapshots cannot hold',
+    file: 'src/domain/ledger-size.ts',
+    find: 'if (share >= 1) return settings;',
+    replace: 'if (share >= 0) return settings;',
+    tests: of('simulation/small-ledger', 'a backlog that three snapshots could not hold is refused'),
+  },
+  {
+    rule: '3, the stream',
+    breaks: 'a follower insists on one replica in an account without that tier',
+    file: 'src/nats/follower.ts',
+    find: 'this.#replicas = replicas;',
+    replace: 'this.#replicas = 1;',
+    tests: of(
+      'integration/limited-storage',
+      'an account with only an R3 tier gets three replicas, and a standby takes over',
+    ),
+  },
+  {
+    rule: '3, the stream',
+    breaks: 'a leader that has lost subscriptions goes on leading',
+    file: 'src/nats/complaints.ts',
+    find: '/maximum subscriptions/i',
+    replace: '/minimum subscriptions/i',
+    tests: of('integration/limited-connections', 'with 20 subscriptions, the first agent is refused'),
+  },
+];
