@@ -12,6 +12,7 @@ bin := node_modules/.bin
 tsc := node_modules/typescript-native/bin/tsc
 # Builds the package; npm runs the same script as `prepare`.
 build := node infra/scripts/build.mjs
+comma := ,
 vitest = $(bin)/vitest run $(VITEST_FLAGS)
 # Folders too: their time changes when a file goes.
 sources := $(shell find src actors examples bench test/simulation test/chaos test/support -mindepth 1 \( -name '*.ts' -o -type d \) 2>/dev/null)
@@ -27,9 +28,12 @@ ONLY ?=#       words that select `mutants`; numbers that select from `fault-tabl
 TAG ?=#        the version that `release-notes` is about
 IMAGE ?=#      where `release-image` pushes to
 DIR ?=#        the tree that `demo` hunts through (default: node_modules); where `up` keeps its data
+ROWS ?=#       the only rows that `bench` measures, as batches,single; the payloads of `bench-memory`
+WITH ?=#       the only contestants of `bench`: 0.2.0, bullmq, graphile-worker, etcd, limit
+ROUNDS ?=#     turns of each contestant in `bench` (default: 7)
 VITEST_FLAGS ?=# passed to every vitest run
 
-.PHONY: help setup build check fix format lint types package api test test-long test-all test-unit test-integration e2e fuzz schemathesis fuzz-wire simulate crowds comebacks replay pictures scenarios-update chaos mutants mutants-check release-notes release-image fault-table model demo up bench bench-short bench-million bench-console graph clean
+.PHONY: help setup build check fix format lint types package api test test-long test-all test-unit test-integration e2e fuzz schemathesis fuzz-wire simulate crowds comebacks replay pictures scenarios-update chaos mutants mutants-check release-notes release-image fault-table model demo up bench bench-short bench-million bench-memory bench-console graph clean
 
 help:
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -155,17 +159,23 @@ demo: build ## five processes hunt threats in a directory tree, lose their leade
 up: build ## a fleet of three agents and a private nats-server on this machine, until Ctrl-C
 	node dist/lib/command.cjs up --agents 3 $(if $(DIR),--dir '$(DIR)')
 
-bench: build ## measure everything beside rivals and beside the bare limit, into bench/results.json and the documents (a quarter of an hour)
-	@infra/scripts/setup-rivals.sh
-	node dist/bench/main.js
+bench_selection = --rows '$(ROWS)' --with '$(WITH)' --rounds '$(ROUNDS)'
+setup_rivals = if [[ '$(WITH)' =~ ^$$|bullmq|graphile|etcd ]]; then infra/scripts/setup-rivals.sh; fi
+
+bench: build ## measure everything beside rivals and beside the bare limit, into bench/results.json and the documents (a quarter of an hour; a part: ROWS=, WITH=)
+	@$(setup_rivals)
+	node dist/bench/main.js $(bench_selection)
 	@$(bin)/oxfmt docs/internals/performance.md bench/results.json
 
 bench-short: build ## see that every measure of `bench` runs; its figures mean nothing (a minute)
-	@infra/scripts/setup-rivals.sh
-	env -u NODE_EXTRA_CA_CERTS node dist/bench/main.js --short
+	@$(setup_rivals)
+	env -u NODE_EXTRA_CA_CERTS node dist/bench/main.js --short $(bench_selection)
 
 bench-million: build ## five million tasks through one fleet: whether memory stays flat (minutes; TASKS=n)
 	node dist/bench/million.js
+
+bench-memory: build ## peak memory of a full fleet, for the sizing rule (minutes; KEPT_MIB=n, LIMIT_MIB=n)
+	node dist/bench/memory.js $(subst $(comma), ,$(ROWS))
 
 bench-console: build ## what the console costs over 10,000 agents, in the server and in a browser, and how soon it shows the past (a minute)
 	node dist/bench/console.js

@@ -1,11 +1,12 @@
 /** One agent of a benchmark, in a process of its own: its work is nothing. Answers what it costs, and where its time goes. */
-import { joinFleet, type JoinOptions } from 'conclave';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import type { Question, Usage } from './crew.ts';
+import type { AgentOptions, Question, Usage } from './crew.ts';
+import { libraryAt } from './library.ts';
 import { startProfile, type Profile } from './report/profile.ts';
 
-const given = JSON.parse(process.argv[2] ?? '') as JoinOptions;
+const { library, ...given } = JSON.parse(process.argv[2] ?? '') as AgentOptions;
+const { joinFleet } = libraryAt(library);
 const agent = await joinFleet({ slots: 200, tasks: { work: () => undefined }, ...given });
 let profile: Profile | undefined;
 

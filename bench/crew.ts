@@ -32,7 +32,12 @@ export interface Crew {
   end(): Promise<void>;
 }
 
-export interface CrewOptions extends Pick<JoinOptions, 'settings' | 'replicas'> {
+export interface AgentOptions extends JoinOptions {
+  /** The main module of an earlier release to run. Default: the working tree. */
+  readonly library?: string | undefined;
+}
+
+export interface CrewOptions extends Pick<AgentOptions, 'settings' | 'replicas' | 'library'> {
   readonly servers: string | readonly string[];
   readonly fleet: string;
   readonly agents: number;
@@ -41,7 +46,7 @@ export interface CrewOptions extends Pick<JoinOptions, 'settings' | 'replicas'> 
 const program = fileURLToPath(new URL('./agent.js', import.meta.url));
 
 /** Resolves when it has joined. */
-export function startAgent(options: JoinOptions, nodeFlags?: readonly string[]): Promise<ChildProcess> {
+export function startAgent(options: AgentOptions, nodeFlags?: readonly string[]): Promise<ChildProcess> {
   return startProcess(program, [JSON.stringify(options)], nodeFlags);
 }
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { ask, endProcess } from './processes.ts';
+import { ask, endProcess, failIfCrashed } from './processes.ts';
 
 /** Since it was asked last. */
 export interface HttpUsage {
@@ -15,6 +15,8 @@ export interface HttpUsage {
   readonly stallMsMax: number;
   /** Now. */
   readonly residentBytes: number;
+  /** The most that was ever resident. */
+  readonly peakBytes: number;
 }
 
 export interface WatchedHttp {
@@ -34,6 +36,7 @@ const RESOLUTION_MS = 5;
 /** Resolves when it has read the ledger. Ended with this process. */
 export async function startWatchedHttp({ servers, fleet }: Address): Promise<WatchedHttp> {
   const child = fork(fileURLToPath(import.meta.url), [ROLE, servers, fleet]);
+  child.once('exit', failIfCrashed);
   const [url] = (await once(child, 'message')) as [string];
   while ((await fetch(`${url}/coordination/status`)).status === 503) await delay(20);
   return {
@@ -55,6 +58,7 @@ async function serve(address: Address): Promise<void> {
       cpuMs: (user + system) / 1_000,
       stallMsMax: Math.max(0, stalls.max / 1e6 - RESOLUTION_MS),
       residentBytes: process.memoryUsage().rss,
+      peakBytes: process.resourceUsage().maxRSS * 1_024,
     };
     stalls.reset();
     process.send?.(usage);

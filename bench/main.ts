@@ -4,6 +4,7 @@
  * docs/internals/performance.md.
  *
  * `--short`: shows in under a minute that every measure runs. Its figures mean nothing, and go into the folder `dist/bench-short`.
+ * `--rows`, `--with` and `--rounds`: a part of it (see `selection.ts`), whose results go into `dist/bench-partial`.
  */
 import { startPrivateServer, type PrivateServer } from 'conclave';
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,10 +12,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startClusterServers, type ClusterServers } from '../test/support/cluster-servers.ts';
 import { freePort } from '../test/support/free-port.ts';
+import { oldRelease } from '../test/support/old-release.ts';
 import { startBareElection } from './contestants/bare-election.ts';
 import { startBare } from './contestants/bare.ts';
 import { startBullMq } from './contestants/bullmq.ts';
-import { startConclave } from './contestants/conclave.ts';
+import { startConclave, type ConclaveOptions } from './contestants/conclave.ts';
 import { PROCESSES, SLOTS, tasksOf, type Contestant } from './contestants/contestant.ts';
 import { startEtcdElection } from './contestants/etcd.ts';
 import { startFleetElection } from './contestants/fleet-election.ts';
@@ -26,13 +28,15 @@ import type { Finding, Target } from './measures/finding.ts';
 import { assignmentsOf, idleLeadersOf } from './measures/growth.ts';
 import { latencyOf } from './measures/latency.ts';
 import { startsOf } from './measures/start.ts';
-import { throughputOf, type Throughput } from './measures/throughput.ts';
+import { throughputOf, type Sides, type Throughput } from './measures/throughput.ts';
 import { machineText } from './report/machine.ts';
 import { pageOf, withPage } from './report/page.ts';
 import { plotOf } from './report/plot.ts';
+import { selectionOf, type ContestantName, type Row } from './selection.ts';
 
-const isShort = process.argv.includes('--short');
-const scale = isShort
+const selection = selectionOf(process.argv.slice(2));
+const { isShort, isComplete } = selection;
+const defaults = isShort
   ? { warmMs: 0, rounds: 1, turnMs: 200, tasksInTurn: 5, kills: 1, pending: 3_000, agents: [10, 100] }
   : {
       warmMs: 15_000,
@@ -43,6 +47,8 @@ const scale = isShort
       pending: 1_000_000,
       agents: [10, 1_000, 10_000],
     };
+const scale = { ...defaults, rounds: selection.rounds ?? defaults.rounds };
+const RELEASE = '0.2.0';
 const BULLMQ = 'BullMQ';
 const binary = process.env['CONCLAVE_NATS_SERVER'];
 
@@ -53,22 +59,34 @@ const besideAll = [
 ];
 /** Slow rivals take long to end what is under way. */
 const underWay = isShort ? { underWay: 100 } : {};
-const loads: readonly Throughput[] = [
-  { measure: 'batches of 100', load: { batch: 100, payloadBytes: 0, ...underWay }, beside: besideAll },
-  { measure: 'single submits', load: { batch: 1, payloadBytes: 0, ...underWay }, beside: besideAll },
+const loads: readonly (Throughput & { readonly row: Row })[] = [
   {
+    row: 'batches',
+    measure: 'batches of 100',
+    load: { batch: 100, payloadBytes: 0, ...underWay },
+    beside: besideAll,
+  },
+  {
+    row: 'single',
+    measure: 'single submits',
+    load: { batch: 1, payloadBytes: 0, ...underWay },
+    beside: besideAll,
+  },
+  {
+    row: '300b',
     measure: 'batches of 100, 300 bytes each',
     load: { batch: 100, payloadBytes: 300, ...underWay },
     beside: [{ rival: null, target: atLeast(1.5) }],
   },
   {
+    row: '10kb',
     measure: 'batches of 20, 10 KB each',
     load: { batch: 20, payloadBytes: 10_000, ...underWay },
     beside: [{ rival: null }],
   },
 ];
 const replicated: Throughput = {
-  measure: 'batches of 100, on three replicas; the rival on one',
+  measure: 'batches of 100, on three replicas; other queues on one',
   load: { batch: 100, payloadBytes: 0, ...underWay },
   beside: [{ rival: null, target: atLeast(1) }],
 };
@@ -77,19 +95,13 @@ const startedAt = performance.now();
 const seconds = (): number => Math.round((performance.now() - startedAt) / 1_000);
 const findings: Finding[] = [];
 const skipped: string[] = [];
+const warm = new Set<Contestant>();
 
 /** What ends with this process must end with it however it ends. */
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
 
-async function unlessMissing<Rival>(start: () => Promise<Rival>): Promise<readonly Rival[]> {
-  try {
-    return [await start()];
-  } catch (error) {
-    if (!(error instanceof Missing)) throw error;
-    skipped.push(error.message);
-    console.log(`SKIPPED: ${error.message}`);
-    return [];
-  }
+function isAsked(...rows: readonly Row[]): boolean {
+  return rows.some((row) => selection.rows.has(row));
 }
 
 function add(found: readonly Finding[]): void {
@@ -104,27 +116,58 @@ function add(found: readonly Finding[]): void {
   }
 }
 
-async function measureTasks(server: PrivateServer, rivals: readonly Contestant[]): Promise<void> {
-  const servers = server.url;
-  const ours = await startConclave({ servers, fleet: 'bench', pids: [server.pid] });
-  const limit = await startBare({ servers });
+/** Starts a contestant, unless it was not asked for or cannot be had here. */
+async function ifAsked<Rival>(name: ContestantName, start: () => Promise<Rival>): Promise<Rival | null> {
+  if (!selection.contestants.has(name)) return null;
+  try {
+    return await start();
+  } catch (error) {
+    if (!(error instanceof Missing)) throw error;
+    if (!skipped.includes(error.message)) skipped.push(error.message);
+    console.log(`SKIPPED: ${error.message}`);
+    return null;
+  }
+}
+
+async function startRelease(options: ConclaveOptions): Promise<Contestant> {
+  const built = await oldRelease(RELEASE);
+  if (built === null) throw new Missing(`release ${RELEASE} cannot be built from a shallow clone`);
+  const release = { name: `Conclave ${RELEASE}`, library: built.index };
+  return startConclave({ ...options, fleet: 'release', release });
+}
+
+/** Starts both releases and the limit on one broker, warms up all but the limit, and measures. */
+async function withSides(
+  options: ConclaveOptions,
+  rivals: readonly Contestant[],
+  measure: (sides: Sides) => Promise<void>,
+): Promise<void> {
+  const release = await ifAsked(RELEASE, () => startRelease(options));
+  const ours = await startConclave(options);
+  const limit = await ifAsked('limit', () => startBare(options));
   // Five processes on two cores need that long to compile what they run.
-  for (const side of [ours, ...rivals]) await tasksOf(side, { batch: 100, payloadBytes: 0 }, scale.warmMs);
-  for (const each of loads) add(await throughputOf({ ours, rivals, limit }, scale, each));
-  add(await latencyOf({ ours, rivals, limit }, BULLMQ, scale));
-  await ours.close();
-  await limit.close();
+  for (const side of [ours, release, ...rivals]) {
+    if (side === null || warm.has(side)) continue;
+    await tasksOf(side, { batch: 100, payloadBytes: 0 }, scale.warmMs);
+    warm.add(side);
+  }
+  await measure({ ours, rivals, release, limit });
+  for (const side of [ours, release, limit]) await side?.close();
+}
+
+async function measureTasks(server: PrivateServer, rivals: readonly Contestant[]): Promise<void> {
+  await withSides({ servers: server.url, fleet: 'bench', pids: [server.pid] }, rivals, async (sides) => {
+    for (const each of loads) if (isAsked(each.row)) add(await throughputOf(sides, scale, each));
+    if (isAsked('latency')) add(await latencyOf(sides, BULLMQ, scale));
+  });
 }
 
 async function measureReplicas(rivals: readonly Contestant[]): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-bench-cluster-'));
   const cluster = await startCluster(folder);
-  const servers = cluster.urls;
-  const ours = await startConclave({ servers, fleet: 'bench', replicas: 3 });
-  const limit = await startBare({ servers, replicas: 3 });
-  add(await throughputOf({ ours, rivals, limit }, scale, replicated));
-  await ours.close();
-  await limit.close();
+  await withSides({ servers: cluster.urls, fleet: 'bench', replicas: 3 }, rivals, async (sides) => {
+    add(await throughputOf(sides, scale, replicated));
+  });
   await cluster.stop();
   rmSync(folder, { recursive: true });
 }
@@ -143,7 +186,7 @@ async function startCluster(folder: string): Promise<ClusterServers> {
 async function measureFailOver({ url }: PrivateServer): Promise<readonly string[]> {
   const ours = await startFleetElection(url);
   const limit = await startBareElection(url);
-  const [rival = null] = await unlessMissing(startEtcdElection);
+  const rival = await ifAsked('etcd', startEtcdElection);
   add(await failOverOf({ ours, rival, limit }, scale));
   for (const each of [ours, limit, rival]) await each?.close();
   return rival === null ? [] : [rival.name];
@@ -152,33 +195,41 @@ async function measureFailOver({ url }: PrivateServer): Promise<readonly string[
 async function measureGrowth(server: PrivateServer): Promise<void> {
   const options = { servers: server.url, pids: [server.pid], settings: backlogSettings };
   const few = await startConclave({ ...options, fleet: 'few' });
-  const many = await startConclave({ ...options, fleet: 'many' });
-  add(await backlogOf({ few, many }, { ...scale, tasks: scale.pending }));
-  // It would keep both cores busy with all that waits in it.
-  await many.close();
-  add(await startsOf({ servers: server.url, fleet: 'few' }, scale));
+  if (isAsked('backlog')) {
+    const many = await startConclave({ ...options, fleet: 'many' });
+    add(await backlogOf({ few, many }, { ...scale, tasks: scale.pending }));
+    // It would keep both cores busy with all that waits in it.
+    await many.close();
+  }
+  if (isAsked('start')) add(await startsOf({ servers: server.url, fleet: 'few' }, scale));
   await few.close();
-  add(await assignmentsOf(scale.agents, scale));
-  add(await idleLeadersOf(server.url, scale.agents, scale));
 }
 
 const machine = machineText();
 console.log(machine);
 const server = await startPrivateServer({ binary });
-const rivals = [...(await unlessMissing(startBullMq)), ...(await unlessMissing(startGraphileWorker))];
-await measureTasks(server, rivals);
-await measureReplicas(rivals);
+const hasTasks = isAsked(...loads.map(({ row }) => row), 'latency');
+const started =
+  hasTasks || isAsked('replicas')
+    ? [await ifAsked('bullmq', startBullMq), await ifAsked('graphile-worker', startGraphileWorker)]
+    : [];
+const rivals = started.filter((rival) => rival !== null);
+if (hasTasks) await measureTasks(server, rivals);
+if (isAsked('replicas')) await measureReplicas(rivals);
 for (const rival of rivals) await rival.close();
-const elections = await measureFailOver(server);
-await measureGrowth(server);
+const elections = isAsked('fail-over') ? await measureFailOver(server) : [];
+if (isAsked('backlog', 'start')) await measureGrowth(server);
+if (isAsked('assignment')) add(await assignmentsOf(scale.agents, scale));
+if (isAsked('idle')) add(await idleLeadersOf(server.url, scale.agents, scale));
 await server.stop();
 
+const others = new Set([...warm].map(({ name }) => name).filter((name) => name !== 'Conclave'));
 const settings = [
   `${PROCESSES} processes that do ${SLOTS} jobs at once each; ${scale.warmMs / 1_000} s of work for each contestant first; turns of ${scale.turnMs} ms: one to warm up, then ${scale.rounds}`,
-  `Conclave on nats-server ${server.version} with \`sync_interval: always\`; beside ${[...rivals.map(({ name }) => name), ...elections].join('; ') || 'nobody'}`,
+  `Conclave on nats-server ${server.version} with \`sync_interval: always\`; beside ${[...others, ...elections].join('; ') || 'nobody'}`,
 ];
 const page = pageOf({ findings, machine, settings, skipped });
-const folder = isShort ? 'dist/bench-short' : 'bench';
+const folder = isComplete ? 'bench' : isShort ? 'dist/bench-short' : 'dist/bench-partial';
 const document = 'docs/internals/performance.md';
 mkdirSync(folder, { recursive: true });
 writeFileSync(
@@ -190,7 +241,7 @@ writeFileSync(
   )}\n`,
 );
 writeFileSync(join(folder, 'results.svg'), `${plotOf(findings)}\n`);
-const written = isShort ? join(folder, 'performance.md') : document;
-if (isShort) copyFileSync(document, written);
+const written = isComplete ? document : join(folder, 'performance.md');
+if (!isComplete) copyFileSync(document, written);
 writeFileSync(written, withPage(readFileSync(written, 'utf8'), page));
 console.log(`\n${page}\n\n${seconds()} s`);

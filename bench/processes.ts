@@ -9,11 +9,15 @@ export async function startProcess(
   nodeFlags: readonly string[] = [],
 ): Promise<ChildProcess> {
   const child = fork(program, words, { execArgv: [...nodeFlags] });
-  child.once('exit', (code) => {
-    if (code !== null && code !== 0) throw new Error(`${program} has ended with code ${code}`);
-  });
+  child.once('exit', failIfCrashed);
   await once(child, 'message');
   return child;
+}
+
+/** Node aborts when its heap is full. Other signals come from the benchmark itself. */
+export function failIfCrashed(this: ChildProcess, code: number | null, signal: string | null): void {
+  if ((code !== null && code !== 0) || signal === 'SIGABRT')
+    throw new Error(`${this.spawnargs.join(' ')} has ended with ${code ?? signal}`);
 }
 
 /** Its next message is the answer. */

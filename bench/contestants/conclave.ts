@@ -1,7 +1,8 @@
 /** Conclave as its users have it: four agents, one of which leads, and a client. Also says what a task costs each of them. */
-import { connectFleet, type GivenSettings } from 'conclave';
+import type { GivenSettings } from 'conclave';
 import { readFileSync } from 'node:fs';
 import { startCrew, type Crew, type Usage } from '../crew.ts';
+import { libraryAt } from '../library.ts';
 import { startProfile, type Share } from '../report/profile.ts';
 import { PATIENCE_MS, PROCESSES, type Contestant } from './contestant.ts';
 import { trafficOf, type Traffic } from './traffic.ts';
@@ -40,15 +41,24 @@ export interface ConclaveOptions {
   readonly pids?: readonly number[];
   readonly replicas?: 1 | 3;
   readonly settings?: GivenSettings;
+  /** An earlier release, for agents and client alike. Default: the working tree. */
+  readonly release?: { readonly name: string; readonly library: string };
 }
 
 export async function startConclave(options: ConclaveOptions): Promise<Conclave> {
-  const { servers, pids = [], replicas = 1, settings = {} } = options;
+  const { servers, pids = [], replicas = 1, settings = {}, release } = options;
   const address = { servers, fleet: options.fleet };
-  const crew = await startCrew({ ...address, agents: PROCESSES, replicas, settings });
+  const crew = await startCrew({
+    ...address,
+    agents: PROCESSES,
+    replicas,
+    settings,
+    library: release?.library,
+  });
+  const { connectFleet } = libraryAt(release?.library);
   const fleet = await connectFleet({ ...address, timeoutMs: PATIENCE_MS });
   return {
-    name: 'Conclave',
+    name: release?.name ?? 'Conclave',
     work: async (payloads) => {
       const tasks = payloads.map((payload) => ({ type: TYPE, payload }));
       const [only] = tasks;

@@ -1,7 +1,7 @@
 /** How long one task takes that is alone, from submit until the client has its outcome. */
 import type { Contestant } from '../contestants/contestant.ts';
 import { inTurns, quantile } from './figures.ts';
-import { findingOf, type Finding } from './finding.ts';
+import { findingOf, type Finding, type Target } from './finding.ts';
 import { withReasons } from './reasons.ts';
 import type { Sides } from './throughput.ts';
 
@@ -14,7 +14,7 @@ const SHARES = { median: 0.5, '99th percentile': 0.99 };
 
 /** Beside the rival whose name begins so. */
 export async function latencyOf(
-  { ours, rivals, limit }: Sides,
+  { ours, rivals, release, limit }: Sides,
   beside: string,
   { rounds, tasksInTurn }: LatencyOptions,
 ): Promise<readonly Finding[]> {
@@ -28,20 +28,25 @@ export async function latencyOf(
     }
     return times;
   };
-  await limit.carry(await ours.traffic(async () => (await turnOf(ours)()).length));
-  const sides = [ours, ...(rival === undefined ? [] : [rival]), limit];
+  await limit?.carry(await ours.traffic(async () => (await turnOf(ours)()).length));
+  const sides = [ours, release, rival ?? null, limit].filter((side) => side !== null);
   const times = await inTurns(rounds, new Map(sides.map((side) => [side.name, turnOf(side)])));
-  const findings = Object.entries(SHARES).map(([name, share]) => {
+  const findings = Object.entries(SHARES).flatMap(([name, share]) => {
     const of = (side: Contestant): readonly number[] =>
       (times.get(side.name) ?? []).map((turn) => quantile(turn, share));
-    return findingOf({
+    const measured = {
       measure: `one task alone, submit to outcome, ${name}`,
       unit: 'ms',
       ours: of(ours),
-      rival: rival === undefined ? undefined : { name: rival.name, values: of(rival) },
-      limit: of(limit),
-      target: { of: 'ratio', is: 'at most', value: 1 },
-    });
+      limit: limit === null ? undefined : of(limit),
+    };
+    const rowBeside = (side: Contestant, target?: Target): Finding =>
+      findingOf({ ...measured, rival: { name: side.name, values: of(side) }, target });
+    const rows = [
+      ...(rival === undefined ? [] : [rowBeside(rival, { of: 'ratio', is: 'at most', value: 1 })]),
+      ...(release === null ? [] : [rowBeside(release)]),
+    ];
+    return rows.length === 0 ? [findingOf(measured)] : rows;
   });
   return withReasons(findings, ours, async () => (await turnOf(ours)()).length);
 }

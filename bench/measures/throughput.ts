@@ -10,7 +10,9 @@ import { withReasons } from './reasons.ts';
 export interface Sides {
   readonly ours: Conclave;
   readonly rivals: readonly Contestant[];
-  readonly limit: Bare;
+  /** An earlier release of Conclave. It gets a row of its own, and does not count among the rivals. */
+  readonly release: Contestant | null;
+  readonly limit: Bare | null;
 }
 
 export interface Pace {
@@ -26,14 +28,17 @@ export interface Throughput {
   readonly beside: readonly { readonly rival: string | null; readonly target?: Target }[];
 }
 
+/** A release may not be much slower than the one before it. */
+const BESIDE_RELEASE: Target = { of: 'ratio', is: 'at least', value: 0.9 };
+
 export async function throughputOf(
-  { ours, rivals, limit }: Sides,
+  { ours, rivals, release, limit }: Sides,
   { rounds, turnMs }: Pace,
   { measure, load, beside }: Throughput,
 ): Promise<readonly Finding[]> {
   const turn = (): Promise<number> => tasksOf(ours, load, turnMs);
-  await limit.carry(await ours.traffic(turn));
-  const sides = [ours, ...rivals, limit];
+  await limit?.carry(await ours.traffic(turn));
+  const sides = [ours, release, ...rivals, limit].filter((side) => side !== null);
   const rates = await inTurns(
     rounds,
     new Map(sides.map((side) => [side.name, () => rateOf(side, load, turnMs)])),
@@ -42,15 +47,20 @@ export async function throughputOf(
   const ranked = rivals
     .map((rival) => ({ name: rival.name, values: of(rival) }))
     .sort((a, b) => quantile(b.values, 0.5) - quantile(a.values, 0.5));
-  const findings = beside.map(({ rival, target }) =>
-    findingOf({
-      measure,
-      unit: 'tasks/s',
-      ours: of(ours),
-      rival: rival === null ? ranked[0] : ranked.find(({ name }) => name.startsWith(rival)),
-      limit: of(limit),
-      target,
-    }),
-  );
+  const measured = {
+    measure,
+    unit: 'tasks/s',
+    ours: of(ours),
+    limit: limit === null ? undefined : of(limit),
+  };
+  const findings = beside.flatMap(({ rival: name, target }) => {
+    const rival = name === null ? ranked[0] : ranked.find((each) => each.name.startsWith(name));
+    return rival === undefined ? [] : [findingOf({ ...measured, rival, target })];
+  });
+  if (release !== null) {
+    const rival = { name: release.name, values: of(release) };
+    findings.push(findingOf({ ...measured, rival, target: BESIDE_RELEASE }));
+  }
+  if (findings.length === 0) findings.push(findingOf(measured));
   return withReasons(findings, ours, turn);
 }

@@ -1,9 +1,11 @@
 /** Earlier releases, built from their commits and cached in `.local/releases`. */
 import { execa } from 'execa';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
 
-const root = join(import.meta.dirname, '../..');
+/** Found by the package's name, because the benchmark runs a copy of this file from `dist`. */
+const root = dirname(createRequire(import.meta.url).resolve('conclave/package.json'));
 const cache = join(root, '.local/releases');
 
 const releases = {

@@ -85,6 +85,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
     'test/support/browser.ts',
     'test/support/cluster-servers.ts',
     'test/support/free-port.ts',
+    'test/support/old-release.ts',
   ],
   'test/': [...anything, 'examples/', 'bench/', 'infra/', 'vitest.config.ts'],
   'infra/': [...anything, 'test/'],

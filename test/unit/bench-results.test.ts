@@ -4,6 +4,7 @@ import { inTurns, quantile } from '../../bench/measures/figures.ts';
 import { findingOf, type Target } from '../../bench/measures/finding.ts';
 import { withPage } from '../../bench/report/page.ts';
 import { sharesOf } from '../../bench/report/profile.ts';
+import { rows, selectionOf } from '../../bench/selection.ts';
 
 const measured = { measure: 'batches', unit: 'tasks/s', ours: [90, 200, 310] };
 const rival = { name: 'other', values: [30, 100, 155] };
@@ -38,6 +39,15 @@ it.each<[Target, boolean]>([
 it('says neither yes nor no where the rival is missing', () => {
   const { result } = findingOf({ ...measured, target: atLeast(2) });
   expect(result).toMatchObject({ rival: null, ratio: null, reached: null });
+});
+
+it('publishes only a run of everything', () => {
+  const all = selectionOf(['--rows', '', '--with', '', '--rounds', '']);
+  expect([all.isComplete, [...all.rows]]).toEqual([true, rows]);
+  const part = selectionOf(['--rows', 'single,batches', '--with', '0.2.0', '--rounds', '15']);
+  expect(part).toMatchObject({ isComplete: false, rounds: 15 });
+  expect([...part.rows, ...part.contestants]).toEqual(['batches', 'single', '0.2.0']);
+  expect(() => selectionOf(['--rows', 'batch'])).toThrow('ROWS has no batch; choose from batches');
 });
 
 it('asks everybody in turn and forgets the first round', async () => {
