@@ -52,10 +52,16 @@ export function tableOf(titles: readonly string[], rows: readonly (readonly Cell
   return trimmed(table.toString());
 }
 
+/** A name and its value. A list of texts is shown one below the other. */
+export type Fact = readonly [string, Cell | readonly string[]];
+
 /** Names and values, a pair a line. */
-export function factsOf(facts: readonly (readonly [string, Cell])[]): string {
+export function factsOf(facts: readonly Fact[]): string {
   const table = new Table({ chars: noBorders, style });
-  for (const [title, value] of facts) table.push([colors.bold(title), shown(value)]);
+  for (const [title, value] of facts) {
+    const lines = typeof value === 'object' && value !== null ? value : [value];
+    table.push([colors.bold(title), lines.map(shown).join('\n')]);
+  }
   return trimmed(table.toString());
 }
 

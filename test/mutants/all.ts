@@ -9,6 +9,7 @@ import { limits } from './limits.ts';
 import { liveness } from './liveness.ts';
 import { messages } from './messages.ts';
 import type { Mutant } from './mutant.ts';
+import { operations } from './operations.ts';
 import { permissions } from './permissions.ts';
 import { reading } from './reading.ts';
 import { topology } from './topology.ts';
@@ -25,4 +26,5 @@ export const mutants: readonly Mutant[] = [
   ...accounts,
   ...liveness,
   ...limits,
+  ...operations,
 ];

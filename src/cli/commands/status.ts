@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { StatusView, TermView } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { colors, countsOf, factsOf, rounded, tableOf, type Cell } from '../output.ts';
+import { colors, countsOf, factsOf, rounded, tableOf, type Fact } from '../output.ts';
 
 export function addStatus(program: Command): void {
   program
@@ -40,7 +40,7 @@ export function statusText(view: StatusView): string {
   return factsOf(factsAbout(view));
 }
 
-function factsAbout(view: StatusView): (readonly [string, Cell])[] {
+function factsAbout(view: StatusView): Fact[] {
   const { election, recovery, tasks, proposals } = view;
   const { cause, durationMs, candidates } = election;
   const how =
@@ -60,7 +60,7 @@ function factsAbout(view: StatusView): (readonly [string, Cell])[] {
     ['agents', agentsText(view.agents)],
     ['tasks', `${countsOf(tasks.byStatus)}; ${tasks.retries} retries`],
     ['types', countsOf(tasks.byType)],
-    ...(paused.length === 0 ? [] : [['paused', paused.join('\n')] as const]),
+    ...(paused.length === 0 ? [] : [['paused', paused] as const]),
     ['pace', paceText(tasks)],
     ['proposals', countsOf(proposals.byStatus)],
     [
@@ -72,9 +72,9 @@ function factsAbout(view: StatusView): (readonly [string, Cell])[] {
   ];
 }
 
-function ledgerText({ sequence, format }: StatusView): string {
+function ledgerText({ sequence, format }: StatusView): string[] {
   const entries = `${sequence} entries`;
-  if (format === undefined) return entries;
+  if (format === undefined) return [entries];
   const { current, latest, behind, behindTotal } = format;
   const lines = [`${entries}, format ${current}`];
   if (current < latest && behindTotal === 0)
@@ -84,18 +84,18 @@ function ledgerText({ sequence, format }: StatusView): string {
     const names = behind.map(({ id }) => id).join(', ') + more;
     lines.push(`format ${latest} waits for ${names} (older release, or lower formatMax)`);
   }
-  return lines.join('\n');
+  return lines;
 }
 
-function healthText({ health, reasons }: StatusView): string {
+function healthText({ health, reasons }: StatusView): string[] {
   const color = { healthy: colors.green, degraded: colors.yellow, unhealthy: colors.red }[health];
-  return [color(health), ...reasons].join('\n');
+  return [color(health), ...reasons];
 }
 
-function durabilityText({ word, meaning, reasons, version }: StatusView['durability']): string {
+function durabilityText({ word, meaning, reasons, version }: StatusView['durability']): string[] {
   const color = { durable: colors.green, unknown: colors.yellow, at_risk: colors.red }[word];
   const server = version === null ? '' : `; nats-server ${version}`;
-  return [`${color(word.replace('_', ' '))}: ${meaning}${server}`, ...reasons].join('\n');
+  return [`${color(word.replace('_', ' '))}: ${meaning}${server}`, ...reasons];
 }
 
 function agentsText({ alive, suspect, draining, dead, left, ...of }: StatusView['agents']): string {

@@ -22,7 +22,7 @@ export function failingSnapshots(
     cause: 'snapshots_failing',
     subject: first.id,
     count: failures.length,
-    text: `snapshots cannot be saved, so the ledger will fill up (agent \`${first.id}\`: ${first.error})`,
-    remedy: `give the snapshot stream storage, and the agents permission to write it; ${commandText(fleet, 'doctor')} checks both`,
+    text: 'snapshots cannot be saved, so the ledger will fill up',
+    remedy: `give the snapshot stream storage, and the agents permission to write it; ${commandText(fleet, 'doctor')} checks both. Agent \`${first.id}\` reports: ${first.error}`,
   };
 }
