@@ -5,6 +5,7 @@
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from '../domain/errors.ts';
+import { LARGE_VALUE_HINT } from '../domain/large-values.ts';
 import { BODY_BYTES_MAX } from './limits.ts';
 
 /** What only a server of HTTP has to refuse. */
@@ -120,7 +121,7 @@ function ofFramework(error: unknown): Told | undefined {
     return { code: 'UNSUPPORTED_MEDIA_TYPE', detail: 'send JSON, with Content-Type: application/json' };
   }
   if (code === 'FST_ERR_CTP_BODY_TOO_LARGE') {
-    return { code: 'TOO_LARGE', detail: `a body has at most ${BODY_BYTES_MAX} bytes` };
+    return { code: 'TOO_LARGE', detail: `a body has at most ${BODY_BYTES_MAX} bytes; ${LARGE_VALUE_HINT}` };
   }
   if (typeof statusCode !== 'number' || statusCode < 400 || statusCode >= 500) return undefined;
   return { code: 'INVALID', detail: error.message };

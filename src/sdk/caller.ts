@@ -10,6 +10,7 @@ import { troubleIn } from '../domain/health.ts';
 import { defaultSettings } from '../domain/settings.ts';
 import { ConclaveError, errorKinds, errorOf, problem, type Problem } from '../domain/errors.ts';
 import { isRecord } from '../domain/fields.ts';
+import { LARGE_VALUE_HINT } from '../domain/large-values.ts';
 import type { Headers, Ports, RequestOutcome, Subscription, Outgoing } from '../ports.ts';
 import { answered, type Answered } from '../runtime/messaging/answered.ts';
 import type { Rejections } from '../runtime/messaging/rejections.ts';
@@ -296,7 +297,10 @@ function messageOf(verb: ApiVerb, body: object, bytesMax: number): Uint8Array {
   if (isRecord(sent)) guardAgainstFormat1Leader(sent);
   const data = encode(sent, 'columns');
   if (data.length <= bytesMax) return data;
-  throw new ConclaveError('TOO_LARGE', `the message has ${data.length} bytes; NATS takes ${bytesMax}`);
+  throw new ConclaveError(
+    'TOO_LARGE',
+    `the message has ${data.length} bytes; NATS takes ${bytesMax}; ${LARGE_VALUE_HINT}`,
+  );
 }
 
 /** In the copy of one task, or of a list of them. What is no task is refused by the leader. */

@@ -6,6 +6,7 @@
 import { convertInstance, fieldNameOf } from '../compat/values.ts';
 import { truncated } from '../domain/cut-text.ts';
 import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/errors.ts';
+import { LARGE_VALUE_HINT } from '../domain/large-values.ts';
 
 /** Nesting of a value that a user gives. */
 export const VALUE_DEPTH_MAX = 32;
@@ -195,7 +196,7 @@ class Copy {
     this.#bytesLeft -= bytes;
     if (this.#bytesLeft >= 0) return;
     const { field = 'the message', bytesMax } = this.#options;
-    throw new ConclaveError('TOO_LARGE', `${field} has more than ${bytesMax} bytes`);
+    throw new ConclaveError('TOO_LARGE', `${field} has more than ${bytesMax} bytes; ${LARGE_VALUE_HINT}`);
   }
 
   #refuse(message: string): null {

@@ -6,7 +6,9 @@ import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { defaultSettings, joinFleet } from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { root, textOf } from '../support/docs.ts';
 import { startFakeModel } from '../support/fake-model.ts';
 import { withServer } from '../support/nats-server.ts';
@@ -118,6 +120,38 @@ test('hand-over: leadership changes hands, and the fencing token keeps leaders o
 
 test('own-connection: a fleet works over a connection that was brought, which stays open', async () => {
   expect(await outputOf('own-connection')).toBe('OVER MY OWN CONNECTION\nstill open\n');
+});
+
+test('several-fleets: a paused fleet holds only its own tasks', async () => {
+  expect(await outputOf('several-fleets')).toBe(
+    'garage was billed in us\npending in eu: 1\nbakery was billed in eu\n',
+  );
+});
+
+test('large-values: what is too large for a task passes through the object store, to which the error points', async () => {
+  expect((await outputOf('large-values')).split('\n')).toEqual([
+    'by name: 5000000 bytes, reversed: true',
+    expect.stringMatching(/^inline: ConclaveError: .*object store/),
+    '',
+  ]);
+});
+
+test('cpu-bound: a computation that outlasts the failure detector runs once, and an endless one frees its slot', async () => {
+  // The leader is in another process: one that shared a blocked event loop could not declare the agent dead.
+  const leader = await joinFleet({
+    servers: server().url,
+    fleet: 'cpu_bound',
+    id: 'leader',
+    priority: 9,
+    handleSignals: false,
+    log: silentLog,
+  });
+  onTestFinished(() => leader.leave());
+  const { deadAfterIntervals, heartbeatIntervalMs } = defaultSettings;
+  const env = { COMPUTE_MS: String((deadAfterIntervals + 3) * heartbeatIntervalMs) };
+  expect(await outputOf('cpu-bound', server, env)).toBe(
+    'endless task: TIMED_OUT\nlong task: completed in attempt 1; agents declared dead: 0\n',
+  );
 });
 
 test('web-app: a request becomes a task, and a payload that its schema refuses is a bad request', async () => {

@@ -8,6 +8,7 @@ import { ConclaveError } from '../../domain/errors.ts';
 import { attemptKey } from '../../domain/state.ts';
 import type { TaskId } from '../../domain/ids.ts';
 import type { Report } from '../../domain/decide-tasks.ts';
+import { LARGE_VALUE_HINT } from '../../domain/large-values.ts';
 import type { Assignment } from '../../wire/messages.ts';
 import { packed, storedBytes, unpacked } from '../../wire/packed.ts';
 import { plain } from '../../wire/plain.ts';
@@ -292,7 +293,10 @@ function storedResult(result: unknown, bytesMax: number): string {
   const stored = packed(plain(result ?? null, { field: 'result', bytesMax: 4 * bytesMax }));
   const bytes = storedBytes(stored);
   if (bytes <= bytesMax) return stored;
-  throw new ConclaveError('TOO_LARGE', `the result has ${bytes} bytes; at most ${bytesMax} are kept`);
+  throw new ConclaveError(
+    'TOO_LARGE',
+    `the result has ${bytes} bytes; at most ${bytesMax} are kept; ${LARGE_VALUE_HINT}`,
+  );
 }
 
 /** No private field: that could not be read through a proxy of the context, or an heir. */

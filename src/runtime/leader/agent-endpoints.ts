@@ -17,6 +17,7 @@ import { decideReport, type Report, type ReportAnswer } from '../../domain/decid
 import { problem } from '../../domain/errors.ts';
 import type { Profile } from '../../domain/events.ts';
 import type { AgentId, Incarnation, ProposalId } from '../../domain/ids.ts';
+import { LARGE_VALUE_HINT } from '../../domain/large-values.ts';
 import { presentMember } from '../../domain/state.ts';
 import type { Incoming, Subscription } from '../../ports.ts';
 import type { JoinReply, ReportReply } from '../../wire/answers.ts';
@@ -72,7 +73,10 @@ function admit<T>(door: Door<T>, { data, headers }: Incoming, bytesMax: number):
   if (data.length <= bytesMax) return door.admit(data, headers);
   return {
     kind: 'bad',
-    problem: problem('TOO_LARGE', `a message is at most ${bytesMax} bytes, this one has ${data.length}`),
+    problem: problem(
+      'TOO_LARGE',
+      `a message is at most ${bytesMax} bytes, this one has ${data.length}; ${LARGE_VALUE_HINT}`,
+    ),
   };
 }
 
@@ -175,7 +179,7 @@ function report(leader: Leader, agent: AgentId, body: ReportMessage, message: In
   });
   const { entryBytesMax } = leader.options.settings;
   if (bytes > entryBytesMax) {
-    const what = `results are at most ${entryBytesMax} bytes of JSON together, these are ${bytes}`;
+    const what = `results are at most ${entryBytesMax} bytes of JSON together, these are ${bytes}; ${LARGE_VALUE_HINT}`;
     leader.requestQueue.refuse(message, problem('TOO_LARGE', what));
     return;
   }

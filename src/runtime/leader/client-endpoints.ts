@@ -16,6 +16,7 @@ import { decideCancel, decideOnce, decideRetry, decideSubmit, noTask } from '../
 import { ConclaveError, invalid, problem, problemOf } from '../../domain/errors.ts';
 import { ledgerTrouble } from '../../domain/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/ids.ts';
+import { LARGE_VALUE_HINT } from '../../domain/large-values.ts';
 import { isEnded } from '../../domain/state.ts';
 import { orders, type OrderVerb } from '../../domain/orders.ts';
 import type { Endpoint, Incoming } from '../../ports.ts';
@@ -211,7 +212,10 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
   if (bytes > payloadBytesMax) {
     leader.requestQueue.refuse(
       message,
-      problem('TOO_LARGE', `a proposal is at most ${payloadBytesMax} bytes, this one has ${bytes}`),
+      problem(
+        'TOO_LARGE',
+        `a proposal is at most ${payloadBytesMax} bytes, this one has ${bytes}; ${LARGE_VALUE_HINT}`,
+      ),
     );
     return;
   }

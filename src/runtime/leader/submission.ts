@@ -13,6 +13,7 @@ import {
   type FieldProblem,
   type Problem,
 } from '../../domain/errors.ts';
+import { LARGE_VALUE_HINT } from '../../domain/large-values.ts';
 import type { Settings } from '../../domain/settings.ts';
 import type { Incoming } from '../../ports.ts';
 import { decode, formatOf, type Format } from '../../wire/codec.ts';
@@ -102,7 +103,10 @@ function limitsOf(
 }
 
 function tooLarge(what: string, bytesMax: number, bytes: number): Problem {
-  return problem('TOO_LARGE', `${what} has ${bytes} bytes; at most ${bytesMax} are taken`);
+  return problem(
+    'TOO_LARGE',
+    `${what} has ${bytes} bytes; at most ${bytesMax} are taken; ${LARGE_VALUE_HINT}`,
+  );
 }
 
 function taskRequest(task: TaskMessage, format: Format, proposer: string): TaskRequest {
