@@ -30,11 +30,8 @@ x-nats-health: &nats-health
 
 x-conclave: &conclave
   image: conclave
-  # The image is not published: never pull this name.
-  pull_policy: build
-  build:
-    context: ..
-    dockerfile: infra/Dockerfile
+  # The image is not published: never pull this name. agent-1 builds it for all.
+  pull_policy: never
   restart: unless-stopped
   # Longer than the grace for running tasks (10 s) and the goodbye.
   stop_grace_period: 30s
@@ -89,6 +86,11 @@ services:
 
   agent-1:
     <<: *agent
+    # Only here: several builds of one tag collide.
+    pull_policy: build
+    build:
+      context: ..
+      dockerfile: infra/Dockerfile
     command: 'agent --id agent-1 --module /handlers/handlers.mjs --slots 4 --priority 3 --replicas 3 --health 8201'
   agent-2:
     <<: *agent

@@ -17,6 +17,8 @@ afterAll(() => {
 
 interface Service {
   readonly image: string;
+  readonly build?: unknown;
+  readonly pull_policy?: string;
   readonly command?: string | readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
   readonly volumes?: readonly string[];
@@ -45,6 +47,11 @@ test('the file is one that compose takes', () => {
   const { name, ...rest } = file;
   expect(name).toMatch(/^[a-z0-9_-]+$/);
   expect(check(rest) ? [] : check.errors).toEqual([]);
+});
+
+test('one service builds our image, and none pulls it from a registry', () => {
+  const policies = ours.map(([, service]) => [service.build !== undefined, service.pull_policy]);
+  expect(policies).toEqual([[true, 'build'], ...ours.slice(1).map(() => [false, 'never'])]);
 });
 
 test('every file and volume that a service mounts is there', () => {

@@ -138,6 +138,14 @@ test('NATS is configured by infra/nats, and accepts it', async () => {
   rmSync(etc, { recursive: true, force: true });
 });
 
+test('the Helm values turn on JetStream with fsync, on the server version of the manifests', () => {
+  const image = pods.find(({ name }) => name === 'nats')?.container.image ?? '';
+  expect(parse(textOf(`${folder}/nats-helm-values.yaml`))).toMatchObject({
+    config: { jetstream: { enabled: true, merge: { sync_interval: 'always' } } },
+    container: { image: { tag: image.replace('nats:', '') } },
+  });
+});
+
 function specsOf<T>(kind: Kind): T[] {
   return manifests.filter((manifest) => manifest.kind === kind).map((manifest) => manifest['spec'] as T);
 }

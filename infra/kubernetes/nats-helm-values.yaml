@@ -1,0 +1,32 @@
+# Values for the official NATS Helm chart, in place of nats.yaml. By default that chart has JetStream off, and acknowledges
+# writes before they are on disk. docs/guides/deploy.md has the commands.
+fullnameOverride: nats
+
+config:
+  cluster:
+    enabled: true
+    replicas: 3
+  jetstream:
+    enabled: true
+    fileStore:
+      pvc:
+        # Each fleet reserves up to 2 GiB on each server.
+        size: 20Gi
+    merge:
+      sync_interval: always
+  merge:
+    authorization:
+      # The chart writes what stands between << and >> without quotes, so the server reads these from its environment.
+      users: [{ user: << $NATS_USER >>, password: << $NATS_PASSWORD >> }]
+
+container:
+  image:
+    # Older servers compact a stream without fsync.
+    tag: 2.15.1-alpine
+  merge:
+    envFrom:
+      - secretRef: { name: nats-login }
+
+podTemplate:
+  topologySpreadConstraints:
+    kubernetes.io/hostname: { maxSkew: 1, whenUnsatisfiable: ScheduleAnyway }
