@@ -40,7 +40,14 @@ export const taskMachine = setup({
           },
         },
         scheduled: { id: 'scheduled', on: { 'task.due': 'pending' } },
-        pending: { id: 'pending', on: { 'task.assigned': '#active' } },
+        pending: {
+          id: 'pending',
+          on: {
+            'task.assigned': '#active',
+            'task.attemptResumed': '#active.running',
+            'task.failed': '#failed',
+          },
+        },
       },
     },
     active: {

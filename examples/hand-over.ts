@@ -1,6 +1,7 @@
 /**
  * Leadership changes hands: because the leader leaves, and because somebody asks. And how a handler protects something
- * outside the fleet from a leader of the past: with the fencing token, which grows with every term.
+ * outside the fleet from a leader of the past: with the fencing token, which grows with every term. To refuse a stale
+ * attempt under the same leader as well, use `attemptToken`: see safe-effects.test.ts.
  * Needs a nats-server with JetStream at NATS_URL, or on this machine.
  */
 import { connectFleet, defineTask, DoNotRetry, joinFleet } from 'conclave';

@@ -102,6 +102,7 @@ function environmentOf(task: RunningTask): Record<string, string> {
     CONCLAVE_TASK_TYPE: task.type,
     CONCLAVE_ATTEMPT: String(task.attempt),
     CONCLAVE_FENCING_TOKEN: String(task.fencingToken),
+    CONCLAVE_ATTEMPT_TOKEN: String(task.attemptToken),
   };
 }
 

@@ -1,6 +1,7 @@
 /** How ledger events change members. */
 import { assert, assertNever, present } from './assert.ts';
 import type { EventAbout } from './events.ts';
+import { REFUNDS_MAX } from './interruptions.ts';
 import { countsAsFailure } from './running-alone.ts';
 import { isEnded, partsOfKey, type FleetState, type Member, type MemberStatus } from './state.ts';
 import { follow, type Chart } from './transitions.ts';
@@ -58,12 +59,14 @@ export function applyMember(state: FleetState, event: MemberEvent, chart: Chart)
   }
 }
 
-/** The process lives that was taken for dead: this loss was none, and a task that has not ended has its try back. */
+/** The process lives that was taken for dead: this loss was none, and a task that has not ended gets its retry back, within a limit. */
 function excuse(state: FleetState, key: string): void {
   const { id, attempt: number } = partsOfKey(key);
   const task = state.tasks.get(id);
   const attempt = task?.attempts.find((each) => each.attempt === number);
   if (task === undefined || attempt === undefined) return;
+  if (state.format >= 3 && attempt.loss !== null && attempt.loss !== 'excused') task.falseDeaths += 1;
+  if (task.falseDeaths > REFUNDS_MAX) return;
   if (countsAsFailure(attempt) && !isEnded(task)) task.failures -= 1;
   if (attempt.loss !== null) attempt.loss = 'excused';
 }

@@ -8,6 +8,7 @@ import {
   currentAttempt,
   isEnded,
   noteCompany,
+  usedSlots,
   type Attempt,
   type FleetState,
   type Task,
@@ -75,6 +76,8 @@ function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Char
     dueAt: spec.notBefore,
     attempt: 0,
     failures: 0,
+    interruptions: 0,
+    falseDeaths: 0,
     attempts: none,
     result: undefined,
     valueBytes: valuesIn({ spec, result: undefined }),
@@ -122,16 +125,23 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       const error = { message: event.reason };
       endAttempt(state, task, { end: 'lost', error, lingers: false, loss: event.loss });
       if (countsAsFailure(attempt)) task.failures += 1;
+      if (state.format >= 3) task.interruptions += 1;
       state.counts.reassigned += 1;
       break;
     }
-    case 'task.attemptReturned':
+    case 'task.attemptReturned': {
       isCurrent(task, event.attempt);
-      endAttempt(state, task, { end: 'returned', error: null, lingers: false });
+      const error = event.reason === undefined ? null : { message: event.reason };
+      endAttempt(state, task, { end: 'returned', error, lingers: false });
+      if (error !== null) task.interruptions += 1;
+      break;
+    }
+    case 'task.attemptResumed':
+      resume(state, task, isCurrent(task, event.attempt));
       break;
     case 'task.failed':
       if (event.end !== null) {
-        const loss = event.end === 'lost' ? 'alone' : null;
+        const loss = event.end === 'lost' ? (event.loss ?? 'alone') : null;
         endAttempt(state, task, { end: event.end, error: event.error, lingers: event.lingers, loss });
         task.failures += 1;
       }
@@ -142,12 +152,14 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       break;
     case 'task.cancelled':
       if (task.status === 'cancelling') {
-        endAttempt(state, task, { end: 'cancelled', error: null, lingers: false });
+        endAttempt(state, task, { end: 'cancelled', error: null, lingers: event.lingers === true });
       }
       task.endedAt = state.at;
       break;
     case 'task.retried':
       task.failures = 0;
+      task.interruptions = 0;
+      task.falseDeaths = 0;
       // What was lost beside others stays: the task may still be what ends its agents.
       for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
       task.error = null;
@@ -171,6 +183,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
     agent: member.id,
     incarnation: member.incarnation,
     fencingToken: state.fencingToken,
+    attemptToken: state.format >= 3 ? state.sequence : state.fencingToken,
     assignedAt: state.at,
     startedAt: null,
     endedAt: null,
@@ -181,6 +194,22 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   task.attempts =
     task.attempts.length === 0 ? [attempt] : [...task.attempts.slice(1 - ATTEMPTS_KEPT_MAX), attempt];
   member.held.add(task.spec.id);
+}
+
+/** Undoes the end of the attempt, except that it stays counted as an interruption. */
+function resume(state: FleetState, task: Task, attempt: Attempt): void {
+  const { id } = task.spec;
+  if (attempt.end !== 'lost' && attempt.end !== 'returned')
+    throw new InvariantBroken(`task ${id}: an attempt that ended as ${String(attempt.end)} is resumed`);
+  const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
+  if (countsAsFailure(attempt)) task.failures -= 1;
+  attempt.startedAt ??= attempt.assignedAt;
+  attempt.endedAt = attempt.end = attempt.loss = attempt.error = null;
+  const key = attemptKey(id, attempt.attempt);
+  member.lost.delete(key);
+  member.lingering.delete(key);
+  if (mustRunAlone(task) && usedSlots(member) === 0) member.apart = id;
+  member.held.add(id);
 }
 
 function isCurrent(task: Task, attempt: number): Attempt {

@@ -99,6 +99,7 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
     case 'task.attemptFailed':
     case 'task.attemptLost':
     case 'task.attemptReturned':
+    case 'task.attemptResumed':
     case 'task.failed':
     case 'task.cancelling':
     case 'task.cancelled':

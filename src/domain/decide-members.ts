@@ -4,6 +4,7 @@ import { settleWithout } from './decide-proposals.ts';
 import { lose, startAccepted, takeBack } from './decide-tasks.ts';
 import type { Loss, Profile } from './events.ts';
 import type { AgentId, Incarnation } from './ids.ts';
+import { resumableOf } from './late-results.ts';
 import { lossAtDeathOf } from './running-alone.ts';
 import { isPresent, presentMember, type Member } from './state.ts';
 
@@ -58,8 +59,13 @@ export function decideJoin(
     return refused('LIMIT_REACHED', `the fleet has ${settings.membersMax} members`);
   }
   const survived = member?.incarnation === incarnation ? [...member.lost] : [];
+  const resumed = resumableOf(state, { agent: id, incarnation }, survived);
   const joined = { type: 'member.joined', id, incarnation, profile } as const;
   context.emit(survived.length === 0 ? joined : { ...joined, survived });
+  for (const attempt of resumed) {
+    context.mayBreak?.();
+    context.emit({ type: 'task.attemptResumed', ...attempt });
+  }
   return accepted(null);
 }
 

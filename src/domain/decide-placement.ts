@@ -1,6 +1,6 @@
 /** What a leader does with the room that there is: SPEC T3 and T9. */
 import type { DecisionContext } from './decision.ts';
-import { takeBack } from './decide-tasks.ts';
+import { interrupt } from './decide-tasks.ts';
 import type { Placement } from './placement.ts';
 
 /** `room`: how many events the open entry can still take. The placement observes what the context emits. */
@@ -18,6 +18,6 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
 
 function takeBackMisplaced(context: DecisionContext, placement: Placement): boolean {
   const task = placement.misplaced();
-  if (task !== null) takeBack(context, task);
+  if (task !== null) interrupt(context, task, 'the task must run alone, and its agent did not become idle');
   return task !== null;
 }

@@ -1,12 +1,14 @@
 /** Decisions about tasks: submit, cancel, retry, and what agents report of their attempts. SPEC T1–T9. */
 import { backoffMs } from './backoff.ts';
-import { assertNever } from './assert.ts';
+import { assertNever, present } from './assert.ts';
 import { accepted, bytesLimitOf, refused, type DecisionContext, type Verdict } from './decision.ts';
 import { openProposal, refusalOf, withdrawProposal, type ProposalRequest } from './decide-proposals.ts';
 import type { EventOf, Loss, TaskError, TaskSpec } from './events.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from './request-keys.ts';
 import { idsIn, runsOf } from './id-runs.ts';
 import { timeOrderedId, type AgentId, type TaskId } from './ids.ts';
+import { interruptionLimitOf, stallHintOf } from './interruptions.ts';
+import { isResumable, recordLateResult, type Reporter } from './late-results.ts';
 import { emptiedFor, isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
 import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from './state.ts';
 
@@ -171,8 +173,6 @@ export type Report = { readonly id: TaskId; readonly attempt: number } & (
   | { readonly kind: 'returned' }
 );
 
-type Reporter = Pick<Attempt, 'agent' | 'incarnation'>;
-
 /** `stale`: the attempt is not this agent's any more; its handler must stop. */
 export type ReportAnswer = 'recorded' | 'stale';
 
@@ -206,11 +206,18 @@ function record(context: DecisionContext, task: Task, report: Report): void {
       fail(context, task, { end: 'failed', error: report.error, isFinal: report.isFinal });
       break;
     case 'returned':
-      context.emit({ type: 'task.attemptReturned', id, attempt });
+      handBack(context, task);
       break;
     default:
       assertNever(report);
   }
+}
+
+/** The agent has reported that it did not run the attempt to its end. */
+function handBack(context: DecisionContext, task: Task): void {
+  const { agent } = present(currentAttempt(task), 'attempt of task ', task.spec.id);
+  if (context.state.members.get(agent)?.status === 'draining') takeBack(context, task);
+  else interrupt(context, task, `agent ${agent} returned the task without running it to its end`);
 }
 
 /** Its latest attempt has begun, at this ledger time or when it was assigned, whatever was later. */
@@ -234,6 +241,9 @@ export function startAccepted(context: DecisionContext, task: Task): void {
 
 function afterTheEnd(context: DecisionContext, attempt: Attempt, report: Report): ReportAnswer {
   const { agent } = attempt;
+  if (report.kind === 'completed' && recordLateResult(context, attempt, report)) return 'recorded';
+  // `stale` would abort a handler whose result is still wanted.
+  if (report.kind === 'started' && isResumable(context.state, attempt, report)) return 'recorded';
   if (lingers(context, agent, report)) {
     const answer = release(context, agent, report);
     // Its agent was taken for dead: the slot is free again, and what it says of the task comes too late.
@@ -313,13 +323,14 @@ export function lose(
     return;
   }
   startAccepted(context, task);
-  const verdict = isItsOwn(loss) ? verdictOn(task, loss) : null;
+  const verdict = (isItsOwn(loss) ? verdictOn(task, loss) : null) ?? interruptionLimitOf(task);
   if (verdict === null) {
     context.emit({ type: 'task.attemptLost', id, attempt: task.attempt, reason, loss });
     return;
   }
-  const error = { message: `${reason}${verdict}` };
-  context.emit({ type: 'task.failed', id, end: 'lost', error, lingers: false });
+  const error = { message: `${reason}${verdict}${stallHintOf(task)}` };
+  const failed = { type: 'task.failed', id, end: 'lost', error, lingers: false } as const;
+  context.emit(context.state.format >= 3 ? { ...failed, loss } : failed);
 }
 
 /** What to say when this loss is one too many; null: it is not. */
@@ -330,7 +341,7 @@ function verdictOn(task: Task, loss: Loss): string | null {
     return `; ${LOST_UNSTARTED_MAX} attempts in a row were lost before they started, so the task may be what ends its agents`;
   }
   if (failures + 1 <= spec.maxRetries) return null;
-  if (loss === 'forgotten') return '';
+  if (loss === 'forgotten' || task.falseDeaths > 0) return '';
   const times = attempts.filter((each) => each.loss === 'alone' && each.startedAt !== null).length + 1;
   return times === 1
     ? ' while the task ran there alone'
@@ -345,7 +356,23 @@ function unstartedLosses({ attempts }: Task): number {
   );
 }
 
-/** Takes the current attempt back from an agent that leaves. */
+/** Takes the current attempt back from an agent that stays. It costs no retry, but counts as an interruption. */
+export function interrupt(context: DecisionContext, task: Task, reason: string): void {
+  if (context.state.format < 3 || task.status === 'cancelling') {
+    takeBack(context, task);
+    return;
+  }
+  const { id } = task.spec;
+  const verdict = interruptionLimitOf(task);
+  if (verdict === null) {
+    context.emit({ type: 'task.attemptReturned', id, attempt: task.attempt, reason });
+    return;
+  }
+  const error = { message: `${reason}${verdict}` };
+  context.emit({ type: 'task.failed', id, end: 'returned', error, lingers: false });
+}
+
+/** Takes the current attempt back from an agent that leaves. This never counts against the task. */
 export function takeBack(context: DecisionContext, task: Task): void {
   const { id } = task.spec;
   if (task.status === 'cancelling') context.emit({ type: 'task.cancelled', id });

@@ -4,6 +4,7 @@ import { decideProposalsDrop, decideTasksDrop } from './decide-drops.ts';
 import { expireProposal } from './decide-proposals.ts';
 import { fail } from './decide-tasks.ts';
 import type { DecisionContext } from './decision.ts';
+import { decideHungRetry } from './hung-retries.ts';
 import type { Timer } from './timers.ts';
 
 export function decideTimer(context: DecisionContext, timer: Timer): void {
@@ -17,9 +18,16 @@ export function decideTimer(context: DecisionContext, timer: Timer): void {
     }
     case 'task.timeout': {
       const task = state.tasks.get(timer.id);
+      if (task?.status === 'cancelling' && state.format >= 3)
+        context.emit({ type: 'task.cancelled', id: timer.id, lingers: true });
       if (task?.status !== 'running' || task.attempt !== timer.attempt) break;
       const message = `ran longer than ${String(task.spec.runTimeoutMs)} ms`;
       fail(context, task, { end: 'timedOut', error: { message, code: 'TIMED_OUT' }, isFinal: false });
+      break;
+    }
+    case 'task.hungRetry': {
+      const task = state.tasks.get(timer.id);
+      if (task !== undefined) decideHungRetry(context, task);
       break;
     }
     case 'proposal.deadline': {

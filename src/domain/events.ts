@@ -203,17 +203,29 @@ interface EventFields {
   /** Its agent is gone; the task waits for another. Counts as a failure if it had started and was `alone` or `forgotten`. */
   'task.attemptLost': OfAttempt & { readonly reason: string; readonly loss: Loss };
   /** Its agent gave it back before or while running it; does not count as an attempt. */
-  'task.attemptReturned': OfAttempt;
+  'task.attemptReturned': OfAttempt & {
+    /** Why it was taken back from an agent that is not leaving, which counts as an interruption. Format 3. */
+    readonly reason?: string;
+  };
+  /** The latest attempt had been lost or taken back, but its handler went on: it is the running attempt again. */
+  'task.attemptResumed': OfAttempt;
   /** A handler that outlived its attempt has returned: its slot is free. */
   'attempt.released': OfAttempt & { readonly agent: AgentId };
-  /** No further attempt: retries exhausted, told not to retry, or not approved. */
+  /** No further attempt: retries or interruptions exhausted, told not to retry, or not approved. */
   'task.failed': OfTask & {
-    readonly end: 'failed' | 'timedOut' | 'lost' | null;
+    /** How the current attempt ended, or null if there is none. `returned` needs format 3. */
+    readonly end: 'failed' | 'timedOut' | 'lost' | 'returned' | null;
     readonly error: TaskError;
     readonly lingers: boolean;
+    /** If `end` is `lost`. Default: `alone`. Format 3. */
+    readonly loss?: Loss;
   };
   'task.cancelling': OfTask & Asked;
-  'task.cancelled': OfTask & Asked;
+  'task.cancelled': OfTask &
+    Asked & {
+      /** The handler ignored the abort until its time limit, and keeps its slot. Format 3. */
+      readonly lingers?: true;
+    };
   'task.retried': OfTask & Asked;
   /** They had ended, and are kept no longer. */
   'tasks.dropped': { readonly ids: readonly TaskId[] };
@@ -266,6 +278,7 @@ export const eventTable = {
   'task.attemptFailed': { about: 'task', kind: 'task.attemptFailed' },
   'task.attemptLost': { about: 'task', kind: 'task.attemptLost' },
   'task.attemptReturned': { about: 'task', kind: 'task.attemptReturned' },
+  'task.attemptResumed': { about: 'task', kind: 'task.attemptResumed', format: 3 },
   'task.cancelling': { about: 'task', kind: 'task.cancelling' },
   'task.retried': { about: 'task', kind: 'task.retried' },
   'task.completed': { about: 'task', kind: 'task.completed' },

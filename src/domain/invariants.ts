@@ -141,6 +141,10 @@ function checkTimes(state: FleetState, attempt: Attempt, name: string, check: Ch
     `${name}: times out of order: ${times.join(', ')}`,
   );
   check(attempt.fencingToken <= state.fencingToken, `${name}: token of a later term`);
+  check(
+    attempt.attemptToken >= attempt.fencingToken && attempt.attemptToken <= state.sequence,
+    `${name}: attempt token ${attempt.attemptToken} is outside its term`,
+  );
 }
 
 function checkMember(state: FleetState, member: Member, check: Check): void {
@@ -157,7 +161,11 @@ function checkMember(state: FleetState, member: Member, check: Check): void {
     const { id, attempt } = partsOfKey(key);
     const task = state.tasks.get(id);
     const ended = task?.attempts.find((each) => attemptKey(task.spec.id, each.attempt) === key);
-    const mayLinger = ended === undefined || ended.end === 'timedOut' || ended.loss === 'excused';
+    const mayLinger =
+      ended === undefined ||
+      ended.end === 'timedOut' ||
+      ended.loss === 'excused' ||
+      (state.format >= 3 && (ended.end === 'lost' || ended.end === 'cancelled'));
     check(mayLinger, `${what}: lingers in attempt ${attempt} of ${id}`);
   }
   const latest = [...member.held].at(-1) ?? null;

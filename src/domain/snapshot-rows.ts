@@ -35,11 +35,12 @@ export type Row = readonly unknown[];
 
 const memberStatuses: readonly MemberStatus[] = ['alive', 'draining', 'dead', 'left'];
 
+/** In format 2. Format 3 appends fields to the rows of tasks and attempts. */
 const TASK_FIELDS = 22;
 
-export function taskRow(task: Task): Row {
+export function taskRow(task: Task, format: number): Row {
   const { spec } = task;
-  return [
+  const row = [
     spec.id,
     spec.type,
     spec.payload ?? null,
@@ -56,17 +57,19 @@ export function taskRow(task: Task): Row {
     task.dueAt,
     task.attempt,
     task.failures,
-    task.attempts.map(attemptRow),
+    task.attempts.map((attempt) => attemptRow(attempt, format)),
     task.result ?? null,
     task.error,
     task.endedAt,
     task.changed,
     spec.traceparent ?? null,
   ];
+  if (format >= 3) row.push(task.interruptions, task.falseDeaths);
+  return row;
 }
 
-export function taskIn(row: unknown): Task {
-  const fields = Fields.row(row, TASK_FIELDS, 'a task');
+export function taskIn(row: unknown, format: number): Task {
+  const fields = Fields.row(row, TASK_FIELDS + (format >= 3 ? 2 : 0), 'a task');
   const task = {
     spec: {
       id: fields.text() as TaskId,
@@ -86,7 +89,7 @@ export function taskIn(row: unknown): Task {
     dueAt: fields.numberOrNull(),
     attempt: fields.count(),
     failures: fields.count(),
-    attempts: fields.list(attemptIn),
+    attempts: fields.list((attempt) => attemptIn(attempt, format)),
     result: fields.any(),
     error: fields.orNull(errorIn),
     endedAt: fields.numberOrNull(),
@@ -94,23 +97,27 @@ export function taskIn(row: unknown): Task {
   };
   const traceparent = fields.textOrNull();
   const spec = traceparent === null ? task.spec : { ...task.spec, traceparent };
-  return { ...task, spec, valueBytes: valuesIn(task) };
+  const [interruptions, falseDeaths] = format >= 3 ? [fields.count(), fields.count()] : [0, 0];
+  return { ...task, spec, interruptions, falseDeaths, valueBytes: valuesIn(task) };
 }
 
 const ATTEMPT_FIELDS = 10;
 
-function attemptRow(of: Attempt): Row {
+function attemptRow(of: Attempt, format: number): Row {
   const { attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error } = of;
-  return [attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error];
+  const row = [attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error];
+  if (format >= 3) row.push(of.attemptToken);
+  return row;
 }
 
-function attemptIn(row: unknown): Attempt {
-  const fields = Fields.row(row, ATTEMPT_FIELDS, 'an attempt');
-  return {
+function attemptIn(row: unknown, format: number): Attempt {
+  const fields = Fields.row(row, ATTEMPT_FIELDS + (format >= 3 ? 1 : 0), 'an attempt');
+  const attempt = {
     attempt: fields.count(),
     agent: fields.text() as AgentId,
     incarnation: fields.text() as Incarnation,
     fencingToken: fields.count(),
+    attemptToken: 0,
     assignedAt: fields.number(),
     startedAt: fields.numberOrNull(),
     endedAt: fields.numberOrNull(),
@@ -118,6 +125,8 @@ function attemptIn(row: unknown): Attempt {
     loss: fields.textOrNull() as Loss | null,
     error: fields.orNull(errorIn),
   };
+  attempt.attemptToken = format >= 3 ? fields.count() : attempt.fencingToken;
+  return attempt;
 }
 
 function errorIn(value: unknown): TaskError {

@@ -64,7 +64,7 @@ export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash:
     proposalsCreated: state.proposalsCreated,
     members: Array.from(state.members.values(), memberRow),
     removed: Array.from(state.removed, removedRow),
-    tasks: Array.from(state.tasks.values(), taskRow),
+    tasks: Array.from(state.tasks.values(), (task) => taskRow(task, state.format)),
     proposals: Array.from(state.proposals.values(), proposalRow),
     pauses: Array.from(state.pauses.values(), pauseRow),
     requests: Array.from(state.requests, rememberedRow),
@@ -113,7 +113,7 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
     removed: new Map(field('removed').list(removedIn)),
     tasks: new IdMap(
       field('tasks')
-        .list(taskIn)
+        .list((row) => taskIn(row, format))
         .map((task) => [task.spec.id, task]),
     ),
     proposals: new Map(

@@ -58,6 +58,8 @@ export interface Attempt {
   readonly incarnation: Incarnation;
   /** Sequence of the term-start under which it was assigned. A re-send does not change it. */
   readonly fencingToken: number;
+  /** Sequence of the entry that assigned it. Equal to `fencingToken` if it was assigned in format 2, whose snapshots lack it. */
+  readonly attemptToken: number;
   readonly assignedAt: number;
   startedAt: number | null;
   endedAt: number | null;
@@ -79,6 +81,10 @@ export interface Task {
   attempt: number;
   /** Attempts that count against `maxRetries`. */
   failures: number;
+  /** Attempts that were lost or taken back: see `interruptions.ts`. */
+  interruptions: number;
+  /** How often its agent was declared dead and came back. */
+  falseDeaths: number;
   /** Latest attempts, oldest first; the current one is last while the task is active. */
   attempts: readonly Attempt[];
   result: unknown;

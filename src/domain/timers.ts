@@ -6,6 +6,7 @@
 import { keptProposals, keptTasks, type RetentionSettings } from './decide-drops.ts';
 import { KeyedHeap } from './heap.ts';
 import { memberOf, proposalOf, taskOf, type LedgerEvent } from './events.ts';
+import { HUNG_RETRY_WAIT_MS, waitsAfterTimeout } from './hung-retries.ts';
 import type { AgentId, ProposalId, TaskId } from './ids.ts';
 import { RetentionWatch } from './retention.ts';
 import type { Settings } from './settings.ts';
@@ -14,6 +15,7 @@ import { currentAttempt, type FleetState, type Task } from './state.ts';
 export type Timer =
   | { readonly kind: 'task.due'; readonly at: number; readonly id: TaskId }
   | { readonly kind: 'task.timeout'; readonly at: number; readonly id: TaskId; readonly attempt: number }
+  | { readonly kind: 'task.hungRetry'; readonly at: number; readonly id: TaskId }
   | { readonly kind: 'proposal.deadline'; readonly at: number; readonly id: ProposalId }
   | { readonly kind: 'member.forget'; readonly at: number; readonly id: AgentId }
   | { readonly kind: Drop; readonly at: number };
@@ -50,8 +52,11 @@ export class Timers {
       case 'task.submitted':
         if (event.task.notBefore !== null) this.#watchTask(this.#state.tasks.get(event.task.id));
         break;
-      // No timer begins or ends.
       case 'task.assigned':
+        if (event.attempt > 1) this.#set(event.id, null);
+        break;
+      case 'format.raised':
+        for (const task of this.#state.tasks.values()) this.#watchTask(task);
         break;
       case 'task.failed':
       case 'task.completed':
@@ -91,8 +96,10 @@ export class Timers {
   takeDue(now: number): Timer | null {
     const next = this.#heap.peek();
     if (next !== undefined && next.timer.at <= now) {
-      this.#heap.remove(next.key);
-      return next.timer;
+      const { key, timer } = next;
+      // The slots may all hang later: check again until the task is assigned or has ended.
+      this.#set(key, timer.kind === 'task.hungRetry' ? { ...timer, at: now + HUNG_RETRY_WAIT_MS } : null);
+      return timer;
     }
     return takeDrop(this.#ended, 'tasks.drop', now) ?? takeDrop(this.#decided, 'proposals.drop', now);
   }
@@ -106,7 +113,7 @@ export class Timers {
   }
 
   #watchTask(task: Task | undefined): void {
-    if (task !== undefined) this.#set(task.spec.id, timerOf(task, this.#state.at));
+    if (task !== undefined) this.#set(task.spec.id, timerOf(task, this.#state));
   }
 
   #watchProposal(id: ProposalId): void {
@@ -128,11 +135,15 @@ export class Timers {
   }
 }
 
-function timerOf(task: Task, now: number): Timer | null {
+function timerOf(task: Task, { at: now, format }: FleetState): Timer | null {
   const { id, runTimeoutMs } = task.spec;
   if (task.status === 'scheduled' && task.dueAt !== null) return { kind: 'task.due', at: task.dueAt, id };
-  if (task.status !== 'running' || runTimeoutMs === null) return null;
-  const startedAt = currentAttempt(task)?.startedAt ?? now;
+  if (runTimeoutMs === null) return null;
+  const attempt = currentAttempt(task);
+  if (format >= 3 && waitsAfterTimeout(task))
+    return { kind: 'task.hungRetry', at: (attempt?.endedAt ?? now) + HUNG_RETRY_WAIT_MS, id };
+  if (task.status !== 'running' && (format < 3 || task.status !== 'cancelling')) return null;
+  const startedAt = attempt?.startedAt ?? attempt?.assignedAt ?? now;
   return { kind: 'task.timeout', at: startedAt + runTimeoutMs, id, attempt: task.attempt };
 }
 

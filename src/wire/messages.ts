@@ -222,6 +222,8 @@ export const InboxSchema = Type.Union([
       Type.Object({
         ...ofAttempt,
         fencingToken: Count,
+        /** A 0.2.0 leader omits it: use `fencingToken` then. */
+        attemptToken: Type.Optional(Count),
         type: Name,
         payload: Type.Unknown(),
         target: Type.Union([Type.String(), Type.Null()]),

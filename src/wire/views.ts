@@ -80,6 +80,11 @@ export const AttemptViewSchema = Closed({
   attempt: Type.Integer({ minimum: 1, description: 'the first is 1' }),
   agent: Text('who ran it'),
   fencingToken: Count('sequence of the term-start under which it was assigned'),
+  attemptToken: Type.Optional(
+    Count(
+      'sequence of the entry that assigned it: it grows from one attempt to the next; a 0.2.0 leader omits it',
+    ),
+  ),
   assignedAt: Time('when it was assigned'),
   startedAt: Nullable(Type.Number(), 'when its handler started'),
   endedAt: Nullable(Type.Number(), 'when it ended'),

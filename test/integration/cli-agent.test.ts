@@ -43,8 +43,8 @@ describe('an agent that runs programs', () => {
   test('gives them payload and attempt, and takes JSON, text or nothing as the result', async () => {
     const cat = script('cat');
     const told = script(
-      'printf \'{"task":"%s","type":"%s","attempt":%s,"token":%s}\' \\',
-      '  "$CONCLAVE_TASK_ID" "$CONCLAVE_TASK_TYPE" "$CONCLAVE_ATTEMPT" "$CONCLAVE_FENCING_TOKEN"',
+      'printf \'{"task":"%s","type":"%s","attempt":%s,"token":%s,"attemptToken":%s}\' \\',
+      '  "$CONCLAVE_TASK_ID" "$CONCLAVE_TASK_TYPE" "$CONCLAVE_ATTEMPT" "$CONCLAVE_FENCING_TOKEN" "$CONCLAVE_ATTEMPT_TOKEN"',
     );
     const words = [
       'cat',
@@ -66,7 +66,10 @@ describe('an agent that runs programs', () => {
       result: payload,
     });
     const { id, result } = await outcomeOf(['told', ...at]);
-    expect(result).toEqual({ task: id, type: 'told', attempt: 1, token: 1 });
+    const { attempts } = JSON.parse((await conclave(['task', id, '--json', ...at])).stdout) as TaskView;
+    const attemptToken = attempts[0]?.attemptToken;
+    expect(attemptToken).toBeGreaterThan(1);
+    expect(result).toEqual({ task: id, type: 'told', attempt: 1, token: 1, attemptToken });
     expect(await outcomeOf(['text', ...at])).toMatchObject({ result: { output: 'two  words' } });
     expect(await outcomeOf(['nothing', ...at])).toMatchObject({ status: 'completed', result: null });
     expect(await outcomeOf(['whatever', ...at])).toMatchObject({ result: { output: 'any' } });

@@ -97,7 +97,7 @@ const records: Readonly<Record<'member' | 'task' | 'proposal', Sheet>> = {
       'approved for later': approved(5),
       ...plain('task.due', 'task.assigned', 'task.started', 'task.completed', 'task.attemptFailed'),
       ...plain('task.attemptLost', 'task.attemptReturned', 'task.failed', 'task.cancelling'),
-      ...plain('task.cancelled', 'task.retried'),
+      ...plain('task.cancelled', 'task.retried', 'task.attemptResumed'),
     },
     initial: 'unborn',
     expected: {
@@ -114,7 +114,12 @@ const records: Readonly<Record<'member' | 'task' | 'proposal', Sheet>> = {
         'task.cancelled': 'cancelled',
       },
       'waiting.scheduled': { 'task.due': 'waiting.pending', 'task.cancelled': 'cancelled' },
-      'waiting.pending': { 'task.assigned': 'active.assigned', 'task.cancelled': 'cancelled' },
+      'waiting.pending': {
+        'task.assigned': 'active.assigned',
+        'task.attemptResumed': 'active.running',
+        'task.failed': 'failed',
+        'task.cancelled': 'cancelled',
+      },
       'active.assigned': { ...ends, 'task.started': 'active.running' },
       'active.running': ends,
       cancelling: { 'task.cancelled': 'cancelled' },

@@ -13,6 +13,7 @@ import { operations } from './operations.ts';
 import { permissions } from './permissions.ts';
 import { reading } from './reading.ts';
 import { topology } from './topology.ts';
+import { tasks } from './tasks.ts';
 import { writing } from './writing.ts';
 
 export const mutants: readonly Mutant[] = [
@@ -27,4 +28,5 @@ export const mutants: readonly Mutant[] = [
   ...liveness,
   ...limits,
   ...operations,
+  ...tasks,
 ];

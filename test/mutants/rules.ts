@@ -75,5 +75,8 @@ export const sentences: Readonly<Record<string, string>> = {
     'Effects follow from the state and are repeated until answered, also after a fail-over; twice is harmless.',
   '6, reconciliation': 'What an agent runs and what the ledger says are compared, both ways.',
   '6, reports': 'Finished work whose report was not answered is reported again; old leaders stop nothing.',
+  'tasks, bounds': 'Every path back to `pending` is bounded, except a hand-back by a leaving agent.',
+  'tasks, late results': 'A result counts until a later attempt is assigned, unless its handler was aborted.',
+  'tasks, tokens': '`attemptToken` grows from one attempt to the next.',
   '6, settings': 'Values are configurable, and their relations checked.',
 };

@@ -285,6 +285,7 @@ function statusOf(state: FleetState, event: LedgerEvent): Placed | null {
 const everyEvent = [
   'attempt.released',
   'ballot.cast',
+  'format.raised',
   'member.died',
   'member.draining',
   'member.forgotten',
@@ -301,6 +302,7 @@ const everyEvent = [
   'task.assigned',
   'task.attemptFailed',
   'task.attemptLost',
+  'task.attemptResumed',
   'task.attemptReturned',
   'task.cancelled',
   'task.cancelling',

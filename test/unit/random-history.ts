@@ -97,6 +97,9 @@ const other = fc.record({
       'retry',
       'retry',
       'release',
+      'raise',
+      'raise',
+      'stall',
     ] as const),
     ...([
       'start',
@@ -259,6 +262,9 @@ export function act(fleet: Harness, step: Exclude<Step, { kind: 'place' }>, soft
     case 'lead':
       fleet.lead(`leader-${step.nth % 2}`);
       break;
+    case 'raise':
+      if (fleet.state.format < 3) fleet.emit({ type: 'format.raised', format: 3 });
+      break;
     default:
       actOn(fleet, step);
   }
@@ -313,6 +319,14 @@ function crash(fleet: Harness, member: Member): void {
   decideJoin(fleet, { id: member.id, incarnation, profile: member.profile });
 }
 
+/** Is declared dead, and joins again as the same process. */
+function stall(fleet: Harness, member: Member): void {
+  if (!isPresent(member)) return;
+  fleet.wait(1);
+  decideDeath(fleet, member, 'fell silent');
+  decideJoin(fleet, member);
+}
+
 function actOnMember(fleet: Harness, member: Member, step: { kind: string; nth: number }): void {
   const held = [...member.held];
   const mine = held[step.nth % Math.max(1, held.length)];
@@ -331,6 +345,9 @@ function actOnMember(fleet: Harness, member: Member, step: { kind: string; nth: 
       break;
     case 'crash':
       crash(fleet, member);
+      break;
+    case 'stall':
+      stall(fleet, member);
       break;
     case 'remove':
       decideRemove(fleet, member.id);

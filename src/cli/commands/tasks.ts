@@ -115,14 +115,15 @@ function progressText(progress: TaskView['progress']): Cell {
 function attemptsOf(task: TaskView): string[] {
   if (task.attempts.length === 0) return [];
   const rows = task.attempts.map(
-    ({ attempt, agent, fencingToken, assignedAt, startedAt, endedAt, end, error }) => [
+    ({ attempt, agent, fencingToken, attemptToken, assignedAt, startedAt, endedAt, end, error }) => [
       attempt,
       agent,
       fencingToken,
+      attemptToken ?? fencingToken,
       end ?? (startedAt === null ? 'assigned' : 'running'),
       endedAt === null ? '' : duration(endedAt - (startedAt ?? assignedAt)),
       error === null ? null : errorText(error),
     ],
   );
-  return [tableOf(['attempt', 'agent', 'fencing token', 'end', 'took', 'error'], rows)];
+  return [tableOf(['attempt', 'agent', 'fencing token', 'attempt token', 'end', 'took', 'error'], rows)];
 }

@@ -178,7 +178,16 @@ export class Trial {
   assignment(type: 'echo' | 'slow' | 'fail', payload: unknown): WorkMessage['assign'][number] {
     this.#tasks += 1;
     const id = `${type}_${this.#tasks}`;
-    return { id, attempt: 1, fencingToken: LEADER_TERM, type, payload, target: null, priority: 5 };
+    return {
+      id,
+      attempt: 1,
+      fencingToken: LEADER_TERM,
+      attemptToken: LEADER_TERM,
+      type,
+      payload,
+      target: null,
+      priority: 5,
+    };
   }
 
   /** Outcomes that the agent has reported of it. */

@@ -19,6 +19,7 @@ const glyphs: Readonly<Record<string, Glyph>> = {
   'task.submitted': 'pending',
   'task.assigned': 'running',
   'task.started': 'running',
+  'task.attemptResumed': 'running',
   'task.completed': 'completed',
   'task.attemptFailed': 'failed',
   'task.failed': 'failed',

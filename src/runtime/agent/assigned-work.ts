@@ -89,6 +89,10 @@ export class AssignedWork {
     this.#ballots.askAnew();
   }
 
+  sendResults(): void {
+    this.#reportOutbox.sendResults();
+  }
+
   /** The leader knows that this agent leaves: what it gives back does not come again. */
   drained(): void {
     this.#isDrained = true;

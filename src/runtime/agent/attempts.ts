@@ -18,7 +18,10 @@ import { cutNote, listed, type Progress, type RunningBeat } from '../heartbeats/
 import { RecentKeys } from './recent-keys.ts';
 import { taskErrorOf } from './task-error.ts';
 
-/** What a handler is given. Handlers run at least once: make effects idempotent under `(id, attempt, fencingToken)`. */
+/**
+ * What a handler is given. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`, which every
+ * attempt shares, or fence writes with `attemptToken`.
+ */
 export interface RunningTask<Payload = unknown> {
   /** Id of the task, the same in each attempt. */
   readonly id: string;
@@ -26,8 +29,13 @@ export interface RunningTask<Payload = unknown> {
   readonly type: string;
   /** Number of the attempt, from 1. */
   readonly attempt: number;
-  /** Grows with every leader. A resource can refuse a lower token than it has seen. */
+  /** Grows with every leader. Attempts under one leader share it, so it does not fence off an earlier attempt. */
   readonly fencingToken: number;
+  /**
+   * Ledger sequence of this attempt's assignment. It grows from one attempt to the next, so a resource that refuses a lower token than
+   * it has seen refuses stale attempts. While the fleet is in ledger format 2, it equals `fencingToken`.
+   */
+  readonly attemptToken: number;
   /** The payload. If the type has a schema, the schema's output. */
   readonly payload: Payload;
   /** The target that the sender gave, like an address or a path. */
@@ -244,9 +252,16 @@ export class Attempts {
     const { handlers } = this.#options;
     const handler = handlers[Object.hasOwn(handlers, assignment.type) ? assignment.type : '*'];
     if (handler === undefined) throw new DoNotRetry(`no handler for ${assignment.type}`);
-    const { type, fencingToken, target, priority, traceparent = null } = assignment;
+    const {
+      type,
+      fencingToken,
+      attemptToken = fencingToken,
+      target,
+      priority,
+      traceparent = null,
+    } = assignment;
     const payload = unpacked(assignment.payload);
-    const task = { id, type, attempt, fencingToken, payload, target, priority, traceparent };
+    const task = { id, type, attempt, fencingToken, attemptToken, payload, target, priority, traceparent };
     const progressed = (share: number, note?: string): void => {
       this.#progressed(running, { share, note });
     };

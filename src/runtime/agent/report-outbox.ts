@@ -79,6 +79,11 @@ export class ReportOutbox {
     this.#send();
   }
 
+  /** Call before asking to join again: results must reach the leader before it can assign their tasks to this agent again. */
+  sendResults(): void {
+    if (this.#waiting.some(({ kind }) => kind === 'completed')) this.askAnew();
+  }
+
   stop(): void {
     this.#isStopped = true;
   }

@@ -203,6 +203,7 @@ export class Worker {
     return machine.provide({
       actions: {
         requestJoin: () => {
+          this.#work.sendResults();
           this.#requests.join((verdict) => {
             this.#joinAnswered(verdict);
           });

@@ -18,6 +18,7 @@ import { problem } from '../../domain/errors.ts';
 import type { Profile } from '../../domain/events.ts';
 import type { AgentId, Incarnation, ProposalId } from '../../domain/ids.ts';
 import { LARGE_VALUE_HINT } from '../../domain/large-values.ts';
+import { recordLateResult } from '../../domain/late-results.ts';
 import { presentMember } from '../../domain/state.ts';
 import type { Incoming, Subscription } from '../../ports.ts';
 import type { JoinReply, ReportReply } from '../../wire/answers.ts';
@@ -187,11 +188,21 @@ function report(leader: Leader, agent: AgentId, body: ReportMessage, message: In
     bytes: bytes + errorBytes,
     events: reports.length,
     decide: (context): Verdict<readonly ReportAnswer[]> => {
-      if (presentMember(leader.state, { ...from, id: agent }) === undefined)
-        return refused('NOT_A_MEMBER', 'join first');
       const { excessBytes = 0 } = context;
-      const answers = reports.map((each) => {
+      const makeRoomFor = (each: Report): void => {
         if (excessBytes > 0) context.mayBreak?.(encode(each, 'msgpack').length);
+      };
+      if (presentMember(leader.state, { ...from, id: agent }) === undefined) {
+        // Its results count at once: by the time it has joined again, their tasks may have other attempts.
+        for (const each of reports) {
+          if (each.kind !== 'completed') continue;
+          makeRoomFor(each);
+          recordLateResult(context, from, each);
+        }
+        return refused('NOT_A_MEMBER', 'join first');
+      }
+      const answers = reports.map((each) => {
+        makeRoomFor(each);
         return decideReport(context, from, each);
       });
       return accepted(answers);

@@ -288,6 +288,7 @@ export class Dispatch {
       id,
       attempt: attempt.attempt,
       fencingToken,
+      attemptToken: attempt.attemptToken,
       type,
       payload: saidIn(this.#formatOf(agent), payload),
       target,

@@ -4,8 +4,9 @@
  * pending → lost (DESIGN §6).
  */
 import type { DecisionContext } from '../../domain/decision.ts';
-import { lose, takeBack } from '../../domain/decide-tasks.ts';
+import { interrupt, lose } from '../../domain/decide-tasks.ts';
 import type { TaskId } from '../../domain/ids.ts';
+import { isResumable } from '../../domain/late-results.ts';
 import {
   attemptKey,
   currentAttempt,
@@ -42,14 +43,14 @@ export function reconcile(leader: Reconciler, beat: Beat, missed: Map<string, nu
 
 /**
  * Its inbox is silent: what it was never given goes to others and does not count as an attempt. What it has confirmed
- * goes on. One that it got all the same, with the answer lost, is stopped when it reports.
+ * goes on. One that it got all the same, with the answer lost, is stopped once the task has another attempt.
  */
 export function takeBackUndelivered(leader: Reconciler, member: Member): void {
   for (const id of member.held) {
     const task = leader.state.tasks.get(id);
     if (task?.status !== 'assigned' || !leader.dispatch.isUndelivered(member.id, id)) continue;
     const context = leader.context();
-    takeBack(context, task);
+    interrupt(context, task, `agent ${member.id} did not acknowledge the assignment`);
     context.mayBreak?.();
   }
 }
@@ -78,7 +79,8 @@ function stopUnknown(leader: Reconciler, member: Member, beat: Beat): void {
 
 function isHis(state: FleetState, member: Member, id: TaskId, attempt: number): boolean {
   if (member.lingering.has(attemptKey(id, attempt))) return true;
-  if (!member.held.has(id)) return false;
+  if (!member.held.has(id))
+    return isResumable(state, { agent: member.id, incarnation: member.incarnation }, { id, attempt });
   const task = state.tasks.get(id);
   return task !== undefined && currentAttempt(task)?.attempt === attempt;
 }

@@ -173,7 +173,7 @@ export function outcomeOf(
     }
     case 'task.failed': {
       const { end, error } = event;
-      const last = end === null ? undefined : task?.attempts.findLast((each) => isEnd(each, end, at));
+      const last = task?.attempts.findLast((each) => isEnd(each, end, at));
       return { id, status: 'failed', error, agent: last?.agent ?? null, attempt: last?.attempt ?? 0 };
     }
     case 'task.cancelled': {
@@ -183,7 +183,9 @@ export function outcomeOf(
   }
 }
 
-function isEnd(attempt: Attempt, end: AttemptEnd, at: number): boolean {
+/** `end` null: the task failed while it waited. */
+function isEnd(attempt: Attempt, end: AttemptEnd | null, at: number): boolean {
+  if (end === null) return attempt.endedAt !== null && attempt.endedAt <= at;
   return attempt.end === end && attempt.endedAt === at;
 }
 

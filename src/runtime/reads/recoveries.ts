@@ -51,6 +51,7 @@ export class Recoveries {
         this.#lose(event, at);
         return null;
       case 'task.assigned':
+      case 'task.attemptResumed':
       case 'task.completed':
       case 'task.failed':
       case 'task.cancelled':

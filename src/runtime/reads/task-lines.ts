@@ -67,8 +67,10 @@ export function taskLine(event: TaskLineEvent, at: number, task: NamedTask | und
       return { tone: 'warn', text: `${what} lost attempt ${event.attempt}`, detail: event.reason };
     case 'task.attemptReturned': {
       const text = agent === undefined ? `${what} was handed back` : `${agent} handed ${what} back`;
-      return plain(text, `attempt ${event.attempt} does not count`);
+      return plain(text, event.reason ?? `attempt ${event.attempt} does not count`);
     }
+    case 'task.attemptResumed':
+      return plain(`${what} continues`, `the handler of attempt ${event.attempt} had not stopped`);
     case 'attempt.released':
       return plain(`${event.agent} has a slot back`, `attempt ${event.attempt} of ${what} was over before`);
     case 'task.failed':

@@ -86,6 +86,7 @@ function attemptView(attempt: Attempt): AttemptView {
     attempt: attempt.attempt,
     agent: attempt.agent,
     fencingToken: attempt.fencingToken,
+    attemptToken: attempt.attemptToken,
     assignedAt: attempt.assignedAt,
     startedAt: attempt.startedAt,
     endedAt: attempt.endedAt,

@@ -32,6 +32,7 @@ export class Blame {
         this.#agents.set(event.id, event.agent);
         break;
       case 'task.started':
+      case 'task.attemptResumed':
         this.#on(this.#agents.get(event.id) ?? '').add(event.id);
         break;
       case 'task.completed':

@@ -88,9 +88,10 @@ export class Witness {
   }
 
   /** A handler starts: its assignment must be in the ledger. */
-  handlerStarted(agent: string, { id, attempt, fencingToken }: AttemptName): void {
+  handlerStarted(agent: string, { id, attempt, fencingToken, attemptToken }: AttemptName): void {
     const recorded = this.#task(id)?.attempts.find((each) => each.attempt === attempt);
-    if (recorded?.agent === agent && recorded.fencingToken === fencingToken) return;
+    const hasTokens = recorded?.fencingToken === fencingToken && recorded.attemptToken === attemptToken;
+    if (hasTokens && recorded.agent === agent) return;
     this.note(`${agent} runs attempt ${attempt} of ${id}, which the ledger does not know`);
   }
 
@@ -166,4 +167,5 @@ export interface AttemptName {
   readonly id: string;
   readonly attempt: number;
   readonly fencingToken: number;
+  readonly attemptToken: number;
 }

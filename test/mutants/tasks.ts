@@ -1,0 +1,43 @@
+/** Every task ends, its attempts can be fenced, and its outcome and key are kept. */
+import { of, type Mutant } from './mutant.ts';
+
+export const tasks: readonly Mutant[] = [
+  {
+    rule: 'tasks, bounds',
+    breaks: 'a task that is interrupted again and again never fails',
+    file: 'src/domain/interruptions.ts',
+    find: 'count < spec.maxRetries + INTERRUPTIONS_MAX',
+    replace: 'count > 0',
+    tests: of('unit/interruptions', 'fails with that cause'),
+  },
+  {
+    rule: 'tasks, bounds',
+    breaks: 'every false death is refunded',
+    file: 'src/domain/apply-member.ts',
+    find: '  if (task.falseDeaths > REFUNDS_MAX) return;\n',
+    replace: '',
+    tests: of(
+      'unit/interruptions',
+      'only the first false deaths are refunded, and a manual retry starts the count again',
+    ),
+  },
+  {
+    rule: 'tasks, late results',
+    breaks: 'the result of a handler that was told to stop is recorded',
+    file: 'src/domain/late-results.ts',
+    find: 'return (latest.endedAt ?? 0) > member.joinedAt;',
+    replace: 'return true;',
+    tests: of('unit/interruptions', 'is refused if its handler was told to stop, because it may be partial'),
+  },
+  {
+    rule: 'tasks, tokens',
+    breaks: 'two attempts under one leader have the same attemptToken',
+    file: 'src/domain/apply-task.ts',
+    find: 'state.format >= 3 ? state.sequence : state.fencingToken',
+    replace: 'state.fencingToken',
+    tests: of(
+      'unit/interruptions',
+      'attemptToken is the sequence of the assignment, and grows across the raise of the format',
+    ),
+  },
+];
