@@ -3,20 +3,20 @@
  * window, and a handler that outlived its attempt keeps its slot.
  */
 import { assert, InvariantBroken, present } from './assert.ts';
-import { bytesWithGate, taskBytes } from './bytes.ts';
+import { taskBytes } from './bytes.ts';
+import { removeEnded } from './ended-tasks.ts';
 import type { ProposalId, TaskId } from './ids.ts';
 import { isEnded, type FleetState } from './state.ts';
 
 export function dropTask(state: FleetState, id: TaskId): void {
-  const { tasks, ended, counts, bytes } = state;
+  const { tasks, counts, bytes } = state;
   const task = present(tasks.get(id), 'task ', id);
   if (!isEnded(task)) throw new InvariantBroken(`task ${id} is dropped and is ${task.status}`);
   const { type } = task.spec;
   const left = (counts.tasksByType.get(type) ?? 0) - 1;
   bytes.kept -= taskBytes(task);
-  bytes.ended -= bytesWithGate(state, task);
+  removeEnded(state, task);
   tasks.delete(id);
-  ended.delete(id);
   counts.tasks[task.status] -= 1;
   if (left > 0) counts.tasksByType.set(type, left);
   else counts.tasksByType.delete(type);

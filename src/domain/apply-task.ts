@@ -1,6 +1,7 @@
 /** How ledger events change tasks, and the slots that their attempts take. */
 import { assertNever, InvariantBroken, present } from './assert.ts';
-import { bytesWithGate, taskBytes, valueBytes, valuesIn } from './bytes.ts';
+import { taskBytes, valueBytes, valuesIn } from './bytes.ts';
+import { addEnded, removeEnded } from './ended-tasks.ts';
 import type { AttemptEnd, EventAbout, EventOf, Loss, TaskError } from './events.ts';
 import { countsAsFailure, isItsOwn, mustRunAlone } from './running-alone.ts';
 import {
@@ -40,27 +41,22 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   const from = { what: 'task ', id: event.id, status: task.status };
   const status = follow(chart, taskGuards, from, event) as TaskStatus;
   const wasEnded = isEnded(task);
-  if (wasEnded) state.bytes.ended -= bytesWithGate(state, task);
+  if (wasEnded) removeEnded(state, task);
   state.bytes.kept -= taskBytes(task);
   step(state, task, event);
   state.bytes.kept += taskBytes(task);
-  if (isEnded(task)) state.bytes.ended += bytesWithGate(state, task);
   state.counts.tasks[task.status] -= 1;
   state.counts.tasks[status] += 1;
   task.status = status;
   task.changed = state.sequence;
+  if (isEnded(task)) addEnded(state, task);
   if (isEnded(task) !== wasEnded) noteEnd(state, task);
 }
 
 /** It has ended, or is at work again. */
-function noteEnd({ ended, counts }: FleetState, task: Task): void {
-  if (isEnded(task)) {
-    ended.add(task.spec.id);
-    counts.outcomes[task.status as EndStatus] += 1;
-  } else {
-    ended.delete(task.spec.id);
-    counts.retriedByHand += 1;
-  }
+function noteEnd({ counts }: FleetState, task: Task): void {
+  if (isEnded(task)) counts.outcomes[task.status as EndStatus] += 1;
+  else counts.retriedByHand += 1;
 }
 
 function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Chart): void {

@@ -8,6 +8,7 @@ import { applyMember } from './apply-member.ts';
 import { applyProposal } from './apply-proposal.ts';
 import { applyTask } from './apply-task.ts';
 import { keyBytes } from './bytes.ts';
+import { separateFailed } from './ended-tasks.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent, RequestKey } from './events.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from './format-numbers.ts';
 import { NewerFormat } from './format.ts';
@@ -73,6 +74,7 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
         throw new NewerFormat(`ledger entry ${state.sequence} (format ${event.format})`);
       assert(event.format > state.format, `format ${event.format} after ${state.format}`);
       state.format = event.format;
+      separateFailed(state);
       break;
     case 'member.joined':
     case 'member.updated':

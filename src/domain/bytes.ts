@@ -102,11 +102,13 @@ export function keyBytes(key: string, { digest, tasks }: Pick<Remembered, 'diges
 
 /** The sums, from the records: what those in the state must be. */
 export function measured(state: Records): KeptBytes {
-  const bytes = { kept: 0, ended: 0, decided: 0 };
+  const bytes = { kept: 0, ended: 0, failed: 0, decided: 0 };
   for (const task of state.tasks.values()) bytes.kept += taskBytes(task);
   for (const proposal of state.proposals.values()) bytes.kept += proposal.bytes;
   for (const store of [state.requests, state.keys])
     for (const [key, remembered] of store) bytes.kept += keyBytes(key, remembered);
+  for (const id of state.failed) bytes.failed += bytesWithGate(state, present(state.tasks.get(id), id));
+  bytes.ended = bytes.failed;
   for (const id of state.ended) bytes.ended += bytesWithGate(state, present(state.tasks.get(id), id));
   for (const id of state.decided) bytes.decided += present(state.proposals.get(id), id).bytes;
   return bytes;

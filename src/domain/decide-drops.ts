@@ -1,28 +1,21 @@
 /** Decisions about what is kept no longer: SPEC T11. The oldest go first, and nothing that has not ended. */
 import { present } from './assert.ts';
-import { bytesWithGate } from './bytes.ts';
 import type { DecisionContext } from './decision.ts';
 import type { ProposalId, TaskId } from './ids.ts';
 import { oldestToDrop, type Kept } from './retention.ts';
 import type { Settings } from './settings.ts';
 import type { FleetState } from './state.ts';
+import { keptTasks, type TaskRetentionSettings } from './task-retention.ts';
 
-export type RetentionSettings = Pick<
-  Settings,
-  | 'endedTasksMax'
-  | 'endedTasksBytesMax'
-  | 'endedTasksMs'
-  | 'decidedProposalsMax'
-  | 'decidedProposalsBytesMax'
-  | 'decidedProposalsMs'
->;
+export type RetentionSettings = TaskRetentionSettings &
+  Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;
 
 /** An id in an entry, at the most. */
 const ID_BYTES = 32;
 
-/** Drops the oldest ended tasks, each with the proposal that it waited for. */
-export function decideTasksDrop(context: DecisionContext): void {
-  const ids = oldestToDrop(keptTasks(context.state, context.settings), context.at);
+/** Drops the oldest of one queue of ended tasks, each with the proposal that it waited for. */
+export function decideTasksDrop(context: DecisionContext, keptOf = keptTasks): void {
+  const ids = oldestToDrop(keptOf(context.state, context.settings, context.isAwaited), context.at);
   if (ids.length === 0) return;
   const gates = context.state.proposals.size === 0 ? [] : ids.flatMap((id) => gateOf(context.state, id));
   context.mayBreak?.((ids.length + gates.length) * ID_BYTES);
@@ -36,16 +29,6 @@ export function decideProposalsDrop(context: DecisionContext): void {
   if (ids.length === 0) return;
   context.mayBreak?.(ids.length * ID_BYTES);
   context.emit({ type: 'proposals.dropped', ids });
-}
-
-export function keptTasks(
-  state: FleetState,
-  { endedTasksMax: max, endedTasksBytesMax: bytesMax, endedTasksMs: ms }: RetentionSettings,
-): Kept<TaskId> {
-  const { tasks, ended: ids } = state;
-  const endedAt = (id: TaskId): number => present(tasks.get(id)?.endedAt, 'end of task ', id);
-  const bytesOf = (id: TaskId): number => bytesWithGate(state, present(tasks.get(id), 'task ', id));
-  return { ids, endedAt, bytesOf, bytes: () => state.bytes.ended, max, bytesMax, ms };
 }
 
 export function keptProposals(

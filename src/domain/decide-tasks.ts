@@ -9,6 +9,7 @@ import { idsIn, runsOf } from './id-runs.ts';
 import { timeOrderedId, type AgentId, type TaskId } from './ids.ts';
 import { interruptionLimitOf, stallHintOf } from './interruptions.ts';
 import { isResumable, recordLateResult, type Reporter } from './late-results.ts';
+import { noTask } from './missing-task.ts';
 import { emptiedFor, isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
 import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from './state.ts';
 
@@ -98,18 +99,13 @@ function submitOne(context: DecisionContext, request: TaskRequest): TaskId {
   return id;
 }
 
-/** What is said when an id is unknown. The state does not tell whether the task was dropped or never existed. */
-export function noTask(id: string): string {
-  return `no task ${id}: it was dropped, or never existed`;
-}
-
 export interface CancelAnswer {
   readonly status: 'cancelled' | 'cancelling';
 }
 
 export function decideCancel(context: DecisionContext, id: TaskId): Verdict<CancelAnswer> {
   const task = context.state.tasks.get(id);
-  if (task === undefined) return refused('NOT_FOUND', noTask(id));
+  if (task === undefined) return refused('NOT_FOUND', noTask(id, context.state));
   if (isEnded(task)) return refused('ALREADY_ENDED', `task ${id} is ${task.status}`);
   // Its agent has not heard of it yet: nobody has to be told to stop.
   if (emptiedFor(context.state, task) !== null) takeBack(context, task);
@@ -130,7 +126,7 @@ export function decideCancel(context: DecisionContext, id: TaskId): Verdict<Canc
 /** By hand: a failed task gets its retries anew. */
 export function decideRetry(context: DecisionContext, id: TaskId): Verdict<null> {
   const task = context.state.tasks.get(id);
-  if (task === undefined) return refused('NOT_FOUND', noTask(id));
+  if (task === undefined) return refused('NOT_FOUND', noTask(id, context.state));
   if (task.status !== 'failed')
     return refused('CONFLICT', `task ${id} is ${task.status}; only a failed one can be retried`);
   // Without an attempt, it failed because the fleet did not approve it: a retry would go around the vote.

@@ -5,6 +5,7 @@ import { expireProposal } from './decide-proposals.ts';
 import { fail } from './decide-tasks.ts';
 import type { DecisionContext } from './decision.ts';
 import { decideHungRetry } from './hung-retries.ts';
+import { keptFailedTasks } from './task-retention.ts';
 import type { Timer } from './timers.ts';
 
 export function decideTimer(context: DecisionContext, timer: Timer): void {
@@ -45,6 +46,9 @@ export function decideTimer(context: DecisionContext, timer: Timer): void {
     }
     case 'tasks.drop':
       decideTasksDrop(context);
+      break;
+    case 'failedTasks.drop':
+      decideTasksDrop(context, keptFailedTasks);
       break;
     case 'proposals.drop':
       decideProposalsDrop(context);

@@ -29,6 +29,8 @@ export interface DecisionContext {
   isAccepted?(agent: AgentId, task: TaskId): boolean;
   /** The highest ledger format in the member's last heartbeat, or null if none has arrived. Default: null. */
   readonly announcedFormat?: (member: Member) => number | null;
+  /** Whether a client waits for the outcome of this task and has not been sent it. Default: none does. */
+  readonly isAwaited?: (id: TaskId) => boolean;
   /** What comes next is a decision of its own: it may stand in another entry. `bytes`: more than its events say. */
   mayBreak?(bytes?: number): void;
 }

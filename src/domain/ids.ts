@@ -47,6 +47,24 @@ export function timeOrderedId(of: {
   return last.stem + ALPHABET.charAt(ordinal % 32);
 }
 
+/** The parts of a task id of the fleet with this genesis, or null if the text is not one. */
+export function parseTaskId(
+  id: string,
+  genesis: string,
+): { readonly at: number; readonly ordinal: number } | null {
+  if (id.length !== ID_LENGTH || id.slice(10, 17) !== tagOf(genesis) + MARKS.task) return null;
+  const [at, ordinal] = [numberIn(id.slice(0, 10)), numberIn(id.slice(17))];
+  return Number.isNaN(at + ordinal) ? null : { at, ordinal };
+}
+
+/** NaN if the text is not base 32. */
+function numberIn(text: string): number {
+  let value = 0;
+  for (const character of text)
+    value = ALPHABET.includes(character) ? value * 32 + ALPHABET.indexOf(character) : NaN;
+  return value;
+}
+
 /** Many ids are made at one time, and most differ from the one before in their last character alone. */
 let last = { kind: '', at: -1, genesis: '', high: -1, stem: '' };
 

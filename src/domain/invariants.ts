@@ -3,6 +3,7 @@
  * Slow and complete; the simulation and the tests ask after every entry.
  */
 import { measured, proposalBytes, valuesIn } from './bytes.ts';
+import { isKeptApart } from './ended-tasks.ts';
 import { waitingAloneOn } from './running-alone.ts';
 import type { LedgerEvent } from './events.ts';
 import type { Ids } from './id-map.ts';
@@ -272,7 +273,11 @@ function checkTotals(state: FleetState, check: Check): void {
     if (said !== counted) check(false, `I5: ${what}: counted ${counted}, counts say ${said}`);
   };
   compare('tasks submitted', state.tasksCreated, state.tasks.size + tasksDropped);
-  compare('ends of tasks', sum(outcomes), state.ended.size + tasksDropped + retriedByHand);
+  compare(
+    'ends of tasks',
+    sum(outcomes),
+    state.ended.size + state.failed.size + tasksDropped + retriedByHand,
+  );
   compare('proposals opened', state.proposalsCreated, state.proposals.size + proposalsDropped);
   compare('decisions', sum(decisions), state.proposals.size - counts.proposals.open + proposalsDropped);
   checkEver(outcomes, counts.tasks, check);
@@ -301,7 +306,12 @@ function checkKept(state: FleetState, check: Check): void {
   const ended = [...state.tasks.values()].filter(isEnded);
   const decided = [...state.proposals.values()].filter((each) => each.status !== 'open');
   const gates = decided.filter((each) => isGate(state, each));
-  check(isEach(state.ended, ended), `${state.ended.size} of ${ended.length} ended tasks wait to be dropped`);
+  for (const ids of [state.ended, state.failed]) {
+    const own = ended.filter((task) => isKeptApart(state, task) === (ids === state.failed));
+    check(isEach(ids, own), `${ids.size} of ${own.length} ended tasks wait to be dropped`);
+    const ends = [...ids].map((id) => state.tasks.get(id)?.endedAt ?? 0);
+    check(isAscending(ends), `ended tasks do not wait in the order of their ends: ${ends.join(', ')}`);
+  }
   check(
     isEach(
       state.decided,
@@ -309,8 +319,6 @@ function checkKept(state: FleetState, check: Check): void {
     ),
     `${state.decided.size} of ${decided.length} decided proposals wait to be dropped, ${gates.length} with their task`,
   );
-  const ends = [...state.ended].map((id) => state.tasks.get(id)?.endedAt ?? 0);
-  check(isAscending(ends), `ended tasks do not wait in the order of their ends: ${ends.join(', ')}`);
   const decisions = [...state.decided].map((id) => state.proposals.get(id)?.decidedAt ?? 0);
   check(isAscending(decisions), `decided proposals are out of order: ${decisions.join(', ')}`);
 }
@@ -318,7 +326,7 @@ function checkKept(state: FleetState, check: Check): void {
 /** I5, of bytes. */
 function checkBytes(state: FleetState, check: Check): void {
   const counted = measured(state);
-  for (const name of ['kept', 'ended', 'decided'] as const) {
+  for (const name of ['kept', 'ended', 'failed', 'decided'] as const) {
     const [said, right] = [state.bytes[name], counted[name]];
     check(said === right, `I5: bytes ${name}: counted ${right}, the sum says ${said}`);
   }

@@ -20,6 +20,10 @@ export const ENDED_BYTES_PARTS = 3;
 export const DECIDED_BYTES_PARTS = 12;
 /** From one drop to the next. */
 const DROP_PAUSE_MS = 1;
+/** The same while the oldest record is awaited: each drop has to skip all awaited ones. */
+export const BLOCKED_PAUSE_MS = 50;
+/** A result younger than this may use free room beyond the byte limit of ended tasks. */
+export const YOUNG_MS = 60_000;
 
 export interface Retention {
   readonly max: number;
@@ -45,77 +49,74 @@ export interface Kept<Id> extends Retention {
   readonly ids: Ids<Id>;
   readonly endedAt: (id: Id) => number;
   readonly bytesOf: (id: Id) => number;
-  /** Bytes of all of them together. */
+  /** Bytes that count against `bytesMax`. */
   readonly bytes: () => number;
+  /** Free room that young records may use beyond `bytesMax`; negative if they use too much. Default: they may use none. */
+  readonly spareBytes?: () => number;
+  /** An awaited record stays beyond every limit, and no younger one is dropped in its place. Default: none is awaited. */
+  readonly isAwaited?: (id: Id) => boolean;
 }
 
 /** The oldest that are to go now, at most `DROP_BATCH_MAX`. */
 export function oldestToDrop<Id>(kept: Kept<Id>, at: number): Id[] {
-  const { ids, endedAt, bytesOf, max, ms } = kept;
-  const excess = ids.size - max;
-  let excessBytes = kept.bytes() - kept.bytesMax;
+  const { ids, endedAt, bytesOf, max, bytesMax, ms, isAwaited } = kept;
+  let excess = ids.size - max;
+  let excessBytes = kept.bytes() - bytesMax;
+  let spareBytes = kept.spareBytes?.() ?? -Infinity;
   const found: Id[] = [];
   for (const id of ids) {
-    const mustGo = found.length < excess || excessBytes > 0 || endedAt(id) + ms <= at;
+    const isTooLarge = excessBytes > 0 && (spareBytes < 0 || endedAt(id) + YOUNG_MS <= at);
+    const mustGo = excess > 0 || isTooLarge || endedAt(id) + ms <= at;
     if (!mustGo || found.length === DROP_BATCH_MAX) break;
-    if (excessBytes > 0) excessBytes -= bytesOf(id);
+    const bytes = excessBytes > 0 ? bytesOf(id) : 0;
+    excess -= 1;
+    excessBytes -= bytes;
+    if (isAwaited?.(id) === true) continue;
+    spareBytes += bytes;
     found.push(id);
   }
   return found;
 }
 
-/** When the next drop is due. Looks at the oldest only when it may be another one. */
+/** When the next drop is due. */
 export class RetentionWatch<Id> {
-  readonly #kept: Kept<Id>;
-  #at: number | null = null;
-  #isKnown = false;
-  #notBefore = 0;
+  readonly #kept: () => Kept<Id>;
+  #lastDropAt = -Infinity;
+  #wasBatchFull = false;
 
-  constructor(kept: Kept<Id>) {
+  /** `kept` is asked each time, because the rules change when the format is raised. */
+  constructor(kept: () => Kept<Id>) {
     this.#kept = kept;
   }
 
-  /** One more has ended. */
-  ended(): void {
-    if (this.#at === null || this.#isOver) this.#isKnown = false;
+  /** The drop that was due is decided at this time. */
+  take(at: number): void {
+    this.#lastDropAt = at;
+    this.#wasBatchFull = false;
   }
 
-  /** One is at work again. */
-  left(): void {
-    this.#isKnown = false;
+  /** A drop removed this many records. After a full batch the next one does not wait for awaited records. */
+  dropped(count: number): void {
+    this.#wasBatchFull = count === DROP_BATCH_MAX;
   }
 
-  /** Some were dropped at this time. */
-  dropped(at: number): void {
-    this.#isKnown = false;
-    this.#notBefore = at + DROP_PAUSE_MS;
-  }
-
-  /** Null: nothing is kept, or the drop that was due is being decided. */
+  /** Null: nothing is kept. */
   nextAt(): number | null {
-    if (!this.#isKnown) {
-      this.#at = this.#look();
-      this.#isKnown = true;
-    }
-    return this.#at;
-  }
-
-  /** The drop that was due is being decided. */
-  take(): void {
-    this.#at = null;
-    this.#isKnown = true;
-  }
-
-  get #isOver(): boolean {
-    const { ids, max, bytes, bytesMax } = this.#kept;
-    return ids.size > max + slackOf(max) || bytes() > bytesMax + slackBytesOf(bytesMax);
-  }
-
-  #look(): number | null {
-    if (this.#isOver) return this.#notBefore;
-    const { ids, endedAt, ms } = this.#kept;
-    const [oldest] = ids;
+    const kept = this.#kept();
+    const [oldest] = kept.ids;
     if (oldest === undefined) return null;
-    return Math.max(this.#notBefore, endedAt(oldest) + ms + slackMsOf(ms));
+    const isBlocked = !this.#wasBatchFull && kept.isAwaited?.(oldest) === true;
+    const notBefore = this.#lastDropAt + (isBlocked ? BLOCKED_PAUSE_MS : DROP_PAUSE_MS);
+    return Math.max(notBefore, dueAt(kept, kept.endedAt(oldest)));
   }
+}
+
+/** When a limit and its slack are exceeded; 0 if they are now. */
+function dueAt<Id>({ ids, max, bytes, bytesMax, spareBytes, ms }: Kept<Id>, oldestEndedAt: number): number {
+  if (ids.size > max + slackOf(max)) return 0;
+  const slackBytes = slackBytesOf(bytesMax);
+  if (bytes() <= bytesMax + slackBytes) return oldestEndedAt + ms + slackMsOf(ms);
+  if (spareBytes === undefined || spareBytes() < -slackBytes) return 0;
+  const youngMs = Math.min(ms, YOUNG_MS);
+  return oldestEndedAt + youngMs + slackMsOf(youngMs);
 }

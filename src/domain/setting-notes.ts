@@ -159,6 +159,11 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'How long a request can be retried with the same key. Give clients the same value: they stop retrying before it ends.',
   },
+  failedTasksMax: {
+    unit: 'tasks',
+    reason:
+      'Most failed tasks that the fleet keeps, beside `endedTasksMax`, for 14 days or `endedTasksMs`, whichever is longer. Needs ledger format 3.',
+  },
   idempotencyWindowMs: { unit: 'ms', reason: "How long a task's idempotency key returns the first task." },
   requestKeysMax: {
     unit: 'keys',

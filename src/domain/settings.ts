@@ -36,6 +36,7 @@ const defaults = {
   endedTasksMax: 50_000,
   endedTasksBytesMax: 67_108_864,
   endedTasksMs: 86_400_000,
+  failedTasksMax: 10_000,
   requestWindowMs: 120_000,
   idempotencyWindowMs: 3_600_000,
   requestKeysMax: 1_000_000,

@@ -7,6 +7,7 @@
  * exactly the shape that release 0.2.0 reads. An unknown version is refused.
  */
 import { measured, type Records } from './bytes.ts';
+import { isKeptApart } from './ended-tasks.ts';
 import type { Candidate, ElectionCause, HandoverReason } from './events.ts';
 import { broken, Fields } from './fields.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from './format-numbers.ts';
@@ -70,6 +71,7 @@ export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash:
     requests: Array.from(state.requests, rememberedRow),
     keys: Array.from(state.keys, rememberedRow),
     ended: [...state.ended],
+    ...(state.format >= 3 ? { failed: [...state.failed] } : {}),
     decided: [...state.decided],
     counts: plainCounts(state.counts),
   };
@@ -129,6 +131,7 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
     requests: new Map(field('requests').list(rememberedIn)),
     keys: new Map(field('keys').list(rememberedIn)),
     ended: new IdSet(field('ended').texts<TaskId>()),
+    failed: new IdSet(format >= 3 ? field('failed').texts<TaskId>() : []),
     decided: new Set(field('decided').texts<ProposalId>()),
     counts: countsIn(field('counts').any()),
   };
@@ -186,9 +189,10 @@ function checkReferences(state: Records): void {
   for (const { id, held } of members.values())
     for (const task of held)
       if (!tasks.has(task)) throw broken(`${id} holds task ${task}, which is not there`);
-  for (const id of ended) {
+  for (const id of [...ended, ...state.failed]) {
     const task = tasks.get(id);
     if (task === undefined || !isEnded(task)) throw broken(`task ${id} is said to have ended`);
+    if (ended.has(id) === isKeptApart(state, task)) throw broken(`task ${id} is in the wrong list`);
   }
   for (const id of decided) {
     const proposal = proposals.get(id);
@@ -196,5 +200,6 @@ function checkReferences(state: Records): void {
     if (!isOver) throw broken(`proposal ${id} is said to wait to be dropped`);
   }
   const { completed, failed, cancelled } = counts.tasks;
-  if (ended.size !== completed + failed + cancelled) throw broken(`not all ended tasks are among the ended`);
+  if (ended.size + state.failed.size !== completed + failed + cancelled)
+    throw broken(`not all ended tasks are among the ended`);
 }

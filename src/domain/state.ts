@@ -166,6 +166,8 @@ export interface KeptBytes {
   kept: number;
   /** The part of `kept` that is ended tasks, each with the proposal that it waited for. */
   ended: number;
+  /** The part of `ended` that is the tasks in `FleetState.failed`. */
+  failed: number;
   /** Decided proposals that no kept task waited for. */
   decided: number;
 }
@@ -229,8 +231,10 @@ export interface FleetState {
   /** Requests by key, oldest first, until they expire. */
   readonly requests: Map<string, Remembered>;
   readonly keys: Map<string, Remembered>;
-  /** Tasks that have ended and are kept, in the order of their ends. */
+  /** Tasks that have ended and are kept, in the order of their ends, except those in `failed`. */
   readonly ended: IdSet<TaskId>;
+  /** Failed tasks that are kept, in the same order. They have a retention of their own. Empty in format 2. */
+  readonly failed: IdSet<TaskId>;
   /** Decided proposals that no kept task waited for, in the order of their decisions. The others go with their task. */
   readonly decided: Set<ProposalId>;
   /** Ever submitted, dropped ones too. */
@@ -264,6 +268,7 @@ export function emptyState(): FleetState {
     requests: new Map(),
     keys: new Map(),
     ended: new IdSet(),
+    failed: new IdSet(),
     decided: new Set(),
     tasksCreated: 0,
     proposalsCreated: 0,
@@ -283,7 +288,7 @@ export function emptyState(): FleetState {
       reassigned: 0,
       retries: 0,
     },
-    bytes: { kept: 0, ended: 0, decided: 0 },
+    bytes: { kept: 0, ended: 0, failed: 0, decided: 0 },
   };
 }
 

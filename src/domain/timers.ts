@@ -3,7 +3,7 @@
  * them, rebuilt when a term starts. A task, a proposal and a member have one timer at most, which goes when it no
  * longer applies: there are never more of them than records that wait for a time.
  */
-import { keptProposals, keptTasks, type RetentionSettings } from './decide-drops.ts';
+import { keptProposals, type RetentionSettings } from './decide-drops.ts';
 import { KeyedHeap } from './heap.ts';
 import { memberOf, proposalOf, taskOf, type LedgerEvent } from './events.ts';
 import { HUNG_RETRY_WAIT_MS, waitsAfterTimeout } from './hung-retries.ts';
@@ -11,6 +11,7 @@ import type { AgentId, ProposalId, TaskId } from './ids.ts';
 import { RetentionWatch } from './retention.ts';
 import type { Settings } from './settings.ts';
 import { currentAttempt, type FleetState, type Task } from './state.ts';
+import { keptFailedTasks, keptTasks } from './task-retention.ts';
 
 export type Timer =
   | { readonly kind: 'task.due'; readonly at: number; readonly id: TaskId }
@@ -19,7 +20,7 @@ export type Timer =
   | { readonly kind: 'proposal.deadline'; readonly at: number; readonly id: ProposalId }
   | { readonly kind: 'member.forget'; readonly at: number; readonly id: AgentId }
   | { readonly kind: Drop; readonly at: number };
-type Drop = 'tasks.drop' | 'proposals.drop';
+type Drop = 'tasks.drop' | 'failedTasks.drop' | 'proposals.drop';
 
 export type TimerSettings = RetentionSettings & Pick<Settings, 'forgetMembersMs'>;
 
@@ -34,13 +35,15 @@ export class Timers {
   readonly #state: FleetState;
   readonly #settings: TimerSettings;
   readonly #ended: RetentionWatch<TaskId>;
+  readonly #failed: RetentionWatch<TaskId>;
   readonly #decided: RetentionWatch<ProposalId>;
 
-  constructor(state: FleetState, settings: TimerSettings) {
+  constructor(state: FleetState, settings: TimerSettings, isAwaited?: (id: TaskId) => boolean) {
     this.#state = state;
     this.#settings = settings;
-    this.#ended = new RetentionWatch(keptTasks(state, settings));
-    this.#decided = new RetentionWatch(keptProposals(state, settings));
+    this.#ended = new RetentionWatch(() => keptTasks(state, settings, isAwaited));
+    this.#failed = new RetentionWatch(() => keptFailedTasks(state, settings, isAwaited));
+    this.#decided = new RetentionWatch(() => keptProposals(state, settings));
     for (const task of state.tasks.values()) this.#watchTask(task);
     for (const id of state.proposals.keys()) this.#watchProposal(id);
     for (const id of state.members.keys()) this.#watchMember(id);
@@ -62,20 +65,10 @@ export class Timers {
       case 'task.completed':
       case 'task.cancelled':
         this.#set(event.id, null);
-        this.#ended.ended();
-        break;
-      case 'task.retried':
-        this.#ended.left();
         break;
       case 'tasks.dropped':
-        this.#ended.dropped(this.#state.at);
-        break;
-      case 'proposal.decided':
-        this.#watchProposal(event.id);
-        this.#decided.ended();
-        break;
-      case 'proposals.dropped':
-        this.#decided.dropped(this.#state.at);
+        this.#ended.dropped(event.ids.length);
+        this.#failed.dropped(event.ids.length);
         break;
       default:
         this.#watchChanged(event);
@@ -87,6 +80,7 @@ export class Timers {
     const at = Math.min(
       this.#heap.peek()?.timer.at ?? Infinity,
       this.#ended.nextAt() ?? Infinity,
+      this.#failed.nextAt() ?? Infinity,
       this.#decided.nextAt() ?? Infinity,
     );
     return at === Infinity ? null : at;
@@ -101,7 +95,11 @@ export class Timers {
       this.#set(key, timer.kind === 'task.hungRetry' ? { ...timer, at: now + HUNG_RETRY_WAIT_MS } : null);
       return timer;
     }
-    return takeDrop(this.#ended, 'tasks.drop', now) ?? takeDrop(this.#decided, 'proposals.drop', now);
+    return (
+      takeDrop(this.#ended, 'tasks.drop', now) ??
+      takeDrop(this.#failed, 'failedTasks.drop', now) ??
+      takeDrop(this.#decided, 'proposals.drop', now)
+    );
   }
 
   /** Whatever an event changes may have another timer afterwards. */
@@ -150,6 +148,6 @@ function timerOf(task: Task, { at: now, format }: FleetState): Timer | null {
 function takeDrop<Id>(watch: RetentionWatch<Id>, kind: Drop, now: number): Timer | null {
   const at = watch.nextAt();
   if (at === null || at > now) return null;
-  watch.take();
+  watch.take(now);
   return { kind, at };
 }

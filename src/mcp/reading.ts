@@ -1,5 +1,5 @@
 /** The tools that only look. */
-import { noTask } from '../domain/decide-tasks.ts';
+import { missingTaskText } from '../domain/missing-task.ts';
 import { ConclaveError } from '../domain/errors.ts';
 import { AgentsSchema, ByIdSchema, NothingSchema, ProposalsSchema, TasksSchema } from '../wire/messages.ts';
 import { unpacked } from '../wire/packed.ts';
@@ -106,9 +106,9 @@ async function outcomeOf({ ask }: Desk, id: string, signal: AbortSignal): Promis
   const deadline = performance.now() + WAIT_MS;
   for (;;) {
     const isOver = signal.aborted || performance.now() >= deadline;
-    const { outcomes } = await ask('outcomes', { ids: [id], ...(isOver ? {} : { waitMs: ASK_MS }) });
+    const { outcomes, dropped } = await ask('outcomes', { ids: [id], ...(isOver ? {} : { waitMs: ASK_MS }) });
     const [outcome] = outcomes;
-    if (outcome === null) throw new ConclaveError('NOT_FOUND', noTask(id));
+    if (outcome === null) throw new ConclaveError('NOT_FOUND', missingTaskText(id, dropped?.includes(id)));
     // Our own processes get results as they are stored.
     if (outcome !== undefined)
       return 'result' in outcome ? { ...outcome, result: unpacked(outcome.result) } : outcome;

@@ -1,6 +1,6 @@
 /** What a client waits for: that its tasks are assigned, that they end, and that its proposals are decided. */
 import { ConclaveError, type Problem } from '../domain/errors.ts';
-import { noTask } from '../domain/decide-tasks.ts';
+import { missingTaskText } from '../domain/missing-task.ts';
 import type { Clock, Subscription } from '../ports.ts';
 import type { OutcomeView, ProposalView } from '../wire/views.ts';
 import { Awaited, isFinal } from './awaited.ts';
@@ -45,11 +45,12 @@ export function awaitingOn({ clock, wait, caller, onItems }: AwaitingOptions): A
     question: { readonly ids: readonly string[]; readonly waitMs?: number },
     tell: (outcome: OutcomeView) => void,
   ): Promise<void> => {
-    const { outcomes } = await caller.call('outcomes', question, behind);
+    const { outcomes, dropped } = await caller.call('outcomes', question, behind);
     outcomes.forEach((outcome, i) => {
       // Where one is unknown, the answer speaks of each in turn.
       const id = question.ids[i] ?? '';
-      if (outcome === null) of.fail(id, new ConclaveError('NOT_FOUND', noTask(id)));
+      if (outcome === null)
+        of.fail(id, new ConclaveError('NOT_FOUND', missingTaskText(id, dropped?.includes(id))));
       else tell(outcome);
     });
   };

@@ -71,7 +71,11 @@ export const verbs = {
   retry: { asks: ChangeSchema, asksMany: BulkSchema, answers: Type.Union([IdSchema, BulkAnswerSchema]) },
   outcomes: {
     asks: OutcomesSchema,
-    answers: Type.Object({ outcomes: Type.Array(Type.Union([OutcomeViewSchema, Type.Null()])) }),
+    answers: Type.Object({
+      outcomes: Type.Array(Type.Union([OutcomeViewSchema, Type.Null()])),
+      /** Present if an outcome is null: the ids among those whose tasks were dropped. A 0.2.0 leader omits it. */
+      dropped: Type.Optional(Type.Array(Type.String())),
+    }),
     isRead: true,
   },
   propose: { asks: ProposeSchema, answers: IdSchema },

@@ -256,3 +256,6 @@ function found<T>(value: T | undefined, what: string): T {
 export function goneHolder(fleet: Harness, id: string): ProbedHolder {
   return { incarnation: fleet.member(id).incarnation, verdict: 'gone' };
 }
+
+/** A ledger time by which every timer is due. Finite, because a timer that repeats is set again after it. */
+export const END_OF_TIME = 1e15;

@@ -76,7 +76,7 @@ describe('ended tasks', () => {
     expect(timers.nextAt()).toBe(at + 1_050);
     expect(timers.takeDue(at + 1_049)).toBeNull();
     expect(timers.takeDue(at + 1_050)).toEqual({ kind: 'tasks.drop', at: at + 1_050 });
-    expect(timers.takeDue(Infinity)).toBeNull();
+    expect(timers.takeDue(at + 1_050)).toBeNull();
   });
 
   it('go in batches, one for each moment of ledger time', () => {
@@ -186,7 +186,7 @@ describe('of a task that was dropped', () => {
     expect(refusalOf(decideSubmit(fleet, { ...request, key: 'new', tasks: [changed] }))).toBe('CONFLICT');
   });
 
-  it('nothing can be asked for any more, in words that leave open whether it ever was', () => {
+  it('nothing can be asked for any more, and the refusal says that it was dropped', () => {
     const { fleet, id } = dropped();
     for (const verdict of [decideCancel(fleet, id), decideRetry(fleet, id)]) {
       expect(verdict).toMatchObject({

@@ -15,7 +15,7 @@ import { Catalog } from '../../src/runtime/reads/catalog.ts';
 import { PublicEvents } from '../../src/runtime/reads/public-events.ts';
 import { Statistics } from '../../src/runtime/reads/statistics.ts';
 import { decode, decodeTrusted, encode } from '../../src/wire/codec.ts';
-import { Harness } from './harness.ts';
+import { END_OF_TIME, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
 
 const settings = {
@@ -152,7 +152,8 @@ function derivedFrom(state: FleetState, fleet: Harness): unknown {
   placement.place(20, (each) => placed.push(each));
   const timers = new Timers(state, fleet.settings);
   const due: Timer[] = [];
-  for (let next = timers.takeDue(Infinity); next !== null; next = timers.takeDue(Infinity)) due.push(next);
+  for (let next = timers.takeDue(END_OF_TIME); next !== null; next = timers.takeDue(END_OF_TIME))
+    due.push(next);
   const catalog = new Catalog(state);
   const page = { skip: 0, take: 200, order: 'oldest' } as const;
   const statistics = new Statistics(state);

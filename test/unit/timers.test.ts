@@ -7,7 +7,7 @@ import { decideTimer } from '../../src/domain/decide-time.ts';
 import type { TaskId } from '../../src/domain/ids.ts';
 import { defaultSettings } from '../../src/domain/settings.ts';
 import { Timers, type Timer } from '../../src/domain/timers.ts';
-import { Harness, proposalOf } from './harness.ts';
+import { END_OF_TIME, Harness, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
 
 const FORGET = 600_000;
@@ -16,7 +16,8 @@ const settings = { ...defaultSettings, forgetMembersMs: FORGET };
 /** All timers, in the order in which they come due. */
 function timersOf(timers: Timers): Timer[] {
   const all: Timer[] = [];
-  for (let next = timers.takeDue(Infinity); next !== null; next = timers.takeDue(Infinity)) all.push(next);
+  for (let next = timers.takeDue(END_OF_TIME); next !== null; next = timers.takeDue(END_OF_TIME))
+    all.push(next);
   return all;
 }
 

@@ -1,6 +1,5 @@
 /** Tasks: submit one or many, list, look at, cancel, retry. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { noTask } from '../../domain/decide-tasks.ts';
 import type { TaskInput } from '../../sdk/task.ts';
 import { isTraceparent } from '../../wire/messages.ts';
 import type { TasksPage } from '../../wire/views.ts';
@@ -105,7 +104,8 @@ function fieldOf(field: string, isMany: boolean): string {
   return isMany ? `tasks.${index}.${name}` : name;
 }
 
-function addLooks(app: FastifyInstance, { reads }: Backend): void {
+function addLooks(app: FastifyInstance, { reads, queries: fleet }: Backend): void {
+  const missing = (id: string): string => fleet.missingTask(id);
   addView(app, reads, path, {
     operationId: 'listTasks',
     tags: ['tasks'],
@@ -121,7 +121,7 @@ function addLooks(app: FastifyInstance, { reads }: Backend): void {
     summary: 'Look at a task, with its attempts',
     gives: answers('the task', ref('Task')),
     look: 'task',
-    missing: noTask,
+    missing,
   });
   addItem(app, reads, `${path}/:task_id/explanation`, {
     operationId: 'explainTask',
@@ -131,7 +131,7 @@ function addLooks(app: FastifyInstance, { reads }: Backend): void {
       'While it waits: for each agent, what keeps it from taking the task, and what would change that.',
     gives: answers('the explanation', ref('Explanation')),
     look: 'explanation',
-    missing: noTask,
+    missing,
   });
 }
 

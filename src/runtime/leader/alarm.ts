@@ -5,6 +5,7 @@
 import type { FleetState } from '../../domain/state.ts';
 import { Timers, type Timer } from '../../domain/timers.ts';
 import type { LedgerEvent } from '../../domain/events.ts';
+import type { TaskId } from '../../domain/ids.ts';
 import type { LeaderOptions } from './options.ts';
 import { Timeout } from '../messaging/timeout.ts';
 
@@ -12,6 +13,7 @@ export interface AlarmOptions extends Pick<LeaderOptions, 'clock' | 'settings' |
   readonly state: FleetState;
   /** Time of the entry that is open: what is due by it can be decided in it. */
   readonly openAt: () => number;
+  readonly isAwaited: (id: TaskId) => boolean;
   /** Something may be due. */
   readonly onRing: () => void;
 }
@@ -25,7 +27,7 @@ export class Alarm {
   constructor(options: AlarmOptions) {
     this.#options = options;
     this.#timer = new Timeout(options.clock);
-    this.#timers = new Timers(options.state, options.settings);
+    this.#timers = new Timers(options.state, options.settings, options.isAwaited);
   }
 
   observe(event: LedgerEvent): void {

@@ -12,12 +12,13 @@ import {
   noProposal,
   type BallotRequest,
 } from '../../domain/decide-proposals.ts';
-import { decideCancel, decideOnce, decideRetry, decideSubmit, noTask } from '../../domain/decide-tasks.ts';
+import { decideCancel, decideOnce, decideRetry, decideSubmit } from '../../domain/decide-tasks.ts';
 import { ConclaveError, invalid, problem, problemOf } from '../../domain/errors.ts';
 import { ledgerTrouble } from '../../domain/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/ids.ts';
 import { LARGE_VALUE_HINT } from '../../domain/large-values.ts';
-import { isEnded } from '../../domain/state.ts';
+import { noTask, wasDropped } from '../../domain/missing-task.ts';
+import { isEnded, type FleetState } from '../../domain/state.ts';
 import { orders, type OrderVerb } from '../../domain/orders.ts';
 import type { Endpoint, Incoming } from '../../ports.ts';
 import { doorFor, type Door } from '../../wire/door.ts';
@@ -197,6 +198,7 @@ function submit(leader: Leader, _: unknown, message: Incoming): void {
   }
   const { request, isMany, sent } = read.value;
   for (const task of request.tasks) warnOfApprovalVoters(log, task);
+  leader.makeRoom();
   leader.requestQueue.decide(message, {
     bytes: bytesOfTasks(request.tasks, leader.state),
     events: request.tasks.length,
@@ -226,6 +228,7 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
   }
   const request = proposalRequest(body);
   const name = nameOf(body, message.data, () => leader.options.random.id());
+  leader.makeRoom();
   leader.requestQueue.decide(message, {
     bytes: bytesOfProposals([request], leader.state),
     decide: (context) => decidePropose(context, request, withFormat1ProposalKey(context, name, body)),
@@ -250,17 +253,24 @@ function vote(
 function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming): void {
   const ids = body.ids as TaskId[];
   const { waitMs = null } = body;
-  const { state, waits, requestQueue } = leader;
+  const { state, waits, requestQueue, awaitedResults } = leader;
+  if (waitMs !== null) awaitedResults.add(message, ids, waitMs);
   const tasks = ids.map((id) => state.tasks.get(id));
   // That a task is unknown may only be said by a leader that still leads.
   const areAllShown = waitMs === null || tasks.includes(undefined);
   const shown = areAllShown ? tasks : tasks.filter((task) => task !== undefined && isEnded(task));
   if (waitMs === null || shown.length > 0 || ids.length === 0) {
-    const view = (): object => ({
-      outcomes: fitting(requestQueue)(
+    const view = (): object => {
+      const sent = fitting(requestQueue)(
         shown.map((task) => (task === undefined ? null : outcomeView(task, answerFormat(message)))),
-      ),
-    });
+      );
+      const ended = shown
+        .slice(0, sent.length)
+        .flatMap((task) => (task !== undefined && isEnded(task) ? task.spec.id : []));
+      awaitedResults.delivered(message, ended);
+      if (!sent.includes(null)) return { outcomes: sent };
+      return { outcomes: sent, dropped: ids.slice(0, sent.length).filter((id) => wasDropped(state, id)) };
+    };
     requestQueue.read(message, view, areAllShown);
   } else if (waits.isFull) requestQueue.refuse(message, tooManyWait);
   else waits.add(message, [...new Set(ids)], waitMs);
@@ -269,12 +279,12 @@ function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming
 /** One thing by its id, or `NOT_FOUND`. */
 function one(
   find: (leader: Leader, id: string) => object | null,
-  missing: (id: string) => string,
+  missing: (id: string, state: FleetState) => string,
 ): Handler<{ readonly id: string }> {
   return (leader, { id }, message) => {
     const { requestQueue } = leader;
     const value = find(leader, id);
-    if (value === null) requestQueue.refuseLater(message, problem('NOT_FOUND', missing(id)));
+    if (value === null) requestQueue.refuseLater(message, problem('NOT_FOUND', missing(id, leader.state)));
     else requestQueue.read(message, () => value, false);
   };
 }

@@ -34,10 +34,10 @@ export function fitting(limit: Limit): Cut {
 }
 
 /** As `fitting`, without measuring what every outcome has. */
-export function fittingOutcomes(
-  outcomes: Readonly<Record<string, unknown>>[],
+export function fittingOutcomes<Outcome extends Readonly<Record<string, unknown>>>(
+  outcomes: Outcome[],
   limit: Limit,
-): readonly object[] {
+): readonly Outcome[] {
   let bytes = 0;
   for (const { result, error } of outcomes)
     bytes += OUTCOME_BYTES + JSON_GROWTH_MAX * (valueBytes(result) + valueBytes(error));

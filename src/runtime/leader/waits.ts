@@ -6,6 +6,7 @@ import type { LedgerEvent } from '../../domain/events.ts';
 import type { TaskId } from '../../domain/ids.ts';
 import type { FleetState } from '../../domain/state.ts';
 import type { Clock, Incoming, TimerHandle } from '../../ports.ts';
+import type { AwaitedResults } from './awaited-results.ts';
 import { fittingOutcomes } from './fitting.ts';
 import type { Format } from '../../wire/codec.ts';
 import { answerFormat } from '../messaging/respond.ts';
@@ -16,6 +17,7 @@ export interface WaitsOptions {
   readonly clock: Clock;
   readonly state: FleetState;
   readonly requestQueue: Pick<RequestQueue, 'answer' | 'answerBytesMax'>;
+  readonly awaitedResults: Pick<AwaitedResults, 'delivered'>;
 }
 
 interface Question {
@@ -101,8 +103,13 @@ export class Waits {
       if (others instanceof Set) others.delete(question);
       if (others instanceof Set ? others.size === 0 : others === question) this.#byTask.delete(id);
     }
-    const { requestQueue } = this.#options;
+    const { requestQueue, awaitedResults } = this.#options;
     // Who asks for the rest gets at once what is left out here.
-    requestQueue.answer(message, { outcomes: fittingOutcomes(outcomes, requestQueue) });
+    const sent = fittingOutcomes(outcomes, requestQueue);
+    awaitedResults.delivered(
+      message,
+      sent.map(({ id }) => id),
+    );
+    requestQueue.answer(message, { outcomes: sent });
   }
 }

@@ -16,7 +16,7 @@ import {
   type EventOf,
   type LedgerEvent,
 } from '../../domain/events.ts';
-import type { AgentId } from '../../domain/ids.ts';
+import type { AgentId, TaskId } from '../../domain/ids.ts';
 import type { Attempt, FleetState, Task } from '../../domain/state.ts';
 import type { EventKind } from '../../wire/event-kinds.ts';
 import type { Format } from '../../wire/codec.ts';
@@ -155,6 +155,7 @@ function fieldsOf(event: LedgerEvent): Record<string, unknown> {
 
 interface Outcome {
   readonly [field: string]: unknown;
+  readonly id: TaskId;
   readonly agent: AgentId | null;
 }
 

@@ -9,6 +9,7 @@ import { proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/e
 import { explain } from '../../domain/explain.ts';
 import { fleetHealth } from '../../domain/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/ids.ts';
+import { noTask } from '../../domain/missing-task.ts';
 import type { FleetState, Member, Task } from '../../domain/state.ts';
 import type { WorkProblem } from '../../domain/work-problems.ts';
 import type { ExplanationView } from '../../wire/explanation.ts';
@@ -109,6 +110,11 @@ export class Queries {
   task(id: string): TaskView | null {
     const task = this.#stateNow().tasks.get(id as TaskId);
     return task === undefined ? null : this.#taskView(task);
+  }
+
+  /** The message for an id that names no task. It says whether the task was dropped. */
+  missingTask(id: string): string {
+    return noTask(id, this.#stateNow());
   }
 
   /** Why a task stands where it stands. */

@@ -1,5 +1,6 @@
 /** The lives of tasks: SPEC T1–T9, V8. */
 import type { Decision } from '../../../src/domain/events.ts';
+import { HUNG_RETRY_WAIT_MS } from '../../../src/domain/hung-retries.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 const nobody = { requiredCapabilities: ['nobody-has-this'] };
@@ -168,6 +169,27 @@ export const tasks: Behaviours = {
     await stage.becomes(id, 'completed', 10_000);
     const { attempts } = stage.task(id);
     expectThat(attempts[0]?.end === 'lost' && attempts[1]?.end === 'completed', 'lost, then done');
+  }),
+
+  'an attempt whose agent was wrongly declared dead continues': play({}, async (stage) => {
+    await fleetOf(stage);
+    stage.join({ w: { electable: false, capabilities: ['x'] } });
+    await stage.stand({ w: 'alive' });
+    const id = await stage.submit({ ms: 1_000 }, { requiredCapabilities: ['x'] });
+    await stage.becomes(id, 'running');
+    stage.world.host('w').pause();
+    await stage.stand({ w: 'dead' });
+    stage.world.host('w').resume();
+    await stage.becomes(id, 'completed');
+    expectThat(stage.task(id).attempt === 1, 'its result was recorded');
+  }),
+
+  'a task whose timed-out handler holds the only slot fails': play({}, async (stage) => {
+    stage.join({ a: {} });
+    await stage.led('a');
+    const id = await stage.submit({ ms: 2 * HUNG_RETRY_WAIT_MS, isDeaf: true }, { runTimeoutMs: 100 });
+    await stage.run(HUNG_RETRY_WAIT_MS);
+    await stage.becomes(id, 'failed');
   }),
 
   'work goes on under a new leader: nothing is lost, nothing is done twice': play({}, async (stage) => {

@@ -32,6 +32,7 @@ export function copyOf(state: FleetState): FleetState {
     requests: new Map(state.requests),
     keys: new Map(state.keys),
     ended: new IdSet(state.ended),
+    failed: new IdSet(state.failed),
     decided: new Set(state.decided),
     counts: structuredClone(state.counts),
     bytes: { ...state.bytes },

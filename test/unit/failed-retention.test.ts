@@ -1,0 +1,62 @@
+/** Failed tasks have limits of their own from format 3 on. */
+import { expect, test } from 'vitest';
+import { decideRetry } from '../../src/domain/decide-tasks.ts';
+import type { TaskId } from '../../src/domain/ids.ts';
+import { violations } from '../../src/domain/invariants.ts';
+import { settingsFrom, type Settings } from '../../src/domain/settings.ts';
+import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
+import { canonical } from '../../src/domain/state-hash.ts';
+import { passed, watched } from './drops.ts';
+import { Harness } from './harness.ts';
+
+const DAY_MS = 86_400_000;
+
+/** The tasks fail in format 2, and then the format is raised. */
+function failedBeforeRaise(settings: Partial<Settings>, count: number, payload: unknown = null) {
+  const fleet = new Harness(settingsFrom(settings));
+  fleet.join('a');
+  const ids = Array.from({ length: count }, (): TaskId => {
+    const id = fleet.running('a', { payload });
+    fleet.failed(id, true);
+    return id;
+  });
+  const timers = watched(fleet);
+  fleet.emit({ type: 'format.raised', format: 3 });
+  const keptAfter = (ms: number): TaskId[] => {
+    fleet.wait(ms);
+    passed(fleet, timers);
+    expect(violations(fleet.state)).toEqual([]);
+    expect(canonical(restore(snapshotOf(fleet.state, { lastHash: '' })).state)).toBe(
+      canonical(fleet.replayed()),
+    );
+    return [...fleet.state.tasks.keys()];
+  };
+  return { fleet, ids, keptAfter };
+}
+
+test.each([
+  { endedTasksMs: 1_000, days: 14 },
+  { endedTasksMs: 30 * DAY_MS, days: 30 },
+])('they are kept for $days days if endedTasksMs is $endedTasksMs', ({ endedTasksMs, days }) => {
+  const { ids, keptAfter } = failedBeforeRaise({ endedTasksMs }, 2);
+  expect(keptAfter(days * DAY_MS - 1)).toEqual(ids);
+  expect(keptAfter(61_000)).toEqual([]);
+});
+
+test.each([
+  ['failedTasksMax', { failedTasksMax: 20, endedTasksMax: 2 }, null, 20],
+  ['a low tasksMax', { tasksMax: 41, endedTasksMax: 20 }, null, 10],
+  ['their bytes', { keptBytesMax: 6_000_000 }, 'x'.repeat(100_000), 9],
+])('the newest are kept within %s', (_, settings, payload, count) => {
+  const { ids, keptAfter } = failedBeforeRaise(settings, 30, payload);
+  expect(keptAfter(1)).toEqual(ids.slice(-count));
+});
+
+test('one that is retried and completes has the retention of a result', () => {
+  const { fleet, ids, keptAfter } = failedBeforeRaise({}, 2);
+  const [retried, other] = ids as [TaskId, TaskId];
+  decideRetry(fleet, retried);
+  fleet.assign(retried, 'a');
+  fleet.completed(retried);
+  expect(keptAfter(2 * DAY_MS)).toEqual([other]);
+});
