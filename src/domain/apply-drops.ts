@@ -17,6 +17,7 @@ export function dropTask(state: FleetState, id: TaskId): void {
   bytes.kept -= taskBytes(task);
   removeEnded(state, task);
   tasks.delete(id);
+  if (task.status === 'failed') state.keysByWork.delete(id);
   counts.tasks[task.status] -= 1;
   if (left > 0) counts.tasksByType.set(type, left);
   else counts.tasksByType.delete(type);

@@ -3,6 +3,7 @@ import { assertNever, InvariantBroken, present } from './assert.ts';
 import { taskBytes, valueBytes, valuesIn } from './bytes.ts';
 import { addEnded, removeEnded } from './ended-tasks.ts';
 import type { AttemptEnd, EventAbout, EventOf, Loss, TaskError } from './events.ts';
+import { restartWindowsOf } from './key-lifetimes.ts';
 import { countsAsFailure, isItsOwn, mustRunAlone } from './running-alone.ts';
 import {
   attemptKey,
@@ -49,7 +50,10 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   state.counts.tasks[status] += 1;
   task.status = status;
   task.changed = state.sequence;
-  if (isEnded(task)) addEnded(state, task);
+  if (isEnded(task)) {
+    addEnded(state, task);
+    restartWindowsOf(state, event.id);
+  }
   if (isEnded(task) !== wasEnded) noteEnd(state, task);
 }
 

@@ -12,6 +12,7 @@ import { separateFailed } from './ended-tasks.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent, RequestKey } from './events.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from './format-numbers.ts';
 import { NewerFormat } from './format.ts';
+import { addKey, adoptKeys, expireKeys, restartWindowsOf } from './key-lifetimes.ts';
 import { applyPause } from './pauses.ts';
 import { attemptKey, noteCompany, TERMS_MAX, type FleetState, type Remembered } from './state.ts';
 import type { Charts } from './transitions.ts';
@@ -33,11 +34,10 @@ export function beginEntry(state: FleetState, context: EntryContext): void {
   if (context.term > state.term) allowForStop(state, context.at - state.at);
   state.sequence = context.sequence;
   state.at = context.at;
-  for (const store of [state.requests, state.keys]) {
-    expire(store, context.at, (key, remembered) => {
-      state.bytes.kept -= keyBytes(key, remembered);
-    });
-  }
+  expire(state.requests, context.at, (key, remembered) => {
+    state.bytes.kept -= keyBytes(key, remembered);
+  });
+  expireKeys(state);
   expire(state.removed, context.at);
 }
 
@@ -75,6 +75,7 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       assert(event.format > state.format, `format ${event.format} after ${state.format}`);
       state.format = event.format;
       separateFailed(state);
+      adoptKeys(state);
       break;
     case 'member.joined':
     case 'member.updated':
@@ -90,8 +91,8 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       remember(state, event.request, { tasks: event.tasks });
       break;
     case 'task.submitted':
-      if (event.key !== undefined) remember(state, event.key, { tasks: [event.task.id] });
       applyTask(state, event, charts.task);
+      if (event.key !== undefined) remember(state, event.key, { tasks: [event.task.id] });
       break;
     case 'task.approved':
     case 'task.due':
@@ -118,12 +119,15 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
       break;
     }
     case 'proposal.opened':
-      if (event.key !== undefined) remember(state, event.key, { proposal: event.proposal.id });
       applyProposal(state, event, charts.proposal);
+      if (event.key !== undefined) remember(state, event.key, { proposal: event.proposal.id });
       break;
     case 'ballot.cast':
+      applyProposal(state, event, charts.proposal);
+      break;
     case 'proposal.decided':
       applyProposal(state, event, charts.proposal);
+      restartWindowsOf(state, event.id);
       break;
     case 'work.paused':
     case 'work.resumed':
@@ -171,9 +175,13 @@ function remember(
   { key, digest, expiresAt, isIdempotency }: RequestKey,
   what: Partial<Pick<Remembered, 'tasks' | 'proposal'>>,
 ): void {
+  const remembered: Remembered = { digest, expiresAt, tasks: [], proposal: null, ...what };
+  if (isIdempotency === true && state.format >= 3) {
+    addKey(state, key, remembered);
+    return;
+  }
   const store = isIdempotency === true ? state.keys : state.requests;
   const known = store.get(key);
-  const remembered: Remembered = { digest, expiresAt, tasks: [], proposal: null, ...what };
   if (known !== undefined) state.bytes.kept -= keyBytes(key, known);
   state.bytes.kept += keyBytes(key, remembered);
   store.set(key, remembered);

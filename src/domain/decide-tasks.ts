@@ -8,6 +8,7 @@ import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from './reques
 import { idsIn, runsOf } from './id-runs.ts';
 import { timeOrderedId, type AgentId, type TaskId } from './ids.ts';
 import { interruptionLimitOf, stallHintOf } from './interruptions.ts';
+import { liveKey } from './key-lifetimes.ts';
 import { isResumable, recordLateResult, type Reporter } from './late-results.ts';
 import { noTask } from './missing-task.ts';
 import { emptiedFor, isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
@@ -18,7 +19,7 @@ export interface TaskRequest extends Omit<TaskSpec, 'id' | 'maxRetries' | 'notBe
   readonly maxRetries: number | null;
   readonly delayMs: number | null;
   readonly idempotencyKey: string | null;
-  /** Digest of everything but the key. */
+  /** Tells a repeat under the same key from another task. */
   readonly digest: string;
   readonly approval: ProposalRequest | null;
 }
@@ -36,7 +37,7 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
   const created: TaskRequest[] = [];
   for (const task of request.tasks) {
     const key = task.idempotencyKey;
-    const digest = key === null ? undefined : (state.keys.get(key)?.digest ?? digests.get(key));
+    const digest = key === null ? undefined : (liveKey(state, key, context.at)?.digest ?? digests.get(key));
     if (digest === undefined) created.push(task);
     else if (digest !== task.digest) {
       return refused('CONFLICT', `idempotency key ${key ?? ''} was used before with another body`);
@@ -71,7 +72,7 @@ function limitOf(
 function submitOne(context: DecisionContext, request: TaskRequest): TaskId {
   const { state, settings, at } = context;
   const { idempotencyKey: key, digest } = request;
-  const known = key === null ? undefined : state.keys.get(key)?.tasks[0];
+  const known = key === null ? undefined : liveKey(state, key, at)?.tasks[0];
   if (typeof known === 'string') return known;
   const { genesis, tasksCreated: ordinal } = state;
   const id = timeOrderedId({ kind: 'task', at, genesis, ordinal }) as TaskId;

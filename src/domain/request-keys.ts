@@ -1,9 +1,10 @@
 /**
  * How a repeat of a request is told from a new one: by the key that its caller gave it. A key of one call's own
- * repeats lives for `requestWindowMs`, an idempotency key for `idempotencyWindowMs`; each kind has a store of its own.
+ * repeats lives for `requestWindowMs`, an idempotency key as `key-lifetimes.ts` says; each kind has a store of its own.
  */
 import { refused, type DecisionContext, type Refusal } from './decision.ts';
 import type { RequestKey } from './events.ts';
+import { liveKey } from './key-lifetimes.ts';
 import type { Remembered } from './state.ts';
 
 /** A key with the digest of the body that it stands for. */
@@ -11,10 +12,10 @@ export type NamedRequest = Omit<RequestKey, 'expiresAt'>;
 
 /** What became of the same request before; undefined: it is new. Refused when the key named another body. */
 export function repeatOf(
-  { state }: DecisionContext,
+  { state, at }: DecisionContext,
   { key, digest, isIdempotency }: NamedRequest,
 ): Remembered | Refusal | undefined {
-  const known = (isIdempotency === true ? state.keys : state.requests).get(key);
+  const known = isIdempotency === true ? liveKey(state, key, at) : state.requests.get(key);
   if (known === undefined || known.digest === digest) return known;
   const what = isIdempotency === true ? `idempotency key ${key}` : `request ${key}`;
   return refused('CONFLICT', `${what} was used before with another body`);

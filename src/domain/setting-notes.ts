@@ -143,11 +143,12 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   endedTasksMax: {
     unit: 'tasks',
     reason:
-      'Most ended tasks that the fleet keeps. The oldest are dropped first. At least a twentieth below `tasksMax`.',
+      'Most completed and cancelled tasks that the fleet keeps. The oldest are dropped first. At least a twentieth below `tasksMax`.',
   },
   endedTasksBytesMax: {
     unit: 'bytes',
-    reason: 'Most bytes of ended tasks that the fleet keeps. Unless set, a third of `keptBytesMax`.',
+    reason:
+      'Most bytes of ended tasks that the fleet keeps, except young and awaited results. Unless set, a third of `keptBytesMax`.',
   },
   endedTasksMs: {
     unit: 'ms',
@@ -164,7 +165,11 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
     reason:
       'Most failed tasks that the fleet keeps, beside `endedTasksMax`, for 14 days or `endedTasksMs`, whichever is longer. Needs ledger format 3.',
   },
-  idempotencyWindowMs: { unit: 'ms', reason: "How long a task's idempotency key returns the first task." },
+  idempotencyWindowMs: {
+    unit: 'ms',
+    reason:
+      "How long after a task's end its idempotency key still returns it. In ledger format 2: after its submit.",
+  },
   requestKeysMax: {
     unit: 'keys',
     reason:

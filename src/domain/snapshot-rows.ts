@@ -252,12 +252,14 @@ function ballotIn(row: unknown): [string, Ballot] {
 }
 
 export function rememberedRow([key, remembered]: readonly [string, Remembered]): Row {
-  const { digest, expiresAt, tasks, proposal } = remembered;
-  return [key, digest, expiresAt, tasks, proposal];
+  const { digest, expiresAt, tasks, proposal, windowMs } = remembered;
+  const row = [key, digest, expiresAt, tasks, proposal];
+  return windowMs === undefined ? row : [...row, windowMs];
 }
 
 export function rememberedIn(row: unknown): [string, Remembered] {
-  const fields = Fields.row(row, 5, 'a request key');
+  const hasWindow = Array.isArray(row) && row.length > 5;
+  const fields = Fields.row(row, hasWindow ? 6 : 5, 'a request key');
   const key = fields.text();
   return [
     key,
@@ -266,6 +268,7 @@ export function rememberedIn(row: unknown): [string, Remembered] {
       expiresAt: fields.number(),
       tasks: fields.list(runItemIn),
       proposal: fields.textOrNull() as ProposalId | null,
+      ...(hasWindow ? { windowMs: fields.number() } : {}),
     },
   ];
 }

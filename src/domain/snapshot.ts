@@ -14,6 +14,7 @@ import { FORMAT_BASE, FORMAT_LATEST } from './format-numbers.ts';
 import { NewerFormat } from './format.ts';
 import { IdMap, IdSet } from './id-map.ts';
 import type { AgentId, ProposalId, TaskId } from './ids.ts';
+import { linkKeys } from './key-lifetimes.ts';
 import { pauseIn, pauseRow } from './pauses.ts';
 import {
   leadershipIn,
@@ -87,6 +88,7 @@ export function restore(value: unknown): Restored {
   const lastHash = field('lastHash').text();
   const records = stateIn(field, format);
   checkReferences(records);
+  linkKeys(records);
   return { state: { ...records, bytes: measured(records) }, lastHash };
 }
 
@@ -130,6 +132,7 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
     ),
     requests: new Map(field('requests').list(rememberedIn)),
     keys: new Map(field('keys').list(rememberedIn)),
+    keysByWork: new IdMap(),
     ended: new IdSet(field('ended').texts<TaskId>()),
     failed: new IdSet(format >= 3 ? field('failed').texts<TaskId>() : []),
     decided: new Set(field('decided').texts<ProposalId>()),

@@ -178,6 +178,8 @@ export interface Remembered {
   readonly expiresAt: number;
   readonly tasks: IdRuns<TaskId>;
   readonly proposal: ProposalId | null;
+  /** How long an idempotency key outlives its work: see `key-lifetimes.ts`. Format 3. */
+  readonly windowMs?: number;
 }
 
 /** Work that an operator holds back. */
@@ -231,6 +233,8 @@ export interface FleetState {
   /** Requests by key, oldest first, until they expire. */
   readonly requests: Map<string, Remembered>;
   readonly keys: Map<string, Remembered>;
+  /** The idempotency keys, sorted, of each task or proposal that can still end. Follows from `keys`. Empty in format 2. */
+  readonly keysByWork: IdMap<TaskId | ProposalId, readonly string[]>;
   /** Tasks that have ended and are kept, in the order of their ends, except those in `failed`. */
   readonly ended: IdSet<TaskId>;
   /** Failed tasks that are kept, in the same order. They have a retention of their own. Empty in format 2. */
@@ -267,6 +271,7 @@ export function emptyState(): FleetState {
     pauses: new Map(),
     requests: new Map(),
     keys: new Map(),
+    keysByWork: new IdMap(),
     ended: new IdSet(),
     failed: new IdSet(),
     decided: new Set(),

@@ -23,8 +23,8 @@ export interface TaskInput {
   /** The task waits for this long before it runs. Default 0. */
   readonly delayMs?: number | undefined;
   /**
-   * Your own name for this task. If you submit the same key again within an hour (`idempotencyWindowMs`), you get the
-   * first task.
+   * Your own name for this task. If you submit the same key again while the task is open, or within an hour after it has
+   * ended (`idempotencyWindowMs`), you get the first task. `delayMs` may differ.
    */
   readonly idempotencyKey?: string | undefined;
   /**

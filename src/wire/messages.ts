@@ -28,7 +28,8 @@ const idempotencyKey = Type.Optional(
   Type.String({
     minLength: 1,
     maxLength: 255,
-    description: 'the same key again, within its window (1 h), is answered like the first time',
+    description:
+      'the same key again, while its work is open or within its window (1 h) after that, is answered like the first time',
   }),
 );
 /** Made anew for each call, and kept in its repeats; lives for minutes. */

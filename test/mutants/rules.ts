@@ -78,5 +78,7 @@ export const sentences: Readonly<Record<string, string>> = {
   'tasks, bounds': 'Every path back to `pending` is bounded, except a hand-back by a leaving agent.',
   'tasks, late results': 'A result counts until a later attempt is assigned, unless its handler was aborted.',
   'tasks, tokens': '`attemptToken` grows from one attempt to the next.',
+  'tasks, retention': 'Results evict neither failed tasks nor outcomes that a client waits for.',
+  'tasks, keys': 'An idempotency key lives while its task is open, and for the window after its end.',
   '6, settings': 'Values are configurable, and their relations checked.',
 };

@@ -40,4 +40,31 @@ export const tasks: readonly Mutant[] = [
       'attemptToken is the sequence of the assignment, and grows across the raise of the format',
     ),
   },
+  {
+    rule: 'tasks, retention',
+    breaks: 'a result is dropped while its client waits',
+    file: 'src/domain/retention.ts',
+    find: '    if (isAwaited?.(id) === true) continue;\n',
+    replace: '',
+    tests: of(
+      'simulation/kept-outcomes',
+      'the results of a client that has gone are dropped, and work goes on',
+    ),
+  },
+  {
+    rule: 'tasks, retention',
+    breaks: 'results evict failed tasks',
+    file: 'src/domain/ended-tasks.ts',
+    find: "status === 'failed' && format >= 3",
+    replace: 'false',
+    tests: of('unit/failed-retention'),
+  },
+  {
+    rule: 'tasks, keys',
+    breaks: 'a key expires while its task is open',
+    file: 'src/domain/key-lifetimes.ts',
+    find: 'if (isOpen(state, remembered)) restartWindow',
+    replace: 'if (false) restartWindow',
+    tests: of('simulation/task-keys', 'a key lives while its task is open, and for the window after its end'),
+  },
 ];

@@ -361,3 +361,21 @@ it('a voter without weight decides nothing', () => {
   vote(fleet, id, 'heavy+');
   expect(fleet.proposal(id).status).toBe('approved');
 });
+
+it('in format 3, the idempotency key of a proposal lives until its window after the decision', () => {
+  const fleet = new Harness({ idempotencyWindowMs: 100 });
+  fleet.emit({ type: 'format.raised', format: 3 });
+  fleet.join('a');
+  const key = { key: 'budget', digest: 'body', isIdempotency: true } as const;
+  const proposeAfter = (ms: number) => {
+    fleet.wait(ms);
+    fleet.submit();
+    return accept(decidePropose(fleet, proposalOf(), key));
+  };
+  const id = proposeAfter(0);
+  expect(proposeAfter(1_000)).toBe(id);
+  fleet.wait(50);
+  accept(decideBallot(fleet, { proposal: id, voter: 'a', by: 'agent', decision: 'approve', reason: null }));
+  expect(proposeAfter(99)).toBe(id);
+  expect(proposeAfter(1)).not.toBe(id);
+});

@@ -17,7 +17,12 @@ function scene() {
     answers.push([subject, ...(value as { outcomes: { id: string }[] }).outcomes.map(({ id }) => id)]);
   };
   const { clock } = world.host('leader').ports('default');
-  const waits = new Waits({ clock, state: fleet.state, requestQueue: { answer, answerBytesMax: Infinity } });
+  const waits = new Waits({
+    awaitedResults: { delivered: () => undefined },
+    clock,
+    state: fleet.state,
+    requestQueue: { answer, answerBytesMax: Infinity },
+  });
   const ask = (subject: string, ids: TaskId[], waitMs = 1_000): void => {
     waits.add(
       { subject, data: new Uint8Array(0), headers: {}, replyTo: null, respond: () => true },

@@ -4,6 +4,7 @@
  */
 import type { SubmitRequest } from '../../domain/decide-tasks.ts';
 import type { DecisionContext } from '../../domain/decision.ts';
+import { liveKey } from '../../domain/key-lifetimes.ts';
 import type { NamedRequest } from '../../domain/request-keys.ts';
 import { digestOfValue } from '../../wire/digest.ts';
 import type { ProposeMessage, TaskMessage } from '../../wire/messages.ts';
@@ -61,7 +62,7 @@ function storedKey(
 ): { key: string; digest: string } | null {
   const { keys } = context.state;
   const key = keys.has(given) ? given : withoutToken(context, given);
-  const digest = keys.get(key)?.digest;
+  const digest = liveKey(context.state, key, context.at)?.digest;
   return digest?.startsWith(MARK) === true && digest === markedDigest(digestOfValue(body()))
     ? { key, digest }
     : null;

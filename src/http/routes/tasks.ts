@@ -57,7 +57,7 @@ function addSubmit(app: FastifyInstance, { writes, reads, queries, freshKey }: B
         operationId: 'createTask',
         tags: ['tasks'],
         summary: 'Submit a task, or many at once',
-        description: `Answered when the ledger has it. With \`${IDEMPOTENCY_HEADER}\`, a repeat within an hour is answered like the first time.`,
+        description: `Answered when the ledger has it. With \`${IDEMPOTENCY_HEADER}\`, a repeat until an hour after the task has ended is answered like the first time.`,
         headers: inputHeaders,
         body: { anyOf: [oneTask, manyTasks], examples: [examples.task, examples.batch] },
         response: {

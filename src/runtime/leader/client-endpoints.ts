@@ -33,6 +33,7 @@ import { packed, storedBytes } from '../../wire/packed.ts';
 import { apiVerbs, requestDoor, type ApiVerb, type RequestOf } from '../../wire/verbs.ts';
 import { changeMany } from './bulk.ts';
 import { wrongDeciders } from './deciders.ts';
+import { withoutDelayDigests } from './delay-digests.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from './leader.ts';
 import { fitting, fittingProposal, fittingTask } from './fitting.ts';
@@ -202,7 +203,8 @@ function submit(leader: Leader, _: unknown, message: Incoming): void {
   leader.requestQueue.decide(message, {
     bytes: bytesOfTasks(request.tasks, leader.state),
     events: request.tasks.length,
-    decide: (context) => decideSubmit(context, withFormat1SubmitKeys(context, request, sent)),
+    decide: (context) =>
+      decideSubmit(context, withFormat1SubmitKeys(context, withoutDelayDigests(context, request), sent)),
     view: (ids) => (isMany ? { ids } : { id: ids[0] }),
   });
 }

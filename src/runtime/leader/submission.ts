@@ -113,9 +113,16 @@ function taskRequest(task: TaskMessage, format: Format, proposer: string): TaskR
   const { traceparent } = task;
   const untraced = inFull(task, format, proposer);
   const request = traceparent === undefined ? untraced : { ...untraced, traceparent };
-  return task.idempotencyKey === undefined
-    ? request
-    : { ...request, digest: digestOfValue(comparable(request)) };
+  return task.idempotencyKey === undefined ? request : { ...request, digest: digestOfTask(request) };
+}
+
+export function digestOfTask(task: TaskRequest): string {
+  return digestOfValue(comparable(task));
+}
+
+/** Equal to the digest that `readSubmission` gives a list with an idempotency key. */
+export function digestOfBatch(tasks: readonly TaskRequest[]): string {
+  return digestOfValue({ tasks: tasks.map(comparable) });
 }
 
 /** The same for the same task, however a caller says it, and in whatever trace. */

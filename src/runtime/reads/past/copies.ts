@@ -31,6 +31,7 @@ export function copyOf(state: FleetState): FleetState {
     pauses: new Map(state.pauses),
     requests: new Map(state.requests),
     keys: new Map(state.keys),
+    keysByWork: new IdMap(state.keysByWork),
     ended: new IdSet(state.ended),
     failed: new IdSet(state.failed),
     decided: new Set(state.decided),
