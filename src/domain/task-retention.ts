@@ -42,7 +42,9 @@ export function keptTasks(
     bytes: () => bytes.ended - Math.max(0, bytes.failed - failedBytesMaxOf(settings)),
     spareBytes: () => spareBytesMax - bytes.kept,
     isAwaited: isFormat3 ? isAwaited : isNeverAwaited,
-    max: settings.endedTasksMax,
+    max:
+      settings.endedTasksMax -
+      Math.max(0, Math.min(state.failed.size, failedMaxOf(settings)) - extraRoomOf(settings)),
     bytesMax: settings.endedTasksBytesMax,
     ms: settings.endedTasksMs,
   };
@@ -53,18 +55,15 @@ export function keptFailedTasks(
   settings: TaskRetentionSettings,
   isAwaited = isNeverAwaited,
 ): Kept<TaskId> {
-  const { tasksMax, endedTasksMax, failedTasksMax, endedTasksMs } = settings;
-  // Under a low `tasksMax`, half of what the other ended tasks leave stays free for new work.
-  const room = Math.floor((tasksMax - endedTasksMax - slackOf(endedTasksMax)) / 2);
   return {
     ids: state.failed,
     endedAt: (id) => endedAtOf(state, id),
     bytesOf: (id) => bytesOf(state, id),
     bytes: () => state.bytes.failed,
     isAwaited,
-    max: Math.min(failedTasksMax, room),
+    max: failedMaxOf(settings),
     bytesMax: failedBytesMaxOf(settings),
-    ms: Math.max(FAILED_TASKS_MS, endedTasksMs),
+    ms: Math.max(FAILED_TASKS_MS, settings.endedTasksMs),
   };
 }
 
@@ -73,6 +72,16 @@ export function isFullOfResults({ format, bytes }: FleetState, settings: TaskRet
   const { keptBytesMax, endedTasksBytesMax } = settings;
   if (bytes.kept < keptBytesMax || format < 3) return false;
   return bytes.ended > endedTasksBytesMax + 2 * slackBytesOf(endedTasksBytesMax);
+}
+
+/** How many failed tasks fit beside `endedTasksMax`. Half of what that leaves of `tasksMax` stays free for new work. */
+function extraRoomOf({ tasksMax, endedTasksMax }: TaskRetentionSettings): number {
+  return Math.max(0, Math.floor((tasksMax - endedTasksMax - slackOf(endedTasksMax)) / 2));
+}
+
+/** Under a low `tasksMax`, failed tasks also take up to half of the places of results. */
+function failedMaxOf(settings: TaskRetentionSettings): number {
+  return Math.min(settings.failedTasksMax, extraRoomOf(settings) + Math.floor(settings.endedTasksMax / 2));
 }
 
 function failedBytesMaxOf({ endedTasksBytesMax }: TaskRetentionSettings): number {

@@ -20,6 +20,7 @@ const settings = {
   tasksMax: 80,
   endedTasksMax: 20,
   endedTasksMs: 4_000,
+  failedTasksMax: 1,
   maxRetries: 50,
 } as const;
 const TASKS = 200;
@@ -50,8 +51,8 @@ class Bookkeeper {
   }
 }
 
-test.each([1, 2])('many short tasks under kills, seed %i', async (seed) => {
-  const stage = new Stage(defaultCharts, seed, { settings });
+test.each([2, 3])('many short tasks under kills, format %i', async (formatMax) => {
+  const stage = new Stage(defaultCharts, formatMax - 1, { settings: { ...settings, formatMax } });
   const { world, fleet, client } = stage;
   const books = new Bookkeeper();
   world.ledger(fleet.name).stream.consume(1, { hear: ({ data }) => books.read(data), gone: () => undefined });
@@ -117,7 +118,7 @@ test.each([1, 2])('many short tasks under kills, seed %i', async (seed) => {
     () => [...state.members.values()].every(({ lingering }) => lingering.size === 0),
     30_000,
   );
-  await stage.until('old ones are dropped by their age', () => state.tasks.size === 0, 20_000);
+  await stage.until('old ones are dropped by their age', () => state.ended.size === 0, 20_000);
   await stage.until('so are proposals', () => state.proposals.size === 0, 20_000);
   stage.over();
 
@@ -128,7 +129,7 @@ test.each([1, 2])('many short tasks under kills, seed %i', async (seed) => {
     replay.add(record);
     if (i < books.entries.length / 2) middle.add(record);
   });
-  expect(replay.report()).toMatchObject({ ok: true, tasksDropped: TASKS });
+  expect(replay.report()).toMatchObject({ ok: true, tasksDropped: TASKS - state.failed.size });
   expect(canonical(replay.state)).toBe(canonical(state));
   const half = decodeTrusted(encode(snapshotOf(middle.state, { lastHash: 'h' }), 'msgpack'));
   expect(canonical(restore(half).state)).toBe(canonical(middle.state));

@@ -45,7 +45,7 @@ test.each([
 
 test.each([
   ['failedTasksMax', { failedTasksMax: 20, endedTasksMax: 2 }, null, 20],
-  ['a low tasksMax', { tasksMax: 41, endedTasksMax: 20 }, null, 10],
+  ['a low tasksMax', { tasksMax: 41, endedTasksMax: 20 }, null, 20],
   ['their bytes', { keptBytesMax: 6_000_000 }, 'x'.repeat(100_000), 9],
 ])('the newest are kept within %s', (_, settings, payload, count) => {
   const { ids, keptAfter } = failedBeforeRaise(settings, 30, payload);
@@ -59,4 +59,12 @@ test('one that is retried and completes has the retention of a result', () => {
   fleet.assign(retried, 'a');
   fleet.completed(retried);
   expect(keptAfter(2 * DAY_MS)).toEqual([other]);
+});
+
+test('under a low tasksMax, results make room for them and for new work', () => {
+  const { fleet, ids, keptAfter } = failedBeforeRaise({ tasksMax: 23, endedTasksMax: 20 }, 11);
+  for (let i = 0; i < 40; i += 1) {
+    fleet.completed(fleet.running('a'));
+    expect(keptAfter(1).slice(0, ids.length)).toEqual(ids);
+  }
 });

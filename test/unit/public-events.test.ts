@@ -233,7 +233,7 @@ function isDerivable(events: readonly LedgerEvent[]): boolean {
 
 describe('any history', () => {
   const live = (steps: readonly Step[]): Harness => {
-    const fleet = new Harness({ tasksMax: 60, membersMax: 5, maxRetries: 2 }, [0, 0.3, 0.9]);
+    const fleet = new Harness({ membersMax: 5, maxRetries: 2 }, [0, 0.3, 0.9]);
     const soft = new SoftState();
     for (const step of steps) {
       if (step.kind === 'place') placeSome(fleet, soft);

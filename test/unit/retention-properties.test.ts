@@ -5,6 +5,7 @@ import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/decide-dr
 import { decideCancel } from '../../src/domain/decide-tasks.ts';
 import type { LedgerEvent } from '../../src/domain/events.ts';
 import { violations } from '../../src/domain/invariants.ts';
+import type { FleetState } from '../../src/domain/state.ts';
 import { Queries } from '../../src/runtime/reads/queries.ts';
 import { Statistics } from '../../src/runtime/reads/statistics.ts';
 import { passed, watched } from './drops.ts';
@@ -16,18 +17,27 @@ import { tell } from './queries-stage.ts';
 class Ends {
   readonly list: { readonly id: string; readonly at: number }[] = [];
 
-  see(event: LedgerEvent, at: number): void {
+  /** Failed tasks, from format 3 on. */
+  readonly failed: typeof this.list = [];
+  readonly #failedIds = new Set<string>();
+
+  see(event: LedgerEvent, { at, format }: FleetState): void {
+    if (event.type === 'task.failed') this.#failedIds.add(event.id);
+    if (event.type === 'task.retried') this.#failedIds.delete(event.id);
     if (event.type === 'task.completed' || event.type === 'task.failed' || event.type === 'task.cancelled')
       this.list.push({ id: event.id, at });
     if (event.type === 'task.retried') this.#remove(event.id);
     if (event.type === 'tasks.dropped') for (const id of event.ids) this.#remove(id, true);
+    if (format < 3) return;
+    for (const end of this.list.splice(0)) (this.#failedIds.has(end.id) ? this.failed : this.list).push(end);
   }
 
   /** The oldest of all that have ended go first. */
   #remove(id: string, isDrop = false): void {
-    const place = this.list.findIndex((each) => each.id === id);
+    const list = this.failed.some((each) => each.id === id) ? this.failed : this.list;
+    const place = list.findIndex((each) => each.id === id);
     if (isDrop) expect(place, `${id} is dropped in its turn`).toBe(0);
-    this.list.splice(place, 1);
+    list.splice(place, 1);
   }
 }
 
@@ -35,6 +45,7 @@ const tiny = {
   tasksMax: 60,
   endedTasksMax: 3,
   endedTasksMs: 50_000,
+  failedTasksMax: 2,
   membersMax: 5,
   maxRetries: 2,
 };
@@ -46,7 +57,7 @@ it('in any history goes what is too old or too much, nothing else, and only in o
       const ends = new Ends();
       const timers = watched(fleet);
       tell(fleet, (event) => {
-        ends.see(event, fleet.state.at);
+        ends.see(event, fleet.state);
       });
       const soft = new SoftState();
       for (const step of steps) {
@@ -55,6 +66,8 @@ it('in any history goes what is too old or too much, nothing else, and only in o
         fleet.wait(2);
         passed(fleet, timers);
         expect([...fleet.state.ended]).toEqual(ends.list.map(({ id }) => id));
+        expect([...fleet.state.failed]).toEqual(ends.failed.map(({ id }) => id));
+        expect(ends.failed.length).toBeLessThanOrEqual(tiny.failedTasksMax + 1);
         expect(ends.list.length).toBeLessThanOrEqual(tiny.endedTasksMax + 1);
         const oldest = ends.list[0]?.at ?? fleet.at;
         expect(fleet.at - oldest).toBeLessThanOrEqual(1.05 * tiny.endedTasksMs);
