@@ -18,7 +18,7 @@ function scene() {
   };
   const { clock } = world.host('leader').ports('default');
   const waits = new Waits({
-    awaitedResults: { delivered: () => undefined },
+    retention: { awaited: { delivered: () => undefined } },
     clock,
     state: fleet.state,
     requestQueue: { answer, answerBytesMax: Infinity },

@@ -199,7 +199,7 @@ function submit(leader: Leader, _: unknown, message: Incoming): void {
   }
   const { request, isMany, sent } = read.value;
   for (const task of request.tasks) warnOfApprovalVoters(log, task);
-  leader.makeRoom();
+  leader.retention.makeRoom();
   leader.requestQueue.decide(message, {
     bytes: bytesOfTasks(request.tasks, leader.state),
     events: request.tasks.length,
@@ -230,7 +230,7 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
   }
   const request = proposalRequest(body);
   const name = nameOf(body, message.data, () => leader.options.random.id());
-  leader.makeRoom();
+  leader.retention.makeRoom();
   leader.requestQueue.decide(message, {
     bytes: bytesOfProposals([request], leader.state),
     decide: (context) => decidePropose(context, request, withFormat1ProposalKey(context, name, body)),
@@ -255,8 +255,8 @@ function vote(
 function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming): void {
   const ids = body.ids as TaskId[];
   const { waitMs = null } = body;
-  const { state, waits, requestQueue, awaitedResults } = leader;
-  if (waitMs !== null) awaitedResults.add(message, ids, waitMs);
+  const { state, waits, requestQueue, retention } = leader;
+  if (waitMs !== null) retention.awaited.add(message, ids, waitMs);
   const tasks = ids.map((id) => state.tasks.get(id));
   // That a task is unknown may only be said by a leader that still leads.
   const areAllShown = waitMs === null || tasks.includes(undefined);
@@ -269,7 +269,7 @@ function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming
       const ended = shown
         .slice(0, sent.length)
         .flatMap((task) => (task !== undefined && isEnded(task) ? task.spec.id : []));
-      awaitedResults.delivered(message, ended);
+      retention.awaited.delivered(message, ended);
       if (!sent.includes(null)) return { outcomes: sent };
       return { outcomes: sent, dropped: ids.slice(0, sent.length).filter((id) => wasDropped(state, id)) };
     };

@@ -6,7 +6,6 @@
  * I12  A broken invariant ends the term: the speculative state is dropped and the node replays.
  */
 import type { MemberEvent } from '../../domain/apply-member.ts';
-import { decideTasksDrop } from '../../domain/decide-drops.ts';
 import { decidePlacement } from '../../domain/decide-placement.ts';
 import { decideTimer } from '../../domain/decide-time.ts';
 import type { DecisionContext } from '../../domain/decision.ts';
@@ -19,12 +18,9 @@ import {
 } from '../../domain/events.ts';
 import { ledgerTrouble } from '../../domain/health.ts';
 import { Placement } from '../../domain/placement.ts';
-import { BLOCKED_PAUSE_MS } from '../../domain/retention.ts';
 import type { FleetState } from '../../domain/state.ts';
-import { isFullOfResults } from '../../domain/task-retention.ts';
 import type { Incoming } from '../../ports.ts';
 import { Alarm } from './alarm.ts';
-import { AwaitedResults } from './awaited-results.ts';
 import { Committer } from './committer.ts';
 import { Dispatch } from './dispatch.ts';
 import { Feed } from './feed.ts';
@@ -36,6 +32,7 @@ import { Orders } from '../heartbeats/orders.ts';
 import type { Voice } from '../messaging/respond.ts';
 import { Queries, type QueriesSource } from '../reads/queries.ts';
 import { RequestQueue, type Phase } from './request-queue.ts';
+import { LeaderRetention } from './retention.ts';
 import { Waits } from './waits.ts';
 import { WorkHealth } from './work-health/work-health.ts';
 import type { LeaderOptions } from './options.ts';
@@ -48,9 +45,9 @@ export class Leader {
   readonly orders: Orders;
   readonly placement: Placement;
   readonly requestQueue: RequestQueue;
+  readonly retention: LeaderRetention;
   readonly waits: Waits;
   readonly workHealth: WorkHealth;
-  readonly awaitedResults: AwaitedResults;
   /** What is shown of the fleet, as it will be when the open entry is stored. */
   readonly queries: Queries;
   readonly #members: MemberWatch;
@@ -59,8 +56,6 @@ export class Leader {
   readonly #feed: Feed;
   readonly #formatWatch: FormatWatch;
   #phase: Phase = 'leading';
-  /** Monotonic time at which `makeRoom` last found nothing to drop. */
-  #noRoomAt = -Infinity;
   /** By whom an election was asked for. */
   #electionAsked: Pick<Asked, 'by'> = {};
   readonly #afterHandover: (() => void)[] = [];
@@ -73,9 +68,7 @@ export class Leader {
       onApplied: (event) => {
         this.#applied(event);
       },
-      onSeal: () => {
-        this.#place();
-      },
+      onSeal: () => this.#place(),
       onCommitted: (entry, sequence) => {
         this.#committed(entry, sequence);
       },
@@ -101,15 +94,13 @@ export class Leader {
     this.queries = new Queries(this.#shown());
     this.#ledgerWatch = new LedgerWatch(options);
     this.#formatWatch = new FormatWatch(this);
-    this.awaitedResults = new AwaitedResults(options.clock, state);
+    this.retention = new LeaderRetention(this);
     this.#alarm = new Alarm({
       ...options,
       state,
-      isAwaited: this.awaitedResults.has,
+      isAwaited: this.retention.awaited.has,
       openAt: () => this.committer.at,
-      onRing: () => {
-        this.#runTimers();
-      },
+      onRing: () => this.#runTimers(),
     });
     this.dispatch = new Dispatch({
       ...options,
@@ -122,12 +113,7 @@ export class Leader {
       },
     });
     this.#feed = new Feed({ ...options, state });
-    this.waits = new Waits({
-      ...options,
-      state,
-      requestQueue: this.requestQueue,
-      awaitedResults: this.awaitedResults,
-    });
+    this.waits = new Waits({ ...options, state, requestQueue: this.requestQueue, retention: this.retention });
     this.dispatch.flush();
     this.#alarm.set();
     this.committer.poke();
@@ -184,7 +170,7 @@ export class Leader {
         this.committer.emit(event);
       },
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
-      isAwaited: this.awaitedResults.has,
+      isAwaited: this.retention.awaited.has,
       refusalOfNew: () => {
         const { fullness } = this.#ledgerWatch;
         return fullness === null ? null : `the ledger ${fullness}`;
@@ -193,17 +179,6 @@ export class Leader {
         this.committer.admit(bytes);
       },
     };
-  }
-
-  /** Call before deciding on new work: young results yield to it, also if it arrives faster than the next drop is due. */
-  makeRoom(): void {
-    const { settings, clock } = this.options;
-    while (this.#phase === 'leading' && isFullOfResults(this.state, settings)) {
-      if (clock.now() < this.#noRoomAt + BLOCKED_PAUSE_MS) return;
-      const before = this.state.tasks.size;
-      this.guard('retention', () => decideTasksDrop(this.context()));
-      if (this.state.tasks.size === before) this.#noRoomAt = clock.now();
-    }
   }
 
   /** Somebody may lead after us: an append will tell. */
@@ -309,8 +284,8 @@ export class Leader {
     this.placement.observe(event);
     this.#alarm.observe(event);
     this.queries.touch(event);
+    this.retention.observe(event);
     this.workHealth.observe(event);
-    if (event.type === 'tasks.dropped') this.awaitedResults.dropped(event.ids);
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
   }
@@ -343,9 +318,7 @@ export class Leader {
 
   #place(): void {
     this.whileLeading('placing', () => {
-      if (this.requestQueue.isSettling) return;
-      // Awaited results cannot be dropped, so no more are produced until their clients have fetched some.
-      if (isFullOfResults(this.state, this.options.settings)) return;
+      if (this.requestQueue.isSettling || this.retention.isFull) return;
       decidePlacement(this.context(), this.placement, () => this.committer.room);
     });
   }

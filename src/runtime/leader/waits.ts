@@ -17,7 +17,7 @@ export interface WaitsOptions {
   readonly clock: Clock;
   readonly state: FleetState;
   readonly requestQueue: Pick<RequestQueue, 'answer' | 'answerBytesMax'>;
-  readonly awaitedResults: Pick<AwaitedResults, 'delivered'>;
+  readonly retention: { readonly awaited: Pick<AwaitedResults, 'delivered'> };
 }
 
 interface Question {
@@ -103,10 +103,10 @@ export class Waits {
       if (others instanceof Set) others.delete(question);
       if (others instanceof Set ? others.size === 0 : others === question) this.#byTask.delete(id);
     }
-    const { requestQueue, awaitedResults } = this.#options;
+    const { requestQueue, retention } = this.#options;
     // Who asks for the rest gets at once what is left out here.
     const sent = fittingOutcomes(outcomes, requestQueue);
-    awaitedResults.delivered(
+    retention.awaited.delivered(
       message,
       sent.map(({ id }) => id),
     );

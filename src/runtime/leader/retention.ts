@@ -1,0 +1,44 @@
+/** The leader's part of retention: which results clients wait for, and how results and new work share `keptBytesMax`. */
+import { decideTasksDrop } from '../../domain/decide-drops.ts';
+import type { LedgerEvent } from '../../domain/events.ts';
+import { BLOCKED_PAUSE_MS } from '../../domain/retention.ts';
+import { isFullOfResults } from '../../domain/task-retention.ts';
+import { AwaitedResults } from './awaited-results.ts';
+import type { WatchingLeader } from './member-watch.ts';
+
+type RetainingLeader = Pick<WatchingLeader, 'options' | 'state' | 'context' | 'whileLeading'>;
+
+export class LeaderRetention {
+  readonly awaited: AwaitedResults;
+  readonly #leader: RetainingLeader;
+  /** Monotonic time at which `makeRoom` last found nothing to drop. */
+  #blockedAt = -Infinity;
+
+  constructor(leader: RetainingLeader) {
+    this.#leader = leader;
+    this.awaited = new AwaitedResults(leader.options.clock, leader.state);
+  }
+
+  /** Assign nothing while this holds: awaited results cannot be dropped, so more of them would grow without a bound. */
+  get isFull(): boolean {
+    return isFullOfResults(this.#leader.state, this.#leader.options.settings);
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    if (event.type === 'tasks.dropped') this.awaited.dropped(event.ids);
+  }
+
+  /** Call before deciding on new work: young results yield to it, also if it arrives before the next drop is due. */
+  makeRoom(): void {
+    const leader = this.#leader;
+    const { clock } = leader.options;
+    while (this.isFull && clock.now() >= this.#blockedAt + BLOCKED_PAUSE_MS) {
+      const before = leader.state.tasks.size;
+      leader.whileLeading('retention', () => decideTasksDrop(leader.context()));
+      if (leader.state.tasks.size < before) continue;
+      this.#blockedAt = clock.now();
+      return;
+    }
+  }
+}
