@@ -25,6 +25,7 @@ const sources = [
   'src/nats/credentials.ts',
   'src/nats/connection.ts',
   'src/runtime/agent/attempts.ts',
+  'src/runtime/agent/running-task.ts',
 ];
 
 /** What is called: a function, or all methods of a class or an interface, which the examples call by that name. */

@@ -56,8 +56,11 @@ async function submit(stage: Stage, payload: Misbehaviour, more: object = {}): P
 }
 
 async function endOf(stage: Stage, id: string): Promise<Task> {
-  for (const until = stage.world.now + HOUR_MS; !isEnded(stage.task(id)); await stage.run(1_000))
+  const until = stage.world.now + HOUR_MS;
+  while (!isEnded(stage.task(id))) {
     if (stage.world.now > until) throw new Error(`${stage.task(id).status} after an hour`);
+    await stage.run(1_000);
+  }
   stage.over();
   return stage.task(id);
 }

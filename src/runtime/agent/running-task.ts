@@ -1,0 +1,29 @@
+/** The first argument of a handler. */
+
+/**
+ * What a handler is given. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`, which every
+ * attempt shares, or fence writes with `attemptToken`.
+ */
+export interface RunningTask<Payload = unknown> {
+  /** Id of the task, the same in each attempt. */
+  readonly id: string;
+  /** Type of the task. */
+  readonly type: string;
+  /** Number of the attempt, from 1. */
+  readonly attempt: number;
+  /** Grows with every leader. Attempts under one leader share it, so it does not fence off an earlier attempt. */
+  readonly fencingToken: number;
+  /**
+   * Ledger sequence of this attempt's assignment. It grows from one attempt to the next, so a resource that refuses a lower token than
+   * it has seen refuses stale attempts. While the fleet is in ledger format 2, it equals `fencingToken`.
+   */
+  readonly attemptToken: number;
+  /** The payload. If the type has a schema, the schema's output. */
+  readonly payload: Payload;
+  /** The target that the sender gave, like an address or a path. */
+  readonly target: string | null;
+  /** Tasks with a higher priority run first. */
+  readonly priority: number;
+  /** The trace of whoever submitted it, as W3C Trace Context writes it; null: none is known. */
+  readonly traceparent: string | null;
+}
