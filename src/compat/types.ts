@@ -4,9 +4,12 @@ import type { EventPattern } from '../wire/event-kinds.ts';
 /** Parsed JSON, which may be read without narrowing. */
 export type UncheckedJson = ReturnType<typeof JSON.parse>;
 
-/** A literal must be a known pattern. Any other string is accepted, and checked at run time. */
+/**
+ * A literal must be a known pattern. Any other string is accepted, and checked at run time: only for a type that is not
+ * a literal does `Record` have no required key.
+ */
 export type CheckedPattern<Kind extends string> = Kind extends EventPattern | '*.*' | '*.>'
   ? Kind
-  : Partial<Record<Kind, true>> extends Record<Kind, true>
+  : { readonly '>': true } extends Record<Kind, true>
     ? Kind
     : EventPattern;
