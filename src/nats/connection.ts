@@ -67,7 +67,7 @@ export interface ReadyAddress extends LibraryAuth, Omit<NatsAddress, keyof NatsA
 /** Throws INVALID for an address or a login that cannot be used. */
 export function readyAddress(address: NatsAddress): ReadyAddress {
   const { servers, login, isTls } = serverUrls(address.servers);
-  if (address.connect === undefined) refuseWebSocket(servers);
+  if (address.connect === undefined && address.connection === undefined) refuseWebSocket(servers);
   const { fleet, role, id, inboxPrefix, jetstreamDomain, connection, connect, servers: _, ...ways } = address;
   const auth = libraryAuth(hasLogin(ways) ? ways : { ...ways, ...login });
   return {

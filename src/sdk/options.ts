@@ -15,6 +15,7 @@ import { isName } from '../domain/ids.ts';
 import type { Settings } from '../domain/settings.ts';
 import type { BroughtConnections } from '../nats/connection.ts';
 import type { NatsAuth } from '../nats/credentials.ts';
+import { refuseWebSocket, serverUrls } from '../nats/server-urls.ts';
 import type { Handler } from '../runtime/agent/attempts.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
@@ -303,7 +304,11 @@ function checkWord(field: string, given: string | undefined, words: readonly str
  * the ledger would be looked for on this machine.
  */
 export function checkLedgerWay({ connection, connect, servers }: ConnectOptions): void {
-  if (connection === undefined || connect !== undefined || servers !== undefined) return;
+  if (connection === undefined || connect !== undefined) return;
+  if (servers !== undefined) {
+    refuseWebSocket(serverUrls(servers).servers);
+    return;
+  }
   throw invalidField(
     'connect',
     'is needed beside connection (or servers): the ledger has a connection of its own',

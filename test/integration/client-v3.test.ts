@@ -72,6 +72,14 @@ test.each(['ws', 'wss'])('a %s:// address is refused at once, with the ways that
   });
 });
 
+test('beside a brought connection, a WebSocket address is refused only where the ledger would dial it', async () => {
+  const connection = await connect({ servers: (await serverWith(jetstream)).url });
+  onTestFinished(() => connection.close());
+  const options = { connection, servers: 'ws://127.0.0.1:1' };
+  await (await connectFleet(options)).close();
+  await expect(join(options)).rejects.toThrow('WebSocket address');
+});
+
 test('an agent works over WebSocket with `connect: wsconnect`', async () => {
   const port = await freePort();
   await serverWith(`${jetstream}\nwebsocket { listen: "127.0.0.1:${port}", no_tls: true }`);
