@@ -35,6 +35,15 @@ export interface Outgoing {
   readonly headers?: Headers;
 }
 
+export interface BusRequest extends Outgoing {
+  /** For a small message on a fast network. A bus on a slow link waits longer. */
+  readonly timeoutMs: number;
+  /** It waits no longer than this, however slow the link is. Default: five minutes more than `timeoutMs`. */
+  readonly timeoutMsMax?: number;
+  /** May be called once after `timeout`, if the reply still arrives and the request has not been forgotten. */
+  readonly onLateReply?: (reply: Extract<RequestOutcome, { readonly kind: 'reply' }>) => void;
+}
+
 export interface Incoming {
   readonly subject: string;
   readonly data: Uint8Array;
@@ -88,13 +97,14 @@ export interface Bus {
   readonly serverId: string | null;
   /** Largest message the broker takes, bytes, headers included. */
   readonly payloadBytesMax: number;
+  /** Messages queue on this process's connection, so silence says nothing about their senders. */
+  readonly isCongested: boolean;
   /** False, and nothing is sent or kept, when offline. At most once. */
   publish(message: Outgoing): boolean;
   /** Sends and waits for the first answer. Returns a function that forgets the request: `done` is then never called. */
-  request(
-    message: Outgoing & { readonly timeoutMs: number },
-    done: (outcome: RequestOutcome) => void,
-  ): () => void;
+  request(message: BusRequest, done: (outcome: RequestOutcome) => void): () => void;
+  /** How long this request may take to arrive, beyond what a small one does. */
+  transferMs(message: BusRequest): number;
   /**
    * Asks the broker: dear for a large one, so only where a request stayed silent. `unknown`: it did not answer in time, may not
    * be asked, or is asked too much at once. Returns a function that forgets the question.

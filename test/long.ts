@@ -23,6 +23,7 @@ export const longFiles: readonly string[] = [
   'test/integration/broken-stream.test.ts',
   'test/infra/two-regions.test.ts',
   'test/infra/one-ledger.test.ts',
+  'test/infra/slow-links.test.ts',
   'test/integration/endings.test.ts',
   'test/e2e/work.test.ts',
   'test/integration/cli-up.test.ts',

@@ -1,5 +1,6 @@
-/** Which tasks an agent could take, by its profile alone: SPEC T3. */
+/** Which tasks an agent could take, by its profile and the size of message that reaches it: SPEC T3. */
 import type { Profile } from './events.ts';
+import type { MaxPayloadOf } from './message-size.ts';
 import { isPresent, type FleetState } from './state.ts';
 import type { Requirement } from './waiting.ts';
 
@@ -8,6 +9,8 @@ export interface Ability {
   /** Task types that it handles; `*`: every type. */
   readonly handles: ReadonlySet<string>;
   readonly capabilities: ReadonlySet<string>;
+  /** Of its NATS server. Absent if it is not known to limit anything. */
+  readonly maxPayload?: number;
 }
 
 /** Equal exactly for profiles that can take the same tasks by the same words. */
@@ -19,19 +22,16 @@ export function abilityOf({ handles, capabilities }: Profile): Ability {
   return { handles: new Set(handles), capabilities: new Set(capabilities) };
 }
 
-/** Each ability once: fleets have many agents and few kinds of them. */
-export function abilitiesOf(profiles: Iterable<Profile>): Ability[] {
+/** What the present members can do, each ability once: fleets have many agents and few kinds of them. */
+export function presentAbilities({ members }: FleetState, maxPayloadOf?: MaxPayloadOf): Ability[] {
   const abilities = new Map<string, Ability>();
-  for (const profile of profiles) {
-    const key = abilityKeyOf(profile);
-    if (!abilities.has(key)) abilities.set(key, abilityOf(profile));
+  for (const member of members.values()) {
+    if (!isPresent(member)) continue;
+    const maxPayload = maxPayloadOf?.(member) ?? Infinity;
+    const key = `${abilityKeyOf(member.profile)}|${maxPayload}`;
+    if (!abilities.has(key)) abilities.set(key, { ...abilityOf(member.profile), maxPayload });
   }
   return [...abilities.values()];
-}
-
-/** What the members can do that are present. */
-export function presentAbilities({ members }: FleetState): Ability[] {
-  return abilitiesOf([...members.values()].filter(isPresent).map(({ profile }) => profile));
 }
 
 export function canHandle(ability: Ability, type: string): boolean {
@@ -39,6 +39,13 @@ export function canHandle(ability: Ability, type: string): boolean {
 }
 
 export function canTake(ability: Ability, requirement: Requirement): boolean {
+  return (
+    isQualified(ability, requirement) && (requirement.maxPayload ?? 0) <= (ability.maxPayload ?? Infinity)
+  );
+}
+
+/** It has the handler and the capabilities, whatever the task's size. */
+export function isQualified(ability: Ability, requirement: Requirement): boolean {
   return canHandle(ability, requirement.type) && missingOf(ability, requirement).length === 0;
 }
 

@@ -3,7 +3,8 @@ import { presentAbilities } from './ability.ts';
 import { assertNever } from './assert.ts';
 import { errorText } from './error-text.ts';
 import type { AskedPeople, Chance, Explanation, Obstacle, ObstacleKind } from './explanation.ts';
-import { lackOf } from './health.ts';
+import { lackOf, tooLargeText } from './health.ts';
+import type { MaxPayloadOf } from './message-size.ts';
 import { emptiedFor, mustRunAlone, waitingAloneOn } from './running-alone.ts';
 import { pauseOf } from './pauses.ts';
 import { currentAttempt, usedSlots, type FleetState, type Member, type Task } from './state.ts';
@@ -14,6 +15,7 @@ export type Facts = Omit<Explanation, 'text'> & {
   readonly task: Task;
   readonly chances: readonly Chance[];
   readonly state: FleetState;
+  readonly maxPayloadOf?: MaxPayloadOf;
   /** Ledger time. */
   readonly now: number;
 };
@@ -79,7 +81,7 @@ function scheduledText({ task, until, now }: Facts): string {
   return `is tried again ${inTime}: attempt ${attempt} failed (${errorText(error)})`;
 }
 
-function pendingText({ task, chances, state, now }: Facts): string {
+function pendingText({ task, chances, state, now, maxPayloadOf }: Facts): string {
   const pause = pauseOf(state, requirementOf(task.spec));
   if (pause !== undefined) {
     const { name, since, by, reason } = pause;
@@ -94,7 +96,7 @@ function pendingText({ task, chances, state, now }: Facts): string {
       ? `waits for its turn: ${first.id} can take it`
       : `waits for its turn: ${takers.length} agents can take it`;
   }
-  const abilities = presentAbilities(state);
+  const abilities = presentAbilities(state, maxPayloadOf);
   if (abilities.length === 0) return 'waits: there are no agents';
   const requirement = requirementOf(task.spec);
   const { type, capabilities } = requirement;
@@ -104,6 +106,8 @@ function pendingText({ task, chances, state, now }: Facts): string {
       return `waits: no agent handles \`${type}\``;
     case 'capability':
       return `waits: no agent has \`${lack.capability}\``;
+    case 'size':
+      return `waits: it is too large to be sent; it needs ${tooLargeText(requirement, lack.maxPayload)}`;
     case 'together':
       return `waits: no agent that handles \`${type}\` has all of ${quoted(capabilities)}`;
     case undefined:
@@ -180,8 +184,16 @@ export function capabilityText(missing: readonly string[]): Obstacle {
   return { kind: 'capability', text: `lacks ${names}`, remedy: `give it ${names}, or ask for less` };
 }
 
+export function sizeText(needed: number, maxPayload: number): Obstacle {
+  return {
+    kind: 'size',
+    text: `cannot receive it: its NATS server has a max_payload of ${maxPayload} bytes`,
+    remedy: `raise max_payload of that server to ${needed} or more, or submit a smaller payload`,
+  };
+}
+
 export function obstacleText(
-  kind: Exclude<ObstacleKind, 'handler' | 'capability'>,
+  kind: Exclude<ObstacleKind, 'handler' | 'capability' | 'size'>,
   member: Member,
 ): Obstacle {
   const { id, profile, lingering } = member;

@@ -4,7 +4,7 @@
  * The sentences are in `explain-text.ts`.
  */
 import { abilityOf, canHandle, canTake, missingOf, presentAbilities } from './ability.ts';
-import { capabilityText, explanationText, handlerText, obstacleText } from './explain-text.ts';
+import { capabilityText, explanationText, handlerText, obstacleText, sizeText } from './explain-text.ts';
 import type { People } from './events.ts';
 import type {
   Ahead,
@@ -18,6 +18,7 @@ import type {
   RunProgress,
 } from './explanation.ts';
 import { getOrMake } from './get-or-make.ts';
+import { maxPayloadFor, type MaxPayloadOf } from './message-size.ts';
 import { countPeople } from './people.ts';
 import {
   currentAttempt,
@@ -38,6 +39,7 @@ export interface LiveFacts {
   readonly now: number;
   /** How a member seems to whoever explains. */
   readonly stateOf: (member: Member) => MemberStatus;
+  readonly maxPayloadOf?: MaxPayloadOf;
   readonly progress: RunProgress | null;
   /** Pending tasks, of all or the oldest of them. */
   readonly pending: readonly Task[];
@@ -64,16 +66,22 @@ export function explain(state: FleetState, task: Task, sight: LiveFacts): Explan
     agentsTotal: chances.length,
     agentsLeftOut: chances.length - agents.length,
   };
-  return { ...facts, text: explanationText({ ...facts, task, chances, state, now: sight.now }) };
+  return { ...facts, text: explanationText({ ...sight, ...facts, task, chances, state }) };
 }
 
 /** Every reason why this member cannot take it now, whatever it is that the task itself waits for. */
-export function obstaclesOf(member: Member, seen: MemberStatus, { spec }: Task): Obstacle[] {
+export function obstaclesOf(
+  member: Member,
+  seen: MemberStatus,
+  { spec }: Task,
+  maxPayload = Infinity,
+): Obstacle[] {
   const ability = abilityOf(member.profile);
   const found: Obstacle[] = [];
   if (!canHandle(ability, spec.type)) found.push(handlerText(spec.type));
   const missing = missingOf(ability, requirementOf(spec));
   if (missing.length > 0) found.push(capabilityText(missing));
+  if (maxPayloadFor(spec) > maxPayload) found.push(sizeText(maxPayloadFor(spec), maxPayload));
   const states = new Set<MemberStatus>([member.status, seen]);
   // Who is not there has no slots.
   if (isPresent(member) && usedSlots(member) >= member.profile.slots)
@@ -84,10 +92,10 @@ export function obstaclesOf(member: Member, seen: MemberStatus, { spec }: Task):
 }
 
 /** The nearest first. */
-function chancesOf({ members }: FleetState, task: Task, { stateOf }: LiveFacts): Chance[] {
+function chancesOf({ members }: FleetState, task: Task, { stateOf, maxPayloadOf }: LiveFacts): Chance[] {
   const chances = Array.from(members.values(), (member) => {
     const state = stateOf(member);
-    const obstacles = obstaclesOf(member, state, task);
+    const obstacles = obstaclesOf(member, state, task, maxPayloadOf?.(member) ?? Infinity);
     const farness = obstacles.reduce((sum, { kind }) => sum + farnessOf[kind], 0);
     return { chance: { id: member.id, state, canTake: obstacles.length === 0, obstacles }, farness };
   });
@@ -104,6 +112,7 @@ const farnessOf: Readonly<Record<ObstacleKind, number>> = {
   apart: 2,
   suspect: 4,
   draining: 8,
+  size: 12,
   capability: 16,
   dead: 32,
   handler: 64,

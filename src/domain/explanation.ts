@@ -2,7 +2,13 @@
 import type { AgentId, ProposalId, TaskId } from './ids.ts';
 import type { MemberStatus, TaskStatus } from './state.ts';
 
-export type ObstacleKind = 'handler' | 'capability' | 'slots' | 'apart' | Exclude<MemberStatus, 'alive'>;
+export type ObstacleKind =
+  | 'handler'
+  | 'capability'
+  | 'size'
+  | 'slots'
+  | 'apart'
+  | Exclude<MemberStatus, 'alive'>;
 
 export interface Obstacle {
   readonly kind: ObstacleKind;

@@ -2,7 +2,7 @@
  * How a fleet does as a whole, and why: SPEC §6. Pure; what it is judged by is given. The rules and what they mean
  * for an operator are in `docs/reference/wire.md` under `status`.
  */
-import { canHandle, canTake, type Ability } from './ability.ts';
+import { canHandle, canTake, isQualified, type Ability } from './ability.ts';
 import type { Requirement } from './waiting.ts';
 import { present } from './tense.ts';
 import { problemReason, type WorkProblem } from './work-problems.ts';
@@ -48,6 +48,8 @@ export interface Unmet {
 export type Lack =
   | { readonly kind: 'handler' }
   | { readonly kind: 'capability'; readonly capability: string }
+  /** Qualified agents are present, but their servers take at most `maxPayload` bytes. */
+  | { readonly kind: 'size'; readonly maxPayload: number }
   /** Somebody has each of it, nobody has all. */
   | { readonly kind: 'together' };
 
@@ -73,12 +75,15 @@ export function fleetHealth(facts: HealthFacts): Health {
 /** What stands in the way of a task with this requirement; null: one of the abilities suffices for it. */
 export function lackOf(requirement: Requirement, abilities: Iterable<Ability>): Lack | null {
   let isHandled = false;
+  let maxPayload = -1;
   let missing = requirement.capabilities;
   for (const ability of abilities) {
     if (canTake(ability, requirement)) return null;
+    if (isQualified(ability, requirement)) maxPayload = Math.max(maxPayload, ability.maxPayload ?? 0);
     isHandled ||= canHandle(ability, requirement.type);
     missing = missing.filter((each) => !ability.capabilities.has(each));
   }
+  if (maxPayload >= 0) return { kind: 'size', maxPayload };
   const [capability] = missing;
   if (capability !== undefined) return { kind: 'capability', capability };
   return { kind: isHandled ? 'together' : 'handler' };
@@ -162,9 +167,18 @@ export function unmetReason({ requirement, tasks, lack }: Unmet, verb = present)
       return `${what} ${needs} \`${lack.capability}\`, which no agent ${has}`;
     case 'handler':
       return `${what} ${verb(one ? 'is' : 'are', one ? 'was' : 'were')} of type \`${type}\`, which no agent ${verb('handles', 'handled')}`;
+    case 'size':
+      return `${what} of type \`${type}\` ${needs} ${tooLargeText(requirement, lack.maxPayload)}`;
     case 'together':
       return `${what} of type \`${type}\` ${needs} ${quoted(capabilities)}, and no agent that handles the type ${has} all of it`;
   }
+}
+
+export function tooLargeText(requirement: Requirement, maxPayload: number): string {
+  return (
+    `a max_payload of ${requirement.maxPayload ?? 0} bytes, and the NATS servers of the capable agents take at most ` +
+    `${maxPayload}: raise it there, or start an agent on another server`
+  );
 }
 
 function quoted(names: readonly string[]): string {

@@ -13,6 +13,7 @@
 import { abilityKeyOf, abilityOf, canTake, type Ability } from './ability.ts';
 import { Heap, KeyedHeap } from './heap.ts';
 import { memberOf, taskOf, type LedgerEvent } from './events.ts';
+import { RECEIVABLE_BYTES, type MaxPayloadOf } from './message-size.ts';
 import { pauseOf } from './pauses.ts';
 import type { AgentId, TaskId } from './ids.ts';
 import { busySince, isQuieter, isRoomier, quietRoomOf, type QuietRoom, type Room } from './rooms.ts';
@@ -33,6 +34,8 @@ export interface PlacementOptions {
   readonly loadOf: (id: AgentId) => number;
   /** Soft reasons not to give an agent anything new: it is suspect. */
   readonly isEligible: (id: AgentId) => boolean;
+  /** Default: every agent can receive every task. Call `touch` when it changes. */
+  readonly maxPayloadOf?: MaxPayloadOf;
 }
 
 export interface Placed {
@@ -282,12 +285,15 @@ export class Placement {
     return status === 'alive' && this.#options.isEligible(id);
   }
 
-  #classFor({ profile }: Member): AgentClass {
-    const key = abilityKeyOf(profile);
+  #classFor(member: Member): AgentClass {
+    const { profile } = member;
+    const { maxPayloadOf } = this.#options;
+    const maxPayload = maxPayloadOf === undefined ? Infinity : (maxPayloadOf(member) ?? RECEIVABLE_BYTES);
+    const key = `${abilityKeyOf(profile)}|${maxPayload}`;
     let found = this.#classes.get(key);
     if (found === undefined) {
       found = {
-        ability: abilityOf(profile),
+        ability: { ...abilityOf(profile), maxPayload },
         rooms: new KeyedHeap(isRoomier),
         quiet: new KeyedHeap(isQuieter),
         unsorted: new Map(),

@@ -1,5 +1,5 @@
 /**
- * Tasks that wait for an agent, by what they ask for. All tasks with the same type and required capabilities
+ * Tasks that wait for an agent, by what they ask for. All tasks with the same type, required capabilities and size class
  * share one queue, ordered by priority, then age: a queue that nobody can serve holds up no other. Those that must run
  * alone have queues of their own.
  * Tasks that no longer wait are skipped when they come to the top; where many were cancelled below it, they are let
@@ -7,6 +7,7 @@
  */
 import { Heap } from './heap.ts';
 import type { TaskSpec } from './events.ts';
+import { maxPayloadFor } from './message-size.ts';
 import { mustRunAlone } from './running-alone.ts';
 import type { Attempt } from './state.ts';
 
@@ -20,6 +21,8 @@ export interface Waiting {
 export interface Requirement {
   readonly type: string;
   readonly capabilities: readonly string[];
+  /** The `max_payload` that the agent's server needs. Absent if any will do. */
+  readonly maxPayload?: number;
 }
 
 export interface Queue<T extends Waiting = Waiting> {
@@ -109,12 +112,16 @@ function waits(task: Waiting, { isAlone }: Queue): boolean {
 }
 
 /** What a task asks of the agent that runs it. */
-export function requirementOf({ type, requiredCapabilities }: TaskSpec): Requirement {
-  return { type, capabilities: requiredCapabilities };
+export function requirementOf(spec: TaskSpec): Requirement {
+  const requirement = { type: spec.type, capabilities: spec.requiredCapabilities };
+  const maxPayload = maxPayloadFor(spec);
+  return maxPayload === 0 ? requirement : { ...requirement, maxPayload };
 }
 
-export function signatureOf(spec: Pick<TaskSpec, 'type' | 'requiredCapabilities'>): string {
-  return spec.requiredCapabilities.length === 0
-    ? spec.type
-    : `${spec.type} ${spec.requiredCapabilities.join(' ')}`;
+export function signatureOf(
+  spec: Pick<TaskSpec, 'type' | 'requiredCapabilities'> & Partial<TaskSpec>,
+): string {
+  const maxPayload = maxPayloadFor(spec);
+  const type = maxPayload === 0 ? spec.type : `${spec.type}>${maxPayload}`;
+  return spec.requiredCapabilities.length === 0 ? type : `${type} ${spec.requiredCapabilities.join(' ')}`;
 }

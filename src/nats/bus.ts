@@ -12,6 +12,7 @@ import type {
   Outgoing,
   SubscriberPresence,
   PresenceQuestion,
+  BusRequest,
   RequestOutcome,
   Subscription,
 } from '../ports.ts';
@@ -20,6 +21,7 @@ import type { NatsConnection } from './client.ts';
 import { watchConnection, type RefusalHeard } from './connection.ts';
 import { subscriptionsExceeded } from './connection-limits.ts';
 import { reasonOf } from './errors.ts';
+import { linkOf, type LinkMonitor } from './link-monitor.ts';
 import { fence, type NatsLog } from './log.ts';
 import { IncomingMessage } from './message.ts';
 import { OutboundGauge } from './outbound-gauge.ts';
@@ -44,6 +46,7 @@ export interface NatsBusOptions {
 export class NatsBus implements Bus {
   readonly #nc: NatsConnection;
   readonly #log: NatsLog;
+  readonly #link: LinkMonitor;
   readonly #mux: RequestMux;
   readonly #presence: PresenceQuestions;
   readonly #outbound: OutboundGauge;
@@ -63,6 +66,8 @@ export class NatsBus implements Bus {
     this.#log = options.log;
     this.#payloadBytesMax = nc.info?.max_payload ?? 0;
     this.#outbound = new OutboundGauge(() => nc.flush());
+    this.#link = linkOf(nc);
+    this.#open.add({ close: this.#link.retain() });
     this.#mux = new RequestMux(nc, options);
     this.#presence = new PresenceQuestions(this.#mux);
     this.#isBrought = options.isBrought ?? false;
@@ -104,6 +109,18 @@ export class NatsBus implements Bus {
     return this.#payloadBytesMax;
   }
 
+  get isCongested(): boolean {
+    return this.#link.isCongested;
+  }
+
+  get roundTripMs(): number {
+    return this.#link.roundTripMs;
+  }
+
+  transferMs(message: BusRequest): number {
+    return this.#mux.timings.transferMs(message);
+  }
+
   publish(message: Outgoing): boolean {
     assertSubject(message.subject);
     if (!this.isOnline || !this.#outbound.hasRoom) return false;
@@ -117,10 +134,7 @@ export class NatsBus implements Bus {
     return true;
   }
 
-  request(
-    message: Outgoing & { readonly timeoutMs: number },
-    done: (outcome: RequestOutcome) => void,
-  ): () => void {
+  request(message: BusRequest, done: (outcome: RequestOutcome) => void): () => void {
     assertSubject(message.subject);
     if (!this.isOnline || !this.#outbound.hasRoom || this.#mux.waiting >= requestsMax) {
       return this.#refuse(done);

@@ -11,17 +11,20 @@ import { complaintOf, type Complaint, type PermissionViolation } from './complai
 import { subscriptionsExceeded } from './connection-limits.ts';
 import { libraryAuth, type LibraryAuth, type NatsAuth } from './credentials.ts';
 import { codeOf, connectError } from './errors.ts';
+import { dialTimeoutMs, linkOf } from './link-monitor.ts';
 import { fence, type NatsLog } from './log.ts';
 import { delayBefore, type Redial } from './redial.ts';
 import { refuseWebSocket, serverUrls } from './server-urls.ts';
 import { tooOld } from './server-version.ts';
 import { connectPromptly } from './transport.ts';
+import { Uplink } from './uplink.ts';
 
 /** Connections that the caller brings or opens, with `nats` 2, `@nats-io/transport-node` 3 or `@nats-io/nats-core` 3. */
 export interface BroughtConnections {
   /**
    * Open already, and used for everything but the ledger. It stays the caller's: never closed here. It should reconnect
    * for ever (`maxReconnectAttempts: -1`) and ping every second or two: its pings find a link that is silently dead.
+   * On a slow link they must allow for the longest transfer instead.
    * Closed by the caller, an agent on it ends with `NO_NATS`.
    */
   readonly connection?: NatsConnection | undefined;
@@ -46,14 +49,17 @@ export interface NatsAddress extends NatsAuth, BroughtConnections {
   readonly jetstreamDomain?: string;
 }
 
+/** `link-monitor.ts` takes over from these where it recognises the client library. */
 const pingIntervalMs = 1_000;
 const pingsOutMax = 2;
-const connectTimeoutMs = 2_000;
 /** A timer that rings so much too late shows a process that is late. */
 const lateMsMin = 50;
 const dialsMax = 10;
-/** A server on a busy machine answers late: only one that is silent so often is taken for frozen. */
-const silentDialsMax = 3;
+/**
+ * A busy machine or a long round trip makes a handshake slow. The first connection of a process gets a second try with
+ * this many times the timeout, before the server is taken for frozen.
+ */
+const secondDialFactor = 3;
 const timeoutCode: string = ErrorCode.Timeout;
 /** A refused heartbeat comes every second; its complaint is worth a line less often. */
 const complaintEveryMs = 10_000;
@@ -62,6 +68,7 @@ const complaintEveryMs = 10_000;
 export interface ReadyAddress extends LibraryAuth, Omit<NatsAddress, keyof NatsAuth | 'servers'> {
   /** Without a login. */
   readonly servers: readonly string[];
+  readonly uplink: Uplink;
 }
 
 /** Throws INVALID for an address or a login that cannot be used. */
@@ -73,6 +80,7 @@ export function readyAddress(address: NatsAddress): ReadyAddress {
   return {
     ...(isTls ? { tls: {} } : {}),
     ...auth,
+    uplink: new Uplink(),
     servers,
     fleet,
     role,
@@ -87,16 +95,20 @@ function hasLogin({ authenticator, token, user, creds, nkey }: NatsAuth): boolea
 
 /**
  * Throws NO_NATS, FORBIDDEN or NATS_TOO_OLD. `redial` says when the connection dials again once it is lost; null: it never does.
+ * `roundTripMs`: as measured on another connection to the same servers.
  */
-export async function connectNats(address: ReadyAddress, redial: Redial | null): Promise<NatsConnection> {
-  const { fleet, role, id, servers, jetstreamDomain: _, connection: __, connect, ...rest } = address;
+export async function connectNats(
+  address: ReadyAddress,
+  redial: Redial | null,
+  roundTripMs = 0,
+): Promise<NatsConnection> {
+  const { fleet, role, id, servers, jetstreamDomain: _, connection: __, connect, uplink, ...rest } = address;
   const options: ConnectionOptions = {
     ...rest,
     ...(servers.length === 0 ? {} : { servers: [...servers] }),
     name: `conclave/${fleet}/${role}/${id}`,
     pingInterval: pingIntervalMs,
     maxPingOut: pingsOutMax,
-    timeout: connectTimeoutMs,
     reconnect: redial !== null,
     maxReconnectAttempts: -1,
     // Two equal refusals in a row end the library's patience; a broker that restarts may refuse for a while.
@@ -105,7 +117,9 @@ export async function connectNats(address: ReadyAddress, redial: Redial | null):
     noAsyncTraces: true,
   };
   const open = connect ?? connectPromptly;
-  const nc = await inTime(() => open(options), redial === null ? 1 : silentDialsMax).catch(
+  const timeoutMs = dialTimeoutMs(roundTripMs);
+  const timeoutsMs = redial === null ? [timeoutMs] : [timeoutMs, secondDialFactor * timeoutMs];
+  const nc = await inTime((timeout) => open({ ...options, timeout }), timeoutsMs, uplink).catch(
     (error: unknown) => {
       throw connectError(error, servers);
     },
@@ -118,17 +132,24 @@ export async function connectNats(address: ReadyAddress, redial: Redial | null):
 }
 
 /** A dial that ran out of time while this process was late itself says nothing about the server: it does not count. */
-async function inTime(dial: () => Promise<NatsConnection>, silentMax: number): Promise<NatsConnection> {
+async function inTime(
+  dial: (timeoutMs: number) => Promise<NatsConnection>,
+  timeoutsMs: readonly number[],
+  uplink: Uplink,
+): Promise<NatsConnection> {
   let silent = 0;
   for (let dials = 1; ; dials += 1) {
     const begunAt = performance.now();
+    const timeoutMs = timeoutsMs[silent] ?? 0;
     try {
-      return await dial();
+      const nc = await dial(timeoutMs);
+      linkOf(nc, { handshakeMs: performance.now() - begunAt, uplink });
+      return nc;
     } catch (error) {
-      const lateMs = performance.now() - begunAt - connectTimeoutMs;
+      const lateMs = performance.now() - begunAt - timeoutMs;
       if (codeOf(error) !== timeoutCode || dials >= dialsMax) throw error;
       if (lateMs < lateMsMin) silent += 1;
-      if (silent >= silentMax) throw error;
+      if (silent >= timeoutsMs.length) throw error;
     }
   }
 }

@@ -26,6 +26,8 @@ import { boundsOf } from './stream-bounds.ts';
 const heartbeatMs = 1_000;
 const silenceMs = 2_500;
 const watchMs = 500;
+/** How long a consumer is kept while nothing answers: the largest entry at 64 kbit/s. */
+const transferMsMax = 130_000;
 const retryWaitMs = 100;
 const retryWaitMsMax = 2_000;
 /** Consumers in a row that never said a word, before the follower stops: about half a minute. */
@@ -51,6 +53,7 @@ interface Consumer {
   readonly delivery: Subscription;
   /** Messages heard; the broker numbers them from 1. */
   heard: number;
+  isProbing?: boolean;
 }
 
 export class Follower {
@@ -116,7 +119,11 @@ export class Follower {
 
   #created(consumer: Consumer, outcome: ApiOutcome): void {
     if (outcome.kind === 'fault' && outcome.fault === 'streamMissing') this.#stop(outcome.reason, 0);
-    else if (outcome.kind === 'fault' && outcome.fault === 'noTier')
+    else if (outcome.kind === 'noAnswer') {
+      // It may exist all the same, with the reply queued behind its entries. If not, it is found to be silent.
+      if (consumer.heard === 0) this.#host.onTrouble(outcome.reason);
+      this.#lookForTheEnd(consumer);
+    } else if (outcome.kind === 'fault' && outcome.fault === 'noTier')
       this.#matchStreamReplicas(consumer, outcome);
     else if (outcome.kind !== 'answer') this.#failed(outcome);
     else {
@@ -194,7 +201,24 @@ export class Follower {
     this.#watchedAt = now;
     this.#watch = this.#host.clock.setTimeout(() => this.#watchSilence(), watchMs);
     if (wasPaused) this.#heardAt = Math.max(this.#heardAt, now - heartbeatMs);
-    if (this.#consumer !== null && now - this.#heardAt > silenceMs) this.#start();
+    if (this.#consumer !== null && now - this.#heardAt > silenceMs) this.#probe(this.#consumer);
+  }
+
+  /**
+   * A large entry may be on its way over a slow link, and a new consumer would send it again. The reply to a request
+   * queues behind that entry, so a consumer is replaced only if it is still silent when a reply has arrived.
+   */
+  #probe(consumer: Consumer): void {
+    const { request, stream, clock, bus, onTrouble } = this.#host;
+    if (consumer.isProbing === true || bus.isCongested) return;
+    consumer.isProbing = true;
+    const heardAt = this.#heardAt;
+    callApi(request, { verb: `STREAM.INFO.${stream}` }, (outcome) => {
+      consumer.isProbing = false;
+      if (this.#consumer !== consumer || this.#heardAt !== heardAt) return;
+      if (outcome.kind === 'noAnswer' && clock.now() - heardAt < transferMsMax) onTrouble(outcome.reason);
+      else this.#start();
+    });
   }
 
   #startLater(): void {

@@ -4,13 +4,10 @@
  */
 import { isRecord } from '../domain/fields.ts';
 import { JETSTREAM_SILENT } from '../domain/health.ts';
-import type { Outgoing, RequestOutcome } from '../ports.ts';
+import type { BusRequest, RequestOutcome } from '../ports.ts';
 import { faultOf, jetStreamReason, reasonOf, type JetStreamError, type JetStreamFault } from './errors.ts';
 
-export type SendRequest = (
-  message: Outgoing & { readonly timeoutMs: number },
-  done: (outcome: RequestOutcome) => void,
-) => () => void;
+export type SendRequest = (message: BusRequest, done: (outcome: RequestOutcome) => void) => () => void;
 
 export type Json = Readonly<Record<string, unknown>>;
 

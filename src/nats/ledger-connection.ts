@@ -13,8 +13,8 @@ import type {
   BoundsOutcome,
   BusStatus,
   LedgerConnection,
-  Outgoing,
   PurgeOutcome,
+  BusRequest,
   RequestOutcome,
   SlotOutcome,
   Snapshots,
@@ -37,6 +37,7 @@ import {
   type Json,
   type SendRequest,
 } from './jetstream-api.ts';
+import { awaitingLargeReplies } from './large-replies.ts';
 import { fence, type NatsLog } from './log.ts';
 import { RequestMux } from './request-mux.ts';
 import { natsSnapshots } from './snapshot-parts.ts';
@@ -99,7 +100,8 @@ export class NatsLedgerConnection implements LedgerConnection {
     this.#onConfig = options.onConfig;
     this.#duplicates = options.duplicates;
     this.#mux = new RequestMux(nc, { ...options, onStray: (data) => this.#heardStray(data) });
-    this.request = inDomain((message, done) => this.#request(message, done), options.jetstreamDomain);
+    const request = inDomain((message, done) => this.#request(message, done), options.jetstreamDomain);
+    this.request = awaitingLargeReplies(request, () => this.#isClosed);
     this.snapshots = this.#snapshotsOf(options);
     const heard = (change: BusStatus): void => {
       if (!this.#isClosed) this.#hasBroken = change === 'closed' || change === 'offline';
@@ -159,6 +161,8 @@ export class NatsLedgerConnection implements LedgerConnection {
       data: entry.data,
       headers: { 'Nats-Expected-Last-Sequence': String(entry.expectedLast) },
       timeoutMs: entry.timeoutMs,
+      // The appender allows for slow links itself.
+      timeoutMsMax: entry.timeoutMs,
     };
     this.#send(message, {
       done: (outcome) => done(this.#appendOutcome(outcome, entry.expectedLast + 1)),
@@ -300,7 +304,7 @@ export class NatsLedgerConnection implements LedgerConnection {
 
   /** To the ledger's subject. `failed`: it was not sent. */
   #send(
-    message: Omit<Outgoing, 'subject'> & { readonly timeoutMs: number },
+    message: Omit<BusRequest, 'subject'>,
     on: { readonly done: (outcome: RequestOutcome) => void; readonly failed: (reason: string) => void },
   ): void {
     if (this.#isClosed) {
@@ -316,7 +320,7 @@ export class NatsLedgerConnection implements LedgerConnection {
   }
 
   /** Waits past acknowledgements from other domains. */
-  #request(message: Parameters<SendRequest>[0], done: (outcome: RequestOutcome) => void): () => void {
+  #request(message: BusRequest, done: (outcome: RequestOutcome) => void): () => void {
     if (message.subject.startsWith('$JS.')) return this.#mux.request(message, done);
     const isOwn = (outcome: RequestOutcome): boolean =>
       outcome.kind !== 'reply' || !this.#isStoredElsewhere(parseObject(outcome.data) ?? {});

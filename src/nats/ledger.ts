@@ -2,16 +2,7 @@
  * The Ledger on JetStream: opens connections that do not reconnect, each after the stream has been verified,
  * and followers on the bus.
  */
-import type {
-  Clock,
-  Ledger,
-  LedgerFollower,
-  LedgerTopology,
-  OpenOutcome,
-  Random,
-  StreamIdentity,
-  Subscription,
-} from '../ports.ts';
+import type { Clock, Ledger, LedgerFollower, OpenOutcome, Random, Subscription } from '../ports.ts';
 import type { Broker, Fsync } from '../domain/durability.ts';
 import { ConclaveError } from '../domain/errors.ts';
 import { given } from '../domain/fields.ts';
@@ -27,6 +18,7 @@ import { Follower } from './follower.ts';
 import { inDomain } from './jetstream-api.ts';
 import { NatsLedgerConnection } from './ledger-connection.ts';
 import { findLedgerElsewhere } from './ledger-elsewhere.ts';
+import { NatsLedgerTopology } from './ledger-topology.ts';
 import { fence, type NatsLog } from './log.ts';
 import { Outage } from './outage.ts';
 import { onceDue, Redial, type DialFailure } from './redial.ts';
@@ -34,12 +26,12 @@ import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import { streamMismatch, type StreamConfig, type StreamWish } from './stream-config.ts';
 import { createLedgerStreams } from './stream-creation.ts';
 import { setUpStream, streamGone, type SetupOutcome } from './stream-setup.ts';
-import { supersede } from './superseded.ts';
 
 /** A broker that restarts, or fails over, may not know a stream for a while: NATS's own fail-over takes 4–10 s. */
 const gonePatienceMs = 12_000;
 /** For the whole of connecting, creating and verifying. */
 const openTimeoutMs = 5_000;
+const openRoundTrips = 10;
 /** Added for the first connection, which may have to look for the ledger in other domains. */
 const searchTimeoutMs = 5_000;
 /** Who wants a connection hears after so long that there is none, and may ask again. */
@@ -65,9 +57,9 @@ export interface NatsLedgerOptions {
   readonly log: NatsLog;
 }
 
-export class NatsLedger implements Ledger, LedgerTopology {
+export class NatsLedger implements Ledger {
+  readonly topology: NatsLedgerTopology;
   readonly #duplicates: DuplicateWatch;
-  #stream: StreamIdentity | null = null;
   readonly #options: NatsLedgerOptions;
   readonly #connections = new Set<NatsLedgerConnection>();
   readonly #followers = new Set<Follower>();
@@ -88,6 +80,7 @@ export class NatsLedger implements Ledger, LedgerTopology {
 
   constructor(options: NatsLedgerOptions) {
     this.#options = options;
+    this.topology = new NatsLedgerTopology(options, this.#connections);
     this.#duplicates = new DuplicateWatch(options, options.wish.stream);
     this.#createdAt = options.clock.now();
     this.#redial = new Redial(options);
@@ -106,28 +99,6 @@ export class NatsLedger implements Ledger, LedgerTopology {
   get broker(): Broker | null {
     const { fault } = this.#duplicates;
     return fault === null || this.#broker === null ? this.#broker : { ...this.#broker, duplicate: fault };
-  }
-
-  get topology(): LedgerTopology {
-    return this;
-  }
-
-  get stream(): StreamIdentity | null {
-    return this.#stream;
-  }
-
-  isDuplicated(done: (isDuplicated: boolean) => void): void {
-    const [connection] = this.#connections;
-    void (connection?.isDuplicated() ?? Promise.resolve(false)).then((isDuplicated) =>
-      fence(this.#options.log, 'ledger census', () => done(isDuplicated)),
-    );
-  }
-
-  supersede(done: (failure: string | null) => void): void {
-    const { address, bus, log } = this.#options;
-    void supersede(inDomain(bus.request.bind(bus), address.jetstreamDomain), address.fleet).then((failure) =>
-      fence(log, 'ledger superseded', () => done(failure)),
-    );
   }
 
   get trouble(): string | null {
@@ -163,7 +134,10 @@ export class NatsLedger implements Ledger, LedgerTopology {
       end({ kind: 'unavailable', reason });
     };
     const searches = this.#options.mayCreate && !this.#hasOpened;
-    const timeoutMs = openTimeoutMs + (searches ? searchTimeoutMs : 0);
+    const timeoutMs =
+      openTimeoutMs +
+      (searches ? searchTimeoutMs : 0) +
+      Math.round(openRoundTrips * this.#options.bus.roundTripMs);
     const timer = setTimeout(() => fail('unready', `no ledger within ${timeoutMs} ms`), timeoutMs);
     this.#open().then(
       (outcome) => {
@@ -243,7 +217,7 @@ export class NatsLedger implements Ledger, LedgerTopology {
 
   async #open(): Promise<OpenOutcome> {
     const { address, wish, mayCreate } = this.#options;
-    const nc = await connectNats(address, null);
+    const nc = await connectNats(address, null, this.#options.bus.roundTripMs);
     const { inboxPrefix, jetstreamDomain } = address;
     const refusal = refusalOf(wish.stream);
     const connection = new NatsLedgerConnection(nc, {
@@ -282,7 +256,7 @@ export class NatsLedger implements Ledger, LedgerTopology {
       return outcome.kind === 'ready' ? { kind: 'unavailable', reason: 'closed' } : this.#judged(outcome);
     }
     this.#gone = null;
-    this.#stream = outcome.identity;
+    this.topology.stream = outcome.identity;
     connection.domain = outcome.identity.domain;
     connection.replicas = Number(outcome.config['num_replicas']);
     connection.bytesMax = Number(outcome.config['max_bytes']);

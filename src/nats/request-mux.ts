@@ -1,23 +1,32 @@
 /**
  * Requests on one connection: one inbox subscription for all, a map from the last token of the reply subject to
  * who waits. Cheaper than the library's (no promise, no error object, no stack for each), and its end is ours:
- * exactly one outcome per request, never before `request` has returned, none after it was cancelled.
+ * exactly one outcome per request (`request-timing.ts` says when that is a timeout), never before `request` has returned, none after it was cancelled.
  */
 import { createInbox } from 'nats';
-import type { Headers, Outgoing, RequestOutcome, Subscription } from '../ports.ts';
+import type { Headers, Outgoing, BusRequest, RequestOutcome, Subscription } from '../ports.ts';
 import type { NatsConnection, NatsMessage } from './client.ts';
 import { toMsgHdrs, toRecord } from './headers.ts';
+import { linkOf } from './link-monitor.ts';
 import { fence, type NatsLog } from './log.ts';
+import { RequestTimings, type RequestTiming } from './request-timing.ts';
 import { keepSubscribed } from './subscription.ts';
 
 interface Waiting {
   readonly subject: string;
   readonly done: (outcome: RequestOutcome) => void;
   readonly isEnough: (outcome: RequestOutcome) => boolean;
-  readonly timer: NodeJS.Timeout;
+  readonly timing: RequestTiming;
+  readonly onLateReply: BusRequest['onLateReply'];
+  timer: NodeJS.Timeout;
   /** Why no answer will come, if the broker has said so. */
   why?: string;
 }
+
+/** Timed-out requests whose replies are still recognised. */
+const overdueMax = 1_000;
+/** How often a request whose timeout was extended is looked at again. */
+const recheckMs = 250;
 
 export interface RequestMuxOptions {
   readonly inboxPrefix?: string;
@@ -34,11 +43,14 @@ export class RequestMux {
   readonly #subscription: Subscription;
   /** Each has a timer, so none waits for ever. */
   readonly #waiting = new Map<string, Waiting>();
+  readonly #overdue = new Map<string, Pick<Waiting, 'timing' | 'onLateReply'>>();
+  readonly timings: RequestTimings;
   #count = 0;
 
   constructor(nc: NatsConnection, options: RequestMuxOptions) {
     this.#onStray = options.onStray;
     this.#nc = nc;
+    this.timings = new RequestTimings(linkOf(nc));
     this.#log = options.log;
     this.#inbox = `${createInbox(options.inboxPrefix)}.`;
     this.#subscription = keepSubscribed({ nc, subject: `${this.#inbox}*`, log: options.log }, (message) =>
@@ -55,16 +67,26 @@ export class RequestMux {
    * which answer ends it.
    */
   request(
-    message: Outgoing & { readonly timeoutMs: number },
+    message: BusRequest,
     done: (outcome: RequestOutcome) => void,
     isEnough: (outcome: RequestOutcome) => boolean = always,
   ): () => void {
     const token = (this.#count++).toString(36);
     publish(this.#nc, message, this.#inbox + token);
-    // A process that stood still comes to its timers first: what has arrived meanwhile is read before it counts as silence.
-    const timer = setTimeout(() => setImmediate(() => this.#timedOut(token)), message.timeoutMs);
-    this.#waiting.set(token, { subject: message.subject, done, isEnough, timer });
-    return () => this.#forget(token);
+    const { subject, onLateReply } = message;
+    const timer = this.#expireAfter(token, message.timeoutMs);
+    this.#waiting.set(token, {
+      subject,
+      done,
+      isEnough,
+      timer,
+      onLateReply,
+      timing: this.timings.start(message),
+    });
+    return () => {
+      this.#forget(token);
+      this.#overdue.delete(token);
+    };
   }
 
   /** The broker's permissions forbid to publish there: who waits for an answer is told so when its time is over. */
@@ -87,7 +109,7 @@ export class RequestMux {
     const token = message.subject.slice(this.#inbox.length);
     const waiting = this.#waiting.get(token);
     if (waiting === undefined) {
-      this.#onStray?.(message.data);
+      this.#answeredLate(token, message);
       return;
     }
     const headers = message.headers;
@@ -96,11 +118,43 @@ export class RequestMux {
       return;
     }
     const outcome = { kind: 'reply', data: message.data, headers: toRecord(headers) } as const;
-    if (waiting.isEnough(outcome)) this.#end(token, outcome);
+    if (!waiting.isEnough(outcome)) return;
+    waiting.timing.replied();
+    this.#end(token, outcome);
   }
 
-  #timedOut(token: string): void {
-    const why = this.#waiting.get(token)?.why;
+  #answeredLate(token: string, { data, headers }: NatsMessage): void {
+    const overdue = this.#overdue.get(token);
+    if (overdue === undefined) {
+      this.#onStray?.(data);
+      return;
+    }
+    this.#overdue.delete(token);
+    if (headers?.code === 503) return;
+    overdue.timing.replied();
+    fence(this.#log, 'late reply', () =>
+      overdue.onLateReply?.({ kind: 'reply', data, headers: toRecord(headers) }),
+    );
+  }
+
+  /** A process that was paused runs its timers first, so what has arrived meanwhile is read before it counts as silence. */
+  #expireAfter(token: string, ms: number): NodeJS.Timeout {
+    return setTimeout(() => setImmediate(() => this.#expired(token)), ms);
+  }
+
+  #expired(token: string): void {
+    const waiting = this.#waiting.get(token);
+    if (waiting === undefined) return;
+    const { why, timing, onLateReply } = waiting;
+    const remainingMs = why === undefined ? timing.remainingMs() : 0;
+    if (remainingMs >= 1) {
+      waiting.timer = this.#expireAfter(token, Math.min(remainingMs, recheckMs));
+      return;
+    }
+    timing.timedOut();
+    this.#overdue.set(token, { timing, onLateReply });
+    const [oldest = ''] = this.#overdue.keys();
+    if (this.#overdue.size > overdueMax) this.#overdue.delete(oldest);
     this.#end(token, why === undefined ? { kind: 'timeout' } : { kind: 'timeout', why });
   }
 
@@ -113,6 +167,7 @@ export class RequestMux {
     const waiting = this.#waiting.get(token);
     if (waiting === undefined) return undefined;
     clearTimeout(waiting.timer);
+    waiting.timing.ended();
     this.#waiting.delete(token);
     return waiting.done;
   }
@@ -125,6 +180,7 @@ export function publish(nc: NatsConnection, message: Outgoing, reply?: string): 
   if (reply !== undefined) options.reply = reply;
   if (hasAny(message.headers)) options.headers = toMsgHdrs(message.headers);
   nc.publish(message.subject, message.data, options);
+  linkOf(nc).published(message.data.length);
 }
 
 function hasAny(headers: Headers | undefined): headers is Headers {

@@ -5,13 +5,12 @@ import type { Candidate, Profile } from '../domain/events.ts';
 import type { AgentId, Incarnation } from '../domain/ids.ts';
 import { scoreOf } from '../domain/score.ts';
 import { goodbyeMs, type Settings } from '../domain/settings.ts';
-import type { LedgerTopology, Ports, Subscription, TimerHandle } from '../ports.ts';
-import type { LedgerId } from '../wire/ledger-id.ts';
+import type { Ports, Subscription, TimerHandle } from '../ports.ts';
 import type { Subjects } from '../wire/subjects.ts';
 import type { Handler } from './agent/attempts.ts';
 import { Elector } from './election/elector.ts';
-import { GuardedBus } from './ledger/guarded-bus.ts';
-import { LedgerGuard, supersededProblem } from './ledger/ledger-guard.ts';
+import { agentPorts, type AgentHooks } from './ledger/agent-ports.ts';
+import { whyCannotFollow } from './heartbeats/max-payload.ts';
 import { Inspector } from './messaging/inspector.ts';
 import type { Log } from './messaging/log.ts';
 import { OrderWatch } from './heartbeats/order-watch.ts';
@@ -56,7 +55,9 @@ export class FleetNode {
   readonly id: AgentId;
   readonly incarnation: Incarnation;
   readonly worker: Worker;
-  readonly elector: Elector | null;
+  /** For whatever else this process sends as this agent. */
+  readonly ports: Ports;
+  elector: Elector | null;
   readonly condition: Condition = { health: 1, load: null };
   readonly #options: NodeOptions;
   readonly #roster: Roster | null;
@@ -79,7 +80,8 @@ export class FleetNode {
   #isEnded = false;
 
   constructor(given: NodeOptions) {
-    const options = { ...given, ports: this.#guarded(given) };
+    const options = { ...given, ports: agentPorts(given, this.#hooks()) };
+    this.ports = options.ports;
     this.#options = options;
     const { ports, log, profile } = options;
     this.id = options.id;
@@ -95,6 +97,7 @@ export class FleetNode {
       // Their term is not taken for known: anybody who may lead can say any, and what came of it would last.
       onOrders: (orders, from) => {
         this.worker.heartbeatTimer.tell(orders.heartbeatIntervalMs);
+        this.#becomeUnelectable(whyCannotFollow(orders, ports.bus.payloadBytesMax));
         this.elector?.ledgerTime.learn(orders.ledgerAt);
         this.elector?.obey(orders, from);
       },
@@ -187,37 +190,32 @@ export class FleetNode {
     this.#impairment.close();
   }
 
-  #guarded(options: NodeOptions): Ports {
-    const { ports, settings, log } = options;
-    const { topology } = ports.ledger;
-    if (topology === undefined) return ports;
-    const guard = new LedgerGuard({
-      clock: ports.clock,
-      log,
-      topology,
-      genesis: () => (this.elector?.isStandby === true ? this.elector.replica.state.genesis : null),
-      silenceMs: settings.deadAfterIntervals * settings.heartbeatIntervalMs,
+  #hooks(): AgentHooks {
+    const followed = () => (this.elector?.isStandby === true ? this.elector.replica.state : null);
+    return {
+      genesis: () => followed()?.genesis ?? null,
       onSwitched: () => {
-        this.#term = this.elector?.isStandby === true ? this.elector.replica.state.term : 0;
+        this.#term = followed()?.term ?? 0;
         this.worker.forgetTerms();
       },
-      onSuperseded: (own, older) => {
-        this.#supersede(topology, own, older);
+      announce: (silenceMs) => this.worker.heartbeatTimer.announce(silenceMs),
+      halt: (reason) => {
+        if (this.#isEnded) return false;
+        this.worker.attempts.abortAll(reason);
+        this.close();
+        return true;
       },
-    });
-    return { ...ports, bus: new GuardedBus(ports.bus, guard, options) };
+    };
   }
 
-  /** Stops without a handover, which would be one more append that could reach the other ledger. */
-  #supersede(topology: LedgerTopology, own: LedgerId, older: LedgerId): void {
-    if (this.#isEnded) return;
-    this.#isEnded = true;
-    const { ports, subjects, onEnded } = this.#options;
-    ports.clock.setTimeout(() => {
-      this.worker.attempts.abortAll('the fleet has an older ledger');
-      this.close();
-      topology.supersede((failure) => onEnded?.(supersededProblem({ subjects, own, older, failure })));
-    }, 0);
+  /** The ledger's entries would knock this agent's leaf node off its hub. */
+  #becomeUnelectable(reason: string | null): void {
+    if (reason === null || this.elector === null || this.elector.leader !== null) return;
+    this.#options.log.error({}, reason);
+    this.elector.close();
+    this.elector = null;
+    this.#roster?.close();
+    this.update({ electable: false });
   }
 
   #createElector(shared: Shared, roster: Roster): Elector {

@@ -173,7 +173,7 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
     onJoined: joined.resolve,
     onEnded: (problem) => void end(problem),
   });
-  const fleet = new Fleet(ports, subjects.fleet, {
+  const fleet = new Fleet(node.ports, subjects.fleet, {
     ...fleetOptionsOf(options),
     log,
     wait,

@@ -122,8 +122,9 @@ export class Awaited<T> {
       },
       (error: unknown) => {
         if (!isFinal(error)) this.#askAgain(ids, RETRY_MS);
-        // In halves, until what is no id is alone.
-        else if (error.code === 'INVALID' && ids.length > 1) this.#askAll(ids, Math.ceil(ids.length / 2));
+        // In halves, until the id that is invalid, or whose outcome is too large, is alone.
+        else if ((error.code === 'INVALID' || error.code === 'TOO_LARGE') && ids.length > 1)
+          this.#askAll(ids, Math.ceil(ids.length / 2));
         else for (const id of ids) this.fail(id, error);
       },
     );

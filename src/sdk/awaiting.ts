@@ -34,7 +34,7 @@ export interface AwaitingOptions {
 /** A leader that has nothing to tell answers after so long: before a try is given up. */
 const OUTCOMES_MS = 1_500;
 /** For questions behind what is waited for: nobody waits for them by themselves, and they have time, whatever other calls have. */
-const behind = { timeoutMs: 15_000, wait: simplyWait };
+const behind = { timeoutMs: 120_000, wait: simplyWait };
 /** Events say it sooner, but can be missed. */
 const LOOK_MS = 1_000;
 

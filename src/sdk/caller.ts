@@ -4,24 +4,20 @@
  * another answer comes from a leader that is none any more, and counts as no answer; so does one that is not of its
  * verb's shape, which is also counted.
  */
-import { guardAgainstFormat1Leader } from '../compat/format-1/leader.ts';
 import { backoffMs } from '../domain/backoff.ts';
 import { troubleIn } from '../domain/health.ts';
 import { defaultSettings } from '../domain/settings.ts';
 import { ConclaveError, errorKinds, errorOf, problem, type Problem } from '../domain/errors.ts';
-import { isRecord } from '../domain/fields.ts';
-import { LARGE_VALUE_HINT } from '../domain/large-values.ts';
 import type { Headers, Ports, RequestOutcome, Subscription, Outgoing } from '../ports.ts';
 import { answered, type Answered } from '../runtime/messaging/answered.ts';
 import type { Rejections } from '../runtime/messaging/rejections.ts';
 import { answerDoor, isRead, type AnswerTo } from '../wire/verbs.ts';
-import { contentTypes, DEPTH_MAX, encode } from '../wire/codec.ts';
-import { answerHeaders } from '../wire/messages.ts';
-import { packed } from '../wire/packed.ts';
-import { plain } from '../wire/plain.ts';
+import { contentTypes, encode } from '../wire/codec.ts';
+import { answerHeaders, MAX_PAYLOAD_HEADER } from '../wire/messages.ts';
 import type { Subjects } from '../wire/subjects.ts';
 import type { ApiVerb } from '../wire/verbs.ts';
 import { hearEvents } from './events.ts';
+import { messageOf } from './request-body.ts';
 import { atCall } from './stack.ts';
 import { simplyWait, type Wait } from './wait.ts';
 
@@ -64,7 +60,7 @@ export interface Answer {
   readonly sequence: number;
 }
 
-/** One try waits at most this long: a leader that dies with our request must not cost the whole time. */
+/** How long one try waits on a fast network: a leader that dies with our request must not cost the whole time. */
 const TRY_MS = 2_000;
 /** Refusals of a call that ends soon. */
 const REFUSALS_MAX = 3;
@@ -76,6 +72,7 @@ const KEY_MARGIN_MS = 5_000;
 const TERM_REMEMBERED_MS = 30_000;
 /** For the question why nobody leads, when the time for the call itself is over. */
 const WHY_MS = 250;
+const largeReads: ReadonlySet<ApiVerb> = new Set(['task', 'tasks', 'outcomes', 'proposal', 'proposals']);
 const contentType = { 'Content-Type': contentTypes.columns };
 /** For the end of the sentence that says why. */
 export const NOT_DONE = '; it was not done';
@@ -153,10 +150,11 @@ export class Caller {
     const subject = person === undefined ? subjects.api(verb) : subjects.person(person);
     const deadline = ports.clock.now() + (options.timeoutMs ?? this.#options.timeoutMs);
     const data = messageOf(verb, body, ports.bus.payloadBytesMax);
+    const limit = { [MAX_PAYLOAD_HEADER]: String(ports.bus.payloadBytesMax) };
     const answered = new Promise<Answer>((resolve, reject) => {
       const call: Call = {
         verb,
-        message: { subject, data, headers: { ...options.headers, ...contentType } },
+        message: { subject, data, headers: { ...options.headers, ...contentType, ...limit } },
         isKnown: 'key' in body ? this.#keyWindow() : () => true,
         resolve,
         reject,
@@ -178,17 +176,27 @@ export class Caller {
 
   /** Asks, and asks again until the call has an answer, a refusal that is for good, or no more time. */
   #try(call: Call, failures: number): void {
-    if (this.#end !== null) return;
+    if (this.#end !== null || !this.#calls.has(call)) return;
     const { bus, clock, random } = this.#options.ports;
     const { verb } = call;
     if (!call.isKnown()) {
       this.#fail(call, { kind: 'timeout' });
       return;
     }
-    const timeoutMs = Math.max(1, Math.min(TRY_MS, call.deadline - clock.now()));
+    const timeoutMsMax = Math.max(1, call.deadline - clock.now());
+    // Each retry of a read makes the leader send its answer again, which may be large and still on its way.
+    const timeoutMs = Math.min(
+      TRY_MS * (largeReads.has(verb) ? 2 ** Math.min(call.triesInDoubt, 2) : 1),
+      timeoutMsMax,
+    );
+    const onLateReply = (heard: RequestOutcome): void => {
+      const outcome = this.#read(verb, heard);
+      if (outcome.kind === 'answer' && this.#calls.delete(call)) call.resolve(outcome.value);
+    };
     call.triesInDoubt += 1;
-    const forget = bus.request({ ...call.message, timeoutMs }, (heard) => {
+    const forget = bus.request({ ...call.message, timeoutMs, timeoutMsMax, onLateReply }, (heard) => {
       this.#tries.delete(again);
+      if (!this.#calls.has(call)) return;
       const outcome = this.#read(verb, heard);
       if (outcome.kind === 'answer') {
         this.#calls.delete(call);
@@ -287,28 +295,6 @@ function messageIn(outcome: Unanswered): string | null {
 function fateOf({ verb, triesInDoubt }: Call): string {
   if (isRead(verb)) return '';
   return triesInDoubt > 0 ? '; it may or may not have been done' : NOT_DONE;
-}
-
-/** What the body says, as it will arrive. Throws `INVALID` with every field that would not, or `TOO_LARGE`. */
-function messageOf(verb: ApiVerb, body: object, bytesMax: number): Uint8Array {
-  // Texts and numbers may take less than they seem to: how much it is in the end, the bytes say.
-  const sent = plain(body, { depthMax: DEPTH_MAX, bytesMax: 4 * bytesMax });
-  if (verb === 'submit') packPayloads(sent);
-  if (isRecord(sent)) guardAgainstFormat1Leader(sent);
-  const data = encode(sent, 'columns');
-  if (data.length <= bytesMax) return data;
-  throw new ConclaveError(
-    'TOO_LARGE',
-    `the message has ${data.length} bytes; NATS takes ${bytesMax}; ${LARGE_VALUE_HINT}`,
-  );
-}
-
-/** In the copy of one task, or of a list of them. What is no task is refused by the leader. */
-function packPayloads(copy: unknown): void {
-  if (!isRecord(copy)) return;
-  const sent: { payload?: unknown; tasks?: unknown } = copy;
-  if (Array.isArray(sent.tasks)) for (const task of sent.tasks) packPayloads(task);
-  else if (sent.payload !== undefined) sent.payload = packed(sent.payload);
 }
 
 /** 0 when it is not there, or is no number. */

@@ -21,7 +21,7 @@ import { chunkCount, contentHash, encodeManifest, type Manifest } from './manife
 import { LANES, sequenceOf, type PartStore } from './parts.ts';
 import { byName, isWhole, leftoversOf, readManifest, surveySnapshots } from './survey.ts';
 
-/** A save or a load that takes longer is given up. */
+/** A save that takes longer is given up. A load goes on for as long as its chunks arrive. */
 const TIMEOUT_MS = 120_000;
 
 export interface SnapshotProtocolOptions {
@@ -40,7 +40,8 @@ interface Transfer {
   readonly name: string;
   readonly data: Uint8Array;
   readonly manifest: Manifest;
-  readonly startedAt: number;
+  /** Null for a load. */
+  readonly startedAt: number | null;
 }
 
 /** A chunk is not as its manifest says. */
@@ -131,7 +132,7 @@ export class SnapshotProtocol implements Snapshots {
     const { manifest } = read;
     const { clock } = this.#options;
     const data = new Uint8Array(manifest.bytes);
-    const transfer = { name, data, manifest, startedAt: clock.now() };
+    const transfer = { name, data, manifest, startedAt: null };
     try {
       yield* this.#eachChunk(transfer, (chunk, into) => this.#readChunk(name, chunk, into));
     } catch (error) {
@@ -167,8 +168,8 @@ export class SnapshotProtocol implements Snapshots {
     });
   }
 
-  #giveUpIfLate(startedAt: number): void {
-    if (this.#options.clock.now() - startedAt < TIMEOUT_MS) return;
+  #giveUpIfLate(startedAt: number | null): void {
+    if (startedAt === null || this.#options.clock.now() - startedAt < TIMEOUT_MS) return;
     throw new GivenUp(`not done within ${TIMEOUT_MS} ms`);
   }
 }

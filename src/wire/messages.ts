@@ -61,6 +61,8 @@ const RunningSchema = Closed({
 
 /** Headers of every answer: the term it was given in, and the ledger's sequence up to which it can be seen. */
 export const answerHeaders = { term: 'Conclave-Term', sequence: 'Conclave-Sequence' } as const;
+/** Header of a request: `max_payload` of the sender's NATS server, which the answer must not exceed. */
+export const MAX_PAYLOAD_HEADER = 'Conclave-Max-Payload';
 /** Header of a request: a name that its sender gave it, for logs. */
 export const WIRE_REQUEST_ID_HEADER = 'Conclave-Request-Id';
 
@@ -121,6 +123,8 @@ export const HeartbeatSchema = Type.Object({
   term: Type.Optional(Type.Integer({ minimum: 0, default: unsaid.term })),
   /** The highest ledger format that the agent reads and agrees to. */
   format: Type.Optional(Type.Integer({ minimum: FORMAT_BASE, default: unsaid.format })),
+  /** `max_payload` of its NATS server: nothing larger is sent to it. Default: no lower than the leader's. */
+  maxPayload: Type.Optional(Count),
   /** Id of the NATS server that it is connected to, which knows when it is gone. */
   server: Type.Optional(Text(64)),
   /** Why the ledger takes no entry, as this agent found. The leader says it; while nobody leads, the others do. */
@@ -155,6 +159,8 @@ export const OrdersSchema = Type.Object({
   standbys: Type.Array(Id, { maxItems: 10_000 }),
   /** Fewer than there may be: whoever is electable may follow. */
   hasRoom: Type.Boolean(),
+  /** The leader's setting. Following its ledger needs a `max_payload` of twice as much. */
+  entryBytesMax: Type.Optional(Count),
   /** What time it is by the ledger, so that whoever leads next knows it. */
   ledgerAt: Type.Number(),
 });

@@ -96,6 +96,8 @@ async function strike(stage: Stage, fault: Fault): Promise<Undo> {
       return expose(crew, crew.ids, { ...fairWeather, acksSwallowed: fault.share });
     case 'delay':
       return expose(crew, fault.agents, { ...fairWeather, delayMs: fault.ms });
+    case 'slow link':
+      return expose(crew, fault.agents, { ...fairWeather, bytesPerSecond: fault.bytesPerSecond });
     case 'reorder':
       return expose(crew, crew.ids, { ...fairWeather, overtaken: fault.share, overtakenMs: fault.withinMs });
     case 'stall link':

@@ -21,6 +21,7 @@ process.send?.(addresses);
 function expose(proxy: TcpProxy, weather: Weather): void {
   const { acksSwallowed, overtaken, delayMs, stalled } = weather;
   proxy.delay(delayMs);
+  proxy.throttle(weather.bytesPerSecond ?? Infinity);
   proxy.judge(acksSwallowed === 0 && overtaken === 0 ? null : (frame) => fateOf(frame, weather));
   proxy.heal();
   if (stalled !== null) proxy.stall(stalled);

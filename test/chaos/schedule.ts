@@ -34,6 +34,7 @@ export type Fault =
   | { readonly verb: 'jump clocks'; readonly byMs: readonly (readonly [agent: string, ms: number])[] }
   | { readonly verb: 'swallow acknowledgements'; readonly share: number }
   | { readonly verb: 'delay'; readonly ms: number; readonly agents: readonly string[] }
+  | { readonly verb: 'slow link'; readonly bytesPerSecond: number; readonly agents: readonly string[] }
   | { readonly verb: 'reorder'; readonly share: number; readonly withinMs: number }
   | { readonly verb: 'stall link'; readonly whom: Whom; readonly way: Direction | 'both' };
 
@@ -102,6 +103,11 @@ const ofAgents: Readonly<Record<string, Draw>> = {
   delay: (random, agents) => ({
     verb: 'delay',
     ms: Math.round(random.within({ min: 5, max: 150 })),
+    agents: shuffled(random, agents).slice(0, 1 + random.below(agents.length)),
+  }),
+  'slow link': (random, agents) => ({
+    verb: 'slow link',
+    bytesPerSecond: Math.round(random.within({ min: 16_000, max: 128_000 })),
     agents: shuffled(random, agents).slice(0, 1 + random.below(agents.length)),
   }),
   reorder: (random) => ({

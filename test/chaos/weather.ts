@@ -6,6 +6,8 @@ export interface Weather {
   readonly acksSwallowed: number;
   /** Every byte is so long on its way. */
   readonly delayMs: number;
+  /** Bandwidth of each connection. Default: unlimited. */
+  readonly bytesPerSecond?: number;
   /** This share of the messages to the agent is overtaken by those that come within `overtakenMs`. */
   readonly overtaken: number;
   readonly overtakenMs: number;

@@ -16,8 +16,8 @@ export const liveness: readonly Mutant[] = [
     rule: '6, probes',
     breaks: 'a standby waits for the answer to a probe for as long as it takes',
     file: 'src/runtime/election/leader-watch.ts',
-    find: 'timeoutMs: settings.probeIntervalMs }',
-    replace: 'timeoutMs: 80 * settings.probeIntervalMs }',
+    find: 'timeoutMs: settings.probeIntervalMs,',
+    replace: 'timeoutMs: 80 * settings.probeIntervalMs,',
     tests: of('simulation/leader-watch', 'silence is missed after the timeout, and not before'),
   },
   {
@@ -268,8 +268,8 @@ export const liveness: readonly Mutant[] = [
     rule: '6, an inbox',
     breaks: 'what a deaf agent has confirmed is taken from it, too',
     file: 'src/runtime/leader/reconcile.ts',
-    find: "if (task?.status !== 'assigned' || !leader.dispatch.isUndelivered(member.id, id)) continue;",
-    replace: 'if (task === undefined) continue;',
+    find: "if (task?.status !== 'assigned' || !leader.dispatch.isUndelivered(member.id, id) || !isMeant(task))",
+    replace: 'if (task === undefined || !isMeant(task))',
     tests: fleet('what an agent has confirmed goes on while its inbox is silent'),
   },
   {

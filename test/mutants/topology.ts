@@ -35,4 +35,20 @@ export const topology: readonly Mutant[] = [
       'when a link returns the later ledger stops and is kept, and the guide recovers its tasks',
     ),
   },
+  {
+    rule: '3.8',
+    breaks: 'a connection is cut while a large message is arriving on it',
+    file: 'src/nats/link-monitor.ts',
+    find: 'isReceiving && hasGrown ? 0 : this.#quietTicks + 1;',
+    replace: 'this.#quietTicks + 1;',
+    tests: of('infra/slow-links', 'an agent gets a large payload and returns a large result when %s is slow'),
+  },
+  {
+    rule: '3, soft state',
+    breaks: 'an agent does not say how much it can receive',
+    file: 'src/runtime/agent/heartbeat.ts',
+    find: 'maxPayload: source.bus.payloadBytesMax,',
+    replace: '',
+    tests: of('infra/slow-links', "nothing larger than a leaf node's max_payload is sent to it"),
+  },
 ];

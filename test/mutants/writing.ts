@@ -334,8 +334,8 @@ export const writing: readonly Mutant[] = [
     breaks:
       "the ledger's connection reconnects by itself, and what was written before lands behind what came since",
     file: 'src/nats/ledger.ts',
-    find: 'const nc = await connectNats(address, null);',
-    replace: 'const nc = await connectNats(address, new Redial(this.#options));',
+    find: 'connectNats(address, null,',
+    replace: 'connectNats(address, new Redial(this.#options),',
     tests: of(
       'integration/brought-connections',
       'every connection is opened by the caller, as one that does not reconnect where it must not, and closed',

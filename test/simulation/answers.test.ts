@@ -308,10 +308,10 @@ test('a member that answers its inbox with what is no answer is found deaf', asy
   };
   const join = encode({ kind: 'join', incarnation: 'w-1', profile }, 'json');
   bus.request({ subject: own.agent('join', w), data: join, headers: json, timeoutMs: 1_000 }, none);
-  const beat = encode(beatOf({ incarnation: 'w-1', isStandby: false }), 'json');
   const isDeaf = (): boolean => stage.node('a').elector?.leader?.liveness.deaf(1).includes(w) === true;
   await stage.submit({});
   const beatAndLook = (): boolean => {
+    const beat = encode(beatOf({ incarnation: 'w-1', isStandby: false }), 'json');
     bus.publish({ subject: own.agent('heartbeat', w), data: beat, headers: json });
     return isDeaf();
   };

@@ -162,21 +162,34 @@ type Writer = (bytes: Buffer, delayMs: number) => void;
 
 const PACKET_BYTES = 1_400;
 
-/** Delays each packet until the link has had the time to send those before it. */
+/** Passes on packets at the link's current bandwidth. */
 function throttled(write: Writer, traffic: { readonly bytesPerSecond: number; bytes: number }): Writer {
-  let freeAt = 0;
+  const queue: { readonly packet: Buffer; readonly delayMs: number }[] = [];
+  let sentUntil = 0;
+  const pump = (): void => {
+    for (let next = queue[0]; next !== undefined; next = queue[0]) {
+      const doneAt = sentUntil + (1_000 * next.packet.length) / traffic.bytesPerSecond;
+      if (doneAt > performance.now()) {
+        setTimeout(pump, doneAt - performance.now()).unref();
+        return;
+      }
+      sentUntil = doneAt;
+      queue.shift();
+      write(next.packet, next.delayMs);
+    }
+  };
   return (bytes, delayMs) => {
     traffic.bytes += bytes.length;
-    if (traffic.bytesPerSecond === Infinity) {
+    const isIdle = queue.length === 0;
+    if (isIdle && traffic.bytesPerSecond === Infinity) {
       write(bytes, delayMs);
       return;
     }
-    const now = performance.now();
-    for (let from = 0; from < bytes.length; from += PACKET_BYTES) {
-      const packet = bytes.subarray(from, from + PACKET_BYTES);
-      freeAt = Math.max(freeAt, now) + (1_000 * packet.length) / traffic.bytesPerSecond;
-      write(packet, freeAt - now + delayMs);
-    }
+    for (let from = 0; from < bytes.length; from += PACKET_BYTES)
+      queue.push({ packet: bytes.subarray(from, from + PACKET_BYTES), delayMs });
+    if (!isIdle) return;
+    sentUntil = performance.now();
+    pump();
   };
 }
 

@@ -42,7 +42,7 @@ test.each([1, 2, 3])('a quarter of the time is calm, and the servers keep a majo
 
 test('every fault comes in five minutes; without links, those that need none', () => {
   const all = new Set(verbsIn(rounds(1, 5)));
-  expect(all.size).toBe(18);
+  expect(all.size).toBe(19);
   const linkless = new Set(verbsIn(rounds(1, 5, false)));
   expect([...all].filter((verb) => !linkless.has(verb)).sort()).toEqual([
     'cut off server',

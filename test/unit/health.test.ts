@@ -1,6 +1,6 @@
 /** How a fleet does: each clause of the rule and both sides of each bound. */
 import { describe, expect, test } from 'vitest';
-import { abilitiesOf } from '../../src/domain/ability.ts';
+import { abilityOf } from '../../src/domain/ability.ts';
 import { fleetHealth, lackOf, type HealthFacts, type Unmet } from '../../src/domain/health.ts';
 import { profileOf } from './harness.ts';
 
@@ -111,7 +111,7 @@ test('at most ten reasons are listed, and the rest counted', () => {
 
 describe('what a task lacks', () => {
   const lack = (capabilities: string[], ...profiles: Parameters<typeof profileOf>[0][]) =>
-    lackOf({ type: 'scan', capabilities }, abilitiesOf(profiles.map(profileOf)));
+    lackOf({ type: 'scan', capabilities }, profiles.map(profileOf).map(abilityOf));
 
   test.each([
     ['nobody is there', lack([]), { kind: 'handler' }],

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideCancel } from '../../src/domain/decide-tasks.ts';
 import { decideDeath, decideDrain } from '../../src/domain/decide-members.ts';
-import { abilitiesOf } from '../../src/domain/ability.ts';
+import { abilityOf } from '../../src/domain/ability.ts';
 import { lackOf } from '../../src/domain/health.ts';
 import { isPresent, type FleetState } from '../../src/domain/state.ts';
 import { signatureOf } from '../../src/domain/waiting.ts';
@@ -28,7 +28,7 @@ function slowUnmet(state: FleetState): Map<string, number> {
   for (const { status, spec } of state.tasks.values()) {
     if (status !== 'pending') continue;
     const requirement = { type: spec.type, capabilities: spec.requiredCapabilities };
-    if (lackOf(requirement, abilitiesOf(present)) === null) continue;
+    if (lackOf(requirement, present.map(abilityOf)) === null) continue;
     counts.set(signatureOf(spec), (counts.get(signatureOf(spec)) ?? 0) + 1);
   }
   return counts;

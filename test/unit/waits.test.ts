@@ -21,7 +21,7 @@ function scene() {
     retention: { awaited: { delivered: () => undefined } },
     clock,
     state: fleet.state,
-    requestQueue: { answer, answerBytesMax: Infinity },
+    requestQueue: { answer, limitFor: () => ({ answerBytesMax: Infinity }) },
   });
   const ask = (subject: string, ids: TaskId[], waitMs = 1_000): void => {
     waits.add(

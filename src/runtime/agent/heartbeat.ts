@@ -79,6 +79,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     format: supportedFormat(source.settings),
     running: now.running,
     reportsPending: now.reportsPending,
+    maxPayload: source.bus.payloadBytesMax,
     ...(serverId === null ? {} : { server: serverId }),
     ...(trouble === null ? {} : { trouble: firstCharacters(trouble, TROUBLE_CHARS_MAX) }),
     ...(snapshotError === null ? {} : { snapshotError: firstCharacters(snapshotError, TROUBLE_CHARS_MAX) }),

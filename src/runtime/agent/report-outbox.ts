@@ -97,7 +97,8 @@ export class ReportOutbox {
   #send(): void {
     if (this.#isStopped || this.#inFlight.length > 0 || this.#waiting.length === 0) return;
     this.#waiting = withoutKnownStarts(this.#waiting);
-    const count = fitting(this.#waiting.slice(0, this.#batchMax));
+    const bytesMax = Math.min(BATCH_BYTES_MAX, this.#options.bus.payloadBytesMax / 2);
+    const count = fitting(this.#waiting.slice(0, this.#batchMax), bytesMax);
     const batch = this.#waiting.slice(0, count);
     this.#waiting = this.#waiting.slice(count);
     this.#inFlight = batch;
@@ -187,14 +188,14 @@ function withoutKnownStarts(reports: Report[]): Report[] {
 }
 
 /** How many of the first reports go into one message. */
-function fitting(reports: readonly Report[]): number {
+function fitting(reports: readonly Report[], bytesMax: number): number {
   let bytes = 0;
   let count = 0;
   for (const report of reports) {
     bytes += REPORT_BYTES;
     if (report.kind === 'completed') bytes += storedBytes(report.result as string);
     if (report.kind === 'failed') bytes += encode(report.error, 'msgpack').length;
-    if (count > 0 && bytes > BATCH_BYTES_MAX) break;
+    if (count > 0 && bytes > bytesMax) break;
     count += 1;
   }
   return count;

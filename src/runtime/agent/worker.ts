@@ -317,7 +317,7 @@ export class Worker {
 
   #beat(): void {
     const { bus, subjects, id } = this.#options;
-    const { intervalMs, lagMs } = this.heartbeatTimer;
+    const { announcedMs: intervalMs, lagMs } = this.heartbeatTimer;
     const beat = heartbeatOf(this.#options, {
       number: ++this.#beats,
       load: this.load,

@@ -87,7 +87,9 @@ export class Campaign {
           candidacy.backOff(cause);
           const { answeredAt: ledAt } = watch;
           const { askedBy: by } = this;
-          coordinator.claim({ cause, since, ledAt, by, candidates: candidacy.candidates() });
+          // On a slow link, the leader's answers may arrive while the claim is still reading the ledger.
+          const isNeedless = (): boolean => cause === 'leader.silent' && watch.answeredAt > ledAt;
+          coordinator.claim({ cause, since, ledAt, by, candidates: candidacy.candidates() }, isNeedless);
         },
         announceVictory: () => {
           const { term, fencingToken: sequence } = replica.state;

@@ -57,6 +57,7 @@ export class Coordinator {
   readonly #truncationCheck: TruncationCheck;
   readonly #actor: ActorRefFrom<typeof coordinatorMachine>;
   #leader: Leader | null = null;
+  #isNeedless: () => boolean = () => false;
   #service: Subscription | null = null;
   /** Our latest claim. */
   #termStart: { readonly entry: Entry; readonly slot: number } | null = null;
@@ -106,7 +107,9 @@ export class Coordinator {
     return this.#actor.getSnapshot().matches('claiming');
   }
 
-  claim(claim: Claim): void {
+  /** `isNeedless` is asked once more before the term-start is appended. */
+  claim(claim: Claim, isNeedless: () => boolean): void {
+    this.#isNeedless = isNeedless;
     this.#actor.send({ type: 'claim', claim });
   }
 
@@ -195,7 +198,7 @@ export class Coordinator {
     this.#appender.withConnection((connection) => {
       const readOn = (last: number): void => {
         const { state } = this.#options.replica;
-        if (state.term !== term || this.#options.replica.isBroken) fail();
+        if (state.term !== term || this.#options.replica.isBroken || this.#isNeedless()) fail();
         else if (state.sequence >= last) this.#actor.send({ type: 'caughtUp' });
         else {
           const next = state.sequence + 1;

@@ -8,6 +8,7 @@ import type { Settings } from '../../domain/settings.ts';
 import type { FleetState } from '../../domain/state.ts';
 import type { TimerHandle } from '../../ports.ts';
 import { encode } from '../../wire/codec.ts';
+import type { InboxReply } from '../../wire/messages.ts';
 import { askInbox, type InboxCaller, type InboxOutcome } from '../messaging/inbox-call.ts';
 
 /** Why nobody leads after a handover, or after a leader who says that it leads no more. */
@@ -34,6 +35,7 @@ const AFTERLIFE_MS = 100;
 const ASKED_TIMES = 2.5;
 /** The leader is ahead for this many probes and no entry came: the follower is stuck. */
 const BEHIND_PROBES = 4;
+const REFOLLOW_DOUBLINGS_MAX = 4;
 
 export class LeaderWatch {
   readonly #options: LeaderWatchOptions;
@@ -46,6 +48,9 @@ export class LeaderWatch {
   #lookedAt = 0;
   #isProbing = false;
   #behind = 0;
+  /** Times that following was restarted since an entry came, and when last. */
+  #refollows = 0;
+  #refollowedAt = -Infinity;
   #isClosed = false;
   /** The leader has named it among those who stand by. There are few of them; of others a crowd may be awake. */
   isNamed = false;
@@ -60,6 +65,7 @@ export class LeaderWatch {
     const now = clock.now();
     // While this process stood still it could not hear the leader.
     if (this.#timer !== null && now - this.#lookedAt > settings.leaderSilenceMs / 2) this.#aliveAt = now;
+    if (this.#options.bus.isCongested) this.#aliveAt = now;
     this.#lookedAt = now;
     this.look();
     this.#timer = clock.setTimeout(
@@ -118,11 +124,18 @@ export class LeaderWatch {
     if (this.#isProbing && !isUrgent) return;
     this.#isProbing = true;
     const data = encode({ kind: 'probe', term }, 'msgpack');
-    askInbox(this.#options, { id: leader.id, data, timeoutMs: settings.probeIntervalMs }, (outcome) => {
-      this.#isProbing = false;
-      if (this.#isClosed || !isWatching() || state().term !== term) return;
-      this.#probed(outcome, leader.incarnation);
-    });
+    const isCurrent = (): boolean => !this.#isClosed && isWatching() && state().term === term;
+    const onLateReply = ({ incarnation, isLeading, sequence }: InboxReply): void => {
+      if (isCurrent() && isLeading && incarnation === leader.incarnation) this.#alive(sequence);
+    };
+    askInbox(
+      this.#options,
+      { id: leader.id, data, timeoutMs: settings.probeIntervalMs, onLateReply },
+      (outcome) => {
+        this.#isProbing = false;
+        if (isCurrent()) this.#probed(outcome, leader.incarnation);
+      },
+    );
   }
 
   /** Looks no more until `start`. */
@@ -182,6 +195,14 @@ export class LeaderWatch {
     if (this.#behind < BEHIND_PROBES) return;
     const { clock, lastEntryAt, settings, onBehind } = this.#options;
     this.#behind = 0;
-    if (clock.now() - lastEntryAt() >= settings.probeIntervalMs * 2) onBehind();
+    // Following anew would send again what is still on its way over a slow link, so each time it waits longer.
+    const now = clock.now();
+    if (lastEntryAt() >= this.#refollowedAt) this.#refollows = 0;
+    const sinceMs = now - Math.max(lastEntryAt(), this.#refollowedAt);
+    if (this.#options.bus.isCongested || sinceMs < settings.probeIntervalMs * 2 * 2 ** this.#refollows)
+      return;
+    this.#refollowedAt = now;
+    this.#refollows = Math.min(this.#refollows + 1, REFOLLOW_DOUBLINGS_MAX);
+    onBehind();
   }
 }

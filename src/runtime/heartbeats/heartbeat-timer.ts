@@ -18,6 +18,9 @@ export interface HeartbeatTimerOptions {
 /** From a beat to the one that is brought forward: this long, and a quarter of the interval. */
 const HASTE_MS = 250;
 const HASTE_PARTS = 4;
+/** The lowest `suspectAfterIntervals` that a leader can have. */
+const SUSPECT_INTERVALS_MIN = 2;
+const SILENCE_MS_MAX = 300_000;
 
 export class HeartbeatTimer {
   readonly #options: HeartbeatTimerOptions;
@@ -27,6 +30,7 @@ export class HeartbeatTimer {
   #beatenAt = 0;
   #toldMs: number;
   #lagMs = 0;
+  #silenceMs = 0;
 
   constructor(options: HeartbeatTimerOptions) {
     this.#options = options;
@@ -79,6 +83,22 @@ export class HeartbeatTimer {
     // A beat announces when the next one is due at the latest: a longer interval ends here.
     if (this.#dueAt > this.#beatenAt + this.intervalMs) this.#arm();
     this.#options.beat();
+  }
+
+  /**
+   * Beats at once, and says until the next call that the next beat may be this much later than usual. False if it does not
+   * beat, or leads: a leader is judged by probes instead.
+   */
+  announce(silenceMs: number): boolean {
+    const isHeard = this.#timer.isSet && !this.#options.isLeading();
+    this.#silenceMs = isHeard ? Math.min(silenceMs, SILENCE_MS_MAX) : 0;
+    if (isHeard) this.now();
+    return isHeard;
+  }
+
+  /** The interval for the beat that is being sent. */
+  get announcedMs(): number {
+    return this.intervalMs + Math.ceil(this.#silenceMs / SUSPECT_INTERVALS_MIN);
   }
 
   /** Beats sooner than it would. */

@@ -166,6 +166,7 @@ export class Orders {
       repeatMs: settings.heartbeatIntervalMs,
       standbys: standbys.map(({ id }) => id),
       hasRoom: standbys.length < this.#places,
+      entryBytesMax: settings.entryBytesMax,
       ledgerAt: ledgerNow(),
     };
     bus.publish({ subject: subjects.agent('orders', author.id), data: encode(orders, 'json'), headers });

@@ -36,7 +36,7 @@ import { wrongDeciders } from './deciders.ts';
 import { withoutDelayDigests } from './delay-digests.ts';
 import { openAdmission } from './admission.ts';
 import type { Leader } from './leader.ts';
-import { fitting, fittingProposal, fittingTask } from './fitting.ts';
+import { fitting, fittingProposal, fittingTask, type Limit } from './fitting.ts';
 import { bytesOfProposals, bytesOfTasks } from './request-bytes.ts';
 import { nameOf, readSubmission, proposalRequest } from './submission.ts';
 import { answerFormat } from '../messaging/respond.ts';
@@ -52,32 +52,32 @@ const tooManyWait = problem('LIMIT_REACHED', 'too many tasks are waited for; ask
 
 const handlers: { readonly [V in Exclude<ApiVerb, OrderVerb>]: Handler<RequestOf<V>> } = {
   submit,
-  task: one(({ queries, requestQueue }, id) => {
+  task: one(({ queries }, id, limit) => {
     const whole = queries.task(id);
-    return whole === null ? null : fittingTask(whole, requestQueue);
+    return whole === null ? null : fittingTask(whole, limit);
   }, noTask),
-  tasks: list(({ queries, requestQueue }, filter) => {
-    const page = queries.tasks(filter, fitting(requestQueue));
-    return { ...page, tasks: page.tasks.map((each) => fittingTask(each, requestQueue)) };
+  tasks: list(({ queries }, filter, limit) => {
+    const page = queries.tasks(filter, fitting(limit));
+    return { ...page, tasks: page.tasks.map((each) => fittingTask(each, limit)) };
   }),
   explain: one(({ queries }, id) => queries.explain(id), noTask),
   outcomes,
   cancel,
   retry,
   propose,
-  proposal: one(({ queries, requestQueue }, id) => {
+  proposal: one(({ queries }, id, limit) => {
     const whole = queries.proposal(id);
-    return whole === null ? null : fittingProposal(whole, requestQueue);
+    return whole === null ? null : fittingProposal(whole, limit);
   }, noProposal),
-  proposals: list(({ queries, requestQueue }, filter) => {
-    const page = queries.proposals(filter, fitting(requestQueue));
-    return { ...page, proposals: page.proposals.map((each) => fittingProposal(each, requestQueue)) };
+  proposals: list(({ queries }, filter, limit) => {
+    const page = queries.proposals(filter, fitting(limit));
+    return { ...page, proposals: page.proposals.map((each) => fittingProposal(each, limit)) };
   }),
   vote: (leader, ballot, message) => {
     vote(leader, { ...ballot, by: 'client' }, message);
   },
   agent: one(({ queries }, id) => queries.agent(id), noAgent),
-  agents: list(({ queries, requestQueue }, filter) => queries.agents(filter, fitting(requestQueue))),
+  agents: list(({ queries }, filter, limit) => queries.agents(filter, fitting(limit))),
   status: (leader, { terms = false }, message) => {
     const { queries, committer, requestQueue } = leader;
     const view = (): object => (terms ? { ...queries.status(), terms: queries.terms() } : queries.status());
@@ -263,7 +263,7 @@ function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming
   const shown = areAllShown ? tasks : tasks.filter((task) => task !== undefined && isEnded(task));
   if (waitMs === null || shown.length > 0 || ids.length === 0) {
     const view = (): object => {
-      const sent = fitting(requestQueue)(
+      const sent = fitting(requestQueue.limitFor(message))(
         shown.map((task) => (task === undefined ? null : outcomeView(task, answerFormat(message)))),
       );
       const ended = shown
@@ -280,22 +280,22 @@ function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming
 
 /** One thing by its id, or `NOT_FOUND`. */
 function one(
-  find: (leader: Leader, id: string) => object | null,
+  find: (leader: Leader, id: string, limit: Limit) => object | null,
   missing: (id: string, state: FleetState) => string,
 ): Handler<{ readonly id: string }> {
   return (leader, { id }, message) => {
     const { requestQueue } = leader;
-    const value = find(leader, id);
+    const value = find(leader, id, requestQueue.limitFor(message));
     if (value === null) requestQueue.refuseLater(message, problem('NOT_FOUND', missing(id, leader.state)));
     else requestQueue.read(message, () => value, false);
   };
 }
 
 /** A page, or what is wrong with its cursor. */
-function list<Filter>(page: (leader: Leader, filter: Filter) => object): Handler<Filter> {
+function list<Filter>(page: (leader: Leader, filter: Filter, limit: Limit) => object): Handler<Filter> {
   return (leader, filter, message) => {
     try {
-      const value = page(leader, filter);
+      const value = page(leader, filter, leader.requestQueue.limitFor(message));
       leader.requestQueue.read(message, () => value, false);
     } catch (error) {
       if (!(error instanceof ConclaveError)) throw error;

@@ -6,6 +6,7 @@
 import type { AttemptEnd, LedgerEvent } from '../../domain/events.ts';
 import { isElector } from '../../domain/decide-proposals.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/ids.ts';
+import { maxPayloadFor, RECEIVABLE_BYTES, type MaxPayloadOf } from '../../domain/message-size.ts';
 import { waitingAloneOn } from '../../domain/running-alone.ts';
 import type { Settings } from '../../domain/settings.ts';
 import {
@@ -17,16 +18,19 @@ import {
   type Member,
 } from '../../domain/state.ts';
 import { contentTypes, encode, encodeWithin, type Encoded, type Format } from '../../wire/codec.ts';
-import type { Assignment, InboxMessage, VoteRequest, WorkMessage } from '../../wire/messages.ts';
+import type { Assignment, InboxMessage, InboxReply, WorkMessage } from '../../wire/messages.ts';
 import { saidIn } from '../../wire/packed.ts';
 import type { Liveness } from './liveness.ts';
 import { askInbox, RESEND_MS, type InboxCaller, type InboxOutcome } from '../messaging/inbox-call.ts';
 import { HEADER_BYTES } from '../messaging/respond.ts';
+import { receivableVote, take, voteRequest } from './work-items.ts';
 
 export interface DispatchOptions extends InboxCaller {
   readonly settings: Settings;
   readonly state: FleetState;
   readonly term: number;
+  /** Default: every agent can receive every message. */
+  readonly maxPayloadOf?: MaxPayloadOf;
   /** Hears how each inbox answers. */
   readonly liveness: Pick<Liveness, 'answered' | 'unanswered' | 'unreachable'>;
   /** Somebody answered with a higher term: ours may be over. */
@@ -58,10 +62,12 @@ export class Dispatch {
   /** Agents that run empty for a task: it is sent when nothing else is at work there. */
   readonly #emptied = new Set<AgentId>();
   readonly #expected = new Map<TaskId, number>();
+  readonly #maxPayloadOf: MaxPayloadOf;
   #isStopped = false;
 
   constructor(options: DispatchOptions) {
     this.#options = options;
+    this.#maxPayloadOf = options.maxPayloadOf ?? (() => Infinity);
     for (const member of options.state.members.values()) this.#derive(member);
     for (const proposal of options.state.proposals.values()) {
       if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);
@@ -127,6 +133,11 @@ export class Dispatch {
   /** It is committed, and the agent has not acknowledged it. */
   isUndelivered(agent: AgentId, task: TaskId): boolean {
     return this.#boxes.get(agent)?.assign.has(task) === true;
+  }
+
+  /** The agent has said what it can receive. What was held back until then goes with the next `flush`. */
+  release(id: AgentId): void {
+    if (this.#boxes.has(id)) this.#ready.add(id);
   }
 
   flush(): void {
@@ -228,7 +239,10 @@ export class Dispatch {
     const { clock } = this.#options;
     const { message, data, format } = composed;
     const sentAt = clock.now();
-    askInbox(this.#options, { id, data, format, timeoutMs: RESEND_MS }, (outcome) => {
+    const onLateReply = (reply: InboxReply): void => {
+      if (this.#boxes.get(id) === box) this.#settled(id, box, message, { kind: 'reply', reply });
+    };
+    askInbox(this.#options, { id, data, format, timeoutMs: RESEND_MS, onLateReply }, (outcome) => {
       if (this.#isStopped || this.#boxes.get(id) !== box) return;
       box.isBusy = false;
       if (outcome.kind === 'timeout') this.#options.liveness.unanswered(id, sentAt);
@@ -244,15 +258,18 @@ export class Dispatch {
 
   /** As much of the box as one message can carry. */
   #composeFitting(id: AgentId, box: Outbox): Composed | null {
-    const { bus, settings } = this.#options;
+    const { bus, settings, state } = this.#options;
+    const member = state.members.get(id);
+    if (member === undefined) return null;
     const format = this.#formatOf(id);
+    const bytesMax =
+      Math.min(bus.payloadBytesMax, this.#maxPayloadOf(member) ?? RECEIVABLE_BYTES) - HEADER_BYTES;
     for (let itemsMax = ITEMS_MAX; ; itemsMax = Math.ceil(itemsMax / 4)) {
       const message = this.#compose(id, box, itemsMax);
       if (message === null) return null;
-      if (itemsMax === 1)
-        return { message, ...encodeWithin(message, format, bus.payloadBytesMax - HEADER_BYTES) };
+      if (itemsMax === 1) return { message, ...encodeWithin(message, format, bytesMax) };
       const data = encode(message, format);
-      if (data.length <= settings.entryBytesMax) return { message, data, format };
+      if (data.length <= Math.min(settings.entryBytesMax, bytesMax)) return { message, data, format };
     }
   }
 
@@ -267,11 +284,17 @@ export class Dispatch {
     const member = state.members.get(id);
     if (member === undefined || !isPresent(member)) return null;
     const later = waitingAloneOn(state, member)?.spec.id;
+    const maxPayload = this.#maxPayloadOf(member);
     if (later !== undefined) this.#emptied.add(id);
-    const vote = take(box.vote, itemsMax, ([proposal]) => this.#voteRequest(id, proposal));
-    const assign = take(box.assign, itemsMax - vote.length, ([task, attempt]) =>
-      task === later ? 'later' : this.#assignment(id, task, attempt),
+    const mustWait = (task: TaskId): boolean =>
+      task === later || maxPayloadFor(state.tasks.get(task)?.spec ?? {}) > (maxPayload ?? RECEIVABLE_BYTES);
+    const vote = take(box.vote, itemsMax, ([each]) =>
+      receivableVote(voteRequest(state, id, each), maxPayload),
     );
+    const assign = take(box.assign, itemsMax - vote.length, ([task, attempt]) => {
+      const assignment = this.#assignment(id, task, attempt);
+      return assignment !== null && mustWait(task) ? 'later' : assignment;
+    });
     const abort = [...box.abort].slice(0, itemsMax).map(([key, reason]) => ({ ...partsOfKey(key), reason }));
     if (assign.length + abort.length + vote.length === 0) return null;
     return { kind: 'work', term, to: member.incarnation, assign, abort, vote, isUnknown: false };
@@ -298,20 +321,6 @@ export class Dispatch {
     return traceparent === undefined ? timed : { ...timed, traceparent };
   }
 
-  #voteRequest(agent: AgentId, id: ProposalId): VoteRequest | null {
-    const proposal = this.#options.state.proposals.get(id);
-    if (proposal?.status !== 'open' || proposal.ballots.has(agent)) return null;
-    const { type, description, data, proposer, deadlineAt } = proposal.spec;
-    return {
-      id,
-      type,
-      description,
-      data: data ?? null,
-      proposer,
-      deadlineMs: deadlineAt - this.#options.state.at,
-    };
-  }
-
   /** True when the agent has it. */
   #settled(id: AgentId, box: Outbox, message: WorkMessage, outcome: InboxOutcome): boolean {
     if (outcome.kind === 'noResponders') this.#options.liveness.unreachable(id);
@@ -327,20 +336,4 @@ export class Dispatch {
     this.#options.liveness.answered(id);
     return true;
   }
-}
-
-/** Composes up to the limit; drops from the box what no longer holds. */
-function take<K, V, T>(
-  box: Map<K, V>,
-  itemsMax: number,
-  compose: (entry: readonly [K, V]) => T | 'later' | null,
-): T[] {
-  const items: T[] = [];
-  for (const entry of box) {
-    if (items.length >= itemsMax) break;
-    const item = compose(entry);
-    if (item === null) box.delete(entry[0]);
-    else if (item !== 'later') items.push(item);
-  }
-  return items;
 }

@@ -71,9 +71,12 @@ export class Feed {
       if (items.length <= TOLD_TO_NOBODY_MAX) this.#bus.publish(message);
       // Nobody answers an event; but that nobody hears it, the broker says at once.
       else
-        this.#bus.request({ ...message, timeoutMs: SILENCE_MS }, ({ kind: outcome }) => {
-          if (outcome === 'noResponders') this.#silentUntil.set(kind, this.#clock.now() + SILENCE_MS);
-        });
+        this.#bus.request(
+          { ...message, timeoutMs: SILENCE_MS, timeoutMsMax: SILENCE_MS },
+          ({ kind: outcome }) => {
+            if (outcome === 'noResponders') this.#silentUntil.set(kind, this.#clock.now() + SILENCE_MS);
+          },
+        );
     }
   }
 }

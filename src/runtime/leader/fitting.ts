@@ -6,7 +6,7 @@ import type { ProposalView, TaskView } from '../../wire/views.ts';
 import type { Cut } from '../reads/cursor.ts';
 import type { RequestQueue } from './request-queue.ts';
 
-type Limit = Pick<RequestQueue, 'answerBytesMax'>;
+export type Limit = ReturnType<RequestQueue['limitFor']>;
 
 /** Longest list in an answer. */
 const ANSWER_BYTES_MAX = 524_288;

@@ -28,6 +28,7 @@ import { FormatWatch } from './format-watch.ts';
 import { LedgerWatch } from './ledger-watch.ts';
 import type { Liveness } from './liveness.ts';
 import { MemberWatch } from './member-watch.ts';
+import { announcedMaxPayload } from '../heartbeats/max-payload.ts';
 import { Orders } from '../heartbeats/orders.ts';
 import type { Voice } from '../messaging/respond.ts';
 import { Queries, type QueriesSource } from '../reads/queries.ts';
@@ -88,6 +89,7 @@ export class Leader {
     this.liveness = this.#members.liveness;
     this.placement = new Placement(state, {
       loadOf: (id) => options.roster.setLoadOf(id),
+      maxPayloadOf: announcedMaxPayload(options.roster),
       isEligible: (id) => this.liveness.stateOf(id) === 'alive',
     });
     this.workHealth = this.#createWorkHealth();
@@ -107,10 +109,9 @@ export class Leader {
       state,
       term: options.author.term,
       serverOf: (id) => options.roster.serverOf(id),
+      maxPayloadOf: announcedMaxPayload(options.roster),
       liveness: this.liveness,
-      onHigherTerm: () => {
-        this.verify();
-      },
+      onHigherTerm: () => this.verify(),
     });
     this.#feed = new Feed({ ...options, state });
     this.waits = new Waits({ ...options, state, requestQueue: this.requestQueue, retention: this.retention });

@@ -5,8 +5,9 @@
 import { decideDeath } from '../../domain/decide-members.ts';
 import type { HandoverReason } from '../../domain/events.ts';
 import type { AgentId } from '../../domain/ids.ts';
+import { maxPayloadFor } from '../../domain/message-size.ts';
 import type { Placement } from '../../domain/placement.ts';
-import { isPresent } from '../../domain/state.ts';
+import { isPresent, presentMember } from '../../domain/state.ts';
 import type { Subscription } from '../../ports.ts';
 import type { Orders } from '../heartbeats/orders.ts';
 import type { Beat } from '../heartbeats/roster.ts';
@@ -40,6 +41,7 @@ export class MemberWatch {
   readonly #missed = new Map<string, number>();
   /** Agents whose author set their load. */
   readonly #loadSetBy = new Set<AgentId>();
+  readonly #maxPayloads = new Map<AgentId, { readonly incarnation: string; readonly maxPayload: number }>();
 
   constructor(leader: WatchingLeader) {
     this.#leader = leader;
@@ -66,6 +68,7 @@ export class MemberWatch {
   forget(id: AgentId): void {
     this.#leader.options.roster.forget(id);
     this.#loadSetBy.delete(id);
+    this.#maxPayloads.delete(id);
   }
 
   close(): void {
@@ -90,7 +93,7 @@ export class MemberWatch {
       isAfterCutOff: leader.state.previousHandover === 'cutOff',
       canHear: () => {
         this.#checkConnection();
-        return bus.isOnline && appender.disconnectedMs() === 0;
+        return bus.isOnline && !bus.isCongested && appender.disconnectedMs() === 0;
       },
       probe: (id) => {
         this.#probe(id);
@@ -123,10 +126,24 @@ export class MemberWatch {
     this.liveness.heard(beat);
     this.#leader.orders.heard(beat.id);
     if (this.#isLoadNews(beat)) placement.touch(beat.id);
+    this.#noteMaxPayload(beat);
     // This leader beats before it is a member, and asks to be one by itself.
     if (beat.incarnation === options.author.incarnation && !state.members.has(beat.id)) return;
     reconcile(this.#leader, beat, this.#missed);
     committer.poke();
+  }
+
+  /** It changes when an agent reconnects to another server. Tasks that it can no longer receive are placed again. */
+  #noteMaxPayload(beat: Beat): void {
+    const { id, incarnation, maxPayload = Infinity } = beat;
+    const known = this.#maxPayloads.get(id);
+    if (known?.incarnation === incarnation && known.maxPayload === maxPayload) return;
+    this.#maxPayloads.set(id, { incarnation, maxPayload });
+    this.#leader.placement.touch(id);
+    this.#leader.dispatch.release(id);
+    const member = presentMember(this.#leader.state, beat);
+    if (member !== undefined)
+      takeBackUndelivered(this.#leader, member, ({ spec }) => maxPayloadFor(spec) > maxPayload);
   }
 
   /** Most agents leave their load to be counted, and nothing changes with their beats. */

@@ -13,6 +13,7 @@ import {
   presentMember,
   type FleetState,
   type Member,
+  type Task,
 } from '../../domain/state.ts';
 import type { Committer } from './committer.ts';
 import type { Dispatch } from './dispatch.ts';
@@ -45,10 +46,15 @@ export function reconcile(leader: Reconciler, beat: Beat, missed: Map<string, nu
  * Its inbox is silent: what it was never given goes to others and does not count as an attempt. What it has confirmed
  * goes on. One that it got all the same, with the answer lost, is stopped once the task has another attempt.
  */
-export function takeBackUndelivered(leader: Reconciler, member: Member): void {
+export function takeBackUndelivered(
+  leader: Reconciler,
+  member: Member,
+  isMeant: (task: Task) => boolean = () => true,
+): void {
   for (const id of member.held) {
     const task = leader.state.tasks.get(id);
-    if (task?.status !== 'assigned' || !leader.dispatch.isUndelivered(member.id, id)) continue;
+    if (task?.status !== 'assigned' || !leader.dispatch.isUndelivered(member.id, id) || !isMeant(task))
+      continue;
     const context = leader.context();
     interrupt(context, task, `agent ${member.id} did not acknowledge the assignment`);
     context.mayBreak?.();

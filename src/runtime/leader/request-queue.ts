@@ -7,6 +7,7 @@ import type { DecisionContext, Verdict } from '../../domain/decision.ts';
 import { problem, type Problem } from '../../domain/errors.ts';
 import type { Incoming } from '../../ports.ts';
 import type { Encoded } from '../../wire/codec.ts';
+import { MAX_PAYLOAD_HEADER } from '../../wire/messages.ts';
 import { EVENT_BYTES, type Committer } from './committer.ts';
 import { answerTo, HEADER_BYTES, refuse, send, type Voice } from '../messaging/respond.ts';
 import type { Surroundings } from '../messaging/surroundings.ts';
@@ -64,9 +65,11 @@ export class RequestQueue {
     return this.#held !== null;
   }
 
-  /** The longest answer that the broker passes on. */
-  get answerBytesMax(): number {
-    return this.#leader.options.bus.payloadBytesMax - HEADER_BYTES;
+  /** The longest answer that both the leader's server and the sender's pass on. */
+  limitFor({ headers }: Incoming): { readonly answerBytesMax: number } {
+    const announced = Number(headers[MAX_PAYLOAD_HEADER]);
+    const bytesMax = Math.min(this.#leader.options.bus.payloadBytesMax, announced > 0 ? announced : Infinity);
+    return { answerBytesMax: bytesMax - HEADER_BYTES };
   }
 
   /** Decides on a request and answers it when its entry is in the ledger. */
@@ -108,7 +111,7 @@ export class RequestQueue {
       this.refuse(message, tooMuchWaits);
       return;
     }
-    const encoded = answerTo(message, view(), this.answerBytesMax);
+    const encoded = answerTo(message, view(), this.limitFor(message).answerBytesMax);
     this.#wait(message.data.length + encoded.data.length, isConsistent, () => {
       this.#send(message, encoded);
     });
@@ -127,7 +130,7 @@ export class RequestQueue {
 
   /** Says it now: what it rests on has to be in the ledger. */
   answer(message: Incoming, value: unknown): void {
-    this.#send(message, answerTo(message, value, this.answerBytesMax));
+    this.#send(message, answerTo(message, value, this.limitFor(message).answerBytesMax));
   }
 
   /** Refuses at once: for what is wrong with the message itself. */
@@ -168,11 +171,14 @@ export class RequestQueue {
 
   #send(message: Incoming, encoded: Encoded): void {
     const { length } = encoded.data;
-    if (length <= this.answerBytesMax) send(message, encoded, this.#leader.voice);
+    if (length <= this.limitFor(message).answerBytesMax) send(message, encoded, this.#leader.voice);
     else
       this.refuse(
         message,
-        problem('TOO_LARGE', `the answer has ${length} bytes, too many for NATS: use the HTTP API`),
+        problem(
+          'TOO_LARGE',
+          `the answer has ${length} bytes, too many for NATS: use the HTTP API, or raise max_payload`,
+        ),
       );
   }
 

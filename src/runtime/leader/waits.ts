@@ -16,7 +16,7 @@ import { isOutcome, outcomeOf } from '../reads/public-events.ts';
 export interface WaitsOptions {
   readonly clock: Clock;
   readonly state: FleetState;
-  readonly requestQueue: Pick<RequestQueue, 'answer' | 'answerBytesMax'>;
+  readonly requestQueue: Pick<RequestQueue, 'answer' | 'limitFor'>;
   readonly retention: { readonly awaited: Pick<AwaitedResults, 'delivered'> };
 }
 
@@ -105,7 +105,7 @@ export class Waits {
     }
     const { requestQueue, retention } = this.#options;
     // Who asks for the rest gets at once what is left out here.
-    const sent = fittingOutcomes(outcomes, requestQueue);
+    const sent = fittingOutcomes(outcomes, requestQueue.limitFor(message));
     retention.awaited.delivered(
       message,
       sent.map(({ id }) => id),

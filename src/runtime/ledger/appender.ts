@@ -17,6 +17,7 @@ import type {
   SlotOutcome,
   TimerHandle,
 } from '../../ports.ts';
+import { AppendPatience } from './append-patience.ts';
 import { LedgerTrouble } from './ledger-trouble.ts';
 import type { Log } from '../messaging/log.ts';
 
@@ -26,7 +27,9 @@ interface Write {
   readonly data: Uint8Array;
   readonly slot: number;
   readonly startedAt: number;
-  readonly giveUp: TimerHandle;
+  giveUp: TimerHandle;
+  /** Added to `patienceMs` for a slow link. */
+  extraMs: number;
   readonly done: (outcome: WriteOutcome) => void;
 }
 
@@ -41,6 +44,8 @@ export interface AppenderOptions {
 
 /** Pause before a connection or an append is tried again. */
 const RETRY_MS = 50;
+/** Less extra time than this is within the ordinary patience. */
+const EXTRA_MS_MIN = 1_000;
 const REOPEN_MS_MAX = 1_000;
 /** A leader whose ledger has one copy waits so many times `appendTimeoutMs` for a write: time to send it three times. */
 const TIMEOUTS_MAX = 2.5;
@@ -62,11 +67,13 @@ export class Appender {
   #connectTrouble: string | null = null;
   /** Why the latest append was not stored, or the next one would not be. */
   readonly #appendTrouble: LedgerTrouble;
+  readonly #patience: AppendPatience;
   #readers: ((connection: LedgerConnection) => void)[] = [];
 
   constructor(options: AppenderOptions) {
     this.#options = options;
     this.#disconnectedSince = options.clock.now();
+    this.#patience = new AppendPatience(options.settings.appendTimeoutMs);
     this.#appendTrouble = new LedgerTrouble(options);
   }
 
@@ -104,7 +111,8 @@ export class Appender {
     const giveUp = clock.setTimeout(() => {
       this.#finish('unresolved');
     }, this.patienceMs);
-    this.#write = { data, slot, startedAt: clock.now(), giveUp, done };
+    this.#write = { data, slot, startedAt: clock.now(), giveUp, extraMs: 0, done };
+    this.#patience.nextEntry();
     this.#send();
   }
 
@@ -197,12 +205,28 @@ export class Appender {
     const write = this.#write;
     const connection = this.#connection;
     if (write === null || connection === null) return;
+    const { clock, settings } = this.#options;
+    const { data, slot } = write;
+    const sentAt = clock.now();
+    const extraMs = this.#patience.extraMs(data.length);
+    if (extraMs >= EXTRA_MS_MIN && extraMs > write.extraMs) this.#extend(write, extraMs);
     connection.append(
-      { data: write.data, expectedLast: write.slot - 1, timeoutMs: this.#options.settings.appendTimeoutMs },
+      { data, expectedLast: slot - 1, timeoutMs: settings.appendTimeoutMs + extraMs },
       (outcome) => {
-        if (this.#write === write) this.#answered(write, outcome);
+        if (this.#write !== write) return;
+        const isAnswered = outcome.kind === 'stored' || outcome.kind === 'refused';
+        this.#patience.tried(data.length, clock.now() - sentAt, isAnswered);
+        this.#answered(write, outcome);
       },
     );
+  }
+
+  /** Allows for sending the entry, and for reading it back if an earlier try has stored it. */
+  #extend(write: Write, extraMs: number): void {
+    const { clock } = this.#options;
+    clock.clearTimeout(write.giveUp);
+    write.extraMs = extraMs;
+    write.giveUp = clock.setTimeout(() => this.#finish('unresolved'), this.patienceMs + 2 * extraMs);
   }
 
   #answered(write: Write, outcome: AppendOutcome): void {

@@ -1,5 +1,5 @@
 /** Passes all of an agent's traffic through its `LedgerGuard`. */
-import type { Bus, Incoming, Outgoing, RequestOutcome, Subscription } from '../../ports.ts';
+import type { Bus, Incoming, Outgoing, BusRequest, RequestOutcome, Subscription } from '../../ports.ts';
 import type { AgentId } from '../../domain/ids.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { BusDecorator } from '../messaging/bus-decorator.ts';
@@ -25,15 +25,18 @@ export class GuardedBus extends BusDecorator {
     return super.publish({ ...message, headers: this.#guard.stamp(message.headers) });
   }
 
-  override request(
-    message: Parameters<Bus['request']>[0],
-    done: (outcome: RequestOutcome) => void,
-  ): () => void {
+  override request(message: BusRequest, done: (outcome: RequestOutcome) => void): () => void {
     const sender = this.#senders.get(message.subject) ?? 'anybody';
-    return super.request({ ...message, headers: this.#guard.stamp(message.headers) }, (outcome) => {
-      const isForeign = outcome.kind === 'reply' && !this.#guard.admit(outcome.headers, sender);
-      done(isForeign ? { kind: 'timeout' } : outcome);
-    });
+    const onLateReply: BusRequest['onLateReply'] = (reply) => {
+      if (this.#guard.admit(reply.headers, sender)) message.onLateReply?.(reply);
+    };
+    return super.request(
+      { ...message, headers: this.#guard.stamp(message.headers), onLateReply },
+      (outcome) => {
+        const isForeign = outcome.kind === 'reply' && !this.#guard.admit(outcome.headers, sender);
+        done(isForeign ? { kind: 'timeout' } : outcome);
+      },
+    );
   }
 
   override subscribe(subject: string, handle: (message: Incoming) => void): Subscription {

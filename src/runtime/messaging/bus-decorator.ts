@@ -5,6 +5,7 @@ import type {
   Incoming,
   Outgoing,
   PresenceQuestion,
+  BusRequest,
   RequestOutcome,
   SubscriberPresence,
   Subscription,
@@ -29,11 +30,19 @@ export abstract class BusDecorator implements Bus {
     return this.#inner.payloadBytesMax;
   }
 
+  get isCongested(): boolean {
+    return this.#inner.isCongested;
+  }
+
+  transferMs(message: BusRequest): number {
+    return this.#inner.transferMs(message);
+  }
+
   publish(message: Outgoing): boolean {
     return this.#inner.publish(message);
   }
 
-  request(message: Parameters<Bus['request']>[0], done: (outcome: RequestOutcome) => void): () => void {
+  request(message: BusRequest, done: (outcome: RequestOutcome) => void): () => void {
     return this.#inner.request(message, done);
   }
 

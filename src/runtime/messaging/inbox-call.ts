@@ -5,7 +5,7 @@
  */
 import { inboxReplyHeaders } from '../../compat/wire.ts';
 import type { AgentId } from '../../domain/ids.ts';
-import type { RequestOutcome } from '../../ports.ts';
+import type { BusRequest, RequestOutcome } from '../../ports.ts';
 import { contentTypes, type Format } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';
 import { InboxReplySchema, type InboxReply } from '../../wire/messages.ts';
@@ -34,6 +34,8 @@ export function askInbox(
     /** Default: MessagePack. */
     readonly format?: Format;
     readonly timeoutMs: number;
+    /** The agent answered after `timeout` was reported. */
+    readonly onLateReply?: (reply: InboxReply) => void;
   },
   done: (outcome: InboxOutcome) => void,
 ): void {
@@ -53,7 +55,11 @@ export function askInbox(
       done({ kind: 'noResponders' });
     });
   }, doubtMs);
-  const forgetRequest = bus.request({ subject, data, headers, timeoutMs }, (outcome) => {
+  const onLateReply: BusRequest['onLateReply'] = (late) => {
+    const reply = rejections.admit(door, { subject, data: late.data, headers: late.headers });
+    if (reply !== null) message.onLateReply?.(reply);
+  };
+  const forgetRequest = bus.request({ subject, data, headers, timeoutMs, onLateReply }, (outcome) => {
     clock.clearTimeout(doubt);
     forgetQuestion();
     if (outcome.kind === 'reply') {

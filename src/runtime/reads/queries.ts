@@ -34,6 +34,7 @@ import { shownPage, sliceOf, type Cut } from './cursor.ts';
 import { formatView } from './format-view.ts';
 import { membershipOf } from './membership.ts';
 import { progressOf } from '../heartbeats/progress.ts';
+import { announcedMaxPayload } from '../heartbeats/max-payload.ts';
 import type { Beat } from '../heartbeats/roster.ts';
 import { Flows } from './overview/flows.ts';
 import { isSmall, overviewOf, type OverviewSources } from './overview/overview.ts';
@@ -127,6 +128,7 @@ export class Queries {
     const pending = isPending ? this.#catalogNow().tasks({ status: 'pending' }, oldest).items : [];
     return explain(state, task, {
       now: this.#source.ledgerNow(),
+      maxPayloadOf: announcedMaxPayload(this.#source.roster),
       stateOf: (member) => this.#see(member).state,
       progress: this.#progressOf(task),
       pending,
@@ -271,7 +273,7 @@ export class Queries {
 
   #statisticsNow(): Statistics {
     const state = this.#stateNow();
-    this.#statistics ??= new Statistics(state);
+    this.#statistics ??= new Statistics(state, announcedMaxPayload(this.#source.roster));
     return this.#statistics;
   }
 

@@ -9,6 +9,7 @@ import { eventTable, taskOf, type EventOf, type LedgerEvent } from '../../domain
 import { presentAbilities } from '../../domain/ability.ts';
 import { lackOf, type Lack, type Unmet } from '../../domain/health.ts';
 import type { TaskId } from '../../domain/ids.ts';
+import type { MaxPayloadOf } from '../../domain/message-size.ts';
 import { currentAttempt, type Attempt, type FleetState, type Task } from '../../domain/state.ts';
 import { requirementOf, signatureOf, type Requirement } from '../../domain/waiting.ts';
 import type { StatusView } from '../../wire/views.ts';
@@ -42,7 +43,10 @@ export class Statistics {
   readonly #waitedMs = new LastMinute();
   #isMembershipNew = false;
 
-  constructor(state: FleetState) {
+  readonly #maxPayloadOf: MaxPayloadOf | undefined;
+
+  constructor(state: FleetState, maxPayloadOf?: MaxPayloadOf) {
+    this.#maxPayloadOf = maxPayloadOf;
     this.#state = state;
     for (const task of state.tasks.values()) {
       this.#weigh(task);
@@ -152,15 +156,17 @@ export class Statistics {
   /** Judges what is new; everything after a change of membership. */
   #judge(): void {
     if (!this.#isMembershipNew && this.#unjudged.size === 0) return;
-    const toJudge = this.#isMembershipNew ? this.#wanted.values() : this.#unjudged;
+    const toJudge = [...(this.#isMembershipNew ? this.#wanted.values() : this.#unjudged)];
     this.#isMembershipNew = false;
-    const abilities = presentAbilities(this.#state);
+    const abilities = presentAbilities(this.#state, this.#maxPayloadOf);
     for (const wanted of toJudge) {
       wanted.lack = lackOf(wanted.requirement, abilities);
       if (wanted.lack === null) this.#unmet.delete(wanted);
       else this.#unmet.add(wanted);
     }
-    this.#unjudged.clear();
+    // What agents can receive changes with their heartbeats, not with events.
+    for (const wanted of toJudge)
+      if (wanted.requirement.maxPayload === undefined) this.#unjudged.delete(wanted);
   }
 
   #countAssigned(task: Task, attempt: Attempt): void {

@@ -49,6 +49,8 @@ const NO_HEADERS: Headers = Object.freeze({});
 const HEADER_BYTES = { block: 12, each: 4 };
 
 export class SimulatedBus implements Bus {
+  /** Simulated links have latency, but unlimited bandwidth. */
+  readonly isCongested = false;
   readonly #parts: BusParts;
   readonly #process: SimulatedProcess;
   readonly #requests: Requests;
@@ -100,6 +102,10 @@ export class SimulatedBus implements Bus {
       outcome: { kind: isSent ? 'timeout' : 'offline' },
       done,
     });
+  }
+
+  transferMs(): number {
+    return 0;
   }
 
   findSubscriber(

@@ -7,6 +7,7 @@ import { duration } from '../../../domain/duration.ts';
 import { obstaclesOf } from '../../../domain/explain.ts';
 import { getOrMake } from '../../../domain/get-or-make.ts';
 import type { AgentId } from '../../../domain/ids.ts';
+import type { MaxPayloadOf } from '../../../domain/message-size.ts';
 import { pauseOf } from '../../../domain/pauses.ts';
 import { emptiedFor, waitingAloneOn } from '../../../domain/running-alone.ts';
 import { usedSlots, type FleetState, type Member, type Task } from '../../../domain/state.ts';
@@ -27,6 +28,7 @@ export interface StarvedTasksOptions {
   readonly queueHeads: () => Iterable<Task>;
   /** As the leader sees the member: alive, suspect, draining, dead or left. */
   readonly memberState: (id: AgentId) => string;
+  readonly maxPayloadOf?: MaxPayloadOf;
 }
 
 /** Agents with the same handlers and capabilities. */
@@ -91,13 +93,14 @@ export class StarvedTasks {
   }
 
   #groups(): AgentGroup[] {
-    const { state, memberState } = this.#options;
+    const { state, memberState, maxPayloadOf } = this.#options;
     const groups = new Map<string, AgentGroup>();
     for (const member of state.members.values()) {
       const seen = memberState(member.id);
       if (seen !== 'alive' && seen !== 'draining') continue;
-      const group = getOrMake(groups, abilityKeyOf(member.profile), () => ({
-        ability: abilityOf(member.profile),
+      const maxPayload = maxPayloadOf?.(member) ?? Infinity;
+      const group = getOrMake(groups, `${abilityKeyOf(member.profile)}|${maxPayload}`, () => ({
+        ability: { ...abilityOf(member.profile), maxPayload },
         hasAlive: false,
         alive: null,
         draining: null,

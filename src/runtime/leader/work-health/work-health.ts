@@ -3,6 +3,7 @@ import { firstCharacters } from '../../../domain/cut-text.ts';
 import type { LedgerEvent } from '../../../domain/events.ts';
 import { PROBLEM_TEXT_MAX, problemReason, type WorkProblem } from '../../../domain/work-problems.ts';
 import type { Clock } from '../../../ports.ts';
+import { announcedMaxPayload } from '../../heartbeats/max-payload.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 import type { Log } from '../../messaging/log.ts';
 import { failingSnapshots } from './failing-snapshots.ts';
@@ -36,7 +37,7 @@ export class WorkHealth {
 
   constructor(options: WorkHealthOptions) {
     this.#options = options;
-    this.#starved = new StarvedTasks(options);
+    this.#starved = new StarvedTasks({ ...options, maxPayloadOf: announcedMaxPayload(options.roster) });
     this.#failing = new FailingTypes(options.fleet, options.state);
   }
 

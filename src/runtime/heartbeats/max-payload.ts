@@ -1,0 +1,23 @@
+/** Reads the `max_payload` that members announce in their heartbeats. */
+import type { AgentId } from '../../domain/ids.ts';
+import type { MaxPayloadOf } from '../../domain/message-size.ts';
+import type { OrdersMessage } from '../../wire/messages.ts';
+import type { Beat } from './roster.ts';
+
+export function announcedMaxPayload(roster: { get(id: AgentId): Beat | undefined }): MaxPayloadOf {
+  return ({ id, incarnation }) => {
+    const beat = roster.get(id);
+    return beat?.incarnation === incarnation ? (beat.maxPayload ?? Infinity) : null;
+  };
+}
+
+/** Why an agent on a server with this `max_payload` must not follow the leader's ledger; null if it may. */
+export function whyCannotFollow({ entryBytesMax = 0 }: OrdersMessage, maxPayload: number): string | null {
+  // An entry that is nearly full may take one more message.
+  const needed = 2 * entryBytesMax;
+  if (needed <= maxPayload) return null;
+  return (
+    `this agent is no longer electable: the leader's entries need a max_payload of ${needed} bytes, and its NATS server has ` +
+    `${maxPayload}; raise max_payload there, or give every agent the same settings.entryBytesMax`
+  );
+}

@@ -1,0 +1,48 @@
+/** Chooses the items of one message to an agent. */
+import type { AgentId, ProposalId } from '../../domain/ids.ts';
+import { RECEIVABLE_BYTES } from '../../domain/message-size.ts';
+import type { FleetState } from '../../domain/state.ts';
+import { encode } from '../../wire/codec.ts';
+import type { VoteRequest } from '../../wire/messages.ts';
+import { HEADER_BYTES } from '../messaging/respond.ts';
+
+/** Composes up to the limit; drops from the box what no longer holds. */
+export function take<K, V, T>(
+  box: Map<K, V>,
+  itemsMax: number,
+  compose: (entry: readonly [K, V]) => T | 'later' | null,
+): T[] {
+  const items: T[] = [];
+  for (const entry of box) {
+    if (items.length >= itemsMax) break;
+    const item = compose(entry);
+    if (item === null) box.delete(entry[0]);
+    else if (item !== 'later') items.push(item);
+  }
+  return items;
+}
+
+/** An agent is not asked for a vote that it cannot receive. `maxPayload` is null until its first heartbeat. */
+export function receivableVote(
+  vote: VoteRequest | null,
+  maxPayload: number | null,
+): VoteRequest | 'later' | null {
+  if (vote === null || encode(vote, 'json').length + 2 * HEADER_BYTES <= (maxPayload ?? RECEIVABLE_BYTES))
+    return vote;
+  return maxPayload === null ? 'later' : null;
+}
+
+/** Null if the agent's vote is no longer needed. */
+export function voteRequest(state: FleetState, agent: AgentId, id: ProposalId): VoteRequest | null {
+  const proposal = state.proposals.get(id);
+  if (proposal?.status !== 'open' || proposal.ballots.has(agent)) return null;
+  const { type, description, data, proposer, deadlineAt } = proposal.spec;
+  return {
+    id,
+    type,
+    description,
+    data: data ?? null,
+    proposer,
+    deadlineMs: deadlineAt - state.at,
+  };
+}

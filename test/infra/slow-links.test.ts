@@ -1,0 +1,170 @@
+/** Large values cross slow links, long round trips work, and nothing exceeds a leaf node's `max_payload`. */
+import { randomBytes } from 'node:crypto';
+import { test, type TestContext } from 'vitest';
+import {
+  connectFleet,
+  joinFleet,
+  verifyLedger,
+  type Agent,
+  type Fleet,
+  type JoinOptions,
+} from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { startHubAndLeaf } from '../support/hub-and-leaf.ts';
+import { startRawServer, type RawServer } from '../support/raw-server.ts';
+import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
+import { PATIENCE_MS, until } from '../support/until.ts';
+
+/** 256 kbit/s. */
+const SLOW = 32_000;
+/** Takes over six seconds at that speed, which is longer than any of the fleet's default timeouts. */
+const large = randomBytes(150_000).toString('base64');
+const tasks = { echo: ({ payload }: { payload: unknown }) => payload };
+
+async function start({ onTestFinished }: TestContext, options: JoinOptions): Promise<Agent> {
+  const settings = { leaveGraceMs: 500, ...options.settings };
+  const agent = await joinFleet({
+    log: silentLog,
+    handleSignals: false,
+    timeoutMs: PATIENCE_MS,
+    ...options,
+    settings,
+  });
+  onTestFinished(() => agent.leave());
+  return agent;
+}
+
+async function client({ onTestFinished }: TestContext, servers: string): Promise<Fleet> {
+  const fleet = await connectFleet({ servers, log: silentLog, timeoutMs: PATIENCE_MS });
+  onTestFinished(() => fleet.close());
+  return fleet;
+}
+
+async function server({ onTestFinished }: TestContext, config: string): Promise<RawServer> {
+  const started = await startRawServer(config);
+  onTestFinished(() => started.stop());
+  return started;
+}
+
+interface Site {
+  /** Addresses on the ledger's side of the link, and on the far side. */
+  readonly near: string;
+  readonly far: string;
+  readonly link: TcpProxy;
+  readonly electable: Partial<JoinOptions>;
+}
+
+const sites: Readonly<Record<string, (t: TestContext) => Promise<Site>>> = {
+  'its own connection': async (t) => {
+    const { url, port } = await server(t, 'jetstream { store_dir: "$FOLDER" }');
+    const link = await startTcpProxy({ port });
+    t.onTestFinished(() => link.stop());
+    return { near: url, far: link.url, link, electable: {} };
+  },
+  'a leaf connection': async (t) => {
+    const servers = await startHubAndLeaf();
+    t.onTestFinished(() => servers.stop());
+    const { hub: near, leaf: far, link } = servers;
+    return { near, far, link, electable: { jetstreamDomain: 'hub' } };
+  },
+};
+
+test.concurrent.for(Object.entries(sites))(
+  'an agent gets a large payload and returns a large result when %s is slow',
+  async ([, siteOf], t) => {
+    const { near, far, link } = await siteOf(t);
+    const { fleet } = await start(t, { servers: near, id: 'hub' });
+    await start(t, { servers: far, id: 'edge', electable: false, tasks });
+    link.throttle(SLOW);
+    const task = await fleet.submit({ type: 'echo', payload: large });
+    t.expect((await task.result()) === large).toBe(true);
+    // Neither value was sent again and again.
+    t.expect(link.bytes).toBeLessThan(5 * large.length);
+  },
+);
+
+test.concurrent.for(Object.entries(sites))(
+  'a client submits a large payload and gets a large result when %s is slow',
+  async ([, siteOf], t) => {
+    const { near, far, link } = await siteOf(t);
+    await start(t, { servers: near, id: 'hub', tasks });
+    const fleet = await client(t, far);
+    link.delay(20);
+    link.throttle(SLOW);
+    t.expect((await (await fleet.submit({ type: 'echo', payload: large })).result()) === large).toBe(true);
+  },
+);
+
+test.concurrent.for(Object.entries(sites))(
+  'a standby loads a snapshot, follows, and then leads when %s is slow',
+  async ([, siteOf], t) => {
+    const { near, far, link, electable } = await siteOf(t);
+    const settings = { snapshotEntries: 5, snapshotLookMs: 100, ledgerKeptMs: 0 };
+    const hub = await start(t, { servers: near, id: 'hub', settings });
+    const inSnapshot = await hub.fleet.submit({ type: 'later', payload: large });
+    await until(async () => {
+      await hub.fleet.submit({ type: 'later' });
+      return (await verifyLedger({ servers: near, log: silentLog })).snapshotSequence > 0;
+    });
+    link.throttle(SLOW);
+    const edge = await start(t, { servers: far, id: 'edge', ...electable });
+    await until(async () => (await hub.fleet.agent('edge')).isStandby === true);
+    const followed = await hub.fleet.submit({ type: 'later', payload: large });
+    await hub.leave();
+    await until(() => edge.isLeader);
+    const appended = await edge.fleet.submit({ type: 'later', payload: large });
+    link.throttle(Infinity);
+    for (const { id } of [inSnapshot, followed, appended])
+      t.expect((await edge.fleet.task(id)).status).toBe('pending');
+  },
+);
+
+test.concurrent.for(Object.entries(sites))(
+  'a standby works, and later leads, when %s has a round trip of 1.2 s',
+  async ([, siteOf], t) => {
+    const { near, far, link, electable } = await siteOf(t);
+    const hub = await start(t, { servers: near, id: 'hub' });
+    link.delay(600);
+    const edge = await start(t, { servers: far, id: 'edge', tasks, ...electable });
+    await until(async () => (await hub.fleet.agent('edge')).isStandby === true);
+    const fleet = await client(t, far);
+    t.expect(await (await fleet.submit({ type: 'echo', payload: 1 })).result()).toBe(1);
+    await hub.leave();
+    await until(() => edge.isLeader);
+    t.expect(await (await fleet.submit({ type: 'echo', payload: 2 })).result()).toBe(2);
+  },
+);
+
+test.concurrent("nothing larger than a leaf node's max_payload is sent to it", async (t) => {
+  const hub = await server(
+    t,
+    'jetstream { store_dir: "$FOLDER", domain: hub }\nleafnodes { listen: "127.0.0.1:-1", no_advertise: true }',
+  );
+  const link = await startTcpProxy({ port: hub.leafPort }, { isRaw: true });
+  t.onTestFinished(() => link.stop());
+  const leaf = await server(t, `max_payload: 128KB\nleafnodes { remotes: [{ url: "${link.url}" }] }`);
+  const { fleet } = await start(t, { servers: hub.url, id: 'hub' });
+  const tooLarge = await fleet.submit({ type: 'echo', payload: large });
+  const medium = { type: 'echo', payload: large.slice(0, 50_000) };
+  const fitting = await fleet.submitMany([medium, medium, medium, medium]);
+  const onLeaf = await client(t, leaf.url);
+  await onLeaf.status();
+  const settings = { entryBytesMax: 65_536, payloadBytesMax: 60_000 };
+  await start(t, { servers: leaf.url, id: 'edge', jetstreamDomain: 'hub', slots: 8, settings, tasks });
+  const dials = link.dials;
+  await Promise.all(fitting.map((task) => task.result()));
+
+  const { text, agents } = await fleet.explain(tooLarge.id);
+  t.expect(text).toMatch(/too large to be sent.*take at most 131072/);
+  t.expect(agents.find(({ id }) => id === 'edge')?.obstacles).toMatchObject([{ kind: 'size' }]);
+  t.expect((await fleet.status()).reasons).toContainEqual(
+    t.expect.stringContaining('needs a max_payload of'),
+  );
+  // The leader's entries would not fit either.
+  await until(async () => !(await fleet.agent('edge')).electable);
+
+  await start(t, { servers: hub.url, id: 'roomy', electable: false, tasks });
+  t.expect((await tooLarge.result()) === large).toBe(true);
+  await t.expect(onLeaf.task(tooLarge.id)).rejects.toMatchObject({ code: 'TOO_LARGE' });
+  t.expect(link.dials).toBe(dials);
+});
