@@ -31,6 +31,8 @@ const tools = {
   tsc: 'node_modules/typescript-native/bin/tsc',
   rollup: 'node_modules/rollup/dist/bin/rollup',
 };
+/** Not part of `src` as an input: only the console step reads it. */
+const consoleSources = 'src/console';
 const sharedInputs = [
   'src',
   'actors',
@@ -57,7 +59,7 @@ const steps = {
     },
   },
   console: {
-    inputs: ['vite.config.ts', 'infra/console'],
+    inputs: [consoleSources, 'vite.config.ts', 'infra/console'],
     output: 'dist/console/index.html',
     run() {
       node(tools.vite, 'build', '--logLevel', 'warn');
@@ -134,7 +136,8 @@ function filesIn(path) {
   if (!statSync(path).isDirectory()) return [path];
   // Editors keep their swap and lock files under names that begin with a dot.
   const names = readdirSync(path).filter((name) => !name.startsWith('.'));
-  return names.sort().flatMap((name) => filesIn(`${path}/${name}`));
+  const children = names.sort().map((name) => `${path}/${name}`);
+  return children.filter((child) => child !== consoleSources).flatMap(filesIn);
 }
 
 /** @param {string[]} paths */
