@@ -15,7 +15,9 @@ import { machineText } from './report/machine.ts';
 
 const MIB = 2 ** 20;
 /** A full fleet refuses a submit only after the client has retried for this long. */
-const PATIENCE_MS = 20_000;
+const SUBMIT_TIMEOUT_MS = 20_000;
+/** A process is silent while it takes a snapshot. */
+const PATIENCE_MS = 300_000;
 const text = (length: number): string => randomBytes(length / 2).toString('hex');
 
 interface Shape {
@@ -37,14 +39,15 @@ const limitMib = Number(process.env['LIMIT_MIB'] ?? 3_072);
 const settings = { keptBytesMax, snapshotEntries: 2_000, leaderSilenceMs: 60_000, deadAfterIntervals: 60 };
 process.env['NODE_OPTIONS'] = `--max-old-space-size=${limitMib / 2}`;
 
-/** Submits until the fleet refuses. Returns the number of tasks that it keeps. */
-async function fill(fleet: Fleet, { batch, payload }: Shape): Promise<number> {
+/** Submits until the fleet refuses. */
+async function fill(servers: string, { batch, payload }: Shape): Promise<void> {
+  const fleet = await connectFleet({ servers, timeoutMs: SUBMIT_TIMEOUT_MS });
   for (;;) {
     try {
       await fleet.submitMany(Array.from({ length: batch }, () => ({ type: 'nobody', payload: payload() })));
     } catch (error) {
       if (!(error instanceof ConclaveError && error.code === 'LIMIT_REACHED')) throw error;
-      return (await fleet.status()).tasks.total;
+      return fleet.close();
     }
   }
 }
@@ -74,7 +77,8 @@ async function measure(name: string, shape: Shape): Promise<void> {
   const standby = await startAgent({ servers, settings, id: 'standby' });
   const http = await startWatchedHttp({ servers, fleet: 'default' });
   const fleet = await connectFleet({ servers, timeoutMs: PATIENCE_MS });
-  const tasks = await fill(fleet, shape);
+  await fill(servers, shape);
+  const tasks = (await fleet.status()).tasks.total;
   await snapshotTwice(fleet, servers);
   const late = await startAgent({ servers, settings, id: 'late' });
   while ((await fleet.agents()).every(({ id, isStandby }) => id !== 'late' || !isStandby))

@@ -64,13 +64,15 @@ export function taskRow(task: Task, format: number): Row {
     task.changed,
     spec.traceparent ?? null,
   ];
-  if (format >= 3) row.push(task.interruptions, task.falseDeaths);
-  return row;
+  // `push` would double the capacity of each row.
+  return format >= 3 ? row.concat(task.interruptions, task.falseDeaths) : row;
 }
 
 export function taskIn(row: unknown, format: number): Task {
   const fields = Fields.row(row, TASK_FIELDS + (format >= 3 ? 2 : 0), 'a task');
-  const task = {
+  // One literal, in the field order of a submitted task: on Node 20, a spread with added fields gives each task a hidden
+  // class of its own, which doubles its memory.
+  const task: Task & { spec: { traceparent?: string } } = {
     spec: {
       id: fields.text() as TaskId,
       type: fields.text(),
@@ -89,16 +91,23 @@ export function taskIn(row: unknown, format: number): Task {
     dueAt: fields.numberOrNull(),
     attempt: fields.count(),
     failures: fields.count(),
+    interruptions: 0,
+    falseDeaths: 0,
     attempts: fields.list((attempt) => attemptIn(attempt, format)),
     result: fields.any(),
+    valueBytes: 0,
     error: fields.orNull(errorIn),
     endedAt: fields.numberOrNull(),
     changed: fields.count(),
   };
   const traceparent = fields.textOrNull();
-  const spec = traceparent === null ? task.spec : { ...task.spec, traceparent };
-  const [interruptions, falseDeaths] = format >= 3 ? [fields.count(), fields.count()] : [0, 0];
-  return { ...task, spec, interruptions, falseDeaths, valueBytes: valuesIn(task) };
+  if (traceparent !== null) task.spec.traceparent = traceparent;
+  if (format >= 3) {
+    task.interruptions = fields.count();
+    task.falseDeaths = fields.count();
+  }
+  task.valueBytes = valuesIn(task);
+  return task;
 }
 
 const ATTEMPT_FIELDS = 10;
