@@ -97,6 +97,15 @@ test.each(pods.filter(({ container }) => container.image === 'conclave'))(
   },
 );
 
+test.each(pods.filter(({ container }) => container.image === 'conclave'))(
+  'the memory limit of $name follows the sizing rule for the default settings',
+  ({ container }) => {
+    const [, amount, unit] = /^(\d+)(Mi|Gi)$/.exec(String(container.resources?.limits?.['memory'])) ?? [];
+    const bytes = Number(amount) * 2 ** (unit === 'Gi' ? 30 : 20);
+    expect(bytes).toBeGreaterThanOrEqual(16 * defaultSettings.keptBytesMax);
+  },
+);
+
 describe('an agent that is to end', () => {
   const agent = pods.find(({ name }) => name === 'agent');
   const [shell, option, script = ''] = agent?.container.lifecycle?.preStop?.exec?.command ?? [];
