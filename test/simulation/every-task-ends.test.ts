@@ -38,15 +38,24 @@ function handlerOn({ world, fleet, started }: Stage, id: string): Handler {
   };
 }
 
-/** A leader that takes no task, and a worker for each number of slots. */
-async function fleetOf(slots: readonly number[], seed = 1, options: StageOptions = {}): Promise<Stage> {
+/** A leader that takes no task, and a worker for each number of slots. With `electable`, that leader leaves and a worker leads. */
+async function fleetOf(
+  slots: readonly number[],
+  seed = 1,
+  options: StageOptions & { readonly electable?: boolean } = {},
+): Promise<Stage> {
+  const { electable = false } = options;
   const stage = new Stage(defaultCharts, seed, options);
   stage.join({ lead: { handlers: {} } });
   await stage.led('lead');
   for (const [i, each] of slots.entries()) {
     const id = `w${i}`;
-    stage.join({ [id]: { slots: each, electable: false, handlers: { work: handlerOn(stage, id) } } });
+    stage.join({ [id]: { slots: each, electable, handlers: { work: handlerOn(stage, id) } } });
     await stage.stand({ [id]: 'alive' });
+  }
+  if (electable) {
+    stage.fleet.leave('lead');
+    await stage.ends('lead', null);
   }
   return stage;
 }
@@ -145,7 +154,7 @@ const seeds = Array.from({ length: sample({ usual: 12, small: 6 }) }, (_, i) => 
 test.each(seeds)('every task ends in a random fleet, seed %i', async (seed) => {
   const probe = new Stage(defaultCharts, seed).world.random('fleet');
   const slots = Array.from({ length: 1 + probe.below(4) }, () => 1 + probe.below(4));
-  const stage = await fleetOf(slots, seed);
+  const stage = await fleetOf(slots, seed, { electable: seed % 2 === 0 });
   const random = stage.world.random('tasks');
   const does = kinds[seed % kinds.length] ?? 'block';
   // A task that never gets a slot has no attempt that could end it, and handlers that hang never free theirs.
