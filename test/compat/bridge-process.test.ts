@@ -9,7 +9,10 @@ const server = withServer();
 
 async function afterSigterm(...words: string[]) {
   const file = join(import.meta.dirname, 'old-program.mjs');
-  const program = execa(process.execPath, [file, server().url, ...words], { reject: false });
+  const program = execa(process.execPath, [file, server().url, ...words], {
+    reject: false,
+    forceKillAfterDelay: false,
+  });
   onTestFinished(() => void program.kill('SIGKILL'));
   await Promise.race([once(program.stdout, 'data'), program]);
   program.kill('SIGTERM');

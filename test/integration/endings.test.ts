@@ -63,6 +63,7 @@ function start(options: object = {}, within: readonly string[] = []): Program {
     env: { NODE_EXTRA_CA_CERTS: undefined },
     reject: false,
     buffer: { stdout: false },
+    forceKillAfterDelay: false,
   });
   const lines: string[] = [];
   child.stdout.on('data', (data: Buffer) => {
