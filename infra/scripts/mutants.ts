@@ -12,7 +12,7 @@ import { mutants } from '../../test/mutants/all.ts';
 import type { Mutant, Tests } from '../../test/mutants/mutant.ts';
 import { reliability, sentences } from '../../test/mutants/rules.ts';
 import { namesIn } from '../../test/support/test-names.ts';
-import { Copy, root, type Outcome } from './mutation.ts';
+import { Copy, patternOf, root, type Outcome } from './mutation.ts';
 
 /** Copies in which tests run at the same time. */
 const COPIES = 2;
@@ -56,11 +56,18 @@ function problemsOf({ file, find, replace, tests }: Mutant): string[] {
   const missing = [file, ...tests.files].filter((path) => !existsSync(join(root, path)));
   if (missing.length > 0) return missing.map((path) => `${path} does not exist`);
   const matches = readFileSync(join(root, file), 'utf8').split(find).length - 1;
-  const titles = tests.files.flatMap(namesIn);
+  // A mutant may name one row of a table of tests, whose title has placeholders. A title that is only a placeholder
+  // would match any name.
+  const titles = tests.files
+    .flatMap(namesIn)
+    .filter((title) => !/^(%\w|\$\w+)$/.test(title))
+    .map((title) => new RegExp(`^${patternOf(title).replaceAll(/\\\$\w+/g, '.*')}$`));
   return [
     ...(matches === 1 ? [] : [`${file} contains ${JSON.stringify(find)} ${matches} times, expected once`]),
     ...(replace === find ? ['it changes nothing'] : []),
-    ...tests.names.filter((name) => !titles.includes(name)).map((name) => `no test is named "${name}"`),
+    ...tests.names
+      .filter((name) => !titles.some((title) => title.test(name)))
+      .map((name) => `no test is named "${name}"`),
   ];
 }
 
