@@ -109,7 +109,8 @@ function run(real) {
       return real.bus[name](...args);
     };
   }
-  for (const name of ['findSubscriber', 'subscribe', 'onStatus']) bus[name] = real.bus[name].bind(real.bus);
+  for (const name of ['findSubscriber', 'subscribe', 'onStatus', 'onImpaired'])
+    bus[name] = real.bus[name].bind(real.bus);
   const ledger = {
     get broker() {
       return real.ledger.broker;
