@@ -123,7 +123,8 @@ describe('retention', () => {
     const { fleet, pass } = await fleetWith({ ...small, endedTasksBytesMax: 40_000 });
     for (let i = 0; i < 20; i += 1)
       await (await fleet.submit({ ...echo, payload: 'x'.repeat(5_000) })).result();
-    await pass(1_000);
+    // For their first minute, results may use free room beyond the limit.
+    await pass(65_000);
     expect((await fleet.tasks()).total).toBeLessThanOrEqual(8);
   });
 
