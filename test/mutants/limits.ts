@@ -111,8 +111,8 @@ export const limits: readonly Mutant[] = [
     rule: '6, settings',
     breaks: 'settings may contradict each other',
     file: 'src/domain/settings.ts',
-    find: 'problems.push(...relations(settings));',
-    replace: 'problems.push(...relations(settings).slice(100));',
+    find: 'problems.push(...relations(settings, (name) => name in values));',
+    replace: 'problems.push(...relations(settings, (name) => name in values).slice(100));',
     tests: of('unit/settings'),
   },
   {

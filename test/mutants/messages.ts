@@ -379,7 +379,7 @@ export const messages: readonly Mutant[] = [
     rule: '4, brought connections',
     breaks: 'who brings a connection need not say how the ledger gets one',
     file: 'src/sdk/options.ts',
-    find: 'if (connection === undefined || connect !== undefined || servers !== undefined) return;',
+    find: 'if (connection === undefined || connect !== undefined) return;',
     replace: 'if (connection === undefined || connection !== null) return;',
     tests: of(
       'integration/brought-connections',
