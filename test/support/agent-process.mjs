@@ -98,19 +98,16 @@ const handlers = {
 const meFirst = (candidates) => [...candidates].sort((a, b) => Number(b.id === id) - Number(a.id === id));
 
 function run(real) {
-  const bus = Object.create(real.bus, {
-    isOnline: { get: () => real.bus.isOnline },
-    payloadBytesMax: { get: () => real.bus.payloadBytesMax },
-    serverId: { get: () => real.bus.serverId },
+  const bus = new Proxy(real.bus, {
+    get(target, name) {
+      const member = target[name];
+      if (typeof member !== 'function') return member;
+      return (...args) => {
+        if (isDying && (name === 'publish' || name === 'request')) die();
+        return member.apply(target, args);
+      };
+    },
   });
-  for (const name of ['publish', 'request']) {
-    bus[name] = (...args) => {
-      if (isDying) die();
-      return real.bus[name](...args);
-    };
-  }
-  for (const name of ['findSubscriber', 'subscribe', 'onStatus', 'onImpaired'])
-    bus[name] = real.bus[name].bind(real.bus);
   const ledger = {
     get broker() {
       return real.ledger.broker;
