@@ -102,7 +102,9 @@ test.each(pods.filter(({ container }) => container.image === 'conclave'))(
   ({ container }) => {
     const [, amount, unit] = /^(\d+)(Mi|Gi)$/.exec(String(container.resources?.limits?.['memory'])) ?? [];
     const bytes = Number(amount) * 2 ** (unit === 'Gi' ? 30 : 20);
-    expect(bytes).toBeGreaterThanOrEqual(16 * defaultSettings.keptBytesMax);
+    expect(bytes).toBeGreaterThanOrEqual(
+      Math.max(16 * defaultSettings.keptBytesMax, 3_072 * defaultSettings.tasksMax),
+    );
   },
 );
 
