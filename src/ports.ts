@@ -235,6 +235,8 @@ export interface LedgerConnection {
   readonly snapshots: Snapshots;
   /** Copies of the stream that its broker keeps: with several, the broker itself may take seconds to fail over. */
   readonly replicas: number;
+  /** The stream is beyond a leaf connection, whose speed and state this process cannot observe. */
+  readonly isRemote?: boolean;
   /** Compare-and-set: stored at `expectedLast + 1` or not at all. */
   append(
     entry: { readonly data: Uint8Array; readonly expectedLast: number; readonly timeoutMs: number },

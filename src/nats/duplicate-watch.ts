@@ -12,21 +12,20 @@ const forgetAfterMs = 12_000;
 export class DuplicateWatch {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #log: NatsLog;
-  readonly #stream: string;
+  readonly #description: string;
   #seenAt = -Infinity;
   #hasLoggedWrite = false;
 
   constructor(options: { readonly clock: Pick<Clock, 'now'>; readonly log: NatsLog }, stream: string) {
     this.#clock = options.clock;
     this.#log = options.log;
-    this.#stream = stream;
+    const found = `a stream ${stream} in another JetStream domain captures the same subject`;
+    this.#description = `the fleet has two ledgers: ${found}; ${RECOVERY_GUIDE}`;
   }
 
   /** Null unless a second stream has answered recently. */
   get fault(): string | null {
-    if (this.#clock.now() - this.#seenAt > forgetAfterMs) return null;
-    const found = `the fleet has two ledgers: a stream ${this.#stream} in another JetStream domain captures the same subject`;
-    return `${found}; ${RECOVERY_GUIDE}`;
+    return this.#clock.now() - this.#seenAt > forgetAfterMs ? null : this.#description;
   }
 
   /** Two streams answered one message. */
@@ -35,7 +34,7 @@ export class DuplicateWatch {
     this.#seenAt = this.#clock.now();
     if (!isNew) return;
     this.#hasLoggedWrite = false;
-    this.#log.error({}, this.fault ?? '');
+    this.#log.error({}, this.#description);
   }
 
   /** The other stream stored one of our entries. */

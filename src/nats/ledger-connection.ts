@@ -20,6 +20,7 @@ import type {
   Snapshots,
 } from '../ports.ts';
 import { fullnessOf } from './account.ts';
+import { appendOutcomeOf } from './append-outcome.ts';
 import type { NatsConnection } from './client.ts';
 import { watchConnection, type RefusalHeard } from './connection.ts';
 import type { DuplicateWatch } from './duplicate-watch.ts';
@@ -122,6 +123,10 @@ export class NatsLedgerConnection implements LedgerConnection {
   /** It ended, and not because it was closed here. */
   get hasBroken(): boolean {
     return this.#hasBroken;
+  }
+
+  get isRemote(): boolean {
+    return this.domain !== (this.#nc.info?.domain ?? '');
   }
 
   get isClosed(): boolean {
@@ -236,28 +241,8 @@ export class NatsLedgerConnection implements LedgerConnection {
   #appendOutcome(outcome: RequestOutcome, slot: number): AppendOutcome {
     if (outcome.kind === 'timeout' && this.#isClosed)
       return { kind: 'unknown', reason: 'the connection closed' };
-    const answer = readOutcome(outcome);
-    switch (answer.kind) {
-      case 'noResponders':
-        return { kind: 'notStored' };
-      case 'noAnswer':
-        return { kind: 'unknown', reason: answer.reason };
-      case 'fault':
-        return answer.fault === 'wrongLastSequence'
-          ? { kind: 'refused' }
-          : { kind: 'unknown', reason: answer.reason };
-      case 'answer': {
-        const sequence = numberAt(answer.body, 'seq');
-        const isOurs = sequence === slot && answer.body['stream'] === this.#stream;
-        // Two streams may have the same domain name, or none. `refused` makes the appender read the slot.
-        if (isOurs)
-          return this.#duplicates.fault === null ? { kind: 'stored', sequence } : { kind: 'refused' };
-        return {
-          kind: 'unknown',
-          reason: `an acknowledgement of another slot: ${JSON.stringify(answer.body)}`,
-        };
-      }
-    }
+    const isDuplicated = this.#duplicates.fault !== null;
+    return appendOutcomeOf(outcome, { stream: this.#stream, slot, isDuplicated });
   }
 
   #readSlot(sequence: number, done: (outcome: SlotOutcome) => void, mayAskAgain: boolean): void {

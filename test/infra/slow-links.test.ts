@@ -108,7 +108,7 @@ test.concurrent.for(Object.entries(sites))(
     });
     link.throttle(SLOW);
     const edge = await start(t, { servers: far, id: 'edge', ...electable });
-    await until(async () => (await hub.fleet.agent('edge')).isStandby === true);
+    await until(async () => (await hub.fleet.agent('edge')).isStandby);
     const followed = await hub.fleet.submit({ type: 'later', payload: large });
     await hub.leave();
     await until(() => edge.isLeader);
@@ -126,7 +126,7 @@ test.concurrent.for(Object.entries(sites))(
     const hub = await start(t, { servers: near, id: 'hub' });
     link.delay(600);
     const edge = await start(t, { servers: far, id: 'edge', tasks, ...electable });
-    await until(async () => (await hub.fleet.agent('edge')).isStandby === true);
+    await until(async () => (await hub.fleet.agent('edge')).isStandby);
     const fleet = await client(t, far);
     t.expect(await (await fleet.submit({ type: 'echo', payload: 1 })).result()).toBe(1);
     await hub.leave();

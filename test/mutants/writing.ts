@@ -280,11 +280,11 @@ export const writing: readonly Mutant[] = [
     rule: '3.5',
     breaksAlso: [5],
     breaks: 'an answer that proves nothing counts as "not stored"',
-    file: 'src/nats/ledger-connection.ts',
+    file: 'src/nats/append-outcome.ts',
     find: `: { kind: 'unknown', reason: answer.reason };
-      case 'answer'`,
+    case 'answer'`,
     replace: `: { kind: 'notStored' };
-      case 'answer'`,
+    case 'answer'`,
     tests: of(
       'conformance/nats-faults',
       'does not know, when the broker says something else than yes or wrong sequence',

@@ -1,5 +1,5 @@
 /** Whether the fleet has exactly one ledger, in the JetStream domain that this process is configured to use. */
-import { isFault } from '../../nats/jetstream-api.ts';
+import { isFault, objectAt, readOutcome } from '../../nats/jetstream-api.ts';
 import { identityOf } from '../../nats/stream-census.ts';
 import { supersededSubject } from '../../nats/superseded.ts';
 import {
@@ -12,7 +12,7 @@ import {
   type LedgerId,
 } from '../../wire/ledger-id.ts';
 import type { Subjects } from '../../wire/subjects.ts';
-import type { Diagnostics } from './diagnostics.ts';
+import { request, type Diagnostics } from './diagnostics.ts';
 import { error, ok, type Finding } from './finding.ts';
 
 const check = 'one ledger';
@@ -27,10 +27,11 @@ export interface LedgerSurvey {
 }
 
 export async function surveyLedgers(
-  { bus, clock }: Diagnostics['ports'],
+  ports: Diagnostics['ports'],
   subjects: Subjects,
   listenMs: number,
 ): Promise<LedgerSurvey> {
+  const { bus, clock } = ports;
   const heard: LedgerId[] = [];
   const heartbeats = bus.subscribe(subjects.agent('heartbeat', '*'), ({ headers }) => {
     const id = parseLedgerId(headers[LEDGER_HEADER]);
@@ -38,12 +39,25 @@ export async function surveyLedgers(
   });
   const census = { stream: subjects.stream, timeoutMs: CENSUS_MS };
   const [active, superseded] = await Promise.all([
-    bus.countStreams({ ...census, subject: subjects.ledger, enough: 2 }),
+    mayPublish(ports, subjects.ledger).then((isAllowed) =>
+      isAllowed ? bus.countStreams({ ...census, subject: subjects.ledger, enough: 2 }) : 0,
+    ),
     bus.countStreams({ ...census, subject: supersededSubject(subjects.fleet), enough: 1 }),
     new Promise<void>((resolve) => clock.setTimeout(resolve, listenMs)),
   ]);
   heartbeats.close();
   return { active, superseded, heard };
+}
+
+/** False if the server lists what this user may publish to, without the subject. An attempt would be logged as a violation. */
+async function mayPublish(ports: Diagnostics['ports'], subject: string): Promise<boolean> {
+  const user = readOutcome(await request(ports, '$SYS.REQ.USER.INFO', CENSUS_MS));
+  if (user.kind !== 'answer') return true;
+  const { allow } = objectAt(objectAt(objectAt(user.body, 'data'), 'permissions'), 'publish');
+  const covers = (each: unknown): boolean =>
+    each === subject ||
+    (typeof each === 'string' && each.endsWith('>') && subject.startsWith(each.slice(0, -1)));
+  return !Array.isArray(allow) || allow.some(covers);
 }
 
 export function checkOneLedger({ ledgerStream, status }: Diagnostics, survey: LedgerSurvey): Finding {

@@ -1,7 +1,8 @@
 /**
  * Extra time for appending a large entry over a slow link. The first try on an unmeasured link gets none, so that a
  * failed broker is noticed as quickly as with a small entry. A retry runs on a fresh connection, which shows that the
- * broker answers, and gets more.
+ * broker answers, and gets more. Beyond a leaf connection the first try gets it all: a fresh connection would only queue
+ * behind it.
  */
 import { TransferRate } from '../../domain/transfer-rate.ts';
 
@@ -24,10 +25,10 @@ export class AppendPatience {
     this.#timeouts = 0;
   }
 
-  extraMs(bytes: number): number {
+  extraMs(bytes: number, isRemote: boolean): number {
     if (this.#timeouts > EXTENDED_TRIES_MAX) return 0;
     const allowanceMs = this.#rate.allowanceMs(bytes);
-    if (this.#rate.isKnown || this.#timeouts === EXTENDED_TRIES_MAX) return allowanceMs;
+    if (isRemote || this.#rate.isKnown || this.#timeouts === EXTENDED_TRIES_MAX) return allowanceMs;
     return Math.min(allowanceMs, this.#timeouts * SECOND_TRY_TIMEOUTS * this.#timeoutMs);
   }
 

@@ -208,7 +208,7 @@ export class Appender {
     const { clock, settings } = this.#options;
     const { data, slot } = write;
     const sentAt = clock.now();
-    const extraMs = this.#patience.extraMs(data.length);
+    const extraMs = this.#patience.extraMs(data.length, connection.isRemote === true);
     if (extraMs >= EXTRA_MS_MIN && extraMs > write.extraMs) this.#extend(write, extraMs);
     connection.append(
       { data, expectedLast: slot - 1, timeoutMs: settings.appendTimeoutMs + extraMs },
