@@ -6,7 +6,7 @@ import { present } from './assert.ts';
 import { bytesWithGate } from './bytes.ts';
 import type { TaskId } from './ids.ts';
 import { slackBytesOf, slackOf, type Kept } from './retention.ts';
-import type { Settings } from './settings.ts';
+import { defaultSettings, type Settings } from './settings.ts';
 import type { FleetState } from './state.ts';
 
 export type TaskRetentionSettings = Pick<
@@ -33,7 +33,9 @@ export function keptTasks(
 ): Kept<TaskId> {
   const { bytes } = state;
   const isFormat3 = state.format >= 3;
-  const spareBytesMax = isFormat3 ? YOUNG_BYTES_SHARE * settings.keptBytesMax : -Infinity;
+  // The default fits into a snapshot. A higher `keptBytesMax` need not, so young results alone must not fill it.
+  const roomBytes = Math.min(settings.keptBytesMax, defaultSettings.keptBytesMax);
+  const spareBytesMax = isFormat3 ? YOUNG_BYTES_SHARE * roomBytes : -Infinity;
   return {
     ids: state.ended,
     endedAt: (id) => endedAtOf(state, id),

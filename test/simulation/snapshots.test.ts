@@ -153,7 +153,7 @@ test('a fleet whose tasks are too large for a snapshot to hold as many as may be
       keptBytesMax: 60_000,
       retryBackoffMs: 10,
     },
-    world: { ledgerBytesMax: 200_000, snapshotBytesMax: 50_000 },
+    world: { ledgerBytesMax: 320_000, snapshotBytesMax: 80_000 },
   });
   stage.join({ a: { priority: 2, slots: 4 }, b: { priority: 1, slots: 4 } });
   await stage.led('a');
@@ -166,6 +166,8 @@ test('a fleet whose tasks are too large for a snapshot to hold as many as may be
   expect(first).toBeGreaterThan(1);
   expectTwoKept(snapshots.complete);
   expect(stage.ledger.counts.outcomes.completed).toBe(120);
+  // Young results may use free room for a minute.
+  await stage.run(65_000);
   expect(stage.ledger.bytes.ended).toBeLessThanOrEqual(21_000 + 5_000);
   expect(stage.witness.problems).toEqual([]);
 });

@@ -1,9 +1,9 @@
-/** Failed tasks have limits of their own from format 3 on. */
+/** Retention from format 3 on: failed tasks have limits of their own, and young results use free room. */
 import { expect, test } from 'vitest';
 import { decideRetry } from '../../src/domain/decide-tasks.ts';
 import type { TaskId } from '../../src/domain/ids.ts';
 import { violations } from '../../src/domain/invariants.ts';
-import { settingsFrom, type Settings } from '../../src/domain/settings.ts';
+import { defaultSettings, settingsFrom, type Settings } from '../../src/domain/settings.ts';
 import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
 import { canonical } from '../../src/domain/state-hash.ts';
 import { passed, watched } from './drops.ts';
@@ -67,4 +67,14 @@ test('under a low tasksMax, results make room for them and for new work', () => 
     fleet.completed(fleet.running('a'));
     expect(keptAfter(1).slice(0, ids.length)).toEqual(ids);
   }
+});
+
+test('young results use no more room than fits into a snapshot, however high keptBytesMax is', () => {
+  const { fleet } = failedBeforeRaise({ keptBytesMax: 1e9, endedTasksBytesMax: 1e7 }, 0);
+  const page = 'x'.repeat(250_000);
+  const timers = watched(fleet);
+  for (let i = 0; i < 900; i += 1) fleet.completed(fleet.running('a'), page);
+  passed(fleet, timers);
+  expect(fleet.state.bytes.kept).toBeLessThan(defaultSettings.keptBytesMax);
+  expect(fleet.state.bytes.kept).toBeGreaterThan(defaultSettings.keptBytesMax / 2);
 });
