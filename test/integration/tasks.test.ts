@@ -44,7 +44,9 @@ test('a result that is too large fails its task with its size and the limit, and
     status: 'failed',
     attempt: 1,
     error: {
-      message: expect.stringMatching(/^the result has 2621\d\d bytes; at most 262144 are kept$/) as string,
+      message: expect.stringMatching(
+        /^the result has 2621\d\d bytes; at most 262144 are kept; .*object store/,
+      ) as string,
     },
   });
 });

@@ -57,7 +57,7 @@ export class FailingTypes {
       subject: type,
       count: failing.length,
       text: `${failed} of ${completed + failed} tasks of type \`${type}\` failed in the last 5 minutes${others}`,
-      remedy: `read the errors with ${list}, fix their cause, and retry the tasks`,
+      remedy: `remove the cause of the errors and retry the tasks. List them with ${list}`,
     };
   }
 

@@ -130,7 +130,7 @@ export class StarvedTasks {
   #diagnosis(task: Task, member: Member): { readonly why: string; readonly remedy: string } {
     const { fleet } = this.#options;
     if (member.status === 'draining') {
-      const remedy = `run ${commandText(fleet, `resume ${member.id}`)}, or start another agent for these tasks`;
+      const remedy = `start another agent for these tasks, or run ${commandText(fleet, `resume ${member.id}`)}`;
       return { why: 'the agent is draining', remedy };
     }
     const details = `${commandText(fleet, `explain ${task.spec.id}`)} has the details`;
