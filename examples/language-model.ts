@@ -77,7 +77,7 @@ const agent = await joinFleet({
       return await ask(
         ballot,
         'Vote on this proposal.',
-        { type, description, data },
+        { type, description, data: data as unknown },
         AbortSignal.timeout(Math.floor(deadlineMs / 2)),
       );
     } catch (error) {

@@ -37,7 +37,7 @@ export const reading: readonly Mutant[] = [
     breaksAlso: [10, 11],
     breaks: 'what cannot be read is skipped, as if it had never been there',
     file: 'src/runtime/ledger/replica.ts',
-    find: "this.#break(`ledger entry ${sequence} ${wrong}`);\n      return;",
+    find: 'this.#break(`ledger entry ${sequence} ${wrong}`);\n      return;',
     replace: 'return;',
     tests: replica('%s stops it, for good'),
   },

@@ -2,6 +2,7 @@
  * `make simulate SEEDS=n`: that many ordeals, one thread a core. Says each violation with its seed, and at the end what
  * was simulated and how fast. `COURSE=lone` takes the seeds of that course alone. Every hundredth seed is played twice: its traces must be the same, byte for byte.
  */
+import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';
 import { ordeal, type Verdict } from './support/ordeal.ts';
@@ -100,6 +101,11 @@ function summaryOf(played: readonly Played[], realMs: number): string[] {
   const rate = (virtualMs / realMs).toFixed(0);
   lines.push(
     `${(virtualMs / 1_000).toFixed(0)} s of fleets in ${(realMs / 1_000).toFixed(1)} s: ${rate} times real time`,
+  );
+  // A refactoring that changes no behaviour leaves this digest as it is.
+  const traces = played.map(({ verdict }) => `${verdict.seed}:${verdict.hash}`).sort();
+  lines.push(
+    `digest of all traces: ${createHash('sha256').update(traces.join()).digest('hex').slice(0, 16)}`,
   );
   return lines;
 }

@@ -95,7 +95,7 @@ test('what only the handler refuses, and a bad result, fail the attempt with the
 
 test('a result that cannot be sent at all is not tried again', async () => {
   const odd = defineTask('odd', { result: z.unknown() });
-  const fleet = await fleetWith([odd.handle(() => new Map())]);
+  const fleet = await fleetWith([odd.handle(() => ({ call: () => 1 }))]);
   const task = await fleet.submit(odd, null, { maxRetries: 3 });
   expect(await task.outcome()).toMatchObject({ status: 'failed', attempt: 1, error: { code: 'INVALID' } });
 });
