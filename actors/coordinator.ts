@@ -4,7 +4,7 @@
  * lifecycles are decided; it is the only one that appends.
  */
 import { assign, setup } from 'xstate';
-import type { Candidate, ElectionCause, HandoverReason } from '../src/domain/events.ts';
+import type { Candidate, ElectionCause, HandoverReason } from '../src/domain/model/events.ts';
 
 export interface Claim {
   readonly cause: ElectionCause;

@@ -6,7 +6,7 @@
  * announces itself, and gives better ones a window to answer; a better one that answers stands itself.
  */
 import { assign, setup } from 'xstate';
-import type { ElectionCause } from '../src/domain/events.ts';
+import type { ElectionCause } from '../src/domain/model/events.ts';
 
 export type ElectionEvent =
   /** The leader is gone, silent, has resigned or handed over; or somebody asks for an election. */

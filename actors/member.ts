@@ -3,7 +3,7 @@
  * replica; suspicion is the leader's own, from beats and probes, and moves only its live actors.
  */
 import { setup } from 'xstate';
-import type { MemberEvent } from '../src/domain/apply-member.ts';
+import type { MemberEvent } from '../src/domain/members/apply-member.ts';
 
 export type LivenessEvent =
   /** A beat is late, or the broker says that nobody is there. */

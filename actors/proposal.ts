@@ -1,6 +1,6 @@
 /** The life of a proposal, SPEC V4. Every event is a ledger event. */
 import { setup } from 'xstate';
-import { proposalGuards, type ProposalEvent } from '../src/domain/apply-proposal.ts';
+import { proposalGuards, type ProposalEvent } from '../src/domain/votes/apply-proposal.ts';
 
 export const proposalMachine = setup({
   types: { events: {} as ProposalEvent },

@@ -3,7 +3,7 @@
  * then those of its parents, as in SCXML. About a thousand times faster than running the chart.
  */
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
-import type { Chart, Charts, Edge } from '../src/domain/transitions.ts';
+import type { Chart, Charts, Edge } from '../src/domain/model/transitions.ts';
 import { memberMachine } from './member.ts';
 import { proposalMachine } from './proposal.ts';
 import { taskMachine } from './task.ts';

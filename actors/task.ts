@@ -3,7 +3,7 @@
  * This is the one definition; the hot path uses the table compiled from it.
  */
 import { setup } from 'xstate';
-import { taskGuards, type TaskEvent } from '../src/domain/apply-task.ts';
+import { taskGuards, type TaskEvent } from '../src/domain/tasks/apply-task.ts';
 
 export const taskMachine = setup({
   types: { events: {} as TaskEvent },

@@ -4,10 +4,10 @@
  */
 import { charts } from '../actors/table.ts';
 import { applyEntry } from '../src/domain/apply.ts';
-import type { Entry, LedgerEvent, Profile, TaskSpec } from '../src/domain/events.ts';
-import { timeOrderedId, type AgentId, type Incarnation, type TaskId } from '../src/domain/ids.ts';
-import { snapshotOf } from '../src/domain/snapshot.ts';
-import { emptyState, type FleetState } from '../src/domain/state.ts';
+import type { Entry, LedgerEvent, Profile, TaskSpec } from '../src/domain/model/events.ts';
+import { timeOrderedId, type AgentId, type Incarnation, type TaskId } from '../src/domain/model/ids.ts';
+import { snapshotOf } from '../src/domain/snapshot/snapshot.ts';
+import { emptyState, type FleetState } from '../src/domain/model/state.ts';
 import { encode } from '../src/wire/codec.ts';
 import { encodeEntry, hashOf } from '../src/wire/entry.ts';
 

@@ -4,9 +4,9 @@
  */
 import { charts } from '../actors/table.ts';
 import { apply, beginEntry, type Author } from '../src/domain/apply.ts';
-import type { LedgerEvent } from '../src/domain/events.ts';
-import type { AgentId, Incarnation, TaskId } from '../src/domain/ids.ts';
-import { emptyState } from '../src/domain/state.ts';
+import type { LedgerEvent } from '../src/domain/model/events.ts';
+import type { AgentId, Incarnation, TaskId } from '../src/domain/model/ids.ts';
+import { emptyState } from '../src/domain/model/state.ts';
 import type { Queries } from '../src/runtime/reads/queries.ts';
 import { stillQueries } from '../src/runtime/reads/still-reader.ts';
 import type { TasksQuery } from '../src/wire/messages.ts';

@@ -2,10 +2,10 @@
  * An invented fleet on a real NATS server: its ledger, its snapshots and its heartbeats come from this process. Whoever follows
  * it notices no difference; nobody could work for it.
  */
-import type { AgentId } from '../src/domain/ids.ts';
-import { intervalFor } from '../src/domain/pace.ts';
-import { settingsFrom } from '../src/domain/settings.ts';
-import type { FleetState } from '../src/domain/state.ts';
+import type { AgentId } from '../src/domain/model/ids.ts';
+import { intervalFor } from '../src/domain/members/pace.ts';
+import { settingsFrom } from '../src/domain/settings/settings.ts';
+import type { FleetState } from '../src/domain/model/state.ts';
 import { openNatsPorts, type NatsPorts } from '../src/nats/ports.ts';
 import type { LedgerConnection } from '../src/ports.ts';
 import { silentLog } from '../src/runtime/messaging/log.ts';

@@ -1,7 +1,7 @@
 /** The door of the package. `conclave/testing` is the other one. */
-export { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from './domain/errors.ts';
-export type { Decision, Entry, Profile, Weighting } from './domain/events.ts';
-export type { FsyncPolicy } from './domain/durability.ts';
+export { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from './domain/model/errors.ts';
+export type { Decision, Entry, Profile, Weighting } from './domain/model/events.ts';
+export type { FsyncPolicy } from './domain/health/durability.ts';
 export {
   publicDefaults as defaultSettings,
   type GivenPublicSettings as GivenSettings,
@@ -26,7 +26,7 @@ export { startPrivateServer, type PrivateServer, type PrivateServerOptions } fro
 export { connectFleet } from './sdk/connect.ts';
 export { replayLedger, type Replayed, type ReplayOptions } from './sdk/replay.ts';
 export { verifyLedger, type VerifyOptions } from './sdk/verify.ts';
-export type { HistoryReport, TermRecord } from './domain/history.ts';
+export type { HistoryReport, TermRecord } from './domain/checks/history.ts';
 export { Fleet } from './sdk/fleet.ts';
 export type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './sdk/calls.ts';
 export type { FleetMetrics } from './sdk/metrics.ts';

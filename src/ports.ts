@@ -5,8 +5,8 @@
  * simulation that runs callbacks in virtual time is deterministic without draining microtasks.
  * Every `done` is called at most once and never before the call that took it has returned.
  */
-import type { Broker } from './domain/durability.ts';
-import type { Problem } from './domain/errors.ts';
+import type { Broker } from './domain/health/durability.ts';
+import type { Problem } from './domain/model/errors.ts';
 
 export type TimerHandle = object | number;
 

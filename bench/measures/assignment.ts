@@ -4,10 +4,10 @@
  */
 import { charts } from '../../actors/table.ts';
 import { apply, beginEntry, type Author } from '../../src/domain/apply.ts';
-import type { LedgerEvent, TaskSpec } from '../../src/domain/events.ts';
-import type { AgentId, Incarnation, TaskId } from '../../src/domain/ids.ts';
-import { Placement } from '../../src/domain/placement.ts';
-import { emptyState } from '../../src/domain/state.ts';
+import type { LedgerEvent, TaskSpec } from '../../src/domain/model/events.ts';
+import type { AgentId, Incarnation, TaskId } from '../../src/domain/model/ids.ts';
+import { Placement } from '../../src/domain/placement/placement.ts';
+import { emptyState } from '../../src/domain/model/state.ts';
 
 const AT = 1_750_000_000_000;
 const incarnation = 'life' as Incarnation;

@@ -1,6 +1,6 @@
 /** How each command is called, in its help: one table, so that none is without. */
 
-import { orders, orderVerbs } from '../domain/orders.ts';
+import { orders, orderVerbs } from '../wire/orders.ts';
 
 /** By the command's name; a line each, after which a remark may stand. */
 export const examples: Readonly<Record<string, readonly string[]>> = {

@@ -1,5 +1,5 @@
 /** How the command ends: one table for people, and one from error codes to it. */
-import type { ErrorCode } from '../domain/errors.ts';
+import type { ErrorCode } from '../domain/model/errors.ts';
 
 export const exitCodes = { ok: 0, failed: 1, badInput: 2, unavailable: 3, warned: 4 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];

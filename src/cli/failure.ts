@@ -1,6 +1,6 @@
 /** What the user sees when something went wrong: one line on standard error, never a stack trace. */
 import { CommanderError } from 'commander';
-import { problemOf } from '../domain/errors.ts';
+import { problemOf } from '../domain/model/errors.ts';
 import { exitCodeOf, exitCodes, type ExitCode } from './exit-codes.ts';
 import { plainLine } from './plain-text.ts';
 

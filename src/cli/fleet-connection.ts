@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { ConnectOptions, Fleet } from '../index.ts';
 import { withPlace } from './config/source.ts';
-import { ConclaveError } from '../domain/errors.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import { printAnswer } from './output.ts';
 import { sharedOptionsOf, type SharedOptions } from './shared-options.ts';

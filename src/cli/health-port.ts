@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
-import { ConclaveError, invalidField } from '../domain/errors.ts';
+import { ConclaveError, invalidField } from '../domain/model/errors.ts';
 import { codeOf } from './values.ts';
 
 export interface HealthAddress {

@@ -2,7 +2,7 @@
  * A fleet on one machine, from start to end: server, agents, a summary, what happens meanwhile, and leaving nothing
  * behind. Owns the order of these steps; processes and server know how to end themselves.
  */
-import { ConclaveError } from '../domain/errors.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 import { effectiveSettings } from '../compat/settings.ts';
 import { connectFleet } from '../sdk/connect.ts';
 import type { HttpServer } from '../http/options.ts';

@@ -1,7 +1,7 @@
 /** The nats-server of `conclave up`: on the port that people expect, if it is free. */
 import { accessSync, constants } from 'node:fs';
 import { createServer } from 'node:net';
-import { ConclaveError } from '../domain/errors.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 import { startPrivateServer, type PrivateServer } from '../nats/private-server.ts';
 import type { Configuration } from './config/configuration.ts';
 import { loggerOf } from './logger.ts';

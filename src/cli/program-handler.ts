@@ -7,7 +7,7 @@ import { isUtf8 } from 'node:buffer';
 import { accessSync, constants, statSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { invalidField } from '../domain/errors.ts';
+import { invalidField } from '../domain/model/errors.ts';
 import {
   DoNotRetry,
   type Handler,

@@ -1,5 +1,5 @@
 /** A proposal for people: what it asks, how it stands, who voted what. */
-import { duration } from '../domain/duration.ts';
+import { duration } from '../lib/duration.ts';
 import type { ProposalView } from '../index.ts';
 import { ago, brief, colors, factsOf, tableOf } from './output.ts';
 

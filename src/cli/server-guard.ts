@@ -2,8 +2,8 @@
  * Starts the nats-server of `conclave up` again when it dies, on the same port and data: agents come back to it by themselves.
  * One that does not stay up is given up, and the fleet with it.
  */
-import { backoffMs } from '../domain/backoff.ts';
-import { ConclaveError } from '../domain/errors.ts';
+import { backoffMs } from '../lib/backoff.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 import type { PrivateServer, ServerDeath } from '../nats/private-server.ts';
 import { realRandom } from '../nats/random.ts';
 import { printItem } from './output.ts';

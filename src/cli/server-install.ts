@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { ConclaveError } from '../domain/errors.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 import { findNatsServer, manualInstall, packageRoot, userServerPath } from '../nats/server-binary.ts';
 
 export interface InstallOptions {

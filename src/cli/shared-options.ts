@@ -4,8 +4,8 @@
  * are known here by it; before a command runs, its configuration is put together from all places.
  */
 import { Option, type Command } from 'commander';
-import { given } from '../domain/fields.ts';
-import type { Settings } from '../domain/settings.ts';
+import { given } from '../domain/model/fields.ts';
+import type { Settings } from '../domain/settings/settings.ts';
 import type { ConnectOptions } from '../sdk/options.ts';
 import { configurationOf, type Configuration } from './config/configuration.ts';
 import { keyAt, keys, logLevels, type KeyPath, type ValueOf } from './config/keys.ts';

@@ -2,20 +2,20 @@
  * The only code that changes fleet state. Total over every event of the ledger; deterministic: no clock, no
  * chance, no settings. Status changes go along the charts (I3); an event that fits no edge is a broken invariant.
  */
-import { assert } from './assert.ts';
-import { dropProposal, dropTask } from './apply-drops.ts';
-import { applyMember } from './apply-member.ts';
-import { applyProposal } from './apply-proposal.ts';
-import { applyTask } from './apply-task.ts';
-import { keyBytes } from './bytes.ts';
-import { separateFailed } from './ended-tasks.ts';
-import type { Entry, EntryContext, EventOf, LedgerEvent, RequestKey } from './events.ts';
-import { FORMAT_BASE, FORMAT_LATEST } from './format-numbers.ts';
-import { NewerFormat } from './format.ts';
-import { addKey, adoptKeys, expireKeys, restartWindowsOf } from './key-lifetimes.ts';
-import { applyPause } from './pauses.ts';
-import { attemptKey, noteCompany, TERMS_MAX, type FleetState, type Remembered } from './state.ts';
-import type { Charts } from './transitions.ts';
+import { assert } from '../lib/assert.ts';
+import { dropProposal, dropTask } from './retention/apply-drops.ts';
+import { applyMember } from './members/apply-member.ts';
+import { applyProposal } from './votes/apply-proposal.ts';
+import { applyTask } from './tasks/apply-task.ts';
+import { keyBytes } from './model/bytes.ts';
+import { separateFailed } from './retention/ended-tasks.ts';
+import type { Entry, EntryContext, EventOf, LedgerEvent, RequestKey } from './model/events.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from './formats/format-numbers.ts';
+import { NewerFormat } from './formats/format.ts';
+import { addKey, adoptKeys, expireKeys, restartWindowsOf } from './keys/key-lifetimes.ts';
+import { applyPause } from './pauses/pauses.ts';
+import { attemptKey, noteCompany, TERMS_MAX, type FleetState, type Remembered } from './model/state.ts';
+import type { Charts } from './model/transitions.ts';
 
 /** Longer than a fleet with anybody who could lead is without a leader. */
 const STOPPED_MS = 10_000;

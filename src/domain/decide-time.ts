@@ -1,11 +1,11 @@
 /** What a timer that is due decides. A timer that no longer applies decides nothing. */
-import { assertNever } from './assert.ts';
-import { decideProposalsDrop, decideTasksDrop } from './decide-drops.ts';
-import { expireProposal } from './decide-proposals.ts';
-import { fail } from './decide-tasks.ts';
-import type { DecisionContext } from './decision.ts';
-import { decideHungRetry } from './hung-retries.ts';
-import { keptFailedTasks } from './task-retention.ts';
+import { assertNever } from '../lib/assert.ts';
+import { decideProposalsDrop, decideTasksDrop } from './retention/decide-drops.ts';
+import { expireProposal } from './votes/decide-proposals.ts';
+import { fail } from './tasks/decide-tasks.ts';
+import type { DecisionContext } from './model/decision.ts';
+import { decideHungRetry } from './tasks/hung-retries.ts';
+import { keptFailedTasks } from './retention/task-retention.ts';
 import type { Timer } from './timers.ts';
 
 export function decideTimer(context: DecisionContext, timer: Timer): void {

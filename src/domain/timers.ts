@@ -3,15 +3,15 @@
  * them, rebuilt when a term starts. A task, a proposal and a member have one timer at most, which goes when it no
  * longer applies: there are never more of them than records that wait for a time.
  */
-import { keptProposals, type RetentionSettings } from './decide-drops.ts';
-import { KeyedHeap } from './heap.ts';
-import { memberOf, proposalOf, taskOf, type LedgerEvent } from './events.ts';
-import { HUNG_RETRY_WAIT_MS, waitsAfterTimeout } from './hung-retries.ts';
-import type { AgentId, ProposalId, TaskId } from './ids.ts';
-import { RetentionWatch } from './retention.ts';
-import type { Settings } from './settings.ts';
-import { currentAttempt, type FleetState, type Task } from './state.ts';
-import { keptFailedTasks, keptTasks } from './task-retention.ts';
+import { keptProposals, type RetentionSettings } from './retention/decide-drops.ts';
+import { KeyedHeap } from '../lib/heap.ts';
+import { memberOf, proposalOf, taskOf, type LedgerEvent } from './model/events.ts';
+import { HUNG_RETRY_WAIT_MS, waitsAfterTimeout } from './tasks/hung-retries.ts';
+import type { AgentId, ProposalId, TaskId } from './model/ids.ts';
+import { RetentionWatch } from './retention/retention.ts';
+import type { Settings } from './settings/settings.ts';
+import { currentAttempt, type FleetState, type Task } from './model/state.ts';
+import { keptFailedTasks, keptTasks } from './retention/task-retention.ts';
 
 export type Timer =
   | { readonly kind: 'task.due'; readonly at: number; readonly id: TaskId }

@@ -5,8 +5,8 @@
  *
  * Whole entries are dropped, the oldest first: while anything is kept, everything after it is.
  */
-import { valueBytes } from '../domain/bytes.ts';
-import type { Entry } from '../domain/events.ts';
+import { valueBytes } from '../domain/model/bytes.ts';
+import type { Entry } from '../domain/model/events.ts';
 import type { Subscription } from '../ports.ts';
 import { PublicEvents, type Told } from '../runtime/reads/public-events.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';

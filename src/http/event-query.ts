@@ -1,6 +1,6 @@
 /** What a listener asks for in the URL: from where on, and which events. Checked at once; every bad field is named. */
-import { invalidFields, type FieldProblem } from '../domain/errors.ts';
-import { isName } from '../domain/ids.ts';
+import { invalidFields, type FieldProblem } from '../domain/model/errors.ts';
+import { isName } from '../domain/model/ids.ts';
 import { eventKinds, unknownKind } from '../wire/event-kinds.ts';
 import { unknownText } from '../wire/unknown-name.ts';
 import type { Position } from './event-log.ts';

@@ -3,8 +3,8 @@
  * for what is judged, and the process for its own.
  */
 import type { IntervalHistogram } from 'node:perf_hooks';
-import type { Entry, LedgerEvent } from '../domain/events.ts';
-import { workProblemCauses } from '../domain/work-problems.ts';
+import type { Entry, LedgerEvent } from '../domain/model/events.ts';
+import { workProblemCauses } from '../domain/health/work-problems.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import { attemptOf } from '../runtime/reads/recoveries.ts';
 import type { StatusView } from '../wire/views.ts';

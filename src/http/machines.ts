@@ -3,8 +3,8 @@
  * those of a process are known to it alone, so it is asked.
  */
 import { statePaths } from '../../actors/table.ts';
-import { ConclaveError } from '../domain/errors.ts';
-import type { AgentId, ProposalId, TaskId } from '../domain/ids.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
+import type { AgentId, ProposalId, TaskId } from '../domain/model/ids.ts';
 import type { Bus } from '../ports.ts';
 import { answered } from '../runtime/messaging/answered.ts';
 import { namesIn } from '../runtime/reads/event-lines.ts';

@@ -1,5 +1,5 @@
 /** How a request names a moment of the past: by an entry of the ledger, or by a time. */
-import { invalidField } from '../domain/errors.ts';
+import { invalidField } from '../domain/model/errors.ts';
 import type { When } from '../runtime/reads/past/past.ts';
 import type { JsonSchema } from '../wire/naming.ts';
 

@@ -1,6 +1,6 @@
 /** What whoever starts an HTTP server says, checked at once, and what they get. */
 import type { GivenPublicSettings } from '../compat/settings.ts';
-import { invalidField } from '../domain/errors.ts';
+import { invalidField } from '../domain/model/errors.ts';
 import {
   connectNames,
   checkConnect,

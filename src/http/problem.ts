@@ -1,11 +1,11 @@
 /**
  * Errors as HTTP says them: RFC 9457 problem documents. Owns the table from codes to statuses and titles; the codes
- * are those of `src/domain/errors.ts`, and a few that only HTTP has. Nothing of the inside is told: what should not
+ * are those of `src/domain/model/errors.ts`, and a few that only HTTP has. Nothing of the inside is told: what should not
  * happen is in the log, under the request's id.
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from '../domain/errors.ts';
-import { LARGE_VALUE_HINT } from '../domain/large-values.ts';
+import { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from '../domain/model/errors.ts';
+import { LARGE_VALUE_HINT } from '../domain/model/large-values.ts';
 import { BODY_BYTES_MAX } from './limits.ts';
 
 /** What only a server of HTTP has to refuse. */

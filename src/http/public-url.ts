@@ -3,7 +3,7 @@
  * published. The proxy may take that path away or leave it; requests are understood either way.
  */
 import type { FastifyInstance } from 'fastify';
-import { invalidField } from '../domain/errors.ts';
+import { invalidField } from '../domain/model/errors.ts';
 
 export interface PublicUrl {
   readonly origin: string;

@@ -1,7 +1,7 @@
 /** How many requests a client may send: per second, by the name of its token, or by its address where it has none. */
 import rateLimit from '@fastify/rate-limit';
 import type { FastifyInstance } from 'fastify';
-import { ConclaveError } from '../domain/errors.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 import { RATED_CLIENTS_MAX } from './limits.ts';
 
 /** Before the routes. */

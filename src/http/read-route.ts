@@ -1,6 +1,6 @@
 /** What all routes that read share: they wait until this server is as recent as it was asked to be, and can show the past. */
 import type { FastifyInstance, FastifyRequest, FastifySchema } from 'fastify';
-import { ConclaveError } from '../domain/errors.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 import type { LookName, Looks } from '../runtime/reads/past/looks.ts';
 import { readHeaders } from './header-schemas.ts';
 import { problems } from './openapi.ts';

@@ -4,7 +4,7 @@
  * the fleet was after it.
  */
 import type { FastifyRequest } from 'fastify';
-import { ConclaveError, invalidField } from '../domain/errors.ts';
+import { ConclaveError, invalidField } from '../domain/model/errors.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import { look, type LookName, type Looks } from '../runtime/reads/past/looks.ts';
 import type { AsOf } from '../wire/views.ts';

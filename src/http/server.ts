@@ -5,7 +5,7 @@
 import type { FastifyInstance } from 'fastify';
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
 import { effectiveSettings } from '../compat/settings.ts';
-import { ConclaveError, invalidField, problem } from '../domain/errors.ts';
+import { ConclaveError, invalidField, problem } from '../domain/model/errors.ts';
 import { openNatsPorts, type NatsPorts } from '../nats/ports.ts';
 import { realRandom } from '../nats/random.ts';
 import type { Clock } from '../ports.ts';

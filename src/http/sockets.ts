@@ -4,7 +4,7 @@
  */
 import websocket from '@fastify/websocket';
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify';
-import { invalidField } from '../domain/errors.ts';
+import { invalidField } from '../domain/model/errors.ts';
 import type { Clock } from '../ports.ts';
 import { upgradeAnswers } from './openapi.ts';
 import { sendProblem } from './problem.ts';

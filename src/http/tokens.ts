@@ -3,9 +3,9 @@
  * nobody a token. A token is 256 random bits, which is why one round of SHA-256 is enough.
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
-import { isRecord } from '../domain/fields.ts';
-import { invalidField, invalidFields, type FieldProblem } from '../domain/errors.ts';
-import { isName } from '../domain/ids.ts';
+import { isRecord } from '../domain/model/fields.ts';
+import { invalidField, invalidFields, type FieldProblem } from '../domain/model/errors.ts';
+import { isName } from '../domain/model/ids.ts';
 import { unknownText } from '../wire/unknown-name.ts';
 
 /** read: look. operate: tasks, proposals, ballots. admin: elections and agents. None includes another. */

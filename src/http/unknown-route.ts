@@ -1,6 +1,6 @@
 /** Requests that no route takes: 404, or 405 with the methods that the address does take. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { ConclaveError } from '../domain/errors.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 import { HttpError } from './problem.ts';
 
 /** Call it after the checks of who may call, and before the routes are added. */

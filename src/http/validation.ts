@@ -4,8 +4,8 @@
  * depth, without prototype keys.
  */
 import type { FastifyInstance, FastifySchema, FastifySchemaCompiler } from 'fastify';
-import { isRecord } from '../domain/fields.ts';
-import { errorOf, invalid, type ConclaveError, type FieldProblem } from '../domain/errors.ts';
+import { isRecord } from '../domain/model/fields.ts';
+import { errorOf, invalid, type ConclaveError, type FieldProblem } from '../domain/model/errors.ts';
 import { contentTypes, decode } from '../wire/codec.ts';
 import { doorFor } from '../wire/door.ts';
 import { BODY_BYTES_MAX } from './limits.ts';

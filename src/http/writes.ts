@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { invalidField, renamed } from '../domain/errors.ts';
+import { invalidField, renamed } from '../domain/model/errors.ts';
 import type { Headers } from '../ports.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import type { Answer, AskOptions, Caller } from '../sdk/caller.ts';

@@ -1,6 +1,6 @@
 /** The tools that only look. */
-import { missingTaskText } from '../domain/missing-task.ts';
-import { ConclaveError } from '../domain/errors.ts';
+import { missingTaskText } from '../domain/tasks/missing-task.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 import { AgentsSchema, ByIdSchema, NothingSchema, ProposalsSchema, TasksSchema } from '../wire/messages.ts';
 import { unpacked } from '../wire/packed.ts';
 import { Type } from '../wire/schema.ts';

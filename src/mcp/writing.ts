@@ -1,7 +1,7 @@
 /** The tools that change something: those that a model was granted. */
 import { randomUUID } from 'node:crypto';
-import { truncated } from '../domain/cut-text.ts';
-import { given } from '../domain/fields.ts';
+import { truncated } from '../lib/cut-text.ts';
+import { given } from '../domain/model/fields.ts';
 import { ByIdSchema, ProposeSchema, TaskSchema, VoteSchema } from '../wire/messages.ts';
 import { Type } from '../wire/schema.ts';
 import { closed, TaskViewSchema } from '../wire/views.ts';

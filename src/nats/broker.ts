@@ -1,6 +1,6 @@
 /** What is seen of the broker that holds the ledger: its version, and the stream's configuration as it says it is. */
-import type { ConclaveError } from '../domain/errors.ts';
-import type { Broker, Fsync } from '../domain/durability.ts';
+import type { ConclaveError } from '../domain/model/errors.ts';
+import type { Broker, Fsync } from '../domain/health/durability.ts';
 import type { ServerInfo } from './client.ts';
 import { isDurableVersion, isVersion } from './server-version.ts';
 import type { StreamConfig } from './stream-config.ts';

@@ -3,8 +3,8 @@
  * instead of buffering (DESIGN §3 rule 9), it bounds what it has written and the broker has not yet taken, and
  * no handler's exception reaches the library's reading loop.
  */
-import { assert } from '../domain/assert.ts';
-import type { Problem } from '../domain/errors.ts';
+import { assert } from '../lib/assert.ts';
+import type { Problem } from '../domain/model/errors.ts';
 import type {
   Bus,
   BusStatus,

@@ -4,7 +4,7 @@
  * (DESIGN §3 rule 8).
  */
 import { ErrorCode, type ConnectionOptions } from 'nats';
-import { given } from '../domain/fields.ts';
+import { given } from '../domain/model/fields.ts';
 import type { BusStatus } from '../ports.ts';
 import type { NatsConnection } from './client.ts';
 import { complaintOf, type Complaint, type PermissionViolation } from './complaints.ts';

@@ -10,8 +10,8 @@
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { jwtAuthenticator, nkeyAuthenticator, type Authenticator, type ConnectionOptions } from 'nats';
-import { invalidField, type ConclaveError } from '../domain/errors.ts';
-import { given } from '../domain/fields.ts';
+import { invalidField, type ConclaveError } from '../domain/model/errors.ts';
+import { given } from '../domain/model/fields.ts';
 import { reasonOf } from './errors.ts';
 import { looksSecret } from './secret-text.ts';
 

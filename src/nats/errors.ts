@@ -3,7 +3,7 @@
  * (nats-server, server/errors.json). By code, wherever there is one. No other file looks at either.
  */
 import { ErrorCode, NatsError } from 'nats';
-import { ConclaveError, invalidField } from '../domain/errors.ts';
+import { ConclaveError, invalidField } from '../domain/model/errors.ts';
 import { CONNECTIONS_REMEDY } from './connection-limits.ts';
 
 /** What a JetStream API error says, as far as it makes a difference to us. */

@@ -9,7 +9,7 @@
  *   entry on. The consumer left behind loses its subscriber, and the broker removes it.
  * - A jump in the *stream's* sequences is handed on: the reader must notice (DESIGN §3 rule 6).
  */
-import { backoffMs } from '../domain/backoff.ts';
+import { backoffMs } from '../lib/backoff.ts';
 import type { Bus, Clock, Incoming, LedgerFollower, Random, Subscription, TimerHandle } from '../ports.ts';
 import {
   callApi,

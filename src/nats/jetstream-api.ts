@@ -2,8 +2,8 @@
  * Calls of JetStream's JSON API over any request function: a subject below `$JS.API`, a JSON body, a JSON answer
  * or an error number. Only the shape that we read is looked at; what does not fit it proves nothing.
  */
-import { isRecord } from '../domain/fields.ts';
-import { JETSTREAM_SILENT } from '../domain/health.ts';
+import { isRecord } from '../domain/model/fields.ts';
+import { JETSTREAM_SILENT } from '../domain/health/health.ts';
 import type { BusRequest, RequestOutcome } from '../ports.ts';
 import { faultOf, jetStreamReason, reasonOf, type JetStreamError, type JetStreamFault } from './errors.ts';
 

@@ -7,7 +7,7 @@
  * - `stored` and `refused` are said only on the broker's word (`stored` on that of the stream's own domain), `notStored` only on its 503; all else is `unknown`.
  * - When the connection closes, every append that waits ends as `unknown` in that turn.
  */
-import { LEDGER_BYTES_DEFAULT } from '../domain/ledger-size.ts';
+import { LEDGER_BYTES_DEFAULT } from '../domain/retention/ledger-size.ts';
 import type {
   AppendOutcome,
   BoundsOutcome,

@@ -3,10 +3,10 @@
  * and followers on the bus.
  */
 import type { Clock, Ledger, LedgerFollower, OpenOutcome, Random, Subscription } from '../ports.ts';
-import type { Broker, Fsync } from '../domain/durability.ts';
-import { ConclaveError } from '../domain/errors.ts';
-import { given } from '../domain/fields.ts';
-import { found, type Streak } from '../domain/streak.ts';
+import type { Broker, Fsync } from '../domain/health/durability.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
+import { given } from '../domain/model/fields.ts';
+import { found, type Streak } from '../lib/streak.ts';
 import { brokerOf, lacksJetStream } from './broker.ts';
 import type { NatsBus } from './bus.ts';
 import type { ServerInfo } from './client.ts';

@@ -5,7 +5,7 @@
  *
  * Time is counted in ticks, so that a pause of this process does not count against the connection.
  */
-import { LARGE_BYTES } from '../domain/transfer-rate.ts';
+import { LARGE_BYTES } from '../lib/transfer-rate.ts';
 import type { NatsConnection } from './client.ts';
 import { Uplink } from './uplink.ts';
 

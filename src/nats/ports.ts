@@ -1,7 +1,7 @@
 /** All four ports on one NATS server or cluster: the only place of this folder that puts the parts together. */
-import type { Fsync } from '../domain/durability.ts';
-import type { ConclaveError } from '../domain/errors.ts';
-import { given } from '../domain/fields.ts';
+import type { Fsync } from '../domain/health/durability.ts';
+import type { ConclaveError } from '../domain/model/errors.ts';
+import { given } from '../domain/model/fields.ts';
 import type { Ports } from '../ports.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { NatsBus } from './bus.ts';

@@ -5,7 +5,7 @@
  * Any client may ask which connections of its account hear a subject, if its permissions let it. Each server of a cluster
  * answers for itself, so only the word of the one that the subscriber was connected to can say that it is gone.
  */
-import { isRecord } from '../domain/fields.ts';
+import { isRecord } from '../domain/model/fields.ts';
 import type { SubscriberPresence, PresenceQuestion, RequestOutcome } from '../ports.ts';
 import { parseObject } from './jetstream-api.ts';
 import type { RequestMux } from './request-mux.ts';

@@ -6,7 +6,7 @@
  *
  * A connection that breaks soon after it was opened counts as a failure: only one that holds ends the series.
  */
-import { backoffMs } from '../domain/backoff.ts';
+import { backoffMs } from '../lib/backoff.ts';
 import type { Bus, Clock, Random } from '../ports.ts';
 
 /** `unready`: the server answers, and its JetStream does not yet. */

@@ -4,7 +4,7 @@
  * the size of what is in flight, the delay of earlier replies, and congestion on the process's own connection.
  * On a fast network none of these adds more than milliseconds once one large request has been answered.
  */
-import { LARGE_BYTES, TransferRate } from '../domain/transfer-rate.ts';
+import { LARGE_BYTES, TransferRate } from '../lib/transfer-rate.ts';
 import type { BusRequest } from '../ports.ts';
 import type { LinkState } from './link-monitor.ts';
 

@@ -2,7 +2,7 @@
  * Addresses of NATS servers, as people write them: `nats://host:4222`, `tls://host`, `host`, and with a login in front
  * of the host. The library takes digits of a password for the port, so the login is taken out here.
  */
-import { invalidField } from '../domain/errors.ts';
+import { invalidField } from '../domain/model/errors.ts';
 
 export interface ServerUrls {
   /** Without a login. */

@@ -1,5 +1,5 @@
 /** Which nats-servers Conclave works on, and which ones it promises durability on (SPEC, docs/internals/failure-modes.md). */
-import { ConclaveError } from '../domain/errors.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 
 /** Older servers lack what the ledger needs. */
 export const oldestVersion = '2.10.0';

@@ -3,8 +3,8 @@
  * is verified: the ledger's each time a connection is opened, that of the snapshots before a connection's first save.
  * Every field here carries a guarantee; those that carry none are not looked at.
  */
-import { ConclaveError, type FieldProblem } from '../domain/errors.ts';
-import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN } from '../domain/ledger-size.ts';
+import { ConclaveError, type FieldProblem } from '../domain/model/errors.ts';
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN } from '../domain/retention/ledger-size.ts';
 import { isSuperseded, supersededError } from './superseded.ts';
 
 export interface StreamWish {

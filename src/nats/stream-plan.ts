@@ -1,5 +1,5 @@
 /** Chooses the size and the replicas of a new fleet's two streams from the account's limits, or says why there are none. */
-import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes, MIB } from '../domain/ledger-size.ts';
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes, MIB } from '../domain/retention/ledger-size.ts';
 import { limitsOf, usableReplicas, type AccountLimits } from './account.ts';
 import type { JetStreamFault } from './errors.ts';
 import type { ApiFault, Json } from './jetstream-api.ts';

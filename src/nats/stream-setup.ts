@@ -2,8 +2,8 @@
  * Finds one of the fleet's streams, or creates it, and verifies it. Two nodes may do so at once; the one that comes
  * second finds the stream.
  */
-import { ConclaveError } from '../domain/errors.ts';
-import { LEDGER_BYTES_MIN, mebibytes } from '../domain/ledger-size.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
+import { LEDGER_BYTES_MIN, mebibytes } from '../domain/retention/ledger-size.ts';
 import type { StreamIdentity } from '../ports.ts';
 import { run, type Steps } from '../steps.ts';
 import { jetStreamMissing } from './errors.ts';

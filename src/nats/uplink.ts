@@ -2,7 +2,7 @@
  * How long data written to NATS may take to leave. The kernel accepts it at once, so its progress cannot be observed, and a
  * slow link looks like a dead one. Shared by a process's connections to the same servers.
  */
-import { LARGE_BYTES, TransferRate } from '../domain/transfer-rate.ts';
+import { LARGE_BYTES, TransferRate } from '../lib/transfer-rate.ts';
 
 /** A link with a shorter round trip is taken for a local network. */
 const localRoundTripMs = 5;

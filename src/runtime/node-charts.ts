@@ -4,7 +4,7 @@ import { coordinatorMachine } from '../../actors/coordinator.ts';
 import { electionMachine } from '../../actors/election.ts';
 import { memberMachine } from '../../actors/member.ts';
 import { charts as compiledCharts } from '../../actors/table.ts';
-import type { Charts } from '../domain/transitions.ts';
+import type { Charts } from '../domain/model/transitions.ts';
 import type { Machines } from './election/coordinator.ts';
 
 /** Every chart that a node runs; a test may take an edge out of one. */

@@ -1,10 +1,10 @@
 /** One process in a fleet: an agent, and if it is electable an elector. The one place where their parts are wired. */
-import { removalOf } from '../domain/decide-members.ts';
-import { problem as problemWith, problemOf, type Problem } from '../domain/errors.ts';
-import type { Candidate, Profile } from '../domain/events.ts';
-import type { AgentId, Incarnation } from '../domain/ids.ts';
-import { scoreOf } from '../domain/score.ts';
-import { goodbyeMs, type Settings } from '../domain/settings.ts';
+import { removalOf } from '../domain/members/decide-members.ts';
+import { problem as problemWith, problemOf, type Problem } from '../domain/model/errors.ts';
+import type { Candidate, Profile } from '../domain/model/events.ts';
+import type { AgentId, Incarnation } from '../domain/model/ids.ts';
+import { scoreOf } from '../domain/leadership/score.ts';
+import { goodbyeMs, type Settings } from '../domain/settings/settings.ts';
 import type { Ports, Subscription, TimerHandle } from '../ports.ts';
 import type { Subjects } from '../wire/subjects.ts';
 import type { Handler } from './agent/attempts.ts';

@@ -3,11 +3,11 @@
  * simulated; `joinFleet` puts it on NATS.
  */
 import { DEFAULT_FLEET } from './defaults.ts';
-import { errorOf, problem as problemWith, type Problem } from '../domain/errors.ts';
-import type { Profile } from '../domain/events.ts';
-import type { AgentId } from '../domain/ids.ts';
-import type { Settings } from '../domain/settings.ts';
-import { shareOf } from '../domain/share.ts';
+import { errorOf, problem as problemWith, type Problem } from '../domain/model/errors.ts';
+import type { Profile } from '../domain/model/events.ts';
+import type { AgentId } from '../domain/model/ids.ts';
+import type { Settings } from '../domain/settings/settings.ts';
+import { shareOf } from '../domain/model/share.ts';
 import type { Clock, Ports } from '../ports.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import { FleetNode } from '../runtime/node.ts';

@@ -3,7 +3,7 @@
  * one turn is asked for together, again and again until it is there. A question that is refused for good ends the waits that
  * it was asked for, with the refusal; one that is not answered is asked again, for as long as it takes.
  */
-import { ConclaveError, errorOf, type Problem } from '../domain/errors.ts';
+import { ConclaveError, errorOf, type Problem } from '../domain/model/errors.ts';
 import type { Clock, Subscription, TimerHandle } from '../ports.ts';
 import type { Wait } from './wait.ts';
 

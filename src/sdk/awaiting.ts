@@ -1,6 +1,6 @@
 /** What a client waits for: that its tasks are assigned, that they end, and that its proposals are decided. */
-import { ConclaveError, type Problem } from '../domain/errors.ts';
-import { missingTaskText } from '../domain/missing-task.ts';
+import { ConclaveError, type Problem } from '../domain/model/errors.ts';
+import { missingTaskText } from '../domain/tasks/missing-task.ts';
 import type { Clock, Subscription } from '../ports.ts';
 import type { OutcomeView, ProposalView } from '../wire/views.ts';
 import { Awaited, isFinal } from './awaited.ts';

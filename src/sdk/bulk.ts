@@ -1,5 +1,5 @@
 /** Many tasks cancelled or retried by one call, SPEC T28: it asks the leader for step after step until nothing is left. */
-import { ConclaveError } from '../domain/errors.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 import { plain } from '../wire/plain.ts';
 import type { BulkAnswer } from '../wire/verbs.ts';
 import type { TaskView } from '../wire/views.ts';

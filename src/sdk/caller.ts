@@ -4,10 +4,10 @@
  * another answer comes from a leader that is none any more, and counts as no answer; so does one that is not of its
  * verb's shape, which is also counted.
  */
-import { backoffMs } from '../domain/backoff.ts';
-import { troubleIn } from '../domain/health.ts';
-import { defaultSettings } from '../domain/settings.ts';
-import { ConclaveError, errorKinds, errorOf, problem, type Problem } from '../domain/errors.ts';
+import { backoffMs } from '../lib/backoff.ts';
+import { troubleIn } from '../domain/health/health.ts';
+import { defaultSettings } from '../domain/settings/settings.ts';
+import { ConclaveError, errorKinds, errorOf, problem, type Problem } from '../domain/model/errors.ts';
 import type { Headers, Ports, RequestOutcome, Subscription, Outgoing } from '../ports.ts';
 import { answered, type Answered } from '../runtime/messaging/answered.ts';
 import type { Rejections } from '../runtime/messaging/rejections.ts';

@@ -7,7 +7,7 @@ import type { Log } from '../runtime/messaging/log.ts';
 import { Fleet } from './fleet.ts';
 import { defaultLog } from './log.ts';
 import { connectNames, checkConnect, fleetOptionsOf, settingsOf, type ConnectOptions } from './options.ts';
-import { given } from '../domain/fields.ts';
+import { given } from '../domain/model/fields.ts';
 
 /**
  * Connects to a fleet without joining it. Throws `INVALID` or `NO_NATS`. It does not check that the fleet has a leader:

@@ -1,5 +1,5 @@
 /** Hears what the leader tells everybody. What is no event of its subject is counted and skipped. */
-import { problem } from '../domain/errors.ts';
+import { problem } from '../domain/model/errors.ts';
 import type { Subscription } from '../ports.ts';
 import { DEPTH_FORWARDED_MAX } from '../wire/codec.ts';
 import { doorFor } from '../wire/door.ts';

@@ -1,10 +1,10 @@
 /** A client of a fleet: submit tasks, open proposals, vote, trigger elections, look. Runs on ports, so also simulated. */
 import { warnOfApprovalVoters } from '../compat/approval-voters.ts';
 import type { CheckedPattern } from '../compat/types.ts';
-import type { BulkChange } from '../domain/decide-bulk.ts';
-import { ConclaveError, errorOf, invalidField, problem, type Problem } from '../domain/errors.ts';
-import type { OrderVerb } from '../domain/orders.ts';
-import { isRecord } from '../domain/fields.ts';
+import type { BulkChange } from '../domain/tasks/decide-bulk.ts';
+import { ConclaveError, errorOf, invalidField, problem, type Problem } from '../domain/model/errors.ts';
+import type { OrderVerb } from '../wire/orders.ts';
+import { isRecord } from '../domain/model/fields.ts';
 import type { Ports, Subscription } from '../ports.ts';
 import { silentLog, type Log } from '../runtime/messaging/log.ts';
 import { Rejections } from '../runtime/messaging/rejections.ts';

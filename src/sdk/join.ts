@@ -1,9 +1,9 @@
 /** Joins a fleet on NATS. */
 import { DEFAULT_FLEET } from './defaults.ts';
-import { invalidField } from '../domain/errors.ts';
-import { given } from '../domain/fields.ts';
-import type { Settings } from '../domain/settings.ts';
-import type { AgentId } from '../domain/ids.ts';
+import { invalidField } from '../domain/model/errors.ts';
+import { given } from '../domain/model/fields.ts';
+import type { Settings } from '../domain/settings/settings.ts';
+import type { AgentId } from '../domain/model/ids.ts';
 import { openNatsPorts, type NatsPorts } from '../nats/ports.ts';
 import { isSound } from '../nats/broker.ts';
 import { durableVersions } from '../nats/server-version.ts';

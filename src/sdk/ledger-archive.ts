@@ -2,10 +2,10 @@
  * A fleet's ledger as those read it who look back: its ends, its snapshots, its entries up to one. It never writes,
  * creates nothing, and appends nowhere.
  */
-import { ConclaveError } from '../domain/errors.ts';
-import { NewerFormat } from '../domain/format.ts';
-import type { HistoryRecord } from '../domain/history.ts';
-import type { Restored } from '../domain/snapshot.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
+import { NewerFormat } from '../domain/formats/format.ts';
+import type { HistoryRecord } from '../domain/checks/history.ts';
+import type { Restored } from '../domain/snapshot/snapshot.ts';
 import { openNatsPorts } from '../nats/ports.ts';
 import { realRandom } from '../nats/random.ts';
 import type { Ledger, LedgerConnection, StoredSnapshot } from '../ports.ts';

@@ -1,6 +1,6 @@
 /** What the values of options may be, for programs without types. Each function says what is wrong with a value, or null. */
-import { isRecord } from '../domain/fields.ts';
-import { LEDGER_BYTES_MIN, mebibytes } from '../domain/ledger-size.ts';
+import { isRecord } from '../domain/model/fields.ts';
+import { LEDGER_BYTES_MIN, mebibytes } from '../domain/retention/ledger-size.ts';
 
 const logMethods = ['debug', 'info', 'warn', 'error'];
 

@@ -7,12 +7,12 @@ import {
   type GivenPublicSettings,
 } from '../compat/settings.ts';
 import { ownOptions, warnOfForeignOptions } from '../compat/shared-options.ts';
-import { fsyncPolicies, fsyncSources, type Fsync } from '../domain/durability.ts';
-import { invalidField, invalidFields, type FieldProblem } from '../domain/errors.ts';
-import type { Profile } from '../domain/events.ts';
-import { isRecord, given } from '../domain/fields.ts';
-import { isName } from '../domain/ids.ts';
-import type { Settings } from '../domain/settings.ts';
+import { fsyncPolicies, fsyncSources, type Fsync } from '../domain/health/durability.ts';
+import { invalidField, invalidFields, type FieldProblem } from '../domain/model/errors.ts';
+import type { Profile } from '../domain/model/events.ts';
+import { isRecord, given } from '../domain/model/fields.ts';
+import { isName } from '../domain/model/ids.ts';
+import type { Settings } from '../domain/settings/settings.ts';
 import type { BroughtConnections } from '../nats/connection.ts';
 import type { NatsAuth } from '../nats/credentials.ts';
 import { refuseWebSocket, serverUrls } from '../nats/server-urls.ts';

@@ -1,5 +1,5 @@
 /** Proposals as a client holds them. */
-import type { Decision, Weighting } from '../domain/events.ts';
+import type { Decision, Weighting } from '../domain/model/events.ts';
 import type { ProposalsPage, ProposalView } from '../wire/views.ts';
 import type { PageFilter } from './page.ts';
 

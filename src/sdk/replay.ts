@@ -4,11 +4,11 @@
  */
 import { DEFAULT_FLEET } from './defaults.ts';
 import { charts } from '../../actors/table.ts';
-import { ConclaveError } from '../domain/errors.ts';
-import type { Entry } from '../domain/events.ts';
-import { HistoryChecker } from '../domain/history.ts';
-import type { Restored } from '../domain/snapshot.ts';
-import { isEnded, type FleetState } from '../domain/state.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
+import type { Entry } from '../domain/model/events.ts';
+import { HistoryChecker } from '../domain/checks/history.ts';
+import type { Restored } from '../domain/snapshot/snapshot.ts';
+import { isEnded, type FleetState } from '../domain/model/state.ts';
 import type { Queries } from '../runtime/reads/queries.ts';
 import { stillQueries } from '../runtime/reads/still-reader.ts';
 import type { AgentView, ProposalView, StatusView, TaskView } from '../wire/views.ts';

@@ -1,8 +1,8 @@
 /** Encodes the body of a request to the leader. */
 import { guardAgainstFormat1Leader } from '../compat/format-1/leader.ts';
-import { ConclaveError } from '../domain/errors.ts';
-import { isRecord } from '../domain/fields.ts';
-import { LARGE_VALUE_HINT } from '../domain/large-values.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
+import { isRecord } from '../domain/model/fields.ts';
+import { LARGE_VALUE_HINT } from '../domain/model/large-values.ts';
 import { DEPTH_MAX, encode } from '../wire/codec.ts';
 import { packed } from '../wire/packed.ts';
 import { plain } from '../wire/plain.ts';

@@ -2,8 +2,8 @@
  * Settings that travel with a request: what a submit or a proposal does not say is taken from the settings that its
  * caller was given, so that they hold whoever leads. Those that were not given are left to the leader.
  */
-import { given, isRecord } from '../domain/fields.ts';
-import type { GivenSettings } from '../domain/settings.ts';
+import { given, isRecord } from '../domain/model/fields.ts';
+import type { GivenSettings } from '../domain/settings/settings.ts';
 import { checkObject } from '../wire/unknown-name.ts';
 import type { PeopleInput, ProposalInput } from './proposal.ts';
 import type { TaskInput } from './task.ts';

@@ -2,7 +2,7 @@
  * Schemas of any library that follows Standard Schema (https://standardschema.dev): zod, valibot, arktype and others.
  * The interface is written here from its specification, so that nobody needs a package for its types.
  */
-import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/errors.ts';
+import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/model/errors.ts';
 import { plain, VALUE_DEPTH_MAX } from '../wire/plain.ts';
 
 /** A schema that takes an `Input` and gives an `Output`: the same, unless it converts or fills in defaults. */

@@ -3,8 +3,8 @@
  * costs each a third of what it would cost alone. Each has a verdict of its own all the same: if the fleet refuses them together,
  * it has stored none, and each asks alone.
  */
-import { valueBytes } from '../domain/bytes.ts';
-import { ConclaveError, errorOf, problemOf, type ErrorCode, type Problem } from '../domain/errors.ts';
+import { valueBytes } from '../domain/model/bytes.ts';
+import { ConclaveError, errorOf, problemOf, type ErrorCode, type Problem } from '../domain/model/errors.ts';
 import type { Clock, Random } from '../ports.ts';
 import { DEPTH_MAX } from '../wire/codec.ts';
 import { plain } from '../wire/plain.ts';

@@ -3,7 +3,7 @@
  * process. The later agent takes the earlier one's place, with its own handlers: the earlier one leaves in order, so its tasks are
  * finished or handed over, and ends with `REPLACED`. An agent of another process is never touched.
  */
-import { ConclaveError, problem, type Problem } from '../domain/errors.ts';
+import { ConclaveError, problem, type Problem } from '../domain/model/errors.ts';
 import { processWide } from './process-wide.ts';
 
 interface LocalAgent {

@@ -8,9 +8,9 @@ import {
   invalidFields,
   PROBLEMS_MAX,
   type FieldProblem,
-} from '../domain/errors.ts';
-import { given, isRecord } from '../domain/fields.ts';
-import { isName } from '../domain/ids.ts';
+} from '../domain/model/errors.ts';
+import { given, isRecord } from '../domain/model/fields.ts';
+import { isName } from '../domain/model/ids.ts';
 import type { Handler, HandlerContext, RunningTask } from '../runtime/agent/attempts.ts';
 import { DEPTH_MAX } from '../wire/codec.ts';
 import { checkNames } from '../wire/unknown-name.ts';

@@ -1,6 +1,6 @@
 /** Tasks as a client holds them: what is submitted, and the handle on what became of it. */
-import { errorText } from '../domain/error-text.ts';
-import { ConclaveError, renamed } from '../domain/errors.ts';
+import { errorText } from '../domain/model/error-text.ts';
+import { ConclaveError, renamed } from '../domain/model/errors.ts';
 import type { OutcomeView, TasksPage, TaskView } from '../wire/views.ts';
 import type { PageFilter } from './page.ts';
 import type { PeopleInput } from './proposal.ts';

@@ -1,8 +1,8 @@
 /** Reads a fleet's whole ledger from NATS and checks it. */
 import { charts } from '../../actors/table.ts';
-import { ConclaveError } from '../domain/errors.ts';
-import type { Entry, LedgerEvent } from '../domain/events.ts';
-import { HistoryChecker, type HistoryReport } from '../domain/history.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
+import type { Entry, LedgerEvent } from '../domain/model/events.ts';
+import { HistoryChecker, type HistoryReport } from '../domain/checks/history.ts';
 import { withValues } from '../wire/codec.ts';
 import { unshortened, withArchive, type Archive } from './ledger-archive.ts';
 import { callback } from './option-values.ts';

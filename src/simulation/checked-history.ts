@@ -1,6 +1,6 @@
 /** Everything that a fleet's ledger ever held, read as the broker stored it and checked entry by entry. */
 import { charts } from '../../actors/table.ts';
-import { HistoryChecker, type HistoryReport } from '../domain/history.ts';
+import { HistoryChecker, type HistoryReport } from '../domain/checks/history.ts';
 import { recordOf } from '../wire/entry.ts';
 import type { SimulatedLedger } from './broker/ledger.ts';
 

@@ -1,8 +1,8 @@
 /** Whole fleets in a simulated world: nodes on hosts, clients, and what everybody can see of them. */
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
-import type { Profile } from '../domain/events.ts';
-import { given } from '../domain/fields.ts';
-import type { AgentId } from '../domain/ids.ts';
+import type { Profile } from '../domain/model/events.ts';
+import { given } from '../domain/model/fields.ts';
+import type { AgentId } from '../domain/model/ids.ts';
 import { effectiveSettings, ignoredSettings, type PublicSettings } from '../compat/settings.ts';
 import type { Handler } from '../runtime/agent/attempts.ts';
 import { silentLog, type Log } from '../runtime/messaging/log.ts';

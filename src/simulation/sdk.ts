@@ -6,8 +6,8 @@
  * Handlers must wait for nothing real: while one waits for a file, virtual hours may pass. `sleep` waits in virtual time.
  */
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
-import type { HistoryReport } from '../domain/history.ts';
-import type { AgentId } from '../domain/ids.ts';
+import type { HistoryReport } from '../domain/checks/history.ts';
+import type { AgentId } from '../domain/model/ids.ts';
 import { silentLog } from '../runtime/messaging/log.ts';
 import { startAgent, type Agent } from '../sdk/agent.ts';
 import { Fleet } from '../sdk/fleet.ts';

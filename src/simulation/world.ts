@@ -5,7 +5,7 @@
  *
  * Same seed and same calls, same trace. No real time, no real chance, no real network is used.
  */
-import { given } from '../domain/fields.ts';
+import { given } from '../domain/model/fields.ts';
 import { SimulatedBroker } from './broker/broker.ts';
 import { Faults, type FaultRates } from './engine/faults.ts';
 import { SimulatedHost } from './host.ts';

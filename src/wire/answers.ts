@@ -1,7 +1,7 @@
 /** The shapes of answers to agents, and of every error, as JSON Schema (typebox). */
 import { Count } from './messages.ts';
 import { Type } from './schema.ts';
-import { errorKinds, type ErrorCode } from '../domain/errors.ts';
+import { errorKinds, type ErrorCode } from '../domain/model/errors.ts';
 import type { Shown } from './views.ts';
 
 /** The body of an error answer. */

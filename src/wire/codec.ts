@@ -6,9 +6,9 @@
 import { Packr, Unpackr } from 'msgpackr';
 import { isFormat1Entry } from '../compat/format-1/entries.ts';
 import { jsonValue } from '../compat/format-1/values.ts';
-import { ConclaveError } from '../domain/errors.ts';
-import type { Encoding } from '../domain/events.ts';
-import { isRecord } from '../domain/fields.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
+import type { Encoding } from '../domain/model/events.ts';
+import { isRecord } from '../domain/model/fields.ts';
 import type { Headers } from '../ports.ts';
 import { parseJson } from './json.ts';
 import { fromColumns, toColumns, withIdRuns, withIds } from './columns.ts';

@@ -6,9 +6,9 @@
  * value is that of each row; 1, a list with one for each row; 2, the rows of a run, as objects; 3, ids as `id-runs.ts` writes
  * them. What is a list in place of a row stands as `[null, list]`.
  */
-import { assert } from '../domain/assert.ts';
-import { eventTable } from '../domain/events.ts';
-import { idsIn, runsOf, type IdRuns } from '../domain/id-runs.ts';
+import { assert } from '../lib/assert.ts';
+import { eventTable } from '../domain/model/events.ts';
+import { idsIn, runsOf, type IdRuns } from '../domain/model/id-runs.ts';
 import { prototypeKeys } from './plain.ts';
 import { makerOf } from './row-shapes.ts';
 

@@ -1,8 +1,8 @@
 /** Where inbound messages are checked, once: bytes in, a typed value or a problem that names every bad field out. */
 import { Compile, Settings, type Static, type TSchema } from './schema.ts';
-import { invalid, problemOf, PROBLEMS_MAX, type FieldProblem, type Problem } from '../domain/errors.ts';
-import { isRecord } from '../domain/fields.ts';
-import { NAME_PATTERN } from '../domain/ids.ts';
+import { invalid, problemOf, PROBLEMS_MAX, type FieldProblem, type Problem } from '../domain/model/errors.ts';
+import { isRecord } from '../domain/model/fields.ts';
+import { NAME_PATTERN } from '../domain/model/ids.ts';
 import type { Headers } from '../ports.ts';
 import { decode, decodeAnswer, DEPTH_MAX } from './codec.ts';
 import { byKind, inner, type SchemaError } from './kinds.ts';

@@ -1,10 +1,10 @@
 /** Ledger entries as bytes, and the chain of hashes that makes a lost or foreign tail visible (DESIGN §3, rule 6). */
 import { createHash } from 'node:crypto';
 import { fromFormat1Event, isFormat1Entry } from '../compat/format-1/entries.ts';
-import type { Entry, LedgerEvent } from '../domain/events.ts';
-import { isRecord } from '../domain/fields.ts';
-import { NewerFormat } from '../domain/format.ts';
-import type { HistoryRecord } from '../domain/history.ts';
+import type { Entry, LedgerEvent } from '../domain/model/events.ts';
+import { isRecord } from '../domain/model/fields.ts';
+import { NewerFormat } from '../domain/formats/format.ts';
+import type { HistoryRecord } from '../domain/checks/history.ts';
 import { decodeTrusted, encode } from './codec.ts';
 import { fromColumns, toColumns } from './columns.ts';
 

@@ -1,6 +1,6 @@
 /** The kinds of events that a fleet tells of what it has committed, and the patterns by which listeners choose them. */
-import { invalidField } from '../domain/errors.ts';
-import { eventTable } from '../domain/events.ts';
+import { invalidField } from '../domain/model/errors.ts';
+import { eventTable } from '../domain/model/events.ts';
 import { unknownText } from './unknown-name.ts';
 
 type PublishedKind = NonNullable<(typeof eventTable)[keyof typeof eventTable]['kind']>;

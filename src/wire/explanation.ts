@@ -1,6 +1,6 @@
-/** How an explanation is shown: on NATS, over HTTP and by the command. Filled by `src/domain/explain.ts`. */
+/** How an explanation is shown: on NATS, over HTTP and by the command. Filled by `src/domain/placement/explain.ts`. */
 import { Type } from './schema.ts';
-import { memberStates, taskStatuses } from '../domain/statuses.ts';
+import { memberStates, taskStatuses } from '../domain/model/statuses.ts';
 import {
   Closed,
   Count,

@@ -2,7 +2,7 @@
  * Errors of messages that come in several kinds: a message is judged as the kind that it says it is. The schema library tries
  * all kinds, and tells what is wrong with each.
  */
-import { isRecord } from '../domain/fields.ts';
+import { isRecord } from '../domain/model/fields.ts';
 import type { TSchema } from './schema.ts';
 
 export interface SchemaError {

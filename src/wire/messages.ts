@@ -3,12 +3,12 @@
  * documentation and types; limits that are a fleet's settings are checked where the settings are known.
  */
 import { Type, type Static } from './schema.ts';
-import { encodings, type Profile } from '../domain/events.ts';
-import { FORMAT_BASE } from '../domain/format-numbers.ts';
-import { NAME_PATTERN } from '../domain/ids.ts';
-import { HEARTBEAT_MS_MAX } from '../domain/pace.ts';
-import { memberStates, proposalStatuses, taskStatuses } from '../domain/statuses.ts';
-import { PROBLEM_TEXT_MAX } from '../domain/work-problems.ts';
+import { encodings, type Profile } from '../domain/model/events.ts';
+import { FORMAT_BASE } from '../domain/formats/format-numbers.ts';
+import { NAME_PATTERN } from '../domain/model/ids.ts';
+import { HEARTBEAT_MS_MAX } from '../domain/members/pace.ts';
+import { memberStates, proposalStatuses, taskStatuses } from '../domain/model/statuses.ts';
+import { PROBLEM_TEXT_MAX } from '../domain/health/work-problems.ts';
 import { Closed, closed, PAGE_ITEMS_MAX, type Shown } from './views.ts';
 
 /** W3C Trace Context: version, trace, parent and flags. */

@@ -3,7 +3,7 @@
  * snake_case. A shape is made from a schema once; it converts values along that schema only, so that whatever a user put into a
  * payload, a result, data or labels stays as it is. Fields that are named otherwise than by the rule are differences.
  */
-import { assert } from '../domain/assert.ts';
+import { assert } from '../lib/assert.ts';
 
 /** JSON Schema, as far as it is looked at here. */
 export interface JsonSchema {

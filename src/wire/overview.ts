@@ -6,7 +6,7 @@
  */
 import { LineSchema, tones } from './history.ts';
 import { Type } from './schema.ts';
-import { memberStates } from '../domain/statuses.ts';
+import { memberStates } from '../domain/model/statuses.ts';
 import {
   Closed,
   Count,

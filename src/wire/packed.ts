@@ -3,7 +3,7 @@
  * leader, the ledger and all its copies carry the text without reading it, which saves a fifth of the time that a task with a small
  * object takes. Our own processes send the text too (format `columns`); all others send and get plain values.
  */
-import type { Encoding } from '../domain/events.ts';
+import type { Encoding } from '../domain/model/events.ts';
 import { plain, VALUE_DEPTH_MAX } from './plain.ts';
 
 /** A value that is sent by itself may stand as deep as in a list of them. */

@@ -4,9 +4,9 @@
  * texts, lists, and objects with texts as keys. `docs/reference/values.md` has the table.
  */
 import { convertInstance, fieldNameOf } from '../compat/values.ts';
-import { truncated } from '../domain/cut-text.ts';
-import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/errors.ts';
-import { LARGE_VALUE_HINT } from '../domain/large-values.ts';
+import { truncated } from '../lib/cut-text.ts';
+import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/model/errors.ts';
+import { LARGE_VALUE_HINT } from '../domain/model/large-values.ts';
 
 /** Nesting of a value that a user gives. */
 export const VALUE_DEPTH_MAX = 32;

@@ -2,8 +2,8 @@
  * Every subject, built and checked in one place: DESIGN §4. Who sends a message is read from its subject, which
  * the broker's permissions pin, never from its body.
  */
-import { invalidField } from '../domain/errors.ts';
-import { isName, type AgentId } from '../domain/ids.ts';
+import { invalidField } from '../domain/model/errors.ts';
+import { isName, type AgentId } from '../domain/model/ids.ts';
 import type { Incoming } from '../ports.ts';
 import type { ApiVerb } from './verbs.ts';
 

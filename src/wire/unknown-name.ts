@@ -1,7 +1,7 @@
 /** Names that nobody knows, of options, fields and kinds: refused everywhere with the one that was probably meant. */
 import { closest, distance } from 'fastest-levenshtein';
-import { invalidField, invalidFields } from '../domain/errors.ts';
-import { isRecord } from '../domain/fields.ts';
+import { invalidField, invalidFields } from '../domain/model/errors.ts';
+import { isRecord } from '../domain/model/fields.ts';
 
 /** How much of a misspelt name may differ from the one that is suggested. */
 const DISTANCE_SHARE = 1 / 3;

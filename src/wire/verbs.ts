@@ -1,10 +1,10 @@
 /**
  * What clients may ask of the leader: a row for each verb, with the schemas of request and answer. From it follow the
  * subjects, the endpoints of the micro service, the client's calls and their types. Orders to agents have rows of their own,
- * in `src/domain/orders.ts`.
+ * in `src/wire/orders.ts`.
  */
-import { getOrMake } from '../domain/get-or-make.ts';
-import { orderVerbs, type OrderVerb } from '../domain/orders.ts';
+import { getOrMake } from '../lib/get-or-make.ts';
+import { orderVerbs, type OrderVerb } from './orders.ts';
 import { doorFor, doorForAnswers, doorForEither, type Door } from './door.ts';
 import { ExplanationViewSchema } from './explanation.ts';
 import { TermViewSchema } from './history.ts';

@@ -3,8 +3,8 @@
  * ledger time, milliseconds since 1970, unless their name says otherwise.
  */
 import { Type, type Static, type TInteger, type TProperties, type TSchema } from './schema.ts';
-import { durabilityWords, fsyncPolicies, fsyncSources } from '../domain/durability.ts';
-import { memberStates, proposalStatuses, taskStatuses } from '../domain/statuses.ts';
+import { durabilityWords, fsyncPolicies, fsyncSources } from '../domain/health/durability.ts';
+import { memberStates, proposalStatuses, taskStatuses } from '../domain/model/statuses.ts';
 
 /** What a schema admits, to read only. */
 export type Shown<S extends TSchema> = Frozen<Static<S>>;

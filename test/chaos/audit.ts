@@ -5,9 +5,9 @@
  * Tasks carry a mark, a number that no other task of the run has, and their results carry the same: a task that is stored
  * twice shows by it, and so does a result that is another task's.
  */
-import { Bitmap } from '../../src/domain/bitmap.ts';
-import type { Entry, EventOf, LedgerEvent } from '../../src/domain/events.ts';
-import type { EndStatus } from '../../src/domain/state.ts';
+import { Bitmap } from '../../src/lib/bitmap.ts';
+import type { Entry, EventOf, LedgerEvent } from '../../src/domain/model/events.ts';
+import type { EndStatus } from '../../src/domain/model/state.ts';
 import type { Start } from '../support/agent-process.ts';
 import { Executions } from './executions.ts';
 import { unpacked } from '../../src/wire/packed.ts';

@@ -2,7 +2,7 @@
  * Clients of the fleet: tasks at a steady rate however long they take (an open loop, bounded by what is outstanding),
  * some of which the fleet must approve, and proposals. Everything that they are told goes to the audit.
  */
-import { ConclaveError } from '../../src/domain/errors.ts';
+import { ConclaveError } from '../../src/domain/model/errors.ts';
 import type { SeededRandom } from '../../src/simulation/engine/random.ts';
 import type { Fleet, TaskHandle, TaskInput } from '../../src/index.ts';
 import type { Told } from './audit.ts';

@@ -1,5 +1,5 @@
 /** Carries out a schedule: each round's faults are struck, stay for its time, and are undone. */
-import { assertNever } from '../../src/domain/assert.ts';
+import { assertNever } from '../../src/lib/assert.ts';
 import { serverNames, type ClusterServers, type ServerName } from '../support/cluster-servers.ts';
 import type { Crew } from './crew.ts';
 import type { Links, Place, Undo } from './ground.ts';

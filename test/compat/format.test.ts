@@ -1,8 +1,8 @@
 /** Negotiation of the ledger format, in the simulation. */
 import { expect, test } from 'vitest';
 import { statusText } from '../../src/cli/commands/status.ts';
-import { requireFormat } from '../../src/domain/format.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
+import { requireFormat } from '../../src/domain/formats/format.ts';
+import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
 import { SimulatedFleet } from '../../src/simulation/fleet.ts';
 import { simulateFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { foreignAgent } from '../simulation/support/foreign-agent.ts';

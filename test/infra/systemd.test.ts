@@ -7,7 +7,7 @@ import { afterAll, expect, test } from 'vitest';
 import { checkConfiguration } from '../support/configured-servers.ts';
 import { newScratch, runWithoutNats } from '../support/deployed-command.ts';
 import { root, textOf } from '../support/docs.ts';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 
 /** A process for each command, on a machine that may be busy. */
 

@@ -6,7 +6,7 @@ import { connect, headers, nuid, StringCodec, type MsgHdrs, type NatsConnection 
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { orderVerbs } from '../../src/domain/orders.ts';
+import { orderVerbs } from '../../src/wire/orders.ts';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
 import type { Handler } from '../../src/runtime/agent/attempts.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';

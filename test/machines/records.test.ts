@@ -6,10 +6,10 @@ import { memberMachine } from '../../actors/member.ts';
 import { proposalMachine } from '../../actors/proposal.ts';
 import { charts, compile } from '../../actors/table.ts';
 import { taskMachine } from '../../actors/task.ts';
-import { proposalGuards } from '../../src/domain/apply-proposal.ts';
-import { taskGuards } from '../../src/domain/apply-task.ts';
-import { emptyState } from '../../src/domain/state.ts';
-import { follow, type Chart, type EventGuards } from '../../src/domain/transitions.ts';
+import { proposalGuards } from '../../src/domain/votes/apply-proposal.ts';
+import { taskGuards } from '../../src/domain/tasks/apply-task.ts';
+import { emptyState } from '../../src/domain/model/state.ts';
+import { follow, type Chart, type EventGuards } from '../../src/domain/model/transitions.ts';
 import { at, leafOf, leavesOf, start, step } from './chart.ts';
 import { expectAllReached, matrixOf, plain, untaken, type Events, type Matrix } from './matrix.ts';
 

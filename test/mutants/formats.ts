@@ -8,7 +8,7 @@ export const formats: readonly Mutant[] = [
   {
     rule,
     breaks: 'the format is raised although an electable member has not announced it',
-    file: 'src/domain/format.ts',
+    file: 'src/domain/formats/format.ts',
     find: 'if (ids.length === 0) return null;',
     replace: 'if (ids.length >= 0) return null;',
     tests,
@@ -32,7 +32,7 @@ export const formats: readonly Mutant[] = [
   {
     rule,
     breaks: 'a snapshot in format 2 gets the version of format 3',
-    file: 'src/domain/snapshot.ts',
+    file: 'src/domain/snapshot/snapshot.ts',
     find: 'Math.max(state.format, FORMAT_BASE)',
     replace: 'FORMAT_LATEST',
     tests,

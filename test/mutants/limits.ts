@@ -81,7 +81,7 @@ export const limits: readonly Mutant[] = [
     rule: '7, durability',
     breaksAlso: [15],
     breaks: 'what nobody knows of the server is promised',
-    file: 'src/domain/durability.ts',
+    file: 'src/domain/health/durability.ts',
     find: "const word = risks.length > 0 ? 'at_risk' : gaps.length > 0 ? 'unknown' : 'durable';",
     replace: "const word = risks.length > 0 ? 'at_risk' : 'durable';",
     tests: of('unit/durability', 'with %s'),
@@ -90,7 +90,7 @@ export const limits: readonly Mutant[] = [
     rule: '7, durability',
     breaksAlso: [15],
     breaks: 'a server that writes to disk later is worked with in silence',
-    file: 'src/domain/durability.ts',
+    file: 'src/domain/health/durability.ts',
     find: "if (fsync?.policy === 'lazy')",
     replace: "if (fsync?.policy === 'lazy' && faults.length > 0)",
     tests: of('unit/durability', 'with %s'),
@@ -110,7 +110,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '6, settings',
     breaks: 'settings may contradict each other',
-    file: 'src/domain/settings.ts',
+    file: 'src/domain/settings/settings.ts',
     find: 'problems.push(...relations(settings, (name) => name in values));',
     replace: 'problems.push(...relations(settings, (name) => name in values).slice(100));',
     tests: of('unit/settings'),
@@ -126,7 +126,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '7, limits',
     breaks: 'a fleet keeps any number of tasks',
-    file: 'src/domain/decide-tasks.ts',
+    file: 'src/domain/tasks/decide-tasks.ts',
     find: 'if (state.tasks.size + created.length > settings.tasksMax)',
     replace: 'if (created.length > settings.tasksMax * 1e6)',
     tests: of('unit/decide-tasks'),
@@ -134,7 +134,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '7, limits',
     breaks: 'any number of request keys is remembered',
-    file: 'src/domain/request-keys.ts',
+    file: 'src/domain/keys/request-keys.ts',
     find: 'const isOver = Math.max(requests, keys) > requestKeysMax;',
     replace: 'const isOver = Math.max(requests, keys) < 0 && requestKeysMax > 0;',
     tests: of('unit/decide-tasks'),
@@ -142,7 +142,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '7, limits',
     breaks: 'ended tasks are kept for ever',
-    file: 'src/domain/retention.ts',
+    file: 'src/domain/retention/retention.ts',
     find: 'const mustGo = excess > 0 || isTooLarge || endedAt(id) + ms <= at;',
     replace: 'const mustGo = found.length < excess && endedAt(id) + ms < 0;',
     tests: of('unit/retention'),

@@ -109,7 +109,7 @@ export const liveness: readonly Mutant[] = [
     rule: '6, late',
     breaksAlso: [17],
     breaks: 'who beats slowly, as it was told, is dead before its second beat',
-    file: 'src/domain/failure-detector.ts',
+    file: 'src/domain/members/failure-detector.ts',
     find: "if (silence >= settings.deadAfterIntervals * hearing.intervalMs) return 'silent';",
     replace: "if (silence >= settings.deadAfterIntervals * 1_000) return 'silent';",
     tests: of('unit/failure-detector', 'and beats slower is given the same number of its own intervals'),
@@ -117,7 +117,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, late',
     breaks: 'nobody is suspect before it is dead',
-    file: 'src/domain/failure-detector.ts',
+    file: 'src/domain/members/failure-detector.ts',
     find: "return silence >= settings.suspectAfterIntervals * hearing.intervalMs ? 'late' : 'fresh';",
     replace: "return silence >= settings.deadAfterIntervals * hearing.intervalMs ? 'late' : 'fresh';",
     tests: of('unit/failure-detector', '%d ms ago is %s'),
@@ -125,7 +125,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, late',
     breaks: 'one beat that is late makes suspect',
-    file: 'src/domain/failure-detector.ts',
+    file: 'src/domain/members/failure-detector.ts',
     find: "return silence >= settings.suspectAfterIntervals * hearing.intervalMs ? 'late' : 'fresh';",
     replace: "return silence > hearing.intervalMs ? 'late' : 'fresh';",
     tests: of('unit/failure-detector', '%d ms ago is %s'),
@@ -133,7 +133,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, late',
     breaks: 'a suspect is dead one interval later',
-    file: 'src/domain/failure-detector.ts',
+    file: 'src/domain/members/failure-detector.ts',
     find: "if (silence >= settings.deadAfterIntervals * hearing.intervalMs) return 'silent';",
     replace: "if (silence >= (settings.suspectAfterIntervals + 1) * hearing.intervalMs) return 'silent';",
     tests: of('unit/failure-detector', '%d ms ago is %s'),
@@ -157,7 +157,7 @@ export const liveness: readonly Mutant[] = [
     breaksAlso: [17],
     breaks:
       'an agent is dead as soon as the broker says that it is not there: a broker that restarts kills a fleet',
-    file: 'src/domain/failure-detector.ts',
+    file: 'src/domain/members/failure-detector.ts',
     find: "return now - hearing.unreachableSince >= settings.unreachableMs ? 'silent' : 'late';",
     replace: "return 'silent';",
     tests: of('unit/failure-detector', 'is late at once, also when it was heard just now'),

@@ -35,7 +35,7 @@ export const operations: readonly Mutant[] = [
   {
     rule: 'health',
     breaks: 'problems with the work do not degrade the fleet',
-    file: 'src/domain/health.ts',
+    file: 'src/domain/health/health.ts',
     find: '...(facts.problems ?? []).map(problemReason),',
     replace: '',
     tests,

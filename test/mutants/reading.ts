@@ -297,7 +297,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3, apply',
     breaks: 'a status changes along edges that its chart does not have',
-    file: 'src/domain/transitions.ts',
+    file: 'src/domain/model/transitions.ts',
     find: 'for (const edge of edges ?? [])',
     replace: 'if (edges === undefined) return from.status;\n  for (const edge of edges)',
     tests: of('unit/apply'),
@@ -305,7 +305,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3, apply',
     breaks: 'weights are what health and priority make them, fractions and all',
-    file: 'src/domain/quorum.ts',
+    file: 'src/domain/votes/quorum.ts',
     find: 'return Math.round(voter.health * 1_000);',
     replace: 'return voter.health * 1_000;',
     tests: of('unit/quorum'),
@@ -313,7 +313,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3, apply',
     breaks: 'the hash of a state depends on the order in which it was filled',
-    file: 'src/domain/state-hash.ts',
+    file: 'src/domain/checks/state-hash.ts',
     find: '.sort(([a], [b]) => (a < b ? -1 : 1))',
     replace: '',
     tests: of('unit/state-hash', 'is the same, in whatever order the state was filled'),
@@ -321,7 +321,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3, apply',
     breaks: 'the hash of a state says nothing of its tasks',
-    file: 'src/domain/state-hash.ts',
+    file: 'src/domain/checks/state-hash.ts',
     find: 'return JSON.stringify(plain(state));',
     replace: 'return JSON.stringify(plain({ ...state, tasks: null }));',
     tests: of('unit/state-hash', 'is another when any part of the state is'),
@@ -329,7 +329,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3, apply',
     breaks: 'a restored state lacks what a replay has',
-    file: 'src/domain/snapshot.ts',
+    file: 'src/domain/snapshot/snapshot.ts',
     find: 'keys: Array.from(state.keys, rememberedRow),',
     replace: 'keys: [],',
     tests: of(
@@ -445,7 +445,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3, removal',
     breaks: 'a process that was removed joins again',
-    file: 'src/domain/decide-members.ts',
+    file: 'src/domain/members/decide-members.ts',
     find: "if (state.removed.has(incarnation)) return refused('REMOVED', removalOf(id));",
     replace: '',
     tests: of('unit/decide-members', 'refuses that process for a day, and no other'),

@@ -5,7 +5,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, bounds',
     breaks: 'a task that is interrupted again and again never fails',
-    file: 'src/domain/interruptions.ts',
+    file: 'src/domain/tasks/interruptions.ts',
     find: 'count < spec.maxRetries + INTERRUPTIONS_MAX',
     replace: 'count > 0',
     tests: of('unit/interruptions', 'fails with that cause'),
@@ -13,7 +13,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, bounds',
     breaks: 'every false death is refunded',
-    file: 'src/domain/apply-member.ts',
+    file: 'src/domain/members/apply-member.ts',
     find: '  if (task.falseDeaths > REFUNDS_MAX) return;\n',
     replace: '',
     tests: of(
@@ -24,7 +24,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, late results',
     breaks: 'the result of a handler that was told to stop is recorded',
-    file: 'src/domain/late-results.ts',
+    file: 'src/domain/tasks/late-results.ts',
     find: 'return (latest.endedAt ?? 0) > member.joinedAt;',
     replace: 'return true;',
     tests: of('unit/interruptions', 'is refused if its handler was told to stop, because it may be partial'),
@@ -32,7 +32,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, tokens',
     breaks: 'two attempts under one leader have the same attemptToken',
-    file: 'src/domain/apply-task.ts',
+    file: 'src/domain/tasks/apply-task.ts',
     find: 'state.format >= 3 ? state.sequence : state.fencingToken',
     replace: 'state.fencingToken',
     tests: of(
@@ -43,7 +43,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, retention',
     breaks: 'a result is dropped while its client waits',
-    file: 'src/domain/retention.ts',
+    file: 'src/domain/retention/retention.ts',
     find: '    if (isAwaited?.(id) === true) continue;\n',
     replace: '',
     tests: of(
@@ -54,7 +54,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, retention',
     breaks: 'results evict failed tasks',
-    file: 'src/domain/ended-tasks.ts',
+    file: 'src/domain/retention/ended-tasks.ts',
     find: "status === 'failed' && format >= 3",
     replace: 'false',
     tests: of('unit/failed-retention'),
@@ -62,7 +62,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, keys',
     breaks: 'a key expires while its task is open',
-    file: 'src/domain/key-lifetimes.ts',
+    file: 'src/domain/keys/key-lifetimes.ts',
     find: 'if (isOpen(state, remembered)) restartWindow',
     replace: 'if (false) restartWindow',
     tests: of('simulation/task-keys', 'a key lives while its task is open, and for the window after its end'),

@@ -449,7 +449,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.10',
     breaks: 'a better one that joins later deposes a healthy leader, though nobody asked for that',
-    file: 'src/domain/preemption.ts',
+    file: 'src/domain/leadership/preemption.ts',
     find: 'const isOutscored = preemptMargin > 0 && best !== null && best - own > preemptMargin;',
     replace: 'const isOutscored = best !== null && best - own > preemptMargin;',
     tests: of('unit/preemption', 'by default it never does'),

@@ -6,13 +6,27 @@
  * What needs a fleet to find out, the story says: how long an attempt takes and how it ends, when a dead agent is found.
  */
 import { charts } from '../../actors/table.ts';
-import { abilityOf, canTake } from '../../src/domain/ability.ts';
+import { abilityOf, canTake } from '../../src/domain/placement/ability.ts';
 import { apply, beginEntry, type Author } from '../../src/domain/apply.ts';
-import { decideDeath, decideDrain, decideJoin, decideLeave } from '../../src/domain/decide-members.ts';
-import { decideBallot, decidePropose, type ProposalRequest } from '../../src/domain/decide-proposals.ts';
-import { decideCancel, decideReport, decideSubmit, type TaskRequest } from '../../src/domain/decide-tasks.ts';
+import {
+  decideDeath,
+  decideDrain,
+  decideJoin,
+  decideLeave,
+} from '../../src/domain/members/decide-members.ts';
+import {
+  decideBallot,
+  decidePropose,
+  type ProposalRequest,
+} from '../../src/domain/votes/decide-proposals.ts';
+import {
+  decideCancel,
+  decideReport,
+  decideSubmit,
+  type TaskRequest,
+} from '../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { DecisionContext, Verdict } from '../../src/domain/decision.ts';
+import type { DecisionContext, Verdict } from '../../src/domain/model/decision.ts';
 import type {
   Decision,
   ElectionCause,
@@ -20,14 +34,14 @@ import type {
   HandoverReason,
   LedgerEvent,
   Profile,
-} from '../../src/domain/events.ts';
-import { Heap } from '../../src/domain/heap.ts';
-import type { AgentId, Incarnation, ProposalId, TaskId } from '../../src/domain/ids.ts';
-import { scoreOf } from '../../src/domain/score.ts';
-import { settingsFrom } from '../../src/domain/settings.ts';
-import { emptyState, usedSlots, type Member, type Task } from '../../src/domain/state.ts';
+} from '../../src/domain/model/events.ts';
+import { Heap } from '../../src/lib/heap.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from '../../src/domain/model/ids.ts';
+import { scoreOf } from '../../src/domain/leadership/score.ts';
+import { settingsFrom } from '../../src/domain/settings/settings.ts';
+import { emptyState, usedSlots, type Member, type Task } from '../../src/domain/model/state.ts';
 import { Timers } from '../../src/domain/timers.ts';
-import { goesFirst, requirementOf } from '../../src/domain/waiting.ts';
+import { goesFirst, requirementOf } from '../../src/domain/placement/waiting.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { encodeEntry, hashOf } from '../../src/wire/entry.ts';
 

@@ -4,8 +4,8 @@
  * statecharts stand. Nobody leads in truth, so what somebody asks the fleet to do is not done.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { AgentId, TaskId } from '../../src/domain/ids.ts';
-import { isPresent, usedSlots, type Member } from '../../src/domain/state.ts';
+import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
+import { isPresent, usedSlots, type Member } from '../../src/domain/model/state.ts';
 import type { makeToken } from '../../src/http/tokens.ts';
 import { startHttpServer, type HttpServer } from '../../src/index.ts';
 import { openNatsPorts, type NatsPorts } from '../../src/nats/ports.ts';

@@ -3,7 +3,7 @@
  * below each of those, further in, everything that came of it. What is done has a verb, whom it concerns, and options:
  * `> submit job ms=500 key=once`.
  */
-import { assertNever } from '../../src/domain/assert.ts';
+import { assertNever } from '../../src/lib/assert.ts';
 
 export interface Command {
   readonly verb: string;

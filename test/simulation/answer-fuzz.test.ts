@@ -5,8 +5,8 @@
  * fails the test when a process throws.
  */
 import { expect, test } from 'vitest';
-import { snapshotOf } from '../../src/domain/snapshot.ts';
-import type { AgentId } from '../../src/domain/ids.ts';
+import { snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import type { AgentId } from '../../src/domain/model/ids.ts';
 import { decodeManifest, encodeManifest } from '../../src/snapshots/manifest.ts';
 import type { Bus, Headers, Incoming } from '../../src/ports.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';

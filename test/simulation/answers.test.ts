@@ -3,7 +3,7 @@
  * next that is sound. The simulated world fails a test whose process throws.
  */
 import { expect, test } from 'vitest';
-import type { AgentId, Incarnation, TaskId } from '../../src/domain/ids.ts';
+import type { AgentId, Incarnation, TaskId } from '../../src/domain/model/ids.ts';
 import type { Headers, Incoming } from '../../src/ports.ts';
 import { Ballots } from '../../src/runtime/agent/ballots.ts';
 import { ReportOutbox } from '../../src/runtime/agent/report-outbox.ts';

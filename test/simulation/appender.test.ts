@@ -1,7 +1,7 @@
 /** What becomes of bytes for a slot: rules 2 to 5 of the ledger, on a simulated one. */
 import { expect, test } from 'vitest';
 import type { Ledger } from '../../src/ports.ts';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Appender, type WriteOutcome } from '../../src/runtime/ledger/appender.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';

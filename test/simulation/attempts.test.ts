@@ -1,6 +1,6 @@
 /** Which attempts count, what keeps a slot, and what becomes of late ones, in whole simulated fleets: SPEC T6–T9. */
 import { expect, test } from 'vitest';
-import type { TaskId } from '../../src/domain/ids.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
 import type { Clock } from '../../src/ports.ts';
 import { Attempts } from '../../src/runtime/agent/attempts.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

@@ -1,6 +1,6 @@
 /** SPEC T28: many tasks are cancelled or retried with one call, and only those that were meant. */
 import { expect, test } from 'vitest';
-import { BULK_STEP_MAX } from '../../src/domain/decide-bulk.ts';
+import { BULK_STEP_MAX } from '../../src/domain/tasks/decide-bulk.ts';
 import type { Fleet, TaskHandle } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 

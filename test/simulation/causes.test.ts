@@ -1,6 +1,6 @@
 /** What a fleet's status blames when NATS or the ledger cannot be reached: the cause first, and no agent for it. */
 import { expect, test } from 'vitest';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';

@@ -1,7 +1,7 @@
 /** Claims of those who have not read everything: rule 1. */
 import { expect, test } from 'vitest';
-import type { Entry } from '../../src/domain/events.ts';
-import type { AgentId, Incarnation } from '../../src/domain/ids.ts';
+import type { Entry } from '../../src/domain/model/events.ts';
+import type { AgentId, Incarnation } from '../../src/domain/model/ids.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { decodeEntry, encodeEntry } from '../../src/wire/entry.ts';
 import { Stage } from './behaviours/stage.ts';

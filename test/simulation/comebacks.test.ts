@@ -3,7 +3,7 @@
  * has listened for somebody who knows the fleet's time (ADR 0009). `COMEBACKS=1000` plays so many seeds.
  */
 import { expect, test } from 'vitest';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
 

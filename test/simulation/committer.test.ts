@@ -1,7 +1,7 @@
 /** What stands in one entry, and what waits for it: rule 3 and the answers, in a whole fleet. */
 import { expect, test } from 'vitest';
-import type { Entry } from '../../src/domain/events.ts';
-import type { Settings } from '../../src/domain/settings.ts';
+import type { Entry } from '../../src/domain/model/events.ts';
+import type { Settings } from '../../src/domain/settings/settings.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { encode } from '../../src/wire/codec.ts';
 import { decodeEntry } from '../../src/wire/entry.ts';

@@ -1,7 +1,7 @@
 /** What the leader sends when its state is ahead of what is committed, and has dropped what the entry speaks of. */
 import { expect, test } from 'vitest';
-import { decideTasksDrop } from '../../src/domain/decide-drops.ts';
-import { decideCancel } from '../../src/domain/decide-tasks.ts';
+import { decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';
+import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
 import { Dispatch } from '../../src/runtime/leader/dispatch.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

@@ -3,7 +3,7 @@
  * through the deaths of leaders: every leader begins to tell where the one before has ended.
  */
 import { describe, expect, test } from 'vitest';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { EventLog } from '../../src/http/event-log.ts';
 import { snakeKeys } from '../../src/http/event-json.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

@@ -1,7 +1,7 @@
 /** Whatever a handler or its agent does, the task reaches an end status, and the final error names the cause. */
 import { describe, expect, test } from 'vitest';
-import { INTERRUPTIONS_MAX } from '../../src/domain/interruptions.ts';
-import { isEnded, type Task } from '../../src/domain/state.ts';
+import { INTERRUPTIONS_MAX } from '../../src/domain/tasks/interruptions.ts';
+import { isEnded, type Task } from '../../src/domain/model/state.ts';
 import type { Handler } from '../../src/runtime/agent/attempts.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { sample } from '../support/sample.ts';

@@ -1,7 +1,7 @@
 /** Silence that says nothing of those who are silent: DESIGN §6. */
 import { expect, test } from 'vitest';
 import { memberMachine } from '../../actors/member.ts';
-import { decideLeave } from '../../src/domain/decide-members.ts';
+import { decideLeave } from '../../src/domain/members/decide-members.ts';
 import { Inspector } from '../../src/runtime/messaging/inspector.ts';
 import { Liveness } from '../../src/runtime/leader/liveness.ts';
 import { beatOf } from '../support/beats.ts';

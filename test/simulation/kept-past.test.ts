@@ -1,7 +1,7 @@
 /** Ledgers that are kept for those who look at the past: ADR 0020. What must hold of any purge is in snapshotter.test.ts. */
 import { expect, test } from 'vitest';
-import { canonical } from '../../src/domain/state-hash.ts';
-import { settingsFrom, type Settings } from '../../src/domain/settings.ts';
+import { canonical } from '../../src/domain/checks/state-hash.ts';
+import { settingsFrom, type Settings } from '../../src/domain/settings/settings.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';

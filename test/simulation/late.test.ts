@@ -1,8 +1,8 @@
 /** Messages that are late, of another process, or of nobody: DESIGN §3 rule 9, §4 and §6. */
 import { expect, test } from 'vitest';
-import { decideCancel } from '../../src/domain/decide-tasks.ts';
-import type { AgentId, TaskId } from '../../src/domain/ids.ts';
-import type { Settings } from '../../src/domain/settings.ts';
+import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
+import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
+import type { Settings } from '../../src/domain/settings/settings.ts';
 import type { RequestOutcome } from '../../src/ports.ts';
 import { ReportOutbox } from '../../src/runtime/agent/report-outbox.ts';
 import { Dispatch } from '../../src/runtime/leader/dispatch.ts';

@@ -1,6 +1,6 @@
 /** What a standby concludes of its leader's answers, its silence, and the entries that come: DESIGN §6. */
 import { expect, test } from 'vitest';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { LeaderWatch } from '../../src/runtime/election/leader-watch.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';

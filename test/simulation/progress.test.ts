@@ -1,12 +1,12 @@
 /** Progress of running tasks in whole simulated fleets: what a leader, its successor and a read replica show of it. */
 import { expect, test } from 'vitest';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
 import type { HandlerContext } from '../../src/runtime/agent/attempts.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import type { AgentId } from '../../src/domain/ids.ts';
+import type { AgentId } from '../../src/domain/model/ids.ts';
 import type { TaskView } from '../../src/wire/views.ts';
 import { Stage } from './behaviours/stage.ts';
 

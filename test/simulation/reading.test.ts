@@ -1,6 +1,6 @@
 /** A fleet is shown the same by its leader, by a process that looks on, and, while nobody leads, by its standbys. */
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { AgentId } from '../../src/domain/ids.ts';
+import type { AgentId } from '../../src/domain/model/ids.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';

@@ -1,10 +1,10 @@
 /** What a replica makes of a ledger that is not what it should be: rules 6 and 7. */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import type { Entry } from '../../src/domain/events.ts';
-import type { AgentId, Incarnation } from '../../src/domain/ids.ts';
-import { snapshotOf } from '../../src/domain/snapshot.ts';
-import { emptyState, type FleetState } from '../../src/domain/state.ts';
+import type { Entry } from '../../src/domain/model/events.ts';
+import type { AgentId, Incarnation } from '../../src/domain/model/ids.ts';
+import { snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { emptyState, type FleetState } from '../../src/domain/model/state.ts';
 import type { LedgerConnection } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Replica } from '../../src/runtime/ledger/replica.ts';

@@ -4,13 +4,13 @@
  */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import type { Entry, LedgerEvent } from '../../src/domain/events.ts';
-import { HistoryChecker } from '../../src/domain/history.ts';
-import type { TaskId } from '../../src/domain/ids.ts';
-import { slackOf } from '../../src/domain/retention.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
-import { canonical } from '../../src/domain/state-hash.ts';
-import { isEnded, type FleetState } from '../../src/domain/state.ts';
+import type { Entry, LedgerEvent } from '../../src/domain/model/events.ts';
+import { HistoryChecker } from '../../src/domain/checks/history.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
+import { slackOf } from '../../src/domain/retention/retention.ts';
+import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { canonical } from '../../src/domain/checks/state-hash.ts';
+import { isEnded, type FleetState } from '../../src/domain/model/state.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { decodeEntry, hashOf } from '../../src/wire/entry.ts';
 import { decodeTrusted, encode } from '../../src/wire/codec.ts';

@@ -1,7 +1,7 @@
 /** Retention and snapshots follow the size of the ledger's stream, with the default settings. */
 import { expect, test } from 'vitest';
-import { LEDGER_BYTES_MIN, MIB, settingsWithin } from '../../src/domain/ledger-size.ts';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { LEDGER_BYTES_MIN, MIB, settingsWithin } from '../../src/domain/retention/ledger-size.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
 

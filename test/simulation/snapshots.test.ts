@@ -1,7 +1,7 @@
 /** Ledgers that are shortened while the fleet works: rule 7. Whoever comes later goes on from a snapshot. */
 import { expect, test } from 'vitest';
-import { canonical } from '../../src/domain/state-hash.ts';
-import { settingsFrom, type Settings } from '../../src/domain/settings.ts';
+import { canonical } from '../../src/domain/checks/state-hash.ts';
+import { settingsFrom, type Settings } from '../../src/domain/settings/settings.ts';
 import type { StoredSnapshot } from '../../src/ports.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { EventLog } from '../../src/http/event-log.ts';

@@ -4,8 +4,8 @@
  * there.
  */
 import { expect, test } from 'vitest';
-import { settingsFrom } from '../../src/domain/settings.ts';
-import { canonical } from '../../src/domain/state-hash.ts';
+import { settingsFrom } from '../../src/domain/settings/settings.ts';
+import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import type { SimulatedLedger } from '../../src/simulation/broker/ledger.ts';

@@ -1,7 +1,7 @@
 /** When the ledger may be shortened, and how far: rule 7. */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { settingsFrom } from '../../src/domain/settings.ts';
+import { settingsFrom } from '../../src/domain/settings/settings.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import type { SnapshotShelf } from '../../src/simulation/broker/snapshot-shelf.ts';

@@ -1,7 +1,7 @@
 /** Votes of whole fleets, through the calls of the SDK. Each test is named by what SPEC V1–V8 promises. */
 import { expect, test } from 'vitest';
 import type { Agent, Decision, Fleet, JoinOptions } from '../../src/index.ts';
-import type { AgentId } from '../../src/domain/ids.ts';
+import type { AgentId } from '../../src/domain/model/ids.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet, type Simulation } from '../../src/simulation/index.ts';
 import { decode, encode } from '../../src/wire/codec.ts';

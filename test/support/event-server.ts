@@ -2,7 +2,7 @@
 import type { AddressInfo } from 'node:net';
 import Fastify from 'fastify';
 import { WebSocket, type ClientOptions } from 'ws';
-import { settingsFrom } from '../../src/domain/settings.ts';
+import { settingsFrom } from '../../src/domain/settings/settings.ts';
 import { guardOrigin } from '../../src/http/auth.ts';
 import { EventLog, type EventLogOptions } from '../../src/http/event-log.ts';
 import { eventsRoute, newSocketCounts, type EventLimits } from '../../src/http/event-socket.ts';

@@ -2,8 +2,8 @@
  * Every entry of a fleet's ledger as the broker delivers it, also those that are purged later, and the snapshots that
  * are there now. Begin it before anything can have been purged.
  */
-import type { Entry } from '../../src/domain/events.ts';
-import { restore, type Restored } from '../../src/domain/snapshot.ts';
+import type { Entry } from '../../src/domain/model/events.ts';
+import { restore, type Restored } from '../../src/domain/snapshot/snapshot.ts';
 import { openNatsPorts, type NatsPorts } from '../../src/nats/ports.ts';
 import type { LedgerConnection } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

@@ -39,9 +39,10 @@ function rooms(...floors: readonly (string | readonly string[])[]): Record<strin
 
 /**
  * Who may import what: DESIGN §2. The longest prefix that fits a file is its row; a file may always import from
- * its own folder. `npm:x` is a package (`npm:` any), `node:x` a builtin, `type:x` a package's types only.
+ * its own folder and, except in examples, from `src/lib`. `npm:x` is a package (`npm:` any), `node:x` a builtin, `type:x` a package's types only.
  */
 export const importTable: Readonly<Record<string, readonly string[]>> = {
+  'src/lib/': [],
   'src/domain/': [],
   'actors/': ['src/domain/', 'npm:xstate'],
   'src/ports.ts': ['src/domain/', 'actors/'],
@@ -126,7 +127,7 @@ const runtimeLinesMax = 350;
 const constructorLinesMax = 60;
 export const linesToThinkAt = 400;
 
-const isCore = within('actors/', 'src/domain/');
+const isCore = within('actors/', 'src/domain/', 'src/lib/');
 const isSource = within('actors/', 'src/');
 const isTest = within('test/');
 
@@ -138,6 +139,7 @@ export const rules = {
         return [`${from}: no row of importTable (test/support/tidy.ts) fits it. Add one.`];
       if (row.endsWith('/') && to.startsWith(row)) return [];
       const allowed = importTable[row] ?? [];
+      if (to.startsWith('src/lib/') && row !== 'examples/') return [];
       const wanted = isTypeOnly ? [to, to.replace(/^npm:/, 'type:')] : [to];
       if (wanted.some((name) => allowed.some((prefix) => isUnder(name, prefix)))) return [];
       return [

@@ -3,7 +3,7 @@
  * no message at all. Says of each whether a door must refuse it.
  */
 import Type, { type TSchema } from 'typebox';
-import type { AgentId } from '../../src/domain/ids.ts';
+import type { AgentId } from '../../src/domain/model/ids.ts';
 import type { Headers } from '../../src/ports.ts';
 import type { SeededRandom } from '../../src/simulation/index.ts';
 import { contentTypes, DEPTH_FORWARDED_MAX, DEPTH_MAX, encode } from '../../src/wire/codec.ts';

@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { applyEntry, beginEntry } from '../../src/domain/apply.ts';
-import { InvariantBroken } from '../../src/domain/assert.ts';
-import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/events.ts';
-import { emptyState } from '../../src/domain/state.ts';
-import type { TaskId } from '../../src/domain/ids.ts';
+import { InvariantBroken } from '../../src/lib/assert.ts';
+import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/model/events.ts';
+import { emptyState } from '../../src/domain/model/state.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
 import { agent, Harness, life, profileOf } from './harness.ts';
 
 const entryOf = (term: number, leader: string, events: LedgerEvent[], at = 1_000): Entry => ({

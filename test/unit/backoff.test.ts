@@ -1,7 +1,7 @@
 /** Delays between tries: they grow, are bounded, and no two clients keep step. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { backoffMs, patienceMs } from '../../src/domain/backoff.ts';
+import { backoffMs, patienceMs } from '../../src/lib/backoff.ts';
 
 const given = fc.record({
   failures: fc.integer({ min: 1, max: 2_000 }),

@@ -1,7 +1,7 @@
 /** Sets of small numbers, beside a slow obvious twin. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Bitmap, countOf, select, type BitmapPage } from '../../src/domain/bitmap.ts';
+import { Bitmap, countOf, select, type BitmapPage } from '../../src/lib/bitmap.ts';
 
 /** Around the edges of words and chunks, and far away. */
 const number = fc.oneof(

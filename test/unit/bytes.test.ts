@@ -1,14 +1,14 @@
 /** How much is kept, in bytes: near what it takes in a snapshot, on every replica alike, and bounded. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { valueBytes } from '../../src/domain/bytes.ts';
-import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/decide-drops.ts';
-import { decidePropose } from '../../src/domain/decide-proposals.ts';
-import { decideCancel, decideSubmit } from '../../src/domain/decide-tasks.ts';
-import { violations } from '../../src/domain/invariants.ts';
-import { slackBytesOf } from '../../src/domain/retention.ts';
-import { defaultSettings } from '../../src/domain/settings.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
+import { valueBytes } from '../../src/domain/model/bytes.ts';
+import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';
+import { decidePropose } from '../../src/domain/votes/decide-proposals.ts';
+import { decideCancel, decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
+import { violations } from '../../src/domain/checks/invariants.ts';
+import { slackBytesOf } from '../../src/domain/retention/retention.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
+import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
 import { snapshotBytesMax } from '../../src/snapshots/manifest.ts';
 import { decodeTrusted, encode } from '../../src/wire/codec.ts';
 import { passed, watched } from './drops.ts';

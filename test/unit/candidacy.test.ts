@@ -1,8 +1,13 @@
 /** Who may stand, when, and after whom: on a simulated clock, with beats that were heard. */
 import { expect, test } from 'vitest';
-import { decideDeath, decideDrain, decideLeave, decideRemove } from '../../src/domain/decide-members.ts';
-import type { HandoverReason } from '../../src/domain/events.ts';
-import type { Member } from '../../src/domain/state.ts';
+import {
+  decideDeath,
+  decideDrain,
+  decideLeave,
+  decideRemove,
+} from '../../src/domain/members/decide-members.ts';
+import type { HandoverReason } from '../../src/domain/model/events.ts';
+import type { Member } from '../../src/domain/model/state.ts';
 import { Candidacy, HANDOVER_PATIENCE_MS } from '../../src/runtime/election/candidacy.ts';
 import { LedgerTime } from '../../src/runtime/ledger/ledger-time.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

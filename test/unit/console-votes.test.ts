@@ -1,7 +1,7 @@
 /** What the page says of a vote: what a ballot would decide, who may cast one, how the bars are drawn. */
 import { describe, expect, it } from 'vitest';
 import type { Proposal } from '../../src/console/api/shapes.ts';
-import { tally, tallyInVotes, votesOf } from '../../src/domain/quorum.ts';
+import { tally, tallyInVotes, votesOf } from '../../src/domain/votes/quorum.ts';
 import { consequenceOf, forecastOf, votersOf, type Decision } from '../../src/console/views/votes/ballot.ts';
 import { emptyDraft, requestOf } from '../../src/console/views/votes/draft.ts';
 import { barsOf, hasRoom } from '../../src/console/views/votes/shares.ts';

@@ -1,8 +1,8 @@
 /** Where a page begins, as text. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { ConclaveError } from '../../src/domain/errors.ts';
-import { NAME_PATTERN } from '../../src/domain/ids.ts';
+import { ConclaveError } from '../../src/domain/model/errors.ts';
+import { NAME_PATTERN } from '../../src/domain/model/ids.ts';
 import { cursorText, readCursor, type Cursor } from '../../src/runtime/reads/cursor.ts';
 
 const cursors: fc.Arbitrary<Cursor> = fc.record({

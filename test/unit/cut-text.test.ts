@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { firstCharacters, truncated } from '../../src/domain/cut-text.ts';
+import { firstCharacters, truncated } from '../../src/lib/cut-text.ts';
 
 test.each([
   ['', '', ''],

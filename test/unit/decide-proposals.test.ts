@@ -1,11 +1,20 @@
 /** Proposals and ballots: SPEC V1–V7. */
 import { describe, expect, it } from 'vitest';
-import { decideDeath, decideDrain, decideJoin, decideLeave } from '../../src/domain/decide-members.ts';
-import { decideBallot, decidePropose, type ProposalRequest } from '../../src/domain/decide-proposals.ts';
+import {
+  decideDeath,
+  decideDrain,
+  decideJoin,
+  decideLeave,
+} from '../../src/domain/members/decide-members.ts';
+import {
+  decideBallot,
+  decidePropose,
+  type ProposalRequest,
+} from '../../src/domain/votes/decide-proposals.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { Decision } from '../../src/domain/events.ts';
-import type { ProposalId } from '../../src/domain/ids.ts';
-import type { Settings } from '../../src/domain/settings.ts';
+import type { Decision } from '../../src/domain/model/events.ts';
+import type { ProposalId } from '../../src/domain/model/ids.ts';
+import type { Settings } from '../../src/domain/settings/settings.ts';
 import { accept, agent, goneHolder, Harness, life, profileOf, proposalOf, refusalOf } from './harness.ts';
 
 /** More outside voters than a proposal may have. */

@@ -1,9 +1,9 @@
 /** What agents say of their attempts: SPEC T4–T7, T9. */
 import { describe, expect, it } from 'vitest';
-import { decideDeath } from '../../src/domain/decide-members.ts';
-import { decideCancel, decideReport, decideRetry, lose } from '../../src/domain/decide-tasks.ts';
+import { decideDeath } from '../../src/domain/members/decide-members.ts';
+import { decideCancel, decideReport, decideRetry, lose } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { TaskId } from '../../src/domain/ids.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
 import { agent, Harness, life } from './harness.ts';
 
 function fleetWith(slots = 4, chances?: readonly number[]): Harness {

@@ -1,11 +1,16 @@
 /** Submitting, cancelling and retrying by hand: SPEC T1, T2, T8, V8. */
 import { describe, expect, it } from 'vitest';
-import { decideLeave } from '../../src/domain/decide-members.ts';
-import { decideBallot } from '../../src/domain/decide-proposals.ts';
-import { decideCancel, decideRetry, decideSubmit, type TaskRequest } from '../../src/domain/decide-tasks.ts';
-import type { ProposalId, TaskId } from '../../src/domain/ids.ts';
-import type { Settings } from '../../src/domain/settings.ts';
-import type { TaskStatus } from '../../src/domain/state.ts';
+import { decideLeave } from '../../src/domain/members/decide-members.ts';
+import { decideBallot } from '../../src/domain/votes/decide-proposals.ts';
+import {
+  decideCancel,
+  decideRetry,
+  decideSubmit,
+  type TaskRequest,
+} from '../../src/domain/tasks/decide-tasks.ts';
+import type { ProposalId, TaskId } from '../../src/domain/model/ids.ts';
+import type { Settings } from '../../src/domain/settings/settings.ts';
+import type { TaskStatus } from '../../src/domain/model/state.ts';
 import { accept, Harness, proposalOf, refusalOf, taskOf } from './harness.ts';
 
 const submit = (fleet: Harness, tasks: Partial<TaskRequest>[], key = 'r1', digest = 'd1') =>

@@ -1,9 +1,9 @@
 /** Timers that come due, rightly or too late. Timeouts of attempts are with the reports. */
 import { describe, expect, it } from 'vitest';
-import { decideDeath, decideLeave } from '../../src/domain/decide-members.ts';
-import { decideCancel } from '../../src/domain/decide-tasks.ts';
+import { decideDeath, decideLeave } from '../../src/domain/members/decide-members.ts';
+import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { ProposalId, TaskId } from '../../src/domain/ids.ts';
+import type { ProposalId, TaskId } from '../../src/domain/model/ids.ts';
 import type { Timer } from '../../src/domain/timers.ts';
 import { agent, Harness } from './harness.ts';
 

@@ -1,6 +1,6 @@
 /** Who is to decide, as a request says it: what does not go together is named, in words that help. */
 import { expect, it, test } from 'vitest';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { decidersOf, wrongDeciders } from '../../src/runtime/leader/deciders.ts';
 import { readSubmission } from '../../src/runtime/leader/submission.ts';
 import { proposalWith, taskWith } from '../../src/sdk/request-defaults.ts';

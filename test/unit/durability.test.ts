@@ -1,6 +1,6 @@
 /** What an acknowledgement is worth, by what is known of the broker. */
 import { expect, test } from 'vitest';
-import { durabilityOf, type Broker } from '../../src/domain/durability.ts';
+import { durabilityOf, type Broker } from '../../src/domain/health/durability.ts';
 import { isSound } from '../../src/nats/broker.ts';
 import { tooOld } from '../../src/nats/server-version.ts';
 

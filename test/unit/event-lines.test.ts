@@ -1,9 +1,14 @@
 /** The ledger in short sentences: what each event says, with and without the names of what it is about. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decideDeath, decideDrain, decideLeave, decideRemove } from '../../src/domain/decide-members.ts';
-import { decideBallot } from '../../src/domain/decide-proposals.ts';
-import type { LedgerEvent } from '../../src/domain/events.ts';
+import {
+  decideDeath,
+  decideDrain,
+  decideLeave,
+  decideRemove,
+} from '../../src/domain/members/decide-members.ts';
+import { decideBallot } from '../../src/domain/votes/decide-proposals.ts';
+import type { LedgerEvent } from '../../src/domain/model/events.ts';
 import {
   lineOf,
   namesIn,

@@ -1,14 +1,14 @@
 /** Why a task waits, and why an agent cannot take it: SPEC T3. Placement is the judge of who can. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decideDeath, decideDrain, decideLeave } from '../../src/domain/decide-members.ts';
-import { explain, type LiveFacts } from '../../src/domain/explain.ts';
-import type { Explanation } from '../../src/domain/explanation.ts';
-import type { TaskId } from '../../src/domain/ids.ts';
-import { IdMap } from '../../src/domain/id-map.ts';
-import { Placement } from '../../src/domain/placement.ts';
-import type { FleetState, Member, MemberStatus, Task } from '../../src/domain/state.ts';
-import { decideBallot } from '../../src/domain/decide-proposals.ts';
+import { decideDeath, decideDrain, decideLeave } from '../../src/domain/members/decide-members.ts';
+import { explain, type LiveFacts } from '../../src/domain/placement/explain.ts';
+import type { Explanation } from '../../src/domain/placement/explanation.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
+import { IdMap } from '../../src/domain/model/id-map.ts';
+import { Placement } from '../../src/domain/placement/placement.ts';
+import type { FleetState, Member, MemberStatus, Task } from '../../src/domain/model/state.ts';
+import { decideBallot } from '../../src/domain/votes/decide-proposals.ts';
 import { accept, agent, Harness, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
 

@@ -1,11 +1,11 @@
 /** Retention from format 3 on: failed tasks have limits of their own, and young results use free room. */
 import { expect, test } from 'vitest';
-import { decideRetry } from '../../src/domain/decide-tasks.ts';
-import type { TaskId } from '../../src/domain/ids.ts';
-import { violations } from '../../src/domain/invariants.ts';
-import { defaultSettings, settingsFrom, type Settings } from '../../src/domain/settings.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
-import { canonical } from '../../src/domain/state-hash.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-tasks.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
+import { violations } from '../../src/domain/checks/invariants.ts';
+import { defaultSettings, settingsFrom, type Settings } from '../../src/domain/settings/settings.ts';
+import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { passed, watched } from './drops.ts';
 import { Harness } from './harness.ts';
 

@@ -1,7 +1,7 @@
 /** Late and silent, in multiples of the interval that the member itself announced: SPEC A5, DESIGN §6. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { isDeaf, judge, type Hearing } from '../../src/domain/failure-detector.ts';
+import { isDeaf, judge, type Hearing } from '../../src/domain/members/failure-detector.ts';
 
 const settings = { suspectAfterIntervals: 3, deadAfterIntervals: 5, unreachableMs: 2_000 };
 const heard = (given: Partial<Hearing> = {}): Hearing => ({

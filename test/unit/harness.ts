@@ -1,17 +1,17 @@
 /** A fleet on paper: a state, a clock that the test moves, and every decision that a leader can take. */
 import { charts } from '../../actors/table.ts';
 import { apply, applyEntry, beginEntry, type Author } from '../../src/domain/apply.ts';
-import type { DecisionContext, Verdict } from '../../src/domain/decision.ts';
-import { decideJoin, type ProbedHolder } from '../../src/domain/decide-members.ts';
-import { decidePropose, type ProposalRequest } from '../../src/domain/decide-proposals.ts';
+import type { DecisionContext, Verdict } from '../../src/domain/model/decision.ts';
+import { decideJoin, type ProbedHolder } from '../../src/domain/members/decide-members.ts';
+import { decidePropose, type ProposalRequest } from '../../src/domain/votes/decide-proposals.ts';
 import {
   decideReport,
   decideSubmit,
   type Report,
   type ReportAnswer,
   type TaskRequest,
-} from '../../src/domain/decide-tasks.ts';
-import type { ErrorCode } from '../../src/domain/errors.ts';
+} from '../../src/domain/tasks/decide-tasks.ts';
+import type { ErrorCode } from '../../src/domain/model/errors.ts';
 import type {
   ElectionCause,
   Entry,
@@ -19,9 +19,9 @@ import type {
   EventType,
   LedgerEvent,
   Profile,
-} from '../../src/domain/events.ts';
-import type { AgentId, Incarnation, ProposalId, TaskId } from '../../src/domain/ids.ts';
-import { defaultSettings, derivedSettings, type Settings } from '../../src/domain/settings.ts';
+} from '../../src/domain/model/events.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from '../../src/domain/model/ids.ts';
+import { defaultSettings, derivedSettings, type Settings } from '../../src/domain/settings/settings.ts';
 import {
   emptyState,
   type Attempt,
@@ -29,7 +29,7 @@ import {
   type Member,
   type Proposal,
   type Task,
-} from '../../src/domain/state.ts';
+} from '../../src/domain/model/state.ts';
 
 export const agent = (name: string): AgentId => name as AgentId;
 export const life = (name: string): Incarnation => name as Incarnation;

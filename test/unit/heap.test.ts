@@ -1,7 +1,7 @@
 /** Both heaps against the slow obvious twin: an array that is sorted whenever somebody looks. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Heap, KeyedHeap } from '../../src/domain/heap.ts';
+import { Heap, KeyedHeap } from '../../src/lib/heap.ts';
 
 const byNumber = (a: number, b: number): boolean => a < b;
 

@@ -1,9 +1,9 @@
 /** The tables and the runs of ids, held to the built-in `Map` and to plain lists. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { IdMap, IdSet } from '../../src/domain/id-map.ts';
-import { idsIn, runsOf, type IdRuns } from '../../src/domain/id-runs.ts';
-import { timeOrderedId } from '../../src/domain/ids.ts';
+import { IdMap, IdSet } from '../../src/domain/model/id-map.ts';
+import { idsIn, runsOf, type IdRuns } from '../../src/domain/model/id-runs.ts';
+import { timeOrderedId } from '../../src/domain/model/ids.ts';
 import { contentTypes, decode, encode } from '../../src/wire/codec.ts';
 import { decodeEntry, encodeEntry } from '../../src/wire/entry.ts';
 import { Harness } from './harness.ts';

@@ -1,7 +1,7 @@
 /** Names, and ids that sort by time and then by order of creation. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { isName, timeOrderedId } from '../../src/domain/ids.ts';
+import { isName, timeOrderedId } from '../../src/domain/model/ids.ts';
 
 const kind = 'task';
 const moment = fc.record({

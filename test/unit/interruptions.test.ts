@@ -1,14 +1,19 @@
 /** Each path back to `pending` is bounded in format 3, and an attempt that was given up too early still counts. */
 import { describe, expect, test } from 'vitest';
-import { decideDeath, decideDrain, decideLeave, decideRemove } from '../../src/domain/decide-members.ts';
-import { decideRetry, interrupt, lose } from '../../src/domain/decide-tasks.ts';
+import {
+  decideDeath,
+  decideDrain,
+  decideLeave,
+  decideRemove,
+} from '../../src/domain/members/decide-members.ts';
+import { decideRetry, interrupt, lose } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
-import { HUNG_RETRY_WAIT_MS } from '../../src/domain/hung-retries.ts';
-import type { TaskId } from '../../src/domain/ids.ts';
-import { INTERRUPTIONS_MAX, REFUNDS_MAX } from '../../src/domain/interruptions.ts';
-import { violations } from '../../src/domain/invariants.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
-import { canonical } from '../../src/domain/state-hash.ts';
+import { HUNG_RETRY_WAIT_MS } from '../../src/domain/tasks/hung-retries.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
+import { INTERRUPTIONS_MAX, REFUNDS_MAX } from '../../src/domain/tasks/interruptions.ts';
+import { violations } from '../../src/domain/checks/invariants.ts';
+import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { Timers } from '../../src/domain/timers.ts';
 import { agent, Harness } from './harness.ts';
 

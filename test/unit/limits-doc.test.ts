@@ -1,6 +1,6 @@
 /** docs/reference/limits.md lists the settings with their defaults. */
 import { expect, test } from 'vitest';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { codeIn, tableRows, textOf } from '../support/docs.ts';
 
 const rows = tableRows(textOf('docs/reference/limits.md'));

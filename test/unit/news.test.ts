@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/apply.ts';
-import { decideDeath } from '../../src/domain/decide-members.ts';
-import { emptyState } from '../../src/domain/state.ts';
+import { decideDeath } from '../../src/domain/members/decide-members.ts';
+import { emptyState } from '../../src/domain/model/state.ts';
 import { News, type StoryView } from '../../src/runtime/reads/overview/news.ts';
 import { Harness } from './harness.ts';
 

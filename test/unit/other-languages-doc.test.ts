@@ -1,7 +1,7 @@
 /** docs/guides/other-languages.md: an agent that is written from it is told what is true. */
 import { expect, test } from 'vitest';
 import { checks } from '../../src/cli/try-agent/run-checks.ts';
-import { errorKinds } from '../../src/domain/errors.ts';
+import { errorKinds } from '../../src/domain/model/errors.ts';
 import { JoinReplySchema, ProblemSchema, ReportReplySchema } from '../../src/wire/answers.ts';
 import { doorFor } from '../../src/wire/door.ts';
 import {

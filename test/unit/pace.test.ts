@@ -1,8 +1,8 @@
 /** The interval that a leader orders: SPEC A6. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { bearable, intervalFor } from '../../src/domain/pace.ts';
-import { defaultSettings } from '../../src/domain/settings.ts';
+import { bearable, intervalFor } from '../../src/domain/members/pace.ts';
+import { defaultSettings } from '../../src/domain/settings/settings.ts';
 
 const settings = { heartbeatIntervalMs: 1_000, heartbeatsPerSecondMax: 500 };
 const agents = fc.integer({ min: 1, max: 10_000 });

@@ -1,9 +1,9 @@
 /** A ledger on paper, to make the past from: entries of a history, where they begin, and snapshots after some of them. */
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/apply.ts';
-import type { Entry } from '../../src/domain/events.ts';
-import { snapshotOf } from '../../src/domain/snapshot.ts';
-import { emptyState, type FleetState } from '../../src/domain/state.ts';
+import type { Entry } from '../../src/domain/model/events.ts';
+import { snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { emptyState, type FleetState } from '../../src/domain/model/state.ts';
 import type { PastSource } from '../../src/runtime/reads/past/source.ts';
 import { encode } from '../../src/wire/codec.ts';
 import { encodeEntry } from '../../src/wire/entry.ts';

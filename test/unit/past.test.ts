@@ -1,11 +1,11 @@
 /** The fleet's past, made from a ledger on paper. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decideDeath } from '../../src/domain/decide-members.ts';
-import { decideRetry } from '../../src/domain/decide-tasks.ts';
-import type { Entry } from '../../src/domain/events.ts';
-import type { FleetState } from '../../src/domain/state.ts';
-import { canonical } from '../../src/domain/state-hash.ts';
+import { decideDeath } from '../../src/domain/members/decide-members.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-tasks.ts';
+import type { Entry } from '../../src/domain/model/events.ts';
+import type { FleetState } from '../../src/domain/model/state.ts';
+import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { Chronicle } from '../../src/runtime/reads/past/chronicle.ts';
 import { applyShared, copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { STEP_MS } from '../../src/runtime/reads/past/figures.ts';

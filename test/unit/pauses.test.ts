@@ -1,8 +1,8 @@
 /** Work that an operator holds back: SPEC T23. */
 import { describe, expect, it } from 'vitest';
-import { decidePause, decideUnpause, PAUSES_MAX } from '../../src/domain/pauses.ts';
-import { Placement } from '../../src/domain/placement.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot.ts';
+import { decidePause, decideUnpause, PAUSES_MAX } from '../../src/domain/pauses/pauses.ts';
+import { Placement } from '../../src/domain/placement/placement.ts';
+import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
 import { accept, Harness, refusalOf } from './harness.ts';
 
 function placed(fleet: Harness): number {

@@ -1,12 +1,12 @@
 /** People whom a proposal asks by name, and who speaks for them: SPEC V9–V11. */
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
-import { decideDeath } from '../../src/domain/decide-members.ts';
-import { decideBallot, decidePropose } from '../../src/domain/decide-proposals.ts';
+import { decideDeath } from '../../src/domain/members/decide-members.ts';
+import { decideBallot, decidePropose } from '../../src/domain/votes/decide-proposals.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { Decision } from '../../src/domain/events.ts';
-import type { ProposalId } from '../../src/domain/ids.ts';
-import { countPeople, settledByPeople } from '../../src/domain/people.ts';
+import type { Decision } from '../../src/domain/model/events.ts';
+import type { ProposalId } from '../../src/domain/model/ids.ts';
+import { countPeople, settledByPeople } from '../../src/domain/votes/people.ts';
 import { accept, agent, Harness, proposalOf, refusalOf } from './harness.ts';
 
 type By = 'agent' | 'person' | 'client';

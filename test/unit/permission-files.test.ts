@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { AgentId } from '../../src/domain/ids.ts';
+import type { AgentId } from '../../src/domain/model/ids.ts';
 import { snapshotSubjectsOf } from '../../src/nats/snapshot-subjects.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { orderVerbs } from '../../src/domain/orders.ts';
+import { orderVerbs } from '../../src/wire/orders.ts';
 import { apiVerbs } from '../../src/wire/verbs.ts';
 import { root } from '../support/docs.ts';
 

@@ -5,10 +5,10 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decideDrain, decideResume } from '../../src/domain/decide-members.ts';
-import type { TaskId } from '../../src/domain/ids.ts';
-import { Placement, type Placed } from '../../src/domain/placement.ts';
-import { usedSlots, type Member, type Task } from '../../src/domain/state.ts';
+import { decideDrain, decideResume } from '../../src/domain/members/decide-members.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
+import { Placement, type Placed } from '../../src/domain/placement/placement.ts';
+import { usedSlots, type Member, type Task } from '../../src/domain/model/state.ts';
 import { agent, Harness } from './harness.ts';
 
 const names = ['a', 'b', 'c', 'd'] as const;

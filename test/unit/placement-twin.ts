@@ -2,10 +2,10 @@
  * Placement as SPEC T3 and T9 say it, slow and obvious: for every single choice look at all waiting tasks and all agents.
  * Knows nothing of classes, queues or heaps.
  */
-import type { PlacementOptions, Placed } from '../../src/domain/placement.ts';
-import type { AgentId, TaskId } from '../../src/domain/ids.ts';
-import { mustRunAlone, patienceOf } from '../../src/domain/running-alone.ts';
-import type { FleetState, Member, Task } from '../../src/domain/state.ts';
+import type { PlacementOptions, Placed } from '../../src/domain/placement/placement.ts';
+import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
+import { mustRunAlone, patienceOf } from '../../src/domain/tasks/running-alone.ts';
+import type { FleetState, Member, Task } from '../../src/domain/model/state.ts';
 
 export class PlacementTwin {
   readonly #state: FleetState;

@@ -1,13 +1,13 @@
 /** Which agent gets which task, SPEC T3: examples, and `placement-twin.ts` as the judge of everything else. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decideDeath, decideDrain } from '../../src/domain/decide-members.ts';
-import { decideCancel, takeBack } from '../../src/domain/decide-tasks.ts';
+import { decideDeath, decideDrain } from '../../src/domain/members/decide-members.ts';
+import { decideCancel, takeBack } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { LedgerEvent } from '../../src/domain/events.ts';
-import type { AgentId, TaskId } from '../../src/domain/ids.ts';
-import { Placement, type Placed, type PlacementOptions } from '../../src/domain/placement.ts';
-import { mustRunAlone } from '../../src/domain/running-alone.ts';
+import type { LedgerEvent } from '../../src/domain/model/events.ts';
+import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
+import { Placement, type Placed, type PlacementOptions } from '../../src/domain/placement/placement.ts';
+import { mustRunAlone } from '../../src/domain/tasks/running-alone.ts';
 import { agent, Harness } from './harness.ts';
 import { PlacementTwin } from './placement-twin.ts';
 import { act, histories, historiesAfterCrashes, SoftState, type Step } from './random-history.ts';

@@ -1,7 +1,7 @@
 /** When a leader gives way to a better one: SPEC E6. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { looked, type PreemptionLook, type Reign } from '../../src/domain/preemption.ts';
+import { looked, type PreemptionLook, type Reign } from '../../src/domain/leadership/preemption.ts';
 
 const policy = { preemptMargin: 2, preemptTenureMs: 60_000 };
 const reign: Reign = { since: 0, outscored: 0 };

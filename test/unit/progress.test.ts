@@ -1,6 +1,6 @@
 /** Progress of running attempts: what of it a beat carries, and whose word is shown. */
 import { describe, expect, it } from 'vitest';
-import type { TaskId } from '../../src/domain/ids.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
 import { encode } from '../../src/wire/codec.ts';
 import { doorFor } from '../../src/wire/door.ts';
 import { HeartbeatSchema, NOTE_LENGTH_MAX } from '../../src/wire/messages.ts';

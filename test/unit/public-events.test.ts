@@ -3,11 +3,16 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/apply.ts';
-import { decideDeath, decideJoin, decideLeave, decideRemove } from '../../src/domain/decide-members.ts';
-import { decideBallot, decidePropose } from '../../src/domain/decide-proposals.ts';
-import { decideCancel, decideRetry, lose } from '../../src/domain/decide-tasks.ts';
-import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/events.ts';
-import { emptyState } from '../../src/domain/state.ts';
+import {
+  decideDeath,
+  decideJoin,
+  decideLeave,
+  decideRemove,
+} from '../../src/domain/members/decide-members.ts';
+import { decideBallot, decidePropose } from '../../src/domain/votes/decide-proposals.ts';
+import { decideCancel, decideRetry, lose } from '../../src/domain/tasks/decide-tasks.ts';
+import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/model/events.ts';
+import { emptyState } from '../../src/domain/model/state.ts';
 import { PublicEvents, type Told } from '../../src/runtime/reads/public-events.ts';
 import { accept, agent, goneHolder, Harness, life, profileOf, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';

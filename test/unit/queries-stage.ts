@@ -1,6 +1,6 @@
 /** A reader of a fleet on paper, fed with every event; beats, suspicion and leadership are what the test says. */
-import type { Broker } from '../../src/domain/durability.ts';
-import type { LedgerEvent } from '../../src/domain/events.ts';
+import type { Broker } from '../../src/domain/health/durability.ts';
+import type { LedgerEvent } from '../../src/domain/model/events.ts';
 import type { Beat } from '../../src/runtime/heartbeats/roster.ts';
 import { Queries } from '../../src/runtime/reads/queries.ts';
 import type { Suspicion } from '../../src/wire/views.ts';

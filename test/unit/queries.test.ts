@@ -1,8 +1,8 @@
 /** What is shown of a fleet: pages, single things, the status. */
 import type { TSchema } from 'typebox';
 import { describe, expect, it } from 'vitest';
-import { decideDeath, decideDrain, decideLeave } from '../../src/domain/decide-members.ts';
-import type { TaskId } from '../../src/domain/ids.ts';
+import { decideDeath, decideDrain, decideLeave } from '../../src/domain/members/decide-members.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
 import { doorFor } from '../../src/wire/door.ts';
 import {
   AgentsPageSchema,

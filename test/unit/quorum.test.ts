@@ -1,8 +1,8 @@
 /** The arithmetic of votes, SPEC V1, V4, V5; early closing is compared with every way in which a vote can go on. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Decision, ProposalOutcome, Voter } from '../../src/domain/events.ts';
-import { outcomeOf, settledOutcome, tally, weightOf, type Tally } from '../../src/domain/quorum.ts';
+import type { Decision, ProposalOutcome, Voter } from '../../src/domain/model/events.ts';
+import { outcomeOf, settledOutcome, tally, weightOf, type Tally } from '../../src/domain/votes/quorum.ts';
 
 const electorate = (...weights: number[]): Voter[] => weights.map((weight, i) => ({ id: `v${i}`, weight }));
 

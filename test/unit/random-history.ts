@@ -7,16 +7,21 @@ import {
   decideLeave,
   decideRemove,
   decideResume,
-} from '../../src/domain/decide-members.ts';
-import { decideBallot, decidePropose } from '../../src/domain/decide-proposals.ts';
-import { decideCancel, decideReport, decideRetry, decideSubmit } from '../../src/domain/decide-tasks.ts';
-import { decidePlacement } from '../../src/domain/decide-placement.ts';
+} from '../../src/domain/members/decide-members.ts';
+import { decideBallot, decidePropose } from '../../src/domain/votes/decide-proposals.ts';
+import {
+  decideCancel,
+  decideReport,
+  decideRetry,
+  decideSubmit,
+} from '../../src/domain/tasks/decide-tasks.ts';
+import { decidePlacement } from '../../src/domain/placement/decide-placement.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { DecisionContext } from '../../src/domain/decision.ts';
-import type { LedgerEvent } from '../../src/domain/events.ts';
-import type { AgentId, TaskId } from '../../src/domain/ids.ts';
-import { isPresent, type Member } from '../../src/domain/state.ts';
-import { Placement, type PlacementOptions } from '../../src/domain/placement.ts';
+import type { DecisionContext } from '../../src/domain/model/decision.ts';
+import type { LedgerEvent } from '../../src/domain/model/events.ts';
+import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
+import { isPresent, type Member } from '../../src/domain/model/state.ts';
+import { Placement, type PlacementOptions } from '../../src/domain/placement/placement.ts';
 import { Timers } from '../../src/domain/timers.ts';
 import type { Harness } from './harness.ts';
 import { agent, goneHolder, life, profileOf, proposalOf, taskOf } from './harness.ts';

@@ -1,11 +1,11 @@
 /** What is dropped in any history, against a list of ends; and that lists and figures follow whole entries. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/decide-drops.ts';
-import { decideCancel } from '../../src/domain/decide-tasks.ts';
-import type { LedgerEvent } from '../../src/domain/events.ts';
-import { violations } from '../../src/domain/invariants.ts';
-import type { FleetState } from '../../src/domain/state.ts';
+import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';
+import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
+import type { LedgerEvent } from '../../src/domain/model/events.ts';
+import { violations } from '../../src/domain/checks/invariants.ts';
+import type { FleetState } from '../../src/domain/model/state.ts';
 import { Queries } from '../../src/runtime/reads/queries.ts';
 import { Statistics } from '../../src/runtime/reads/statistics.ts';
 import { passed, watched } from './drops.ts';

@@ -1,15 +1,20 @@
 /** What has ended is kept by number and by age, and then dropped: SPEC T11. What is told of it stays true. */
 import { describe, expect, it } from 'vitest';
-import { InvariantBroken } from '../../src/domain/assert.ts';
-import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/decide-drops.ts';
-import { decideDeath } from '../../src/domain/decide-members.ts';
-import { decideBallot } from '../../src/domain/decide-proposals.ts';
-import { decideCancel, decideReport, decideRetry, decideSubmit } from '../../src/domain/decide-tasks.ts';
+import { InvariantBroken } from '../../src/lib/assert.ts';
+import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';
+import { decideDeath } from '../../src/domain/members/decide-members.ts';
+import { decideBallot } from '../../src/domain/votes/decide-proposals.ts';
+import {
+  decideCancel,
+  decideReport,
+  decideRetry,
+  decideSubmit,
+} from '../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { ProposalId, TaskId } from '../../src/domain/ids.ts';
-import { violations } from '../../src/domain/invariants.ts';
-import { DROP_BATCH_MAX, slackOf } from '../../src/domain/retention.ts';
-import type { Settings } from '../../src/domain/settings.ts';
+import type { ProposalId, TaskId } from '../../src/domain/model/ids.ts';
+import { violations } from '../../src/domain/checks/invariants.ts';
+import { DROP_BATCH_MAX, slackOf } from '../../src/domain/retention/retention.ts';
+import type { Settings } from '../../src/domain/settings/settings.ts';
 import { passed, watched } from './drops.ts';
 import { accept, agent, Harness, proposalOf, refusalOf, taskOf } from './harness.ts';
 

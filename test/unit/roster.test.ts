@@ -1,6 +1,6 @@
 /** Whose beats are remembered. */
 import { expect, it, vi } from 'vitest';
-import type { AgentId } from '../../src/domain/ids.ts';
+import type { AgentId } from '../../src/domain/model/ids.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { Roster } from '../../src/runtime/heartbeats/roster.ts';

@@ -1,14 +1,14 @@
 /** A task fails only by what it did itself: what a loss says about it, and what becomes of one that is lost again and again. SPEC T9. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decideDeath, decideJoin, decideRemove } from '../../src/domain/decide-members.ts';
-import { decideCancel, decideRetry } from '../../src/domain/decide-tasks.ts';
+import { decideDeath, decideJoin, decideRemove } from '../../src/domain/members/decide-members.ts';
+import { decideCancel, decideRetry } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { AgentId, TaskId } from '../../src/domain/ids.ts';
-import { explain } from '../../src/domain/explain.ts';
-import { Placement } from '../../src/domain/placement.ts';
-import { mustRunAlone, waitingAloneOn } from '../../src/domain/running-alone.ts';
-import { isEnded, type Task } from '../../src/domain/state.ts';
+import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
+import { explain } from '../../src/domain/placement/explain.ts';
+import { Placement } from '../../src/domain/placement/placement.ts';
+import { mustRunAlone, waitingAloneOn } from '../../src/domain/tasks/running-alone.ts';
+import { isEnded, type Task } from '../../src/domain/model/state.ts';
 import { accept, agent, Harness, life } from './harness.ts';
 import { placeSome } from './random-history.ts';
 

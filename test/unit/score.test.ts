@@ -1,9 +1,9 @@
 /** SPEC E1: priority + health − load; equal scores: the smallest id. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Candidate } from '../../src/domain/events.ts';
-import type { AgentId } from '../../src/domain/ids.ts';
-import { outranks, ranked, scoreOf } from '../../src/domain/score.ts';
+import type { Candidate } from '../../src/domain/model/events.ts';
+import type { AgentId } from '../../src/domain/model/ids.ts';
+import { outranks, ranked, scoreOf } from '../../src/domain/leadership/score.ts';
 
 const candidates = fc.uniqueArray(
   fc.record({

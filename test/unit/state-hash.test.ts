@@ -1,8 +1,8 @@
 /** The text of a state, which is hashed: DESIGN §3, the same sequence gives the same state hash. */
 import { expect, it } from 'vitest';
-import { IdMap } from '../../src/domain/id-map.ts';
-import type { FleetState } from '../../src/domain/state.ts';
-import { canonical } from '../../src/domain/state-hash.ts';
+import { IdMap } from '../../src/domain/model/id-map.ts';
+import type { FleetState } from '../../src/domain/model/state.ts';
+import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { Harness, proposalOf } from './harness.ts';
 

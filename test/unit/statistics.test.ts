@@ -1,12 +1,12 @@
 /** Figures that the state does not keep, fed event by event. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decideCancel } from '../../src/domain/decide-tasks.ts';
-import { decideDeath, decideDrain } from '../../src/domain/decide-members.ts';
-import { abilityOf } from '../../src/domain/ability.ts';
-import { lackOf } from '../../src/domain/health.ts';
-import { isPresent, type FleetState } from '../../src/domain/state.ts';
-import { signatureOf } from '../../src/domain/waiting.ts';
+import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
+import { decideDeath, decideDrain } from '../../src/domain/members/decide-members.ts';
+import { abilityOf } from '../../src/domain/placement/ability.ts';
+import { lackOf } from '../../src/domain/health/health.ts';
+import { isPresent, type FleetState } from '../../src/domain/model/state.ts';
+import { signatureOf } from '../../src/domain/placement/waiting.ts';
 import { Statistics } from '../../src/runtime/reads/statistics.ts';
 import { agent, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';

@@ -1,6 +1,6 @@
 /** For how long something has been so, by when it was found. */
 import { expect, it } from 'vitest';
-import { found, type Streak } from '../../src/domain/streak.ts';
+import { found, type Streak } from '../../src/lib/streak.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Replica } from '../../src/runtime/ledger/replica.ts';
 import { charts } from '../../actors/table.ts';

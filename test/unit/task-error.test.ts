@@ -1,6 +1,6 @@
 /** Whatever a handler throws becomes an error that can be recorded, and says why. */
 import { describe, expect, test } from 'vitest';
-import { errorText } from '../../src/domain/error-text.ts';
+import { errorText } from '../../src/domain/model/error-text.ts';
 import { taskErrorOf } from '../../src/runtime/agent/task-error.ts';
 import { DoNotRetry } from '../../src/runtime/agent/attempts.ts';
 import { doorFor } from '../../src/wire/door.ts';

@@ -1,9 +1,15 @@
 /** Tasks that wait, by what they ask for. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { TaskSpec } from '../../src/domain/events.ts';
-import type { TaskId } from '../../src/domain/ids.ts';
-import { first, goesFirst, signatureOf, WaitingTasks, type Waiting } from '../../src/domain/waiting.ts';
+import type { TaskSpec } from '../../src/domain/model/events.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
+import {
+  first,
+  goesFirst,
+  signatureOf,
+  WaitingTasks,
+  type Waiting,
+} from '../../src/domain/placement/waiting.ts';
 
 const waiting = (ordinal: number, given: Partial<TaskSpec> = {}, status = 'pending') => ({
   spec: {

@@ -1,7 +1,7 @@
 /** `conclave agent`: one agent process, whose handlers are a module, programs, or the built-in demo. */
 import { Option, type Command } from 'commander';
-import { given } from '../../domain/fields.ts';
-import { invalidField } from '../../domain/errors.ts';
+import { given } from '../../domain/model/fields.ts';
+import { invalidField } from '../../domain/model/errors.ts';
 import type { Configuration } from '../config/configuration.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';

@@ -1,9 +1,9 @@
 /** `conclave agents`: who is in the fleet, as its leader sees them. */
-import { given } from '../../domain/fields.ts';
-import { duration } from '../../domain/duration.ts';
+import { given } from '../../domain/model/fields.ts';
+import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
 import type { AgentFilter, AgentView } from '../../index.ts';
-import { memberStates } from '../../domain/statuses.ts';
+import { memberStates } from '../../domain/model/statuses.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { colors, rounded, tableOf, type Cell } from '../output.ts';
 import { name, oneOf } from '../values.ts';

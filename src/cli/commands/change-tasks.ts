@@ -1,11 +1,11 @@
 /** `conclave cancel` and `conclave retry`: one task, or many. Many are counted first, and changed after a question. */
 import type { Command } from 'commander';
 import { createInterface } from 'node:readline/promises';
-import { given } from '../../domain/fields.ts';
-import type { BulkChange } from '../../domain/decide-bulk.ts';
-import { invalidField } from '../../domain/errors.ts';
+import { given } from '../../domain/model/fields.ts';
+import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
+import { invalidField } from '../../domain/model/errors.ts';
 import type { BulkOptions, BulkResult, TaskSelection } from '../../index.ts';
-import { taskStatuses } from '../../domain/statuses.ts';
+import { taskStatuses } from '../../domain/model/statuses.ts';
 import { withFleet, type Connected } from '../fleet-connection.ts';
 import { remark } from '../output.ts';
 import { integer, name, oneOf, text } from '../values.ts';

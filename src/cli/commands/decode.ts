@@ -4,8 +4,8 @@
  */
 import type { Command } from 'commander';
 import { buffer } from 'node:stream/consumers';
-import { truncated } from '../../domain/cut-text.ts';
-import { invalidField } from '../../domain/errors.ts';
+import { truncated } from '../../lib/cut-text.ts';
+import { invalidField } from '../../domain/model/errors.ts';
 import { parseJson } from '../../wire/json.ts';
 import { sharedOptionsOf } from '../shared-options.ts';
 

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { invalidField } from '../../domain/errors.ts';
+import { invalidField } from '../../domain/model/errors.ts';
 import { withFolder } from '../named-files.ts';
 import { printAnswer } from '../output.ts';
 import { sharedOptionsOf } from '../shared-options.ts';

@@ -1,6 +1,6 @@
 /** `conclave open`: the page of a fleet in a browser. */
 import type { Command } from 'commander';
-import { ConclaveError } from '../../domain/errors.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
 import { hasBrowser } from '../environment.ts';
 import { printAnswer } from '../output.ts';
 import { addKeyOptions, configurationFor, sharedOptionsOf } from '../shared-options.ts';

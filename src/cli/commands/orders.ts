@@ -1,6 +1,6 @@
-/** Orders of operators: a command for each that `src/domain/orders.ts` lists. */
+/** Orders of operators: a command for each that `src/wire/orders.ts` lists. */
 import type { Command } from 'commander';
-import { orders, orderVerbs, type Order } from '../../domain/orders.ts';
+import { orders, orderVerbs, type Order } from '../../wire/orders.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { name } from '../values.ts';
 

@@ -1,8 +1,8 @@
 /** `conclave proposals` and `conclave proposal`: the list, and one with its ballots. */
 import type { Command } from 'commander';
-import { given } from '../../domain/fields.ts';
+import { given } from '../../domain/model/fields.ts';
 import type { ProposalFilter, ProposalView } from '../../index.ts';
-import { proposalStatuses } from '../../domain/statuses.ts';
+import { proposalStatuses } from '../../domain/model/statuses.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { ago, clipped, countsOf, onward, tableOf, type Cell } from '../output.ts';
 import { proposalText } from '../proposal-text.ts';

@@ -1,7 +1,7 @@
 /** `conclave propose`: asks the fleet to decide. */
 import type { Command } from 'commander';
-import { given } from '../../domain/fields.ts';
-import type { Weighting } from '../../domain/events.ts';
+import { given } from '../../domain/model/fields.ts';
+import type { Weighting } from '../../domain/model/events.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { remark } from '../output.ts';

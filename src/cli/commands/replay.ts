@@ -1,8 +1,8 @@
 /** `conclave replay`: the fleet as it was after any entry, or the entries themselves, each event in words. */
 import type { Command } from 'commander';
-import { given } from '../../domain/fields.ts';
-import { ConclaveError, invalidField } from '../../domain/errors.ts';
-import type { Entry, LedgerEvent } from '../../domain/events.ts';
+import { given } from '../../domain/model/fields.ts';
+import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import type { Entry, LedgerEvent } from '../../domain/model/events.ts';
 import type { AgentView, Replayed } from '../../index.ts';
 import { lineOf, namesUnknown, sentenceOf } from '../../runtime/reads/event-lines.ts';
 import { isAbout, type Subject } from '../event-subject.ts';

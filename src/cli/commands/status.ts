@@ -1,5 +1,5 @@
 /** `conclave status`: how the fleet stands, on one page. */
-import { duration } from '../../domain/duration.ts';
+import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
 import type { StatusView, TermView } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';

@@ -1,9 +1,9 @@
 /** `conclave submit`: gives the fleet one task, or many alike. */
-import { given } from '../../domain/fields.ts';
-import { duration } from '../../domain/duration.ts';
+import { given } from '../../domain/model/fields.ts';
+import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
-import { errorText } from '../../domain/error-text.ts';
-import { invalidField } from '../../domain/errors.ts';
+import { errorText } from '../../domain/model/error-text.ts';
+import { invalidField } from '../../domain/model/errors.ts';
 import type { Fleet, OutcomeView, TaskHandle, TaskInput } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { withFleet } from '../fleet-connection.ts';

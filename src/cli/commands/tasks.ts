@@ -1,11 +1,11 @@
 /** `conclave tasks` and `conclave task`: the list, and one with all its attempts. */
-import { given } from '../../domain/fields.ts';
-import { duration } from '../../domain/duration.ts';
+import { given } from '../../domain/model/fields.ts';
+import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
-import type { ErrorCause } from '../../domain/events.ts';
-import { errorText } from '../../domain/error-text.ts';
+import type { ErrorCause } from '../../domain/model/events.ts';
+import { errorText } from '../../domain/model/error-text.ts';
 import type { TaskFilter, TaskView } from '../../index.ts';
-import { taskStatuses } from '../../domain/statuses.ts';
+import { taskStatuses } from '../../domain/model/statuses.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { ago, brief, clipped, countsOf, factsOf, onward, percent, tableOf, type Cell } from '../output.ts';
 import { integer, name, oneOf, text } from '../values.ts';

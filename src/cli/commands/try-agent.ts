@@ -7,7 +7,7 @@ import { configurationFor, sharedOptionsOf } from '../shared-options.ts';
 import type { Result } from '../try-agent/run-checks.ts';
 import type { ShownMessage } from '../try-agent/scripted-leader.ts';
 import { list, text } from '../values.ts';
-import { invalidField } from '../../domain/errors.ts';
+import { invalidField } from '../../domain/model/errors.ts';
 
 interface Options {
   readonly check?: readonly string[];

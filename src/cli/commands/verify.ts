@@ -1,7 +1,7 @@
 /** `conclave verify`: reads the whole ledger and checks it. */
-import { duration } from '../../domain/duration.ts';
+import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
-import { ConclaveError } from '../../domain/errors.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
 import type { HistoryReport } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';

@@ -1,8 +1,8 @@
 /** `conclave vote`: the ballot of a person, or of an outside voter. */
 import type { Command } from 'commander';
 import { castOwnBallot, isForbidden } from '../../compat/ballots.ts';
-import { given } from '../../domain/fields.ts';
-import type { Decision } from '../../domain/events.ts';
+import { given } from '../../domain/model/fields.ts';
+import type { Decision } from '../../domain/model/events.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { name, oneOf, text } from '../values.ts';
 

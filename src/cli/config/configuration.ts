@@ -3,8 +3,8 @@
  * keys is checked here, over all places together.
  */
 import { effectiveSettings, ignoredSettingText, isIgnoredSetting } from '../../compat/settings.ts';
-import { ConclaveError, invalidFields } from '../../domain/errors.ts';
-import type { Settings } from '../../domain/settings.ts';
+import { ConclaveError, invalidFields } from '../../domain/model/errors.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
 import { nearName } from '../../wire/unknown-name.ts';
 import { variableNames } from '../environment.ts';
 import { isKeyPath, keyAt, keyPaths, loginPaths, variablesOf, type KeyPath, type ValueOf } from './keys.ts';

@@ -3,7 +3,7 @@
  * it is named at once, with file, line, key, what is allowed, and the key that was perhaps meant.
  */
 import { dirname, resolve } from 'node:path';
-import { truncated } from '../../domain/cut-text.ts';
+import { truncated } from '../../lib/cut-text.ts';
 import { Check } from '../../wire/schema.ts';
 import {
   isAlias,
@@ -15,7 +15,7 @@ import {
   type Node,
   type Pair,
 } from 'yaml';
-import { ConclaveError, invalidField, invalidFields, type FieldProblem } from '../../domain/errors.ts';
+import { ConclaveError, invalidField, invalidFields, type FieldProblem } from '../../domain/model/errors.ts';
 import { nearName, unknownText } from '../../wire/unknown-name.ts';
 import { readNamed } from '../named-files.ts';
 import { oneLine } from '../values.ts';

@@ -5,10 +5,10 @@
  */
 import { ignoredSettings } from '../../compat/settings.ts';
 import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/defaults.ts';
-import { fsyncPolicies } from '../../domain/durability.ts';
-import { LEDGER_BYTES_MIN } from '../../domain/ledger-size.ts';
-import { defaultSettings, mayBeZero, type Settings } from '../../domain/settings.ts';
-import { settingNotes } from '../../domain/setting-notes.ts';
+import { fsyncPolicies } from '../../domain/health/durability.ts';
+import { LEDGER_BYTES_MIN } from '../../domain/retention/ledger-size.ts';
+import { defaultSettings, mayBeZero, type Settings } from '../../domain/settings/settings.ts';
+import { settingNotes } from '../../domain/settings/setting-notes.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
 import { REQUESTS_PER_SECOND, WRITE_PATIENCE_MS } from '../../http/limits.ts';
 import type { Parser } from '../values.ts';

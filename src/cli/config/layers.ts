@@ -2,8 +2,8 @@
  * What was given, by place, strongest first: options, variables, a context that one of these named, the file, a context
  * that the file named or that is selected. Nothing is merged here.
  */
-import { truncated } from '../../domain/cut-text.ts';
-import { ConclaveError, invalidField } from '../../domain/errors.ts';
+import { truncated } from '../../lib/cut-text.ts';
+import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
 import { serverUrls } from '../../nats/server-urls.ts';
 import { variable } from '../environment.ts';
 import { findConfigFile } from './folders.ts';

@@ -4,8 +4,8 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { invalidField } from '../../domain/errors.ts';
-import { isRecord } from '../../domain/fields.ts';
+import { invalidField } from '../../domain/model/errors.ts';
+import { isRecord } from '../../domain/model/fields.ts';
 import { codeOf } from '../values.ts';
 import { configFolder, expanded } from './folders.ts';
 import { keyAt, type KeyPath } from './keys.ts';

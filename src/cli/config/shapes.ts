@@ -2,7 +2,7 @@
  * What a value of the configuration may be: read from text (options and variables), checked as it stands (files, by
  * its JSON Schema), and described to people. One definition serves all three.
  */
-import { invalidField } from '../../domain/errors.ts';
+import { invalidField } from '../../domain/model/errors.ts';
 import { isOrigin } from '../../http/origin.ts';
 import { isPublicUrl, PUBLIC_URL_ALLOWED } from '../../http/public-url.ts';
 import { withoutLogin } from '../../nats/server-urls.ts';

@@ -1,5 +1,5 @@
 /** Where a value of the configuration came from, and bad ones with their place. */
-import { ConclaveError, invalidFields } from '../../domain/errors.ts';
+import { ConclaveError, invalidFields } from '../../domain/model/errors.ts';
 import type { KeyPath } from './keys.ts';
 
 export type Source =

@@ -1,5 +1,5 @@
 /** Checks of the account's limits, judged as the server judges an agent with the same options. */
-import { mebibytes } from '../../domain/ledger-size.ts';
+import { mebibytes } from '../../domain/retention/ledger-size.ts';
 import { limitsOf, type AccountLimits } from '../../nats/account.ts';
 import { SUBSCRIPTIONS_NEEDED, SUBSCRIPTIONS_REMEDY } from '../../nats/connection-limits.ts';
 import { readyAddress } from '../../nats/connection.ts';

@@ -1,8 +1,8 @@
 /** Checks of the fleet: who leads, how its agents are, what stands still. */
-import { duration } from '../../domain/duration.ts';
-import { ConclaveError } from '../../domain/errors.ts';
-import { isLedgerTrouble, troubleIn } from '../../domain/health.ts';
-import { hasRemedy } from '../../domain/work-problems.ts';
+import { duration } from '../../lib/duration.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { isLedgerTrouble, troubleIn } from '../../domain/health/health.ts';
+import { hasRemedy } from '../../domain/health/work-problems.ts';
 import type { Beat } from '../../runtime/heartbeats/roster.ts';
 import { checkJetStream } from './check-jetstream.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';

@@ -1,6 +1,6 @@
 /** Checks that this release can read the ledger to its end. */
 import { charts } from '../../../actors/table.ts';
-import { HistoryChecker } from '../../domain/history.ts';
+import { HistoryChecker } from '../../domain/checks/history.ts';
 import { unshortened, type Archive } from '../../sdk/ledger-archive.ts';
 
 /** Throws `NewerFormat` if a newer release has written to the ledger. Other faults are left to the other checks. */

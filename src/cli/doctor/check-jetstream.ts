@@ -1,6 +1,6 @@
 /** Checks of JetStream: whether it is there, and how the fleet's two streams are. */
-import { JETSTREAM_SILENT } from '../../domain/health.ts';
-import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/ledger-size.ts';
+import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/retention/ledger-size.ts';
 import { limitsOf } from '../../nats/account.ts';
 import { numberAt, objectAt, whyNot, type ApiOutcome, type Json } from '../../nats/jetstream-api.ts';
 import { snapshotSubjectsOf } from '../../nats/snapshot-subjects.ts';

@@ -1,7 +1,7 @@
 /** Checks that read in the ledger: whether its beginning is covered, and how often somebody new led lately. */
-import type { Entry } from '../../domain/events.ts';
-import { ConclaveError } from '../../domain/errors.ts';
-import { NewerFormat } from '../../domain/format.ts';
+import type { Entry } from '../../domain/model/events.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { NewerFormat } from '../../domain/formats/format.ts';
 import { withArchive, type Archive } from '../../sdk/ledger-archive.ts';
 import type { ConnectOptions } from '../../sdk/options.ts';
 import { requireKnownFormat } from './check-format.ts';

@@ -2,7 +2,7 @@
  * What the checks of `conclave doctor` look at: one connection, what was asked of the broker and of the fleet over it
  * before the checks began, and what was heard meanwhile. Each question is asked once and waits for a bounded time.
  */
-import type { Settings } from '../../domain/settings.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
 import type { PermissionViolation } from '../../nats/complaints.ts';
 import { callApi, inDomain, readOutcome, type ApiOutcome } from '../../nats/jetstream-api.ts';
 import type { NatsPorts } from '../../nats/ports.ts';

@@ -3,7 +3,7 @@
  * a second or two, listening lasts as long as it was given, and a check that takes longer is left as unknown.
  */
 import { DEFAULT_FLEET } from '../../sdk/defaults.ts';
-import { given } from '../../domain/fields.ts';
+import { given } from '../../domain/model/fields.ts';
 import { realClock } from '../../nats/clock.ts';
 import type { PermissionViolation } from '../../nats/complaints.ts';
 import { openNatsPorts } from '../../nats/ports.ts';

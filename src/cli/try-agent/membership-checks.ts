@@ -1,5 +1,5 @@
 /** How an agent joins, beats and ends. */
-import { problem } from '../../domain/errors.ts';
+import { problem } from '../../domain/model/errors.ts';
 import type { Check } from './check.ts';
 import { Broken, SHORT_INTERVAL_MS, SILENCE_MS, type Trial } from './trial.ts';
 

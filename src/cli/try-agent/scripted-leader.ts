@@ -2,8 +2,8 @@
  * A leader that decides nothing: it hears what one agent says, answers as a check wants it, and remembers every message. The
  * agent cannot tell it from the leader of a fleet.
  */
-import type { Problem } from '../../domain/errors.ts';
-import type { AgentId } from '../../domain/ids.ts';
+import type { Problem } from '../../domain/model/errors.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
 import type { NatsBus } from '../../nats/bus.ts';
 import type { Incoming, RequestOutcome, Subscription } from '../../ports.ts';
 import type { ReportReply } from '../../wire/answers.ts';

@@ -2,7 +2,7 @@
  * What a check has to work with: a process of the agent, the scripted leader, and waiting for what the agent does. A process
  * serves one check after the other, until one of them fails or needs a new one.
  */
-import type { AgentId } from '../../domain/ids.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
 import type { NatsBus } from '../../nats/bus.ts';
 import type { InboxMessage, JoinMessage, WorkMessage } from '../../wire/messages.ts';
 import { subjectsOf } from '../../wire/subjects.ts';

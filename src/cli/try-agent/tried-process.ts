@@ -1,7 +1,7 @@
 /** The command that is tried, as a process: in a group of its own, which is gone when the trial is over. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { invalidField, type ConclaveError } from '../../domain/errors.ts';
+import { invalidField, type ConclaveError } from '../../domain/model/errors.ts';
 
 /** The last lines that it wrote are shown when it ends too soon. */
 const LINES_KEPT = 10;

@@ -1,6 +1,6 @@
 /** The fleet on one page as lines for a terminal: pure text, as wide and as high as it is told. */
-import { truncated } from '../../domain/cut-text.ts';
-import { duration } from '../../domain/duration.ts';
+import { truncated } from '../../lib/cut-text.ts';
+import { duration } from '../../lib/duration.ts';
 import type { LineView } from '../../wire/history.ts';
 import type { OverviewView } from '../../wire/overview.ts';
 import { colors } from '../output.ts';

@@ -2,10 +2,10 @@
  * Idempotency keys that release 0.1.0 stored. It digested a request as it was sent, not its normal form, and did not prefix a key
  * with the name of the HTTP token. A retry of such a request is rewritten to the stored key and digest before it is decided.
  */
-import type { SubmitRequest } from '../../domain/decide-tasks.ts';
-import type { DecisionContext } from '../../domain/decision.ts';
-import { liveKey } from '../../domain/key-lifetimes.ts';
-import type { NamedRequest } from '../../domain/request-keys.ts';
+import type { SubmitRequest } from '../../domain/tasks/decide-tasks.ts';
+import type { DecisionContext } from '../../domain/model/decision.ts';
+import { liveKey } from '../../domain/keys/key-lifetimes.ts';
+import type { NamedRequest } from '../../domain/keys/request-keys.ts';
 import { digestOfValue } from '../../wire/digest.ts';
 import type { ProposeMessage, TaskMessage } from '../../wire/messages.ts';
 

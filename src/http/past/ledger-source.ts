@@ -1,5 +1,5 @@
 /** Reads the ledger for the thread that makes the past, which has no connection of its own: logins may be functions. */
-import { ConclaveError } from '../../domain/errors.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
 import type { Ledger, LedgerConnection, StoredSnapshot } from '../../ports.ts';
 import type { Ends, PastSource } from '../../runtime/reads/past/source.ts';
 import {

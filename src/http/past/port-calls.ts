@@ -1,5 +1,5 @@
 /** Calls of methods between two threads, in both directions over one port. */
-import { errorOf, problemOf, type Problem } from '../../domain/errors.ts';
+import { errorOf, problemOf, type Problem } from '../../domain/model/errors.ts';
 
 type Message =
   | { readonly kind: 'question'; readonly id: number; readonly method: string; readonly args: unknown[] }

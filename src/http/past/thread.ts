@@ -4,7 +4,7 @@
  * This file is both sides: who asks, and what runs there. The thread asks back for what the ledger holds.
  */
 import { parentPort, Worker, workerData } from 'node:worker_threads';
-import { ConclaveError } from '../../domain/errors.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
 import type { Clock, TimerHandle } from '../../ports.ts';
 import { Past } from '../../runtime/reads/past/past.ts';
 import type { PastSource } from '../../runtime/reads/past/source.ts';

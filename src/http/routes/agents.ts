@@ -1,6 +1,6 @@
 /** Agents: list and look at. Orders to them are in `orders.ts`. */
 import type { FastifyInstance } from 'fastify';
-import { noAgent } from '../../domain/decide-members.ts';
+import { noAgent } from '../../domain/members/decide-members.ts';
 import type { AgentsPage } from '../../wire/views.ts';
 import type { Backend } from '../backend.ts';
 import { answers, ref } from '../openapi.ts';

@@ -1,7 +1,7 @@
 /** Many tasks cancelled or retried by one request: the leader is asked for step after step, so the caller need not. */
 import type { FastifyInstance } from 'fastify';
-import type { BulkChange } from '../../domain/decide-bulk.ts';
-import { given } from '../../domain/fields.ts';
+import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
+import { given } from '../../domain/model/fields.ts';
 import { inSteps, type BulkOptions, type TaskSelection } from '../../sdk/bulk.ts';
 import type { Backend } from '../backend.ts';
 import { fieldPath } from '../../wire/naming.ts';

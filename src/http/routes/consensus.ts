@@ -1,7 +1,7 @@
 /** Votes: propose, list, look at, and cast the ballot of an outside voter. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { castOwnBallot } from '../../compat/ballots.ts';
-import { noProposal } from '../../domain/decide-proposals.ts';
+import { noProposal } from '../../domain/votes/decide-proposals.ts';
 import type { BallotMessage, ProposeMessage } from '../../wire/messages.ts';
 import type { ProposalsPage } from '../../wire/views.ts';
 import { actorOf, isOwnWord } from '../auth.ts';

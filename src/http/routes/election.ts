@@ -1,7 +1,7 @@
 /** Leadership: who leads, how the last election went, and a new one on request. */
 import type { FastifyInstance } from 'fastify';
-import { ConclaveError } from '../../domain/errors.ts';
-import { TERMS_MAX } from '../../domain/state.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { TERMS_MAX } from '../../domain/model/state.ts';
 import { look, type ElectionLook } from '../../runtime/reads/past/looks.ts';
 import type { Backend } from '../backend.ts';
 import { ELECTION_WAIT_MS } from '../limits.ts';

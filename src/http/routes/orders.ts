@@ -1,7 +1,7 @@
-/** Orders of operators: a route for each that `src/domain/orders.ts` lists. */
+/** Orders of operators: a route for each that `src/wire/orders.ts` lists. */
 import type { FastifyInstance } from 'fastify';
-import { orders, orderVerbs, type Order, type OrderRoute, type OrderVerb } from '../../domain/orders.ts';
-import { WORK_PATTERN } from '../../domain/pauses.ts';
+import { orders, orderVerbs, type Order, type OrderRoute, type OrderVerb } from '../../wire/orders.ts';
+import { WORK_PATTERN } from '../../domain/pauses/pauses.ts';
 import type { Backend } from '../backend.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
 import { answers, problems, ref } from '../openapi.ts';

@@ -2,9 +2,9 @@
  * What a leader has given an agent to do: attempts to run, their reports on the way back, and votes. Once the agent leaves, new
  * assignments are turned away.
  */
-import type { TaskId } from '../../domain/ids.ts';
-import type { Settings } from '../../domain/settings.ts';
-import { attemptKey } from '../../domain/state.ts';
+import type { TaskId } from '../../domain/model/ids.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
+import { attemptKey } from '../../domain/model/state.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import { Attempts, type Handler } from './attempts.ts';

@@ -3,12 +3,12 @@
  * report. An attempt that is running, or has ended here, is not started again.
  */
 import type { Clock, TimerHandle } from '../../ports.ts';
-import { shareOf } from '../../domain/share.ts';
-import { ConclaveError } from '../../domain/errors.ts';
-import { attemptKey } from '../../domain/state.ts';
-import type { TaskId } from '../../domain/ids.ts';
-import type { Report } from '../../domain/decide-tasks.ts';
-import { LARGE_VALUE_HINT } from '../../domain/large-values.ts';
+import { shareOf } from '../../domain/model/share.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { attemptKey } from '../../domain/model/state.ts';
+import type { TaskId } from '../../domain/model/ids.ts';
+import type { Report } from '../../domain/tasks/decide-tasks.ts';
+import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
 import type { Assignment } from '../../wire/messages.ts';
 import { packed, storedBytes, unpacked } from '../../wire/packed.ts';
 import { plain } from '../../wire/plain.ts';

@@ -1,8 +1,8 @@
 /** An agent's votes: its author's handler is asked once per proposal, the ballot is sent until answered. SPEC V7. */
 import type { UncheckedJson } from '../../compat/types.ts';
-import { firstCharacters } from '../../domain/cut-text.ts';
-import { errorKinds } from '../../domain/errors.ts';
-import type { Decision } from '../../domain/events.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
+import { errorKinds } from '../../domain/model/errors.ts';
+import type { Decision } from '../../domain/model/events.ts';
 import { BallotReplySchema } from '../../wire/answers.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';

@@ -1,10 +1,10 @@
 /** What an agent says of itself in a heartbeat: of its profile, its condition, and what its process is beside an agent. */
-import { firstCharacters } from '../../domain/cut-text.ts';
-import type { Profile } from '../../domain/events.ts';
-import { supportedFormat } from '../../domain/format.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import type { Settings } from '../../domain/settings.ts';
-import type { WorkProblem } from '../../domain/work-problems.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
+import type { Profile } from '../../domain/model/events.ts';
+import { supportedFormat } from '../../domain/formats/format.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
+import type { WorkProblem } from '../../domain/health/work-problems.ts';
 import type { Heartbeat } from '../../wire/messages.ts';
 import type { AppendFigures } from '../ledger/append-times.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';

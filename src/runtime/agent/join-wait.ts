@@ -2,8 +2,8 @@
  * A process that waits to be let into its fleet: says why, again and again, and gives up when it was told how long to
  * wait. It does not decide anything: what the leader answered, or that nobody did, is told to it.
  */
-import { problem, type Problem } from '../../domain/errors.ts';
-import { ledgerTrouble } from '../../domain/health.ts';
+import { problem, type Problem } from '../../domain/model/errors.ts';
+import { ledgerTrouble } from '../../domain/health/health.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import type { HeartbeatSource } from './heartbeat.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';

@@ -3,8 +3,8 @@
  * Each goes to `conclave.<fleet>.agent.join.<id>`; what the answer means is for the agent's chart to say. A changed
  * profile is sent until the leader has taken it or refused it for good.
  */
-import { errorKinds, problem, type Problem } from '../../domain/errors.ts';
-import type { Profile } from '../../domain/events.ts';
+import { errorKinds, problem, type Problem } from '../../domain/model/errors.ts';
+import type { Profile } from '../../domain/model/events.ts';
 import { JoinReplySchema, type JoinReply } from '../../wire/answers.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';

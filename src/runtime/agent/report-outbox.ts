@@ -2,10 +2,10 @@
  * Brings an agent's reports to the leader: batched, one request at a time, the same again until answered. A `started`
  * is left out when the outcome is known: the outcome says it too.
  */
-import { firstCharacters } from '../../domain/cut-text.ts';
-import { errorKinds, problem as problemWith, type Problem } from '../../domain/errors.ts';
-import type { Report } from '../../domain/decide-tasks.ts';
-import { attemptKey } from '../../domain/state.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
+import { errorKinds, problem as problemWith, type Problem } from '../../domain/model/errors.ts';
+import type { Report } from '../../domain/tasks/decide-tasks.ts';
+import { attemptKey } from '../../domain/model/state.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import { ReportReplySchema, type ReportReply } from '../../wire/answers.ts';

@@ -2,8 +2,8 @@
  * What a handler threw, as the error of its attempt: name, message, code, what led to it, and where. Anything can be
  * thrown, also what is no error, and what cannot be shown as text. All of it is bounded.
  */
-import { firstCharacters } from '../../domain/cut-text.ts';
-import type { ErrorCause, TaskError } from '../../domain/events.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
+import type { ErrorCause, TaskError } from '../../domain/model/events.ts';
 import { CAUSES_MAX, STACK_MAX } from '../../wire/messages.ts';
 
 const MESSAGE_MAX = 8_192;

@@ -4,9 +4,9 @@
  */
 import { createActor, type ActorRefFrom } from 'xstate';
 import type { AgentEvent, agentMachine } from '../../../actors/agent.ts';
-import { patienceMs } from '../../domain/backoff.ts';
-import { problem as problemWith, type Problem } from '../../domain/errors.ts';
-import { goodbyeMs } from '../../domain/settings.ts';
+import { patienceMs } from '../../lib/backoff.ts';
+import { problem as problemWith, type Problem } from '../../domain/model/errors.ts';
+import { goodbyeMs } from '../../domain/settings/settings.ts';
 import type { Subscription, Random } from '../../ports.ts';
 import type { JoinReply } from '../../wire/answers.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';

@@ -2,10 +2,10 @@
  * How a process stands in an election: who its rivals are, with scores, whether it comes first, and how long it lets
  * the better ones go before it. Nothing here is binding; whoever claims still has to win the ledger.
  */
-import type { Candidate, ElectionCause } from '../../domain/events.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import { outranks, ranked } from '../../domain/score.ts';
-import { presentMember, type FleetState } from '../../domain/state.ts';
+import type { Candidate, ElectionCause } from '../../domain/model/events.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import { outranks, ranked } from '../../domain/leadership/score.ts';
+import { presentMember, type FleetState } from '../../domain/model/state.ts';
 import type { OrdersMessage } from '../../wire/messages.ts';
 import type { LedgerTime } from '../ledger/ledger-time.ts';
 import type { LeaderParts } from '../leader/options.ts';

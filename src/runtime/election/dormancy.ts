@@ -6,9 +6,9 @@
  * enough better ones that have woken sleeps on. Whoever is awake and cannot lead for the ledger's sake says it again and
  * again, or all would be awake in the end.
  */
-import type { Candidate } from '../../domain/events.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import { staggeredMs } from '../../domain/stagger.ts';
+import type { Candidate } from '../../domain/model/events.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import { staggeredMs } from '../../lib/stagger.ts';
 import type { Random, Subscription } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';

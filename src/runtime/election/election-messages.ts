@@ -1,5 +1,5 @@
 /** What candidates say to each other: `conclave.<fleet>.agent.election.<id>`, JSON. Nothing here is binding. */
-import type { AgentId } from '../../domain/ids.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
 import type { Subscription } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';

@@ -2,8 +2,8 @@
  * The part of an electable agent that may lead: it follows the ledger, watches the leader, stands for election and leads,
  * or sleeps while others stand by. It brings the parts together that do this, and decides what one's news means for the others.
  */
-import type { ElectionCause } from '../../domain/events.ts';
-import type { AgentId } from '../../domain/ids.ts';
+import type { ElectionCause } from '../../domain/model/events.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
 import type { Subscription, Ports } from '../../ports.ts';
 import type { OrdersMessage } from '../../wire/messages.ts';
 import { Campaign } from './campaign.ts';

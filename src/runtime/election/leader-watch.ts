@@ -3,9 +3,9 @@
  * "not leading" are reported at once; silence only after the timeout. An entry of its term that comes well after
  * the suspicion proves it alive after all.
  */
-import type { ElectionCause, HandoverReason } from '../../domain/events.ts';
-import type { Settings } from '../../domain/settings.ts';
-import type { FleetState } from '../../domain/state.ts';
+import type { ElectionCause, HandoverReason } from '../../domain/model/events.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 import type { TimerHandle } from '../../ports.ts';
 import { encode } from '../../wire/codec.ts';
 import type { InboxReply } from '../../wire/messages.ts';

@@ -2,10 +2,10 @@
  * What standbys answer while nobody leads: the status, and the wish for an election (SPEC E5). Who is alone and cannot read the
  * ledger has no status to show, and says why.
  */
-import { problem } from '../../domain/errors.ts';
+import { problem } from '../../domain/model/errors.ts';
 import type { Incoming, Ledger, Subscription } from '../../ports.ts';
 import { Queries, type QueriesSource } from '../reads/queries.ts';
-import { ledgerTrouble } from '../../domain/health.ts';
+import { ledgerTrouble } from '../../domain/health/health.ts';
 import type { Replica } from '../ledger/replica.ts';
 import { answer, mayAnswer, refuse, type Voice } from '../messaging/respond.ts';
 import type { Roster } from '../heartbeats/roster.ts';

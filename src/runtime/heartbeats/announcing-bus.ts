@@ -3,7 +3,7 @@
  * announces a longer interval goes ahead of the request, and an ordinary one follows it. On a fast link the second
  * arrives at once, and a failure is detected as quickly as ever.
  */
-import { LARGE_BYTES } from '../../domain/transfer-rate.ts';
+import { LARGE_BYTES } from '../../lib/transfer-rate.ts';
 import type { Bus, Clock, BusRequest, RequestOutcome } from '../../ports.ts';
 import { BusDecorator } from '../messaging/bus-decorator.ts';
 

@@ -3,7 +3,7 @@
  * What is said often, like health, load and the progress of handlers, only brings the next beat forward, and keeps a
  * distance from the one before: however often it changes, there are at most so many beats.
  */
-import { bearable } from '../../domain/pace.ts';
+import { bearable } from '../../domain/members/pace.ts';
 import type { Clock } from '../../ports.ts';
 import { Timeout } from '../messaging/timeout.ts';
 

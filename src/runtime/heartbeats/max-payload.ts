@@ -1,6 +1,6 @@
 /** Reads the `max_payload` that members announce in their heartbeats. */
-import type { AgentId } from '../../domain/ids.ts';
-import type { MaxPayloadOf } from '../../domain/message-size.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import type { MaxPayloadOf } from '../../domain/placement/message-size.ts';
 import type { OrdersMessage } from '../../wire/messages.ts';
 import type { Beat } from './roster.ts';
 

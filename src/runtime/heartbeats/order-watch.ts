@@ -2,8 +2,8 @@
  * An agent's ear for what its leader orders. It takes them from the latest term alone, and knows when they are late:
  * a leader says them all the time.
  */
-import type { AgentId } from '../../domain/ids.ts';
-import type { Settings } from '../../domain/settings.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
 import type { Subscription } from '../../ports.ts';
 import { doorFor } from '../../wire/door.ts';
 import { OrdersSchema, type OrdersMessage } from '../../wire/messages.ts';

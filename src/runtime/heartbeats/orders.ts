@@ -3,14 +3,14 @@
  * of it is in the ledger. It is derived from the members and their beats, and said again and again: who missed it
  * hears it the next time, and who hears it no more knows that nobody leads.
  */
-import { FORMAT_BASE } from '../../domain/format-numbers.ts';
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
-import { intervalFor } from '../../domain/pace.ts';
-import { looked, type Reign } from '../../domain/preemption.ts';
-import { scoreOf } from '../../domain/score.ts';
-import type { Settings } from '../../domain/settings.ts';
-import { chooseStandbys, isCrowd, placesFor, type Eligible } from '../../domain/standbys.ts';
-import { isPresent, type FleetState, type Member } from '../../domain/state.ts';
+import { FORMAT_BASE } from '../../domain/formats/format-numbers.ts';
+import type { AgentId, Incarnation } from '../../domain/model/ids.ts';
+import { intervalFor } from '../../domain/members/pace.ts';
+import { looked, type Reign } from '../../domain/leadership/preemption.ts';
+import { scoreOf } from '../../domain/leadership/score.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
+import { chooseStandbys, isCrowd, placesFor, type Eligible } from '../../domain/leadership/standbys.ts';
+import { isPresent, type FleetState, type Member } from '../../domain/model/state.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import type { OrdersMessage } from '../../wire/messages.ts';
 import type { Beat, Roster } from './roster.ts';

@@ -2,9 +2,9 @@
  * How far a running attempt is, as its handler says: soft state. It travels in the agent's heartbeats, decides nothing
  * and is never recorded (ADR 0012). What it adds to a beat is bounded; what does not fit is left out.
  */
-import { firstCharacters } from '../../domain/cut-text.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import { currentAttempt, type Task } from '../../domain/state.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import { currentAttempt, type Task } from '../../domain/model/state.ts';
 import { encode } from '../../wire/codec.ts';
 import { NOTE_LENGTH_MAX, type Heartbeat } from '../../wire/messages.ts';
 import type { ProgressView } from '../../wire/views.ts';

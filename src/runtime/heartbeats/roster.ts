@@ -2,10 +2,10 @@
  * What heartbeats say: soft state, never in the ledger. Kept by whoever may have to act on it or show it, each for
  * itself; every value has an age.
  */
-import type { Candidate } from '../../domain/events.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import { scoreOf } from '../../domain/score.ts';
-import type { Member } from '../../domain/state.ts';
+import type { Candidate } from '../../domain/model/events.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import { scoreOf } from '../../domain/leadership/score.ts';
+import type { Member } from '../../domain/model/state.ts';
 import type { Subscription } from '../../ports.ts';
 import { doorFor } from '../../wire/door.ts';
 import { HeartbeatSchema, unsaid, type Heartbeat, type HeartbeatMessage } from '../../wire/messages.ts';

@@ -2,8 +2,8 @@
  * What every request to a leader passes before it is looked at: its answer must go where answers belong, and its sender
  * must not have asked too much already. Who is turned away is counted, and told so unless there are too many to tell.
  */
-import { problem } from '../../domain/errors.ts';
-import type { AgentId } from '../../domain/ids.ts';
+import { problem } from '../../domain/model/errors.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
 import type { Incoming } from '../../ports.ts';
 import { RateLimiter, type RateLimits } from '../messaging/rate-limiter.ts';
 import type { Leader } from './leader.ts';

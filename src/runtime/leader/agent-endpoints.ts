@@ -2,8 +2,8 @@
  * What agents ask of the leader: join, drain, leave, report, vote. The sender is the subject's; every answer waits
  * for its entry.
  */
-import { accepted, refused, type Verdict } from '../../domain/decision.ts';
-import { decideBallot } from '../../domain/decide-proposals.ts';
+import { accepted, refused, type Verdict } from '../../domain/model/decision.ts';
+import { decideBallot } from '../../domain/votes/decide-proposals.ts';
 import {
   decideDrain,
   decideJoin,
@@ -12,14 +12,14 @@ import {
   type HolderVerdict,
   type JoinRequest,
   type ProbedHolder,
-} from '../../domain/decide-members.ts';
-import { decideReport, type Report, type ReportAnswer } from '../../domain/decide-tasks.ts';
-import { problem } from '../../domain/errors.ts';
-import type { Profile } from '../../domain/events.ts';
-import type { AgentId, Incarnation, ProposalId } from '../../domain/ids.ts';
-import { LARGE_VALUE_HINT } from '../../domain/large-values.ts';
-import { recordLateResult } from '../../domain/late-results.ts';
-import { presentMember } from '../../domain/state.ts';
+} from '../../domain/members/decide-members.ts';
+import { decideReport, type Report, type ReportAnswer } from '../../domain/tasks/decide-tasks.ts';
+import { problem } from '../../domain/model/errors.ts';
+import type { Profile } from '../../domain/model/events.ts';
+import type { AgentId, Incarnation, ProposalId } from '../../domain/model/ids.ts';
+import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
+import { recordLateResult } from '../../domain/tasks/late-results.ts';
+import { presentMember } from '../../domain/model/state.ts';
 import type { Incoming, Subscription } from '../../ports.ts';
 import type { JoinReply, ReportReply } from '../../wire/answers.ts';
 import { encode, formatOf } from '../../wire/codec.ts';

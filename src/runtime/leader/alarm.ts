@@ -2,10 +2,10 @@
  * A leader's alarm clock: sleeps until the next timer of the state is due by ledger time, and takes what is due. What
  * became of a timer is decided elsewhere.
  */
-import type { FleetState } from '../../domain/state.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 import { Timers, type Timer } from '../../domain/timers.ts';
-import type { LedgerEvent } from '../../domain/events.ts';
-import type { TaskId } from '../../domain/ids.ts';
+import type { LedgerEvent } from '../../domain/model/events.ts';
+import type { TaskId } from '../../domain/model/ids.ts';
 import type { LeaderOptions } from './options.ts';
 import { Timeout } from '../messaging/timeout.ts';
 

@@ -2,9 +2,9 @@
  * Tasks whose outcome a client has asked for and has not been sent yet. Retention keeps them, also between two requests of that
  * client. A task is forgotten here when it is dropped, so there is at most one entry for each task that is kept.
  */
-import { IdMap } from '../../domain/id-map.ts';
-import type { TaskId } from '../../domain/ids.ts';
-import type { FleetState } from '../../domain/state.ts';
+import { IdMap } from '../../domain/model/id-map.ts';
+import type { TaskId } from '../../domain/model/ids.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 import type { Clock, Incoming } from '../../ports.ts';
 
 /** How long after the end of its request a client still counts as waiting. It covers a lost reply and a reconnect. */

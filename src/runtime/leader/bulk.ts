@@ -1,5 +1,5 @@
 /** The leader's side of a change of many tasks: it counts them, or changes the next of them and says whether there are more. */
-import { BULK_STEP_MAX, decideBulk, type BulkChange } from '../../domain/decide-bulk.ts';
+import { BULK_STEP_MAX, decideBulk, type BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import type { Incoming } from '../../ports.ts';
 import type { BulkAnswer } from '../../wire/verbs.ts';
 import type { BulkMessage } from '../../wire/messages.ts';

@@ -4,22 +4,22 @@
  */
 import { warnOfApprovalVoters } from '../../compat/approval-voters.ts';
 import { withFormat1ProposalKey, withFormat1SubmitKeys } from '../../compat/format-1/keys.ts';
-import type { DecisionContext, Verdict } from '../../domain/decision.ts';
-import { noAgent } from '../../domain/decide-members.ts';
+import type { DecisionContext, Verdict } from '../../domain/model/decision.ts';
+import { noAgent } from '../../domain/members/decide-members.ts';
 import {
   decideBallot,
   decidePropose,
   noProposal,
   type BallotRequest,
-} from '../../domain/decide-proposals.ts';
-import { decideCancel, decideOnce, decideRetry, decideSubmit } from '../../domain/decide-tasks.ts';
-import { ConclaveError, invalid, problem, problemOf } from '../../domain/errors.ts';
-import { ledgerTrouble } from '../../domain/health.ts';
-import type { AgentId, ProposalId, TaskId } from '../../domain/ids.ts';
-import { LARGE_VALUE_HINT } from '../../domain/large-values.ts';
-import { noTask, wasDropped } from '../../domain/missing-task.ts';
-import { isEnded, type FleetState } from '../../domain/state.ts';
-import { orders, type OrderVerb } from '../../domain/orders.ts';
+} from '../../domain/votes/decide-proposals.ts';
+import { decideCancel, decideOnce, decideRetry, decideSubmit } from '../../domain/tasks/decide-tasks.ts';
+import { ConclaveError, invalid, problem, problemOf } from '../../domain/model/errors.ts';
+import { ledgerTrouble } from '../../domain/health/health.ts';
+import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
+import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
+import { noTask, wasDropped } from '../../domain/tasks/missing-task.ts';
+import { isEnded, type FleetState } from '../../domain/model/state.ts';
+import { orders, type OrderVerb } from '../../wire/orders.ts';
 import type { Endpoint, Incoming } from '../../ports.ts';
 import { doorFor, type Door } from '../../wire/door.ts';
 import {

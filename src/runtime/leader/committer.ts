@@ -4,8 +4,8 @@
  * they were computed is acknowledged (DESIGN §3).
  */
 import { apply, beginEntry } from '../../domain/apply.ts';
-import { assert } from '../../domain/assert.ts';
-import { isAllowedIn, type Entry, type LedgerEvent } from '../../domain/events.ts';
+import { assert } from '../../lib/assert.ts';
+import { isAllowedIn, type Entry, type LedgerEvent } from '../../domain/model/events.ts';
 import { encodeEntry } from '../../wire/entry.ts';
 import { AppendTimes } from '../ledger/append-times.ts';
 import type { WriteOutcome } from '../ledger/appender.ts';

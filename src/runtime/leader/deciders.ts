@@ -2,8 +2,8 @@
  * Who is to decide on a proposal, or on a task's approval, as the message says it: which fields go together. Each
  * field alone was checked by its schema. SPEC V9 and V10.
  */
-import type { FieldProblem } from '../../domain/errors.ts';
-import type { ProposalRequest } from '../../domain/decide-proposals.ts';
+import type { FieldProblem } from '../../domain/model/errors.ts';
+import type { ProposalRequest } from '../../domain/votes/decide-proposals.ts';
 import type { ProposeMessage } from '../../wire/messages.ts';
 
 type Given = Pick<ProposeMessage, 'people' | 'approvals' | 'agents' | 'quorum' | 'weighting' | 'voters'>;

@@ -2,11 +2,11 @@
  * From format 3 on, the delay is not part of the digest of an idempotency key: a client that plans a task for a fixed time computes
  * another delay on each submit. Keys that were stored in format 2 include the delay, and still match their repeats.
  */
-import type { SubmitRequest, TaskRequest } from '../../domain/decide-tasks.ts';
-import type { DecisionContext } from '../../domain/decision.ts';
-import { idsIn } from '../../domain/id-runs.ts';
-import { liveKey } from '../../domain/key-lifetimes.ts';
-import type { FleetState, Remembered } from '../../domain/state.ts';
+import type { SubmitRequest, TaskRequest } from '../../domain/tasks/decide-tasks.ts';
+import type { DecisionContext } from '../../domain/model/decision.ts';
+import { idsIn } from '../../domain/model/id-runs.ts';
+import { liveKey } from '../../domain/keys/key-lifetimes.ts';
+import type { FleetState, Remembered } from '../../domain/model/state.ts';
 import { digestOfBatch, digestOfTask } from './submission.ts';
 
 /** `request` has the digests of format 2. Returns it with those under which it is to be compared and stored. */

@@ -3,12 +3,12 @@
  * sent again until answered, so that a new leader only has to derive it again; twice is harmless, because every
  * item names its attempt and the incarnation that is meant.
  */
-import type { AttemptEnd, LedgerEvent } from '../../domain/events.ts';
-import { isElector } from '../../domain/decide-proposals.ts';
-import type { AgentId, ProposalId, TaskId } from '../../domain/ids.ts';
-import { maxPayloadFor, RECEIVABLE_BYTES, type MaxPayloadOf } from '../../domain/message-size.ts';
-import { waitingAloneOn } from '../../domain/running-alone.ts';
-import type { Settings } from '../../domain/settings.ts';
+import type { AttemptEnd, LedgerEvent } from '../../domain/model/events.ts';
+import { isElector } from '../../domain/votes/decide-proposals.ts';
+import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
+import { maxPayloadFor, RECEIVABLE_BYTES, type MaxPayloadOf } from '../../domain/placement/message-size.ts';
+import { waitingAloneOn } from '../../domain/tasks/running-alone.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
 import {
   attemptKey,
   currentAttempt,
@@ -16,7 +16,7 @@ import {
   partsOfKey,
   type FleetState,
   type Member,
-} from '../../domain/state.ts';
+} from '../../domain/model/state.ts';
 import { contentTypes, encode, encodeWithin, type Encoded, type Format } from '../../wire/codec.ts';
 import type { Assignment, InboxMessage, InboxReply, WorkMessage } from '../../wire/messages.ts';
 import { saidIn } from '../../wire/packed.ts';

@@ -2,8 +2,8 @@
  * Tells the fleet what was committed: `conclave.<fleet>.event.<kind>`, JSON, one message per kind and entry. Sent
  * at most once: who must not miss anything reads the ledger or asks. What there is to tell, `public-events.ts` says.
  */
-import type { Entry } from '../../domain/events.ts';
-import type { FleetState } from '../../domain/state.ts';
+import type { Entry } from '../../domain/model/events.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 import type { Bus, Clock } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { HEADER_BYTES } from '../messaging/respond.ts';

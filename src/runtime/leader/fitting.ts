@@ -1,6 +1,6 @@
 /** How much one answer can carry. It is measured as JSON, in which every answer can be given. */
-import { truncated } from '../../domain/cut-text.ts';
-import { valueBytes } from '../../domain/bytes.ts';
+import { truncated } from '../../lib/cut-text.ts';
+import { valueBytes } from '../../domain/model/bytes.ts';
 import { encode } from '../../wire/codec.ts';
 import type { ProposalView, TaskView } from '../../wire/views.ts';
 import type { Cut } from '../reads/cursor.ts';

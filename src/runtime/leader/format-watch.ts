@@ -1,6 +1,6 @@
 /** Raises the fleet's ledger format once every electable member has announced a higher one for `formatDelayMs`. */
-import type { DecisionContext } from '../../domain/decision.ts';
-import { obstacleTo, supportedFormat } from '../../domain/format.ts';
+import type { DecisionContext } from '../../domain/model/decision.ts';
+import { obstacleTo, supportedFormat } from '../../domain/formats/format.ts';
 import { Timeout } from '../messaging/timeout.ts';
 import type { LeaderOptions } from './options.ts';
 

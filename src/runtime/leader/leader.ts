@@ -5,20 +5,20 @@
  * I11  Nothing leaves the leader before the entry that it rests on is acknowledged.
  * I12  A broken invariant ends the term: the speculative state is dropped and the node replays.
  */
-import type { MemberEvent } from '../../domain/apply-member.ts';
-import { decidePlacement } from '../../domain/decide-placement.ts';
+import type { MemberEvent } from '../../domain/members/apply-member.ts';
+import { decidePlacement } from '../../domain/placement/decide-placement.ts';
 import { decideTimer } from '../../domain/decide-time.ts';
-import type { DecisionContext } from '../../domain/decision.ts';
+import type { DecisionContext } from '../../domain/model/decision.ts';
 import {
   eventTable,
   type Asked,
   type Entry,
   type HandoverReason,
   type LedgerEvent,
-} from '../../domain/events.ts';
-import { ledgerTrouble } from '../../domain/health.ts';
-import { Placement } from '../../domain/placement.ts';
-import type { FleetState } from '../../domain/state.ts';
+} from '../../domain/model/events.ts';
+import { ledgerTrouble } from '../../domain/health/health.ts';
+import { Placement } from '../../domain/placement/placement.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 import type { Incoming } from '../../ports.ts';
 import { Alarm } from './alarm.ts';
 import { Committer } from './committer.ts';

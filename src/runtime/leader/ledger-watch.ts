@@ -3,7 +3,7 @@
  * it could not. Beyond `ledgerFullShare`, what would make the ledger grow for good is refused, so that what is
  * under way can still be recorded (rule 7).
  */
-import { burstBytes } from '../../domain/ledger-size.ts';
+import { burstBytes } from '../../domain/retention/ledger-size.ts';
 import type { BoundsOutcome, LedgerConnection } from '../../ports.ts';
 import type { LeaderOptions } from './options.ts';
 import { Timeout } from '../messaging/timeout.ts';

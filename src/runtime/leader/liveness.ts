@@ -2,12 +2,12 @@
  * Which members are there, as the leader sees it: a live `member` actor moves by beats, probes and the clock (DESIGN §6).
  * Suspicion stays here; only a death is decided, through `onDead`. What is known of each is a `Presence`.
  */
-import type { MemberEvent } from '../../domain/apply-member.ts';
-import { duration } from '../../domain/duration.ts';
-import { isDeaf, judge } from '../../domain/failure-detector.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import type { Settings } from '../../domain/settings.ts';
-import { isPresent, type Member } from '../../domain/state.ts';
+import type { MemberEvent } from '../../domain/members/apply-member.ts';
+import { duration } from '../../lib/duration.ts';
+import { isDeaf, judge } from '../../domain/members/failure-detector.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
+import { isPresent, type Member } from '../../domain/model/state.ts';
 import type { Subscription } from '../../ports.ts';
 import type { Suspicion } from '../../wire/views.ts';
 import type { Beat } from '../heartbeats/roster.ts';

@@ -2,12 +2,12 @@
  * What a leader does about its members: it hears their beats, asks them whether they are there, compares what they run
  * with the ledger, and decides their deaths. Who is there, suspect or silent is worked out in `liveness.ts`.
  */
-import { decideDeath } from '../../domain/decide-members.ts';
-import type { HandoverReason } from '../../domain/events.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import { maxPayloadFor } from '../../domain/message-size.ts';
-import type { Placement } from '../../domain/placement.ts';
-import { isPresent, presentMember } from '../../domain/state.ts';
+import { decideDeath } from '../../domain/members/decide-members.ts';
+import type { HandoverReason } from '../../domain/model/events.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import { maxPayloadFor } from '../../domain/placement/message-size.ts';
+import type { Placement } from '../../domain/placement/placement.ts';
+import { isPresent, presentMember } from '../../domain/model/state.ts';
 import type { Subscription } from '../../ports.ts';
 import type { Orders } from '../heartbeats/orders.ts';
 import type { Beat } from '../heartbeats/roster.ts';

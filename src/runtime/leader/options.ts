@@ -1,9 +1,9 @@
 /** What a leader and its parts are given: by the process, and for one term. */
 import type { memberMachine } from '../../../actors/member.ts';
 import type { Author } from '../../domain/apply.ts';
-import type { HandoverReason } from '../../domain/events.ts';
-import type { Settings } from '../../domain/settings.ts';
-import type { Charts } from '../../domain/transitions.ts';
+import type { HandoverReason } from '../../domain/model/events.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
+import type { Charts } from '../../domain/model/transitions.ts';
 import type { Ports } from '../../ports.ts';
 import type { Roster } from '../heartbeats/roster.ts';
 import type { Appender } from '../ledger/appender.ts';

@@ -6,11 +6,11 @@
  */
 import { createActor, type ActorRefFrom } from 'xstate';
 import type { memberMachine } from '../../../actors/member.ts';
-import type { MemberEvent } from '../../domain/apply-member.ts';
-import { present } from '../../domain/assert.ts';
-import type { Hearing, Reach } from '../../domain/failure-detector.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import type { FleetState } from '../../domain/state.ts';
+import type { MemberEvent } from '../../domain/members/apply-member.ts';
+import { present } from '../../lib/assert.ts';
+import type { Hearing, Reach } from '../../domain/members/failure-detector.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 import type { Clock, Subscription } from '../../ports.ts';
 import type { Inspector } from '../messaging/inspector.ts';
 

@@ -3,10 +3,10 @@
  * unknown to the ledger → stop it; delivered to the agent, then missing from two beats while no report is
  * pending → lost (DESIGN §6).
  */
-import type { DecisionContext } from '../../domain/decision.ts';
-import { interrupt, lose } from '../../domain/decide-tasks.ts';
-import type { TaskId } from '../../domain/ids.ts';
-import { isResumable } from '../../domain/late-results.ts';
+import type { DecisionContext } from '../../domain/model/decision.ts';
+import { interrupt, lose } from '../../domain/tasks/decide-tasks.ts';
+import type { TaskId } from '../../domain/model/ids.ts';
+import { isResumable } from '../../domain/tasks/late-results.ts';
 import {
   attemptKey,
   currentAttempt,
@@ -14,7 +14,7 @@ import {
   type FleetState,
   type Member,
   type Task,
-} from '../../domain/state.ts';
+} from '../../domain/model/state.ts';
 import type { Committer } from './committer.ts';
 import type { Dispatch } from './dispatch.ts';
 import type { Beat } from '../heartbeats/roster.ts';

@@ -2,9 +2,9 @@
  * What a request takes in an entry at the most. The length of its message does not say that: there, neighbours share their texts,
  * and nobody lists who may vote.
  */
-import type { ProposalRequest } from '../../domain/decide-proposals.ts';
-import type { TaskRequest } from '../../domain/decide-tasks.ts';
-import type { FleetState, Member } from '../../domain/state.ts';
+import type { ProposalRequest } from '../../domain/votes/decide-proposals.ts';
+import type { TaskRequest } from '../../domain/tasks/decide-tasks.ts';
+import type { FleetState, Member } from '../../domain/model/state.ts';
 import { encode } from '../../wire/codec.ts';
 import { storedBytes } from '../../wire/packed.ts';
 

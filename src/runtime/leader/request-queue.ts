@@ -3,8 +3,8 @@
  * ledger, never before (I11). How much waits for that is bounded; what is beyond it is refused at once. It can hold
  * everything back for a moment, so that the state is the ledger's.
  */
-import type { DecisionContext, Verdict } from '../../domain/decision.ts';
-import { problem, type Problem } from '../../domain/errors.ts';
+import type { DecisionContext, Verdict } from '../../domain/model/decision.ts';
+import { problem, type Problem } from '../../domain/model/errors.ts';
 import type { Incoming } from '../../ports.ts';
 import type { Encoded } from '../../wire/codec.ts';
 import { MAX_PAYLOAD_HEADER } from '../../wire/messages.ts';

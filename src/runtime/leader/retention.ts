@@ -1,8 +1,8 @@
 /** The leader's part of retention: which results clients wait for, and how results and new work share `keptBytesMax`. */
-import { decideTasksDrop } from '../../domain/decide-drops.ts';
-import type { LedgerEvent } from '../../domain/events.ts';
-import { BLOCKED_PAUSE_MS } from '../../domain/retention.ts';
-import { isFullOfResults } from '../../domain/task-retention.ts';
+import { decideTasksDrop } from '../../domain/retention/decide-drops.ts';
+import type { LedgerEvent } from '../../domain/model/events.ts';
+import { BLOCKED_PAUSE_MS } from '../../domain/retention/retention.ts';
+import { isFullOfResults } from '../../domain/retention/task-retention.ts';
 import { AwaitedResults } from './awaited-results.ts';
 import type { WatchingLeader } from './member-watch.ts';
 

@@ -2,9 +2,9 @@
  * Reads a submit: one task as the body, or a list under `tasks`. Everything that can be wrong with it is said here,
  * before anything is decided.
  */
-import type { ProposalRequest } from '../../domain/decide-proposals.ts';
-import type { SubmitRequest, TaskRequest } from '../../domain/decide-tasks.ts';
-import type { NamedRequest } from '../../domain/request-keys.ts';
+import type { ProposalRequest } from '../../domain/votes/decide-proposals.ts';
+import type { SubmitRequest, TaskRequest } from '../../domain/tasks/decide-tasks.ts';
+import type { NamedRequest } from '../../domain/keys/request-keys.ts';
 import {
   invalid,
   problem,
@@ -12,9 +12,9 @@ import {
   PROBLEMS_MAX,
   type FieldProblem,
   type Problem,
-} from '../../domain/errors.ts';
-import { LARGE_VALUE_HINT } from '../../domain/large-values.ts';
-import type { Settings } from '../../domain/settings.ts';
+} from '../../domain/model/errors.ts';
+import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
 import type { Incoming } from '../../ports.ts';
 import { decode, formatOf, type Format } from '../../wire/codec.ts';
 import { digestOf, digestOfValue } from '../../wire/digest.ts';

@@ -2,9 +2,9 @@
  * Clients that wait for tasks to end. A question is answered when all of its tasks have ended, a moment after the first
  * has, or when its time is over; who asked then asks for the rest. Only what is in the ledger is told here.
  */
-import type { LedgerEvent } from '../../domain/events.ts';
-import type { TaskId } from '../../domain/ids.ts';
-import type { FleetState } from '../../domain/state.ts';
+import type { LedgerEvent } from '../../domain/model/events.ts';
+import type { TaskId } from '../../domain/model/ids.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 import type { Clock, Incoming, TimerHandle } from '../../ports.ts';
 import type { AwaitedResults } from './awaited-results.ts';
 import { fittingOutcomes } from './fitting.ts';

@@ -1,7 +1,7 @@
 /** Chooses the items of one message to an agent. */
-import type { AgentId, ProposalId } from '../../domain/ids.ts';
-import { RECEIVABLE_BYTES } from '../../domain/message-size.ts';
-import type { FleetState } from '../../domain/state.ts';
+import type { AgentId, ProposalId } from '../../domain/model/ids.ts';
+import { RECEIVABLE_BYTES } from '../../domain/placement/message-size.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 import { encode } from '../../wire/codec.ts';
 import type { VoteRequest } from '../../wire/messages.ts';
 import { HEADER_BYTES } from '../messaging/respond.ts';

@@ -1,7 +1,7 @@
 /** The ports of an agent process, with what its bus needs on leaf nodes and slow links. */
-import type { Problem } from '../../domain/errors.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import type { Settings } from '../../domain/settings.ts';
+import type { Problem } from '../../domain/model/errors.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
 import type { Ports } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { AnnouncingBus, type Announce } from '../heartbeats/announcing-bus.ts';

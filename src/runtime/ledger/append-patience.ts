@@ -4,7 +4,7 @@
  * broker answers, and gets more. Beyond a leaf connection the first try gets it all: a fresh connection would only queue
  * behind it.
  */
-import { TransferRate } from '../../domain/transfer-rate.ts';
+import { TransferRate } from '../../lib/transfer-rate.ts';
 
 /** The second try may take this many times `appendTimeoutMs` longer. */
 const SECOND_TRY_TIMEOUTS = 3;

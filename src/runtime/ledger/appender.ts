@@ -6,9 +6,9 @@
  *     lies below what the stream still has.
  * I8  Nothing is learned from an error's or a read's numbers but whether the slot is ours.
  */
-import { assert, assertNever } from '../../domain/assert.ts';
-import { JETSTREAM_SILENT } from '../../domain/health.ts';
-import type { Settings } from '../../domain/settings.ts';
+import { assert, assertNever } from '../../lib/assert.ts';
+import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
 import type {
   AppendOutcome,
   Clock,

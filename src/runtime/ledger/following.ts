@@ -3,10 +3,10 @@
  * what an entry means for whoever may lead: a term has begun, its leader is at work, or has handed over. What to do
  * about it is not its matter.
  */
-import type { Entry, HandoverReason } from '../../domain/events.ts';
-import type { Incarnation } from '../../domain/ids.ts';
-import type { Settings } from '../../domain/settings.ts';
-import type { Charts } from '../../domain/transitions.ts';
+import type { Entry, HandoverReason } from '../../domain/model/events.ts';
+import type { Incarnation } from '../../domain/model/ids.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
+import type { Charts } from '../../domain/model/transitions.ts';
 import type { Ports } from '../../ports.ts';
 import { LedgerTime } from './ledger-time.ts';
 import type { Log } from '../messaging/log.ts';

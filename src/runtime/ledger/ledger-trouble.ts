@@ -2,7 +2,7 @@
  * Why the ledger takes nothing, as this process found or heard: kept for whoever asks, for as long as it lasts, and logged once
  * when it has lasted and once when it is over.
  */
-import { ledgerTrouble } from '../../domain/health.ts';
+import { ledgerTrouble } from '../../domain/health/health.ts';
 import type { Clock } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
 

@@ -5,15 +5,15 @@
  * I9   An entry is applied only if it continues the chain: genesis, sequence, term, previous hash (rule 6).
  * I10  A mismatch stops the replica for good; it never skips. Entries that were purged are in a snapshot (rule 7).
  */
-import { ConclaveError } from '../../domain/errors.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
 import { applyEntry } from '../../domain/apply.ts';
-import { patienceMs } from '../../domain/backoff.ts';
-import type { Entry } from '../../domain/events.ts';
-import { NewerFormat } from '../../domain/format.ts';
-import type { Restored } from '../../domain/snapshot.ts';
-import { emptyState, type FleetState } from '../../domain/state.ts';
-import { found, type Streak } from '../../domain/streak.ts';
-import type { Charts } from '../../domain/transitions.ts';
+import { patienceMs } from '../../lib/backoff.ts';
+import type { Entry } from '../../domain/model/events.ts';
+import { NewerFormat } from '../../domain/formats/format.ts';
+import type { Restored } from '../../domain/snapshot/snapshot.ts';
+import { emptyState, type FleetState } from '../../domain/model/state.ts';
+import { found, type Streak } from '../../lib/streak.ts';
+import type { Charts } from '../../domain/model/transitions.ts';
 import type { Clock, Ledger, Random, Subscription } from '../../ports.ts';
 import { decodeEntry, hashOf, newerEntry } from '../../wire/entry.ts';
 import type { Log } from '../messaging/log.ts';

@@ -3,8 +3,8 @@
  * those of its predecessor beside it. Owns the connection that it is read over.
  */
 import { fromFormat1Snapshot, isFormat1Snapshot } from '../../compat/format-1/snapshots.ts';
-import { NewerFormat } from '../../domain/format.ts';
-import { restore, type Restored } from '../../domain/snapshot.ts';
+import { NewerFormat } from '../../domain/formats/format.ts';
+import { restore, type Restored } from '../../domain/snapshot/snapshot.ts';
 import type { Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
 import { answerTo, attempt, available, run, type Steps } from '../../steps.ts';
 import { decodeTrusted } from '../../wire/codec.ts';

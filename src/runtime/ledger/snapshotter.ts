@@ -10,10 +10,10 @@
  *      and of which the older one is proven to be of this very stream. Nothing good is dropped unless two good ones
  *      stand before it, by entry and name: so the newest two are always there, whatever several processes drop at once.
  */
-import { snapshotOf } from '../../domain/snapshot.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import { snapshotIntervalBytes } from '../../domain/ledger-size.ts';
-import type { Settings } from '../../domain/settings.ts';
+import { snapshotOf } from '../../domain/snapshot/snapshot.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import { snapshotIntervalBytes } from '../../domain/retention/ledger-size.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
 import type { Clock, Ledger, LedgerConnection, StoredSnapshot, TimerHandle } from '../../ports.ts';
 import { encode } from '../../wire/codec.ts';
 import { decodeEntry, hashOf } from '../../wire/entry.ts';

@@ -2,7 +2,7 @@
  * The snapshots in a fleet's store, as one process has judged them: those that it has read back and could restore are good.
  * Says which two are to be relied on, and which nobody needs.
  */
-import type { Restored } from '../../domain/snapshot.ts';
+import type { Restored } from '../../domain/snapshot/snapshot.ts';
 import type { Snapshots, StoredSnapshot } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
 import { restoredFrom } from './snapshot-loader.ts';

@@ -5,8 +5,8 @@
  * It never removes a snapshot: that is for whoever knows what happened. A broker that fails over may hide the newest
  * entries for a while, so what is found has to last; and a store that says nothing for as long holds nobody up.
  */
-import { ConclaveError } from '../../domain/errors.ts';
-import { found, type Streak } from '../../domain/streak.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { found, type Streak } from '../../lib/streak.ts';
 import type { Clock, LedgerConnection, StoredSnapshot } from '../../ports.ts';
 import { answerTo, attempt, run, type Steps } from '../../steps.ts';
 import { decodeEntry } from '../../wire/entry.ts';

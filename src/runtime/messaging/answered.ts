@@ -3,7 +3,7 @@
  * header; or no answer. What is neither an answer nor a refusal is counted, and is no answer either.
  */
 import { explainFormat1Leader } from '../../compat/format-1/leader.ts';
-import type { Problem } from '../../domain/errors.ts';
+import type { Problem } from '../../domain/model/errors.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import { ProblemSchema } from '../../wire/answers.ts';
 import { doorFor, type Door } from '../../wire/door.ts';

@@ -2,7 +2,7 @@
  * Hears what all agents say on one of their subjects. Each message is checked at the door, once, and comes with its
  * sender, who is read from the subject; what is refused, and what is above the sender's rate limit, is counted.
  */
-import type { AgentId } from '../../domain/ids.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
 import type { Subscription } from '../../ports.ts';
 import type { Door } from '../../wire/door.ts';
 import type { AgentVerb } from '../../wire/subjects.ts';

@@ -4,7 +4,7 @@
  * whom to give the message to: when nobody answers soon, the broker is asked who subscribes.
  */
 import { inboxReplyHeaders } from '../../compat/wire.ts';
-import type { AgentId } from '../../domain/ids.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
 import type { BusRequest, RequestOutcome } from '../../ports.ts';
 import { contentTypes, type Format } from '../../wire/codec.ts';
 import { doorFor } from '../../wire/door.ts';

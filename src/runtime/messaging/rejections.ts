@@ -1,5 +1,5 @@
 /** Counts inbound messages that were refused at the door, and logs at most one a second. */
-import type { Problem } from '../../domain/errors.ts';
+import type { Problem } from '../../domain/model/errors.ts';
 import type { Clock, Incoming } from '../../ports.ts';
 import type { Log } from './log.ts';
 import type { Door } from '../../wire/door.ts';

@@ -3,8 +3,8 @@
  * headers and a problem as body. Every answer says in which term it was given, so that a late one of an old leader
  * is known for what it is, and up to which sequence of the ledger what it says can be seen.
  */
-import { errorKinds, problem, type Problem } from '../../domain/errors.ts';
-import type { AgentId } from '../../domain/ids.ts';
+import { errorKinds, problem, type Problem } from '../../domain/model/errors.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
 import type { Headers, Incoming } from '../../ports.ts';
 import { contentTypes, encode, encodeWithin, formatOf, type Encoded, type Format } from '../../wire/codec.ts';
 import { answerHeaders } from '../../wire/messages.ts';

@@ -1,5 +1,5 @@
 /** What nearly every part of a process needs in order to speak with its fleet. A part's options add what is its own. */
-import type { AgentId, Incarnation } from '../../domain/ids.ts';
+import type { AgentId, Incarnation } from '../../domain/model/ids.ts';
 import type { Bus, Clock } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { Log } from './log.ts';

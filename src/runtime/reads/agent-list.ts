@@ -1,5 +1,5 @@
 /** Which agents a list has, and which of them come first. */
-import { usedSlots } from '../../domain/state.ts';
+import { usedSlots } from '../../domain/model/state.ts';
 import type { AgentsQuery } from '../../wire/messages.ts';
 import { scoreNow } from './overview/rows.ts';
 import type { Seen } from './views.ts';

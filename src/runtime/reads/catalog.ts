@@ -4,9 +4,9 @@
  *
  * A task's position is its `ordinal`. Proposals carry no such number: theirs is their place in the order of opening.
  */
-import { Bitmap, select } from '../../domain/bitmap.ts';
-import { getOrMake } from '../../domain/get-or-make.ts';
-import type { ProposalId, TaskId } from '../../domain/ids.ts';
+import { Bitmap, select } from '../../lib/bitmap.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+import type { ProposalId, TaskId } from '../../domain/model/ids.ts';
 import {
   currentAttempt,
   isEnded,
@@ -15,8 +15,8 @@ import {
   type ProposalStatus,
   type Task,
   type TaskStatus,
-} from '../../domain/state.ts';
-import { taskStatuses, zeroFor } from '../../domain/statuses.ts';
+} from '../../domain/model/state.ts';
+import { taskStatuses, zeroFor } from '../../domain/model/statuses.ts';
 import type { TasksQuery } from '../../wire/messages.ts';
 import { pageOf, positionsIn, search, type Found, type Slice } from './page.ts';
 

@@ -2,7 +2,7 @@
  * Where a page of a list begins, as text that callers hand back: the order, the last thing that was shown, and how
  * many are still to be skipped. It names a thing, not a count, so new things and changes of status do not shift it.
  */
-import { invalidField } from '../../domain/errors.ts';
+import { invalidField } from '../../domain/model/errors.ts';
 import type { TasksQuery } from '../../wire/messages.ts';
 import { PAGE_ITEMS, PAGE_ITEMS_MAX } from '../../wire/views.ts';
 import type { Found, Slice } from './page.ts';

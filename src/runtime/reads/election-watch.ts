@@ -2,7 +2,7 @@
  * Hears candidates, for people who look on: that an election has begun, and that it came to nothing. Hearsay, not
  * from the ledger: it may be missed, and a candidate whose rank everybody knows claims without announcing itself.
  */
-import type { AgentId } from '../../domain/ids.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
 import type { Bus, Clock, Subscription, TimerHandle } from '../../ports.ts';
 import { doorFor } from '../../wire/door.ts';
 import { ElectionMessageSchema } from '../../wire/messages.ts';

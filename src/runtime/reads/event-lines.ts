@@ -5,8 +5,8 @@
  * A tone says who should look. `plain`: it happens all the time. `good`: worth knowing, and nobody has to do anything.
  * `warn`: the fleet copes with it. `bad`: something is lost, or needs somebody.
  */
-import type { MemberEvent } from '../../domain/apply-member.ts';
-import { duration } from '../../domain/duration.ts';
+import type { MemberEvent } from '../../domain/members/apply-member.ts';
+import { duration } from '../../lib/duration.ts';
 import {
   eventTable,
   isOrder,
@@ -17,10 +17,10 @@ import {
   type LedgerEvent,
   type OrderEvent,
   type Profile,
-} from '../../domain/events.ts';
-import { idsIn } from '../../domain/id-runs.ts';
-import type { ProposalId, TaskId } from '../../domain/ids.ts';
-import type { FleetState, Proposal } from '../../domain/state.ts';
+} from '../../domain/model/events.ts';
+import { idsIn } from '../../domain/model/id-runs.ts';
+import type { ProposalId, TaskId } from '../../domain/model/ids.ts';
+import type { FleetState, Proposal } from '../../domain/model/state.ts';
 import type { LineView } from '../../wire/history.ts';
 import {
   askedDetail,

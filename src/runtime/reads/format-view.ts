@@ -1,7 +1,7 @@
 /** The fleet's ledger format in its status, with the agents that hold it back or cannot read it. */
-import { FORMAT_LATEST } from '../../domain/format-numbers.ts';
-import { AGENTS_NAMED_MAX } from '../../domain/format.ts';
-import { isPresent } from '../../domain/state.ts';
+import { FORMAT_LATEST } from '../../domain/formats/format-numbers.ts';
+import { AGENTS_NAMED_MAX } from '../../domain/formats/format.ts';
+import { isPresent } from '../../domain/model/state.ts';
 import type { FormatView } from '../../wire/views.ts';
 import type { Seen } from './views.ts';
 

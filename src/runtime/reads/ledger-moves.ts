@@ -3,10 +3,10 @@
  * out which states they led through when somebody asks: most are never looked at.
  */
 import { charts, statePaths } from '../../../actors/table.ts';
-import { proposalGuards } from '../../domain/apply-proposal.ts';
-import { taskGuards } from '../../domain/apply-task.ts';
-import { memberOf, proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/events.ts';
-import { follow, type EventGuards } from '../../domain/transitions.ts';
+import { proposalGuards } from '../../domain/votes/apply-proposal.ts';
+import { taskGuards } from '../../domain/tasks/apply-task.ts';
+import { memberOf, proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/model/events.ts';
+import { follow, type EventGuards } from '../../domain/model/transitions.ts';
 import { MOVES_MAX, type LedgerChart, type MoveView } from '../../wire/machines.ts';
 import { lineOf, sentenceOf, type Names, type Written } from './event-lines.ts';
 

@@ -2,8 +2,8 @@
  * Who is there, as this process sees it: counts by state and averages. Looked at anew each time, since suspicion
  * comes and goes with the clock and not with entries; a fleet has thousands of members at most.
  */
-import type { AgentId } from '../../domain/ids.ts';
-import { memberStates, zeroFor } from '../../domain/statuses.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import { memberStates, zeroFor } from '../../domain/model/statuses.ts';
 import type { StatusView } from '../../wire/views.ts';
 import { loadOf, type Seen } from './views.ts';
 

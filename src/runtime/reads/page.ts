@@ -2,7 +2,7 @@
  * One page of a list whose things have positions: those that are in all of some sets, and of which perhaps a search is
  * true. What is on it costs the same however long the list is, unless each has to be looked at.
  */
-import { countOf, select, type Bitmap } from '../../domain/bitmap.ts';
+import { countOf, select, type Bitmap } from '../../lib/bitmap.ts';
 
 export interface Slice {
   /** Left out at the beginning. */

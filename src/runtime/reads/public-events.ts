@@ -7,7 +7,7 @@
  * its entry names it everywhere. They may differ where the state has forgotten: see `recoveries.ts`. That a task or a
  * proposal is kept no longer is not told: it ended before, and that was.
  */
-import type { TaskEvent } from '../../domain/apply-task.ts';
+import type { TaskEvent } from '../../domain/tasks/apply-task.ts';
 import {
   eventTable,
   memberOf,
@@ -15,9 +15,9 @@ import {
   type Entry,
   type EventOf,
   type LedgerEvent,
-} from '../../domain/events.ts';
-import type { AgentId, TaskId } from '../../domain/ids.ts';
-import type { Attempt, FleetState, Task } from '../../domain/state.ts';
+} from '../../domain/model/events.ts';
+import type { AgentId, TaskId } from '../../domain/model/ids.ts';
+import type { Attempt, FleetState, Task } from '../../domain/model/state.ts';
 import type { EventKind } from '../../wire/event-kinds.ts';
 import type { Format } from '../../wire/codec.ts';
 import { saidIn } from '../../wire/packed.ts';

@@ -3,20 +3,20 @@
  * looks on answer with the same objects. What lists and figures need is made at the first question, and kept in
  * step from then on by `touch`: who is never asked pays nothing.
  */
-import type { BulkChange } from '../../domain/decide-bulk.ts';
-import type { Broker } from '../../domain/durability.ts';
-import { proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/events.ts';
-import { explain } from '../../domain/explain.ts';
-import { fleetHealth } from '../../domain/health.ts';
-import type { AgentId, ProposalId, TaskId } from '../../domain/ids.ts';
-import { noTask } from '../../domain/missing-task.ts';
-import type { FleetState, Member, Task } from '../../domain/state.ts';
-import type { WorkProblem } from '../../domain/work-problems.ts';
+import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
+import type { Broker } from '../../domain/health/durability.ts';
+import { proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/model/events.ts';
+import { explain } from '../../domain/placement/explain.ts';
+import { fleetHealth } from '../../domain/health/health.ts';
+import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
+import { noTask } from '../../domain/tasks/missing-task.ts';
+import type { FleetState, Member, Task } from '../../domain/model/state.ts';
+import type { WorkProblem } from '../../domain/health/work-problems.ts';
 import type { ExplanationView } from '../../wire/explanation.ts';
 import type { TermView } from '../../wire/history.ts';
 import type { AgentsQuery, ProposalsQuery, TasksQuery } from '../../wire/messages.ts';
 import type { OverviewView } from '../../wire/overview.ts';
-import { memberStates } from '../../domain/statuses.ts';
+import { memberStates } from '../../domain/model/statuses.ts';
 import type {
   AgentsPage,
   AgentView,

@@ -3,12 +3,12 @@
  * that it shows comes from its own copy, so it answers while nobody leads; how recent that is, it says with `asOf`.
  */
 import { charts } from '../../../actors/table.ts';
-import type { Entry } from '../../domain/events.ts';
-import { ledgerTrouble } from '../../domain/health.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import type { Settings } from '../../domain/settings.ts';
-import { isPresent, type FleetState, type MemberStatus } from '../../domain/state.ts';
-import type { WorkProblem } from '../../domain/work-problems.ts';
+import type { Entry } from '../../domain/model/events.ts';
+import { ledgerTrouble } from '../../domain/health/health.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
+import { isPresent, type FleetState, type MemberStatus } from '../../domain/model/state.ts';
+import type { WorkProblem } from '../../domain/health/work-problems.ts';
 import type { Bus, Clock, Ledger, Random, Subscription, TimerHandle } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { AsOf } from '../../wire/views.ts';

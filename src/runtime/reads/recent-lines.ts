@@ -2,9 +2,9 @@
  * What has happened lately, in words, for those who watch it. It stays readable however much happens: of what is ordinary,
  * and of anything else that comes in masses, the lines of a second are folded into one row that counts them exactly.
  */
-import type { Entry } from '../../domain/events.ts';
-import type { TaskId } from '../../domain/ids.ts';
-import type { FleetState } from '../../domain/state.ts';
+import type { Entry } from '../../domain/model/events.ts';
+import type { TaskId } from '../../domain/model/ids.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 import type { LineView, RecentView } from '../../wire/history.ts';
 import { isHousekeeping } from '../../wire/housekeeping.ts';
 import { lineOf, namesIn } from './event-lines.ts';

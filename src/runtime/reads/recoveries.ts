@@ -8,9 +8,15 @@
  * twice; a task that failed with its agent and was retried by hand. An agent that lost a task, left and came back
  * looks like one that died.
  */
-import type { EventOf, LedgerEvent } from '../../domain/events.ts';
-import type { AgentId, TaskId } from '../../domain/ids.ts';
-import { currentAttempt, isPresent, type Attempt, type FleetState, type Task } from '../../domain/state.ts';
+import type { EventOf, LedgerEvent } from '../../domain/model/events.ts';
+import type { AgentId, TaskId } from '../../domain/model/ids.ts';
+import {
+  currentAttempt,
+  isPresent,
+  type Attempt,
+  type FleetState,
+  type Task,
+} from '../../domain/model/state.ts';
 
 export interface Recovery {
   readonly agent: AgentId;

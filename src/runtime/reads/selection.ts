@@ -1,8 +1,8 @@
 /** Which tasks a bulk request means: those that fit its filter, can be changed so, and have not changed since it was made. */
-import { BULK_STEP_MAX, canBeChanged, changeable, type BulkChange } from '../../domain/decide-bulk.ts';
-import { invalid, type Problem } from '../../domain/errors.ts';
-import type { TaskId } from '../../domain/ids.ts';
-import type { Task } from '../../domain/state.ts';
+import { BULK_STEP_MAX, canBeChanged, changeable, type BulkChange } from '../../domain/tasks/decide-bulk.ts';
+import { invalid, type Problem } from '../../domain/model/errors.ts';
+import type { TaskId } from '../../domain/model/ids.ts';
+import type { Task } from '../../domain/model/state.ts';
 import type { BulkMessage } from '../../wire/messages.ts';
 import type { Catalog } from './catalog.ts';
 

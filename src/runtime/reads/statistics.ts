@@ -4,14 +4,14 @@
  * many tasks there are. What the state has dropped is not known to one that is built later: its pace can be low for the
  * first minute.
  */
-import { Bitmap } from '../../domain/bitmap.ts';
-import { eventTable, taskOf, type EventOf, type LedgerEvent } from '../../domain/events.ts';
-import { presentAbilities } from '../../domain/ability.ts';
-import { lackOf, type Lack, type Unmet } from '../../domain/health.ts';
-import type { TaskId } from '../../domain/ids.ts';
-import type { MaxPayloadOf } from '../../domain/message-size.ts';
-import { currentAttempt, type Attempt, type FleetState, type Task } from '../../domain/state.ts';
-import { requirementOf, signatureOf, type Requirement } from '../../domain/waiting.ts';
+import { Bitmap } from '../../lib/bitmap.ts';
+import { eventTable, taskOf, type EventOf, type LedgerEvent } from '../../domain/model/events.ts';
+import { presentAbilities } from '../../domain/placement/ability.ts';
+import { lackOf, type Lack, type Unmet } from '../../domain/health/health.ts';
+import type { TaskId } from '../../domain/model/ids.ts';
+import type { MaxPayloadOf } from '../../domain/placement/message-size.ts';
+import { currentAttempt, type Attempt, type FleetState, type Task } from '../../domain/model/state.ts';
+import { requirementOf, signatureOf, type Requirement } from '../../domain/placement/waiting.ts';
 import type { StatusView } from '../../wire/views.ts';
 import { LastMinute } from './last-minute.ts';
 

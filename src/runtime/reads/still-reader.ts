@@ -1,5 +1,5 @@
 /** A reader of a state that is only looked at: nobody beats, nobody is suspected, and its time stands still. */
-import type { FleetState } from '../../domain/state.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 import { Queries } from './queries.ts';
 
 export function stillQueries(state: FleetState, fleet: string): Queries {

@@ -1,9 +1,9 @@
 /** What the events of tasks say, in short sentences. `event-lines.ts` is their door. */
-import { truncated } from '../../domain/cut-text.ts';
-import { duration } from '../../domain/duration.ts';
-import { errorText } from '../../domain/error-text.ts';
-import type { Asked, EventOf, LedgerEvent, TaskSpec } from '../../domain/events.ts';
-import type { Attempt } from '../../domain/state.ts';
+import { truncated } from '../../lib/cut-text.ts';
+import { duration } from '../../lib/duration.ts';
+import { errorText } from '../../domain/model/error-text.ts';
+import type { Asked, EventOf, LedgerEvent, TaskSpec } from '../../domain/model/events.ts';
+import type { Attempt } from '../../domain/model/state.ts';
 import { unpacked } from '../../wire/packed.ts';
 import type { LineView } from '../../wire/history.ts';
 

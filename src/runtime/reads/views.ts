@@ -1,11 +1,11 @@
 /** The objects that show state outside: the schemas of `src/wire/views.ts`, filled. What is asked for is in `queries.ts`. */
-import { durabilityOf, type Broker } from '../../domain/durability.ts';
-import type { People, TaskError } from '../../domain/events.ts';
-import type { Health } from '../../domain/health.ts';
-import type { AgentId } from '../../domain/ids.ts';
-import { countPeople } from '../../domain/people.ts';
-import { tally, tallyInVotes, votesOf } from '../../domain/quorum.ts';
-import { scoreOf } from '../../domain/score.ts';
+import { durabilityOf, type Broker } from '../../domain/health/durability.ts';
+import type { People, TaskError } from '../../domain/model/events.ts';
+import type { Health } from '../../domain/health/health.ts';
+import type { AgentId } from '../../domain/model/ids.ts';
+import { countPeople } from '../../domain/votes/people.ts';
+import { tally, tallyInVotes, votesOf } from '../../domain/votes/quorum.ts';
+import { scoreOf } from '../../domain/leadership/score.ts';
 import {
   currentAttempt,
   usedSlots,
@@ -16,7 +16,7 @@ import {
   type Proposal,
   type Task,
   type Term,
-} from '../../domain/state.ts';
+} from '../../domain/model/state.ts';
 import type { TermView } from '../../wire/history.ts';
 import type {
   AgentView,

@@ -3,7 +3,7 @@
  * one: refuses while offline, reconnects and subscribes again by itself, and keeps requests that were under
  * way waiting for their answer through a reconnect.
  */
-import { assert } from '../../domain/assert.ts';
+import { assert } from '../../lib/assert.ts';
 import type {
   Bus,
   BusStatus,

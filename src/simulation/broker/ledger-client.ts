@@ -1,5 +1,5 @@
 /** The Ledger port of one process: opens connections over links of their own, and follows on the bus's. */
-import type { Broker } from '../../domain/durability.ts';
+import type { Broker } from '../../domain/health/durability.ts';
 import type { Ledger, LedgerFollower, OpenOutcome, Subscription } from '../../ports.ts';
 import type { SimulatedBus } from './bus.ts';
 import type { Cable } from '../engine/cable.ts';

@@ -3,8 +3,8 @@
  * late and held appends, lost acknowledgements, refused reads), and the verbs with which a test plays them.
  * The verbs of a test strike once each, first come first struck, and go before the faults by rate.
  */
-import type { Broker } from '../../domain/durability.ts';
-import { ConclaveError } from '../../domain/errors.ts';
+import type { Broker } from '../../domain/health/durability.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
 import type { AppendOutcome, BoundsOutcome, PurgeOutcome, SlotOutcome, Unavailable } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
 import { Hazards, take, type Whose } from './hazards.ts';

@@ -3,7 +3,7 @@
  * Times are multiples of 1/1024 ms, so sums and differences of them are exact: a deadline computed from
  * `now` is never missed by a rounding error, and a timer never fires early.
  */
-import { Heap } from '../../domain/heap.ts';
+import { Heap } from '../../lib/heap.ts';
 
 const TICKS_PER_MS = 1024;
 

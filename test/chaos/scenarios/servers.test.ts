@@ -1,6 +1,6 @@
 /** Servers of a cluster that are killed or restarted under a fleet at work: the ledger has three copies. */
 import { expect, test } from 'vitest';
-import type { Entry } from '../../../src/domain/events.ts';
+import type { Entry } from '../../../src/domain/model/events.ts';
 import { verifyLedger } from '../../../src/index.ts';
 import { withValues } from '../../../src/wire/codec.ts';
 import { recordLedger } from '../../support/ledger-record.ts';

@@ -1,6 +1,6 @@
 /** Who leads, and how it changes: SPEC E1–E7, DESIGN §6. */
-import type { Candidate } from '../../../src/domain/events.ts';
-import type { AgentId } from '../../../src/domain/ids.ts';
+import type { Candidate } from '../../../src/domain/model/events.ts';
+import type { AgentId } from '../../../src/domain/model/ids.ts';
 import { expectThat, play, type Behaviours } from './stage.ts';
 import { Stranger } from './stranger.ts';
 

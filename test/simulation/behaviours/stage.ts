@@ -3,9 +3,9 @@
  * is a plain function of the charts that the nodes run, so that it can also be played with an edge taken out.
  */
 import { charts as wholeCharts } from '../../../actors/table.ts';
-import type { Settings } from '../../../src/domain/settings.ts';
-import type { AgentId, TaskId } from '../../../src/domain/ids.ts';
-import type { FleetState, Task } from '../../../src/domain/state.ts';
+import type { Settings } from '../../../src/domain/settings/settings.ts';
+import type { AgentId, TaskId } from '../../../src/domain/model/ids.ts';
+import type { FleetState, Task } from '../../../src/domain/model/state.ts';
 import type { Handler } from '../../../src/runtime/agent/attempts.ts';
 import type { FleetNode, NodeCharts } from '../../../src/runtime/node.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';

@@ -1,5 +1,5 @@
 /** What a leader orders: who stands by and who sleeps, how often to beat, and when it gives way. SPEC A6, E6, DESIGN §3. */
-import type { AgentId } from '../../../src/domain/ids.ts';
+import type { AgentId } from '../../../src/domain/model/ids.ts';
 import type { FleetNode } from '../../../src/runtime/node.ts';
 import { encode } from '../../../src/wire/codec.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';

@@ -1,5 +1,5 @@
 /** A process that speaks the wire by hand: it says and leaves out what no agent of ours would. */
-import type { AgentId } from '../../../src/domain/ids.ts';
+import type { AgentId } from '../../../src/domain/model/ids.ts';
 import type { Bus, Incoming } from '../../../src/ports.ts';
 import { decode, encode } from '../../../src/wire/codec.ts';
 import type { ElectionMessage } from '../../../src/wire/messages.ts';

@@ -1,6 +1,6 @@
 /** The lives of tasks: SPEC T1–T9, V8. */
-import type { Decision } from '../../../src/domain/events.ts';
-import { HUNG_RETRY_WAIT_MS } from '../../../src/domain/hung-retries.ts';
+import type { Decision } from '../../../src/domain/model/events.ts';
+import { HUNG_RETRY_WAIT_MS } from '../../../src/domain/tasks/hung-retries.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 const nobody = { requiredCapabilities: ['nobody-has-this'] };

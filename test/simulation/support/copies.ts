@@ -3,10 +3,10 @@
  * touched are compared, and now and then, and at the end, everything: a change that no event accounts for is found late,
  * but found.
  */
-import type { LedgerEvent } from '../../../src/domain/events.ts';
-import { violations, violationsIn, type Touched } from '../../../src/domain/invariants.ts';
-import { areAlike } from '../../../src/domain/state-hash.ts';
-import type { FleetState } from '../../../src/domain/state.ts';
+import type { LedgerEvent } from '../../../src/domain/model/events.ts';
+import { violations, violationsIn, type Touched } from '../../../src/domain/checks/invariants.ts';
+import { areAlike } from '../../../src/domain/checks/state-hash.ts';
+import type { FleetState } from '../../../src/domain/model/state.ts';
 import { touchedBy } from './touched.ts';
 
 /** A copy that has come so many entries further is compared as a whole. */

@@ -4,7 +4,7 @@
  * up to sixty agents; a lone one has one or two, so that often the last one has left when the next one comes. Settings
  * vary too: what holds only by the defaults does not hold.
  */
-import type { Settings } from '../../../src/domain/settings.ts';
+import type { Settings } from '../../../src/domain/settings/settings.ts';
 import {
   restlessPace,
   strikeKinds,

@@ -4,8 +4,8 @@
  * keeps the others from beating in time. None of it may cost a living agent its life, or a task more than its agent did.
  */
 import { charts } from '../../../actors/table.ts';
-import type { LedgerEvent } from '../../../src/domain/events.ts';
-import { isEnded } from '../../../src/domain/state.ts';
+import type { LedgerEvent } from '../../../src/domain/model/events.ts';
+import { isEnded } from '../../../src/domain/model/state.ts';
 import type { Handler } from '../../../src/runtime/agent/attempts.ts';
 import {
   Processor,

@@ -1,6 +1,6 @@
 /** An agent that speaks the wire by hand. It takes tasks of the type `work`, and ends none by itself. */
-import type { Profile } from '../../../src/domain/events.ts';
-import type { AgentId } from '../../../src/domain/ids.ts';
+import type { Profile } from '../../../src/domain/model/events.ts';
+import type { AgentId } from '../../../src/domain/model/ids.ts';
 import type { SimulatedWorld } from '../../../src/simulation/index.ts';
 import { contentTypes, decode, encode } from '../../../src/wire/codec.ts';
 import type { InboxMessage } from '../../../src/wire/messages.ts';

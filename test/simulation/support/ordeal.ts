@@ -1,6 +1,6 @@
 /** One seed's ordeal: a random fleet at work under a nemesis, then a healed world in which everything must end. */
 import { charts } from '../../../actors/table.ts';
-import { isEnded } from '../../../src/domain/state.ts';
+import { isEnded } from '../../../src/domain/model/state.ts';
 import {
   SimulatedFleet,
   SimulatedWorld,

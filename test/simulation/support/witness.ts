@@ -2,17 +2,17 @@
  * What must hold of a simulated fleet at every moment, whatever befalls it. Reads the ledger as the broker stores
  * it, before any process does, and holds everything that the fleet says and does against that.
  */
-import type { Entry, LedgerEvent } from '../../../src/domain/events.ts';
-import { HistoryChecker } from '../../../src/domain/history.ts';
-import type { TaskId } from '../../../src/domain/ids.ts';
+import type { Entry, LedgerEvent } from '../../../src/domain/model/events.ts';
+import { HistoryChecker } from '../../../src/domain/checks/history.ts';
+import type { TaskId } from '../../../src/domain/model/ids.ts';
 import {
   currentAttempt,
   isPresent,
   type FleetState,
   type Task,
   type EndStatus,
-} from '../../../src/domain/state.ts';
-import type { Charts } from '../../../src/domain/transitions.ts';
+} from '../../../src/domain/model/state.ts';
+import type { Charts } from '../../../src/domain/model/transitions.ts';
 import type { SimulatedFleet, StoredEntry } from '../../../src/simulation/index.ts';
 import { decodeEntry, hashOf } from '../../../src/wire/entry.ts';
 import { Blame } from './blame.ts';

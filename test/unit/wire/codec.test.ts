@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
-import { ConclaveError } from '../../../src/domain/errors.ts';
+import { ConclaveError } from '../../../src/domain/model/errors.ts';
 import { contentTypes, decode, DEPTH_MAX, encode, formatOf, type Format } from '../../../src/wire/codec.ts';
 
 const formats: readonly Format[] = ['json', 'msgpack'];

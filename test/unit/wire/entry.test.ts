@@ -1,7 +1,7 @@
 /** Ledger entries as bytes. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Entry } from '../../../src/domain/events.ts';
+import type { Entry } from '../../../src/domain/model/events.ts';
 import { encode } from '../../../src/wire/codec.ts';
 import { decodeEntry, encodeEntry, hashOf } from '../../../src/wire/entry.ts';
 import { Harness } from '../harness.ts';

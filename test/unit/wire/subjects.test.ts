@@ -1,6 +1,6 @@
 /** Every subject, and who speaks on it: DESIGN §4. */
 import { describe, expect, it } from 'vitest';
-import { ConclaveError } from '../../../src/domain/errors.ts';
+import { ConclaveError } from '../../../src/domain/model/errors.ts';
 import { subjectsOf, type AgentVerb } from '../../../src/wire/subjects.ts';
 import { apiVerbs } from '../../../src/wire/verbs.ts';
 import { agent } from '../harness.ts';

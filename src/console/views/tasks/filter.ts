@@ -1,6 +1,6 @@
 /** Which tasks are listed: the words of the address, as the list and as a change of all that are listed take them. */
 import type { Task } from '../../api/shapes.ts';
-import { taskStatuses } from '../../../domain/statuses.ts';
+import { taskStatuses } from '../../../domain/model/statuses.ts';
 
 /** As it stands in the address. Without a status: all that have not ended. */
 export type Filter = Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
 /** What a ballot would decide, by the fleet's own rules: SPEC V4, V9. */
-import { finalOutcome, outcomeNow, type Votes } from '../../../domain/people.ts';
+import { finalOutcome, outcomeNow, type Votes } from '../../../domain/votes/people.ts';
 import type { Overview, Proposal } from '../../api/shapes.ts';
 
 export type Decision = Proposal['ballots'][number]['decision'];

@@ -1,7 +1,7 @@
 /** Finds agents that cannot save a snapshot that is due. Any standby may take one, so each reports in its heartbeat. */
-import type { AgentId } from '../../../domain/ids.ts';
-import { isPresent, type FleetState } from '../../../domain/state.ts';
-import { commandText, type WorkProblem } from '../../../domain/work-problems.ts';
+import type { AgentId } from '../../../domain/model/ids.ts';
+import { isPresent, type FleetState } from '../../../domain/model/state.ts';
+import { commandText, type WorkProblem } from '../../../domain/health/work-problems.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 
 export function failingSnapshots(

@@ -1,7 +1,7 @@
 /** Finds task types of which most tasks have failed lately. A task counts once, when it ends; attempts that are retried do not. */
-import type { LedgerEvent } from '../../../domain/events.ts';
-import type { FleetState, Task } from '../../../domain/state.ts';
-import { commandText, nameList, type WorkProblem } from '../../../domain/work-problems.ts';
+import type { LedgerEvent } from '../../../domain/model/events.ts';
+import type { FleetState, Task } from '../../../domain/model/state.ts';
+import { commandText, nameList, type WorkProblem } from '../../../domain/health/work-problems.ts';
 
 const WINDOW_MS = 300_000;
 const BUCKET_MS = 10_000;

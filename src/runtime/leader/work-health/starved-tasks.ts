@@ -2,17 +2,17 @@
  * Finds tasks that wait although no pause holds them and a capable agent has a free slot. It looks only at the first task of
  * each queue, so its cost does not grow with the backlog.
  */
-import { abilityKeyOf, abilityOf, canTake, type Ability } from '../../../domain/ability.ts';
-import { duration } from '../../../domain/duration.ts';
-import { obstaclesOf } from '../../../domain/explain.ts';
-import { getOrMake } from '../../../domain/get-or-make.ts';
-import type { AgentId } from '../../../domain/ids.ts';
-import type { MaxPayloadOf } from '../../../domain/message-size.ts';
-import { pauseOf } from '../../../domain/pauses.ts';
-import { emptiedFor, waitingAloneOn } from '../../../domain/running-alone.ts';
-import { usedSlots, type FleetState, type Member, type Task } from '../../../domain/state.ts';
-import { requirementOf } from '../../../domain/waiting.ts';
-import { commandText, nameList, type WorkProblem } from '../../../domain/work-problems.ts';
+import { abilityKeyOf, abilityOf, canTake, type Ability } from '../../../domain/placement/ability.ts';
+import { duration } from '../../../lib/duration.ts';
+import { obstaclesOf } from '../../../domain/placement/explain.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import type { AgentId } from '../../../domain/model/ids.ts';
+import type { MaxPayloadOf } from '../../../domain/placement/message-size.ts';
+import { pauseOf } from '../../../domain/pauses/pauses.ts';
+import { emptiedFor, waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
+import { usedSlots, type FleetState, type Member, type Task } from '../../../domain/model/state.ts';
+import { requirementOf } from '../../../domain/placement/waiting.ts';
+import { commandText, nameList, type WorkProblem } from '../../../domain/health/work-problems.ts';
 
 /** A task is starved when it has waited this long, */
 const WAITED_MS = 120_000;

@@ -1,7 +1,7 @@
 /** Runs the leader's checks on whether work gets done, and logs what they find. Its heartbeats and status requests drive it. */
-import { firstCharacters } from '../../../domain/cut-text.ts';
-import type { LedgerEvent } from '../../../domain/events.ts';
-import { PROBLEM_TEXT_MAX, problemReason, type WorkProblem } from '../../../domain/work-problems.ts';
+import { firstCharacters } from '../../../lib/cut-text.ts';
+import type { LedgerEvent } from '../../../domain/model/events.ts';
+import { PROBLEM_TEXT_MAX, problemReason, type WorkProblem } from '../../../domain/health/work-problems.ts';
 import type { Clock } from '../../../ports.ts';
 import { announcedMaxPayload } from '../../heartbeats/max-payload.ts';
 import type { Roster } from '../../heartbeats/roster.ts';

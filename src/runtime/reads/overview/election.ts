@@ -1,5 +1,5 @@
 /** While nobody leads: what has come of it so far, as far as it is heard. The ledger says nothing of it until it is over. */
-import type { FleetState } from '../../../domain/state.ts';
+import type { FleetState } from '../../../domain/model/state.ts';
 import type { LineView } from '../../../wire/history.ts';
 import type { ElectionNews } from '../election-watch.ts';
 import type { LeaderPart } from './leader.ts';

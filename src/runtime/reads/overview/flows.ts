@@ -2,9 +2,9 @@
  * How many tasks of which type went to which agents in the last minute: to each agent while the overview shows each, to
  * each kind in a larger fleet. Built from a state, then kept in step with every assignment.
  */
-import type { EventOf } from '../../../domain/events.ts';
-import type { AgentId } from '../../../domain/ids.ts';
-import type { FleetState, Task } from '../../../domain/state.ts';
+import type { EventOf } from '../../../domain/model/events.ts';
+import type { AgentId } from '../../../domain/model/ids.ts';
+import type { FleetState, Task } from '../../../domain/model/state.ts';
 import { kindOf } from './kind.ts';
 import { LastMinute } from '../last-minute.ts';
 

@@ -2,9 +2,9 @@
  * What an agent is taken for when a fleet is too large to show each: its label `kind`, or else what it can do. Looked up
  * for every agent several times a second, so it is made once for each profile.
  */
-import { truncated } from '../../../domain/cut-text.ts';
-import { abilityKeyOf, abilityOf, type Ability } from '../../../domain/ability.ts';
-import type { Profile } from '../../../domain/events.ts';
+import { truncated } from '../../../lib/cut-text.ts';
+import { abilityKeyOf, abilityOf, type Ability } from '../../../domain/placement/ability.ts';
+import type { Profile } from '../../../domain/model/events.ts';
 
 export interface Kind {
   readonly name: string;

@@ -1,7 +1,7 @@
 /** Who leads, why there was an election, and who would be next. */
-import { outranks } from '../../../domain/score.ts';
-import type { HandoverReason } from '../../../domain/events.ts';
-import type { FleetState } from '../../../domain/state.ts';
+import { outranks } from '../../../domain/leadership/score.ts';
+import type { HandoverReason } from '../../../domain/model/events.ts';
+import type { FleetState } from '../../../domain/model/state.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 import type { Seen } from '../views.ts';
 import { scoreNow, type RowContext } from './rows.ts';

@@ -1,5 +1,5 @@
 /** What died with an agent and is still missed: attempts whose tasks wait since. The past also shows all that its entry ended. */
-import { partsOfKey, type FleetState, type Member, type Task } from '../../../domain/state.ts';
+import { partsOfKey, type FleetState, type Member, type Task } from '../../../domain/model/state.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 import type { Seen } from '../views.ts';
 

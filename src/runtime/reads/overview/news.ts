@@ -2,8 +2,8 @@
  * What mattered lately, as stories: what belongs together is one of them. A leader's death has the election and the lost
  * attempts in it; of forty agents that join within seconds there is one line. What happens all the time is not told.
  */
-import type { Entry, EventOf, LedgerEvent } from '../../../domain/events.ts';
-import type { FleetState } from '../../../domain/state.ts';
+import type { Entry, EventOf, LedgerEvent } from '../../../domain/model/events.ts';
+import type { FleetState } from '../../../domain/model/state.ts';
 import type { LineView } from '../../../wire/history.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 import { lineOf, namesIn } from '../event-lines.ts';

@@ -2,11 +2,11 @@
  * The fleet on one page, made from a copy of its state and what its agents say in heartbeats. The past is made in the
  * same way, without heartbeats. Costs a walk over the agents, and none over the tasks.
  */
-import { getOrMake } from '../../../domain/get-or-make.ts';
-import type { Unmet } from '../../../domain/health.ts';
-import type { FleetState } from '../../../domain/state.ts';
-import { past, present } from '../../../domain/tense.ts';
-import type { WorkProblem } from '../../../domain/work-problems.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import type { Unmet } from '../../../domain/health/health.ts';
+import type { FleetState } from '../../../domain/model/state.ts';
+import { past, present } from '../../../lib/tense.ts';
+import type { WorkProblem } from '../../../domain/health/work-problems.ts';
 import { MEMBERS_SHOWN, type OverviewView } from '../../../wire/overview.ts';
 import type { StatusView } from '../../../wire/views.ts';
 import type { Catalog } from '../catalog.ts';

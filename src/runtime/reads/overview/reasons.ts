@@ -1,8 +1,8 @@
 /** Why the fleet is not healthy, in short sentences with what follows from it. The rules are those of `health.ts`. */
-import { outdatedReason, unmetReason, type Unmet } from '../../../domain/health.ts';
-import type { FleetState } from '../../../domain/state.ts';
-import type { InTense } from '../../../domain/tense.ts';
-import type { WorkProblem } from '../../../domain/work-problems.ts';
+import { outdatedReason, unmetReason, type Unmet } from '../../../domain/health/health.ts';
+import type { FleetState } from '../../../domain/model/state.ts';
+import type { InTense } from '../../../lib/tense.ts';
+import type { WorkProblem } from '../../../domain/health/work-problems.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 import type { StatusView } from '../../../wire/views.ts';
 import type { Seen } from '../views.ts';

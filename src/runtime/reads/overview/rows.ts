@@ -1,7 +1,7 @@
 /** Rows of agents: each by itself in a small fleet, by kind in a larger one. */
-import { scoreOf } from '../../../domain/score.ts';
-import { usedSlots, type Member, type Proposal } from '../../../domain/state.ts';
-import type { InTense } from '../../../domain/tense.ts';
+import { scoreOf } from '../../../domain/leadership/score.ts';
+import { usedSlots, type Member, type Proposal } from '../../../domain/model/state.ts';
+import type { InTense } from '../../../lib/tense.ts';
 import { KINDS_SHOWN, type OverviewView } from '../../../wire/overview.ts';
 import { loadOf, type Seen } from '../views.ts';
 import { kindOf } from './kind.ts';

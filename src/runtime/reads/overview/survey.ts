@@ -2,9 +2,9 @@
  * One walk over all agents, from which the overview is made: how much room there is for which work, what each kind of
  * agent has at work, and who needs somebody.
  */
-import type { Ability } from '../../../domain/ability.ts';
-import { getOrMake } from '../../../domain/get-or-make.ts';
-import { usedSlots } from '../../../domain/state.ts';
+import type { Ability } from '../../../domain/placement/ability.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import { usedSlots } from '../../../domain/model/state.ts';
 import type { Seen } from '../views.ts';
 import { kindOf } from './kind.ts';
 

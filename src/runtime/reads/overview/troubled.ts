@@ -1,7 +1,7 @@
 /** Agents that need somebody, by name or by what they share: "212 edge agents, all in zone lon". */
-import { getOrMake } from '../../../domain/get-or-make.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
-import { usedSlots } from '../../../domain/state.ts';
+import { usedSlots } from '../../../domain/model/state.ts';
 import type { Seen } from '../views.ts';
 import { kindOf } from './kind.ts';
 import { firstSinceOf, type RowContext } from './rows.ts';

@@ -1,7 +1,7 @@
 /** What is being decided, as it is shown beside the fleet. */
-import { countPeople } from '../../../domain/people.ts';
-import { tally, tallyInVotes, type Tally } from '../../../domain/quorum.ts';
-import type { Proposal } from '../../../domain/state.ts';
+import { countPeople } from '../../../domain/votes/people.ts';
+import { tally, tallyInVotes, type Tally } from '../../../domain/votes/quorum.ts';
+import type { Proposal } from '../../../domain/model/state.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 
 export type VoteRow = OverviewView['votes'][number];

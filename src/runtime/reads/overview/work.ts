@@ -1,10 +1,10 @@
 /** Rows of work: one for each task type, with what waits, what flows, and why it waits. */
-import { canTake } from '../../../domain/ability.ts';
-import type { Unmet } from '../../../domain/health.ts';
-import { pauseOf } from '../../../domain/pauses.ts';
-import type { FleetState, Task } from '../../../domain/state.ts';
-import type { InTense } from '../../../domain/tense.ts';
-import { requirementOf, type Requirement } from '../../../domain/waiting.ts';
+import { canTake } from '../../../domain/placement/ability.ts';
+import type { Unmet } from '../../../domain/health/health.ts';
+import { pauseOf } from '../../../domain/pauses/pauses.ts';
+import type { FleetState, Task } from '../../../domain/model/state.ts';
+import type { InTense } from '../../../lib/tense.ts';
+import { requirementOf, type Requirement } from '../../../domain/placement/waiting.ts';
 import { WORK_SHOWN, type OverviewView } from '../../../wire/overview.ts';
 import type { Catalog, TypeCounts } from '../catalog.ts';
 import type { Flow } from './flows.ts';

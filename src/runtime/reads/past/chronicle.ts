@@ -3,7 +3,7 @@
  * with the newest snapshot, so that what happened lately is known first, and goes back snapshot by snapshot in the
  * background: until that is done, its past begins where it has come to. Whoever looks at a moment meanwhile goes first.
  */
-import { emptyState, type FleetState } from '../../../domain/state.ts';
+import { emptyState, type FleetState } from '../../../domain/model/state.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
 import type { HistoryView } from '../../../wire/history.ts';
 import { termViews } from '../views.ts';

@@ -6,9 +6,9 @@
  */
 import { charts } from '../../../../actors/table.ts';
 import { applyEntry } from '../../../domain/apply.ts';
-import type { Entry, LedgerEvent } from '../../../domain/events.ts';
-import { IdMap, IdSet } from '../../../domain/id-map.ts';
-import type { TaskId } from '../../../domain/ids.ts';
+import type { Entry, LedgerEvent } from '../../../domain/model/events.ts';
+import { IdMap, IdSet } from '../../../domain/model/id-map.ts';
+import type { TaskId } from '../../../domain/model/ids.ts';
 import {
   isEnded,
   partsOfKey,
@@ -16,7 +16,7 @@ import {
   type Member,
   type Proposal,
   type Task,
-} from '../../../domain/state.ts';
+} from '../../../domain/model/state.ts';
 
 /** One that can go on with `applyShared`, or be kept while the other one does. */
 export function copyOf(state: FleetState): FleetState {

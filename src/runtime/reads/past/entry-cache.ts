@@ -2,8 +2,8 @@
  * Entries of the ledger that were read lately, as they stand in it: whoever looks at one moment of the past soon looks at
  * another one near it. When there are too many bytes, the entries that were used longest ago go.
  */
-import { ConclaveError } from '../../../domain/errors.ts';
-import type { Entry } from '../../../domain/events.ts';
+import { ConclaveError } from '../../../domain/model/errors.ts';
+import type { Entry } from '../../../domain/model/events.ts';
 import { decodeEntry, newerEntry } from '../../../wire/entry.ts';
 import { piecesOf, type Sequences, type PastSource } from './source.ts';
 

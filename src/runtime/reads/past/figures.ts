@@ -2,8 +2,8 @@
  * Sums of what the ledger says, for each five seconds of it: what the time rail and the charts of rates are drawn from.
  * Entries may be added in any order, each once and as soon as it is applied. Times are ledger time.
  */
-import type { Entry } from '../../../domain/events.ts';
-import { currentAttempt, type FleetState, type Task } from '../../../domain/state.ts';
+import type { Entry } from '../../../domain/model/events.ts';
+import { currentAttempt, type FleetState, type Task } from '../../../domain/model/state.ts';
 import type { HistoryView } from '../../../wire/history.ts';
 import { waitedMsOf } from '../statistics.ts';
 

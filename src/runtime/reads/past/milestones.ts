@@ -2,8 +2,8 @@
  * States that are left behind while the ledger is read from end to end: a moment between two of them is made sooner. There
  * are few, spread over what was read: when there are too many, every second one goes, and the next are further apart.
  */
-import type { Entry } from '../../../domain/events.ts';
-import type { FleetState } from '../../../domain/state.ts';
+import type { Entry } from '../../../domain/model/events.ts';
+import type { FleetState } from '../../../domain/model/state.ts';
 import { copyOf } from './copies.ts';
 
 const STATES_MAX = 64;

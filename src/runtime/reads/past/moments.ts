@@ -2,8 +2,8 @@
  * What mattered in the ledger's past, in words: who led, joined, died, what was decided, which tasks failed. What happens
  * all the time, and what the fleet copes with task by task, is in the figures alone.
  */
-import type { Entry } from '../../../domain/events.ts';
-import type { FleetState } from '../../../domain/state.ts';
+import type { Entry } from '../../../domain/model/events.ts';
+import type { FleetState } from '../../../domain/model/state.ts';
 import type { LineView } from '../../../wire/history.ts';
 import { lineOf, namesIn } from '../event-lines.ts';
 import { STEP_MS } from './figures.ts';

@@ -2,7 +2,7 @@
  * What the past is made from, asked for piece by piece: whoever makes it stands in another thread than the connection to
  * the ledger.
  */
-import type { FleetState } from '../../../domain/state.ts';
+import type { FleetState } from '../../../domain/model/state.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
 import { silentLog } from '../../messaging/log.ts';
 import { restoredFrom } from '../../ledger/snapshot-loader.ts';

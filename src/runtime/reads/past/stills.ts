@@ -3,9 +3,9 @@
  * entries since. The latest are kept, so that several questions about one cost one computation, and one near it costs little.
  * They are made one after another.
  */
-import { ConclaveError } from '../../../domain/errors.ts';
-import type { Entry } from '../../../domain/events.ts';
-import { emptyState, type FleetState } from '../../../domain/state.ts';
+import { ConclaveError } from '../../../domain/model/errors.ts';
+import type { Entry } from '../../../domain/model/events.ts';
+import { emptyState, type FleetState } from '../../../domain/model/state.ts';
 import type { Queries } from '../queries.ts';
 import { stillQueries } from '../still-reader.ts';
 import { applyShared, copyOf } from './copies.ts';

@@ -1,0 +1,113 @@
+/**
+ * How long an idempotency key lives. In format 2: for its window from the request on. From format 3 on: while one of its tasks or its
+ * proposal is open, and for its window after the last of them has ended.
+ *
+ * `state.keys` stays in order of expiry: a key moves to the end when its work ends, and when it would expire while its work is open.
+ */
+import { keyBytes } from '../model/bytes.ts';
+import { idsIn } from '../model/id-runs.ts';
+import type { ProposalId, TaskId } from '../model/ids.ts';
+import { isEnded, type FleetState, type Remembered } from '../model/state.ts';
+
+type WorkId = TaskId | ProposalId;
+type KeyState = Omit<FleetState, 'bytes'>;
+
+/** The key, unless it has expired by `at`. Expired keys are removed only by the next entry, and an idle fleet writes none. */
+export function liveKey(state: FleetState, key: string, at: number): Remembered | undefined {
+  const known = state.keys.get(key);
+  if (known === undefined || state.format < 3) return known;
+  return known.expiresAt > at || isOpen(state, known) ? known : undefined;
+}
+
+/** Call in format 3, after the work of the key was added to the state. */
+export function addKey(state: FleetState, key: string, remembered: Remembered): void {
+  const known = state.keys.get(key);
+  if (known !== undefined) removeKey(state, key, known);
+  const added = { ...remembered, windowMs: Math.max(1, remembered.expiresAt - state.at) };
+  state.keys.set(key, added);
+  state.bytes.kept += keyBytes(key, added);
+  link(state, key, added);
+}
+
+/** Call at the start of each entry. */
+export function expireKeys(state: FleetState): void {
+  for (const [key, remembered] of state.keys) {
+    if (remembered.expiresAt > state.at) return;
+    if (isOpen(state, remembered)) restartWindow(state, key);
+    else removeKey(state, key, remembered);
+  }
+}
+
+/** Call when a task has ended or a proposal was decided. */
+export function restartWindowsOf(state: FleetState, id: WorkId): void {
+  const keys = state.keysByWork.size === 0 ? undefined : state.keysByWork.get(id);
+  if (keys === undefined) return;
+  for (const key of keys) restartWindow(state, key);
+  if (!canEnd(state, id)) state.keysByWork.delete(id);
+}
+
+/** Call when the format has been raised. Keys of format 2 do not record their window: it follows from when their work was created. */
+export function adoptKeys(state: FleetState): void {
+  for (const [key, remembered] of state.keys) {
+    const times = workOf(remembered).flatMap((id) => createdAt(state, id) ?? []);
+    if (times.length === 0 || remembered.windowMs !== undefined) continue;
+    state.keys.set(key, { ...remembered, windowMs: Math.max(1, remembered.expiresAt - Math.max(...times)) });
+  }
+  linkKeys(state);
+}
+
+/** Fills `keysByWork`, which a snapshot does not hold. */
+export function linkKeys(state: KeyState): void {
+  for (const [key, remembered] of state.keys) link(state, key, remembered);
+}
+
+function link(state: KeyState, key: string, remembered: Remembered): void {
+  if (remembered.windowMs === undefined) return;
+  for (const id of workOf(remembered)) {
+    const keys = state.keysByWork.get(id) ?? [];
+    // Sorted, so that a restored state renews them in the same order as a replayed one.
+    if (canEnd(state, id) && !keys.includes(key)) state.keysByWork.set(id, [...keys, key].sort());
+  }
+}
+
+function removeKey(state: FleetState, key: string, remembered: Remembered): void {
+  state.keys.delete(key);
+  state.bytes.kept -= keyBytes(key, remembered);
+  if (state.keysByWork.size === 0) return;
+  for (const id of workOf(remembered)) {
+    const others = state.keysByWork.get(id)?.filter((each) => each !== key) ?? [];
+    if (others.length === 0) state.keysByWork.delete(id);
+    else state.keysByWork.set(id, others);
+  }
+}
+
+function restartWindow({ keys, at }: FleetState, key: string): void {
+  const known = keys.get(key);
+  if (known?.windowMs === undefined || known.expiresAt === at + known.windowMs) return;
+  keys.delete(key);
+  keys.set(key, { ...known, expiresAt: at + known.windowMs });
+}
+
+function isOpen({ tasks, proposals }: FleetState, remembered: Remembered): boolean {
+  if (remembered.windowMs === undefined) return false;
+  if (remembered.proposal !== null) return proposals.get(remembered.proposal)?.status === 'open';
+  return idsIn(remembered.tasks).some((id) => {
+    const task = tasks.get(id);
+    return task !== undefined && !isEnded(task);
+  });
+}
+
+/** A failed task can be retried, and then ends again. */
+function canEnd({ tasks, proposals }: KeyState, id: WorkId): boolean {
+  const task = tasks.get(id as TaskId);
+  if (task === undefined) return proposals.get(id as ProposalId)?.status === 'open';
+  return !isEnded(task) || task.status === 'failed';
+}
+
+function createdAt({ tasks, proposals }: FleetState, id: WorkId): number | undefined {
+  return tasks.get(id as TaskId)?.submittedAt ?? proposals.get(id as ProposalId)?.openedAt;
+}
+
+function workOf({ tasks, proposal }: Remembered): WorkId[] {
+  return proposal === null ? idsIn(tasks) : [proposal];
+}

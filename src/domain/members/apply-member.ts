@@ -1,0 +1,84 @@
+/** How ledger events change members. */
+import { assert, assertNever, present } from '../../lib/assert.ts';
+import type { EventAbout } from '../model/events.ts';
+import { REFUNDS_MAX } from '../tasks/interruptions.ts';
+import { countsAsFailure } from '../tasks/running-alone.ts';
+import { isEnded, partsOfKey, type FleetState, type Member, type MemberStatus } from '../model/state.ts';
+import { follow, type Chart } from '../model/transitions.ts';
+
+export type MemberEvent = EventAbout<'member'>;
+
+export function applyMember(state: FleetState, event: MemberEvent, chart: Chart): void {
+  const known = state.members.get(event.id);
+  const what = `member ${event.id}`;
+  const status = follow(chart, {}, { what, status: known?.status ?? chart.initial }, event) as MemberStatus;
+  switch (event.type) {
+    case 'member.joined': {
+      const { survived = [] } = event;
+      for (const key of survived) excuse(state, key);
+      state.members.set(event.id, {
+        id: event.id,
+        incarnation: event.incarnation,
+        profile: event.profile,
+        status,
+        since: state.at,
+        joinedAt: state.at,
+        held: new Set(),
+        lingering: new Set(survived),
+        apart: null,
+        lost: new Set(),
+        completed: known?.completed ?? 0,
+        sharedUntil: 0,
+      });
+      break;
+    }
+    case 'member.updated':
+      present(known, what).profile = event.profile;
+      break;
+    case 'member.draining':
+    case 'member.resumed':
+      change(state, present(known, what), status);
+      break;
+    case 'member.died':
+      state.counts.deaths += 1;
+      for (const key of present(known, what).lingering) known?.lost.add(key);
+      end(state, present(known, what), status);
+      break;
+    case 'member.left':
+      end(state, present(known, what), status);
+      break;
+    case 'member.forgotten':
+      state.members.delete(event.id);
+      break;
+    case 'member.removed':
+      state.members.delete(event.id);
+      state.removed.set(event.incarnation, { id: event.id, expiresAt: event.refusedUntil });
+      break;
+    default:
+      assertNever(event);
+  }
+}
+
+/** The process lives that was taken for dead: this loss was none, and a task that has not ended gets its retry back, within a limit. */
+function excuse(state: FleetState, key: string): void {
+  const { id, attempt: number } = partsOfKey(key);
+  const task = state.tasks.get(id);
+  const attempt = task?.attempts.find((each) => each.attempt === number);
+  if (task === undefined || attempt === undefined) return;
+  if (state.format >= 3 && attempt.loss !== null && attempt.loss !== 'excused') task.falseDeaths += 1;
+  if (task.falseDeaths > REFUNDS_MAX) return;
+  if (countsAsFailure(attempt) && !isEnded(task)) task.failures -= 1;
+  if (attempt.loss !== null) attempt.loss = 'excused';
+}
+
+function change(state: FleetState, member: Member, status: MemberStatus): void {
+  member.status = status;
+  member.since = state.at;
+}
+
+/** Its tasks were ended or handed on by events before this one in the same entry. */
+function end(state: FleetState, member: Member, status: MemberStatus): void {
+  assert(member.held.size === 0, `member ${member.id} ends with ${member.held.size} tasks`);
+  member.lingering.clear();
+  change(state, member, status);
+}

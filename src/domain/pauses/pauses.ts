@@ -1,0 +1,71 @@
+/**
+ * Work that an operator holds back (SPEC T23): nothing of it starts until it is resumed; what was assigned before goes on.
+ * A name says which: `type:scan`, `capability:gpu`, or `*` for all. A plain id is an agent's.
+ */
+import { accepted, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
+import { decideDrain, decideResume } from '../members/decide-members.ts';
+import type { EventOf } from '../model/events.ts';
+import { Fields } from '../model/fields.ts';
+import type { AgentId } from '../model/ids.ts';
+import type { FleetState, Pause } from '../model/state.ts';
+import type { Requirement } from '../placement/waiting.ts';
+
+export const PAUSES_MAX = 1_000;
+/** What names work. */
+export const WORK_PATTERN = String.raw`^(\*|(type|capability):[A-Za-z0-9_-]{1,63})$`;
+
+/** What holds this work back; undefined: nothing does. */
+export function pauseOf(
+  { pauses }: Pick<FleetState, 'pauses'>,
+  { type, capabilities }: Requirement,
+): Pause | undefined {
+  if (pauses.size === 0) return undefined;
+  const names = ['*', `type:${type}`, ...capabilities.map((each) => `capability:${each}`)];
+  return names.map((name) => pauses.get(name)).find((pause) => pause !== undefined);
+}
+
+/** `INVALID` for a name of no kind of work. Paused already: nothing changes. An agent is drained. */
+export function decidePause(context: DecisionContext, name: string): Verdict<null> {
+  if (!isWork(name)) return decideDrain(context, name as AgentId);
+  if (!isNameOfWork.test(name)) {
+    const message = 'must be type:NAME, capability:NAME, * for all work, or the id of an agent';
+    return refused('INVALID', `id ${message}`, [{ field: 'id', message }]);
+  }
+  const { pauses } = context.state;
+  if (pauses.has(name)) return accepted(null);
+  if (pauses.size >= PAUSES_MAX) return refused('LIMIT_REACHED', `the fleet has ${PAUSES_MAX} pauses`);
+  context.emit({ type: 'work.paused', id: name, ...context.asked });
+  return accepted(null);
+}
+
+/** Work or an agent. `NOT_FOUND`: it is not paused, or there is no such agent. */
+export function decideUnpause(context: DecisionContext, name: string): Verdict<null> {
+  if (!isWork(name)) return decideResume(context, name as AgentId);
+  if (!context.state.pauses.has(name)) return refused('NOT_FOUND', `${name} is not paused`);
+  context.emit({ type: 'work.resumed', id: name, ...context.asked });
+  return accepted(null);
+}
+
+export function applyPause({ pauses, at }: FleetState, event: EventOf<'work.paused' | 'work.resumed'>): void {
+  const { type, id: name, ...asked } = event;
+  if (type === 'work.paused') pauses.set(name, { name, since: at, ...asked });
+  else pauses.delete(name);
+}
+
+/** As a snapshot has it. */
+export function pauseRow({ name, since, by, reason }: Pause): readonly unknown[] {
+  return [name, since, by ?? null, reason ?? null];
+}
+
+export function pauseIn(row: unknown): Pause {
+  const fields = Fields.row(row, 4, 'a pause');
+  const [name, since] = [fields.text(), fields.number()];
+  const [by, reason] = [fields.textOrNull(), fields.textOrNull()];
+  return { name, since, ...(by === null ? {} : { by }), ...(reason === null ? {} : { reason }) };
+}
+
+const isNameOfWork = new RegExp(WORK_PATTERN);
+
+function isWork(name: string): boolean {
+  return name === '*' || name.includes(':');
+}

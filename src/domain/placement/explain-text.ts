@@ -1,0 +1,250 @@
+/** The sentences of an explanation: what a task waits for, why an agent cannot take it, and what would change that. */
+import { presentAbilities } from './ability.ts';
+import { assertNever } from '../../lib/assert.ts';
+import { errorText } from '../model/error-text.ts';
+import type { AskedPeople, Chance, Explanation, Obstacle, ObstacleKind } from './explanation.ts';
+import { lackOf, tooLargeText } from '../health/health.ts';
+import type { MaxPayloadOf } from './message-size.ts';
+import { emptiedFor, mustRunAlone, waitingAloneOn } from '../tasks/running-alone.ts';
+import { pauseOf } from '../pauses/pauses.ts';
+import { currentAttempt, usedSlots, type FleetState, type Member, type Task } from '../model/state.ts';
+import { requirementOf } from './waiting.ts';
+
+/** What a sentence is about; `chances`: all of them, not only those that are listed. */
+export type Facts = Omit<Explanation, 'text'> & {
+  readonly task: Task;
+  readonly chances: readonly Chance[];
+  readonly state: FleetState;
+  readonly maxPayloadOf?: MaxPayloadOf;
+  /** Ledger time. */
+  readonly now: number;
+};
+
+/** Named in a sentence. */
+const NAMED_MAX = 10;
+
+export function explanationText(facts: Facts): string {
+  const { task } = facts;
+  switch (task.status) {
+    case 'awaiting_approval':
+      return approvalText(facts);
+    case 'scheduled':
+      return scheduledText(facts);
+    case 'pending':
+      return `${pendingText(facts)}${aloneText(facts)}${aheadText(facts)}`;
+    case 'assigned': {
+      const emptied = emptiedFor(facts.state, task);
+      if (emptied !== null)
+        return `waits to run alone: ${emptied.id} is being emptied for it, which still has ${usedSlots(emptied) - 1} at work`;
+      return `is assigned to ${runText(facts)}; its handler has not reported that it started`;
+    }
+    case 'running':
+      return `runs on ${runText(facts)}`;
+    case 'cancelling':
+      return `is being cancelled: the handler on ${runText(facts)} was told to stop and has not ended yet`;
+    case 'completed':
+      return `was completed by ${currentAttempt(task)?.agent ?? 'nobody'} in attempt ${task.attempt}`;
+    case 'failed':
+      return `has failed ${triesText(task)}: ${errorText(task.error)}`;
+    case 'cancelled':
+      return `was cancelled ${triesText(task)}`;
+    default:
+      return assertNever(task.status);
+  }
+}
+
+function approvalText({ proposal, now }: Facts): string {
+  if (proposal === null) return 'waits for the approval of the fleet';
+  const { id, approve, reject, abstain, notVoted, awaited, people, deadlineAt } = proposal;
+  const missing = notVoted === 0 ? '' : ` (${listOf(awaited, notVoted)})`;
+  const votes = `${approve} for, ${reject} against, ${abstain} abstained, ${notVoted} not voted${missing}`;
+  const hasFleet = approve + reject + abstain + notVoted > 0;
+  const [whom, how] =
+    people === null
+      ? ['the fleet', votes]
+      : hasFleet
+        ? ['people and the fleet', `people: ${peopleText(people)}; fleet: ${votes}`]
+        : ['people', peopleText(people)];
+  return `waits for the approval of ${whom} by proposal ${id}: ${how}; decided in ${span(deadlineAt - now)} at the latest`;
+}
+
+function peopleText({ approve, approvals, awaited }: AskedPeople): string {
+  const missing = awaited.length === 0 ? '' : `, awaited: ${listOf(awaited, awaited.length)}`;
+  return `${approve} of ${approvals} needed approvals${missing}`;
+}
+
+function scheduledText({ task, until, now }: Facts): string {
+  const inTime = until === null ? 'later' : `in ${span(until - now)}`;
+  const last = currentAttempt(task);
+  if (last === undefined) return `is not to run before its time, which comes ${inTime}`;
+  const { attempt, error } = last;
+  return `is tried again ${inTime}: attempt ${attempt} failed (${errorText(error)})`;
+}
+
+function pendingText({ task, chances, state, now, maxPayloadOf }: Facts): string {
+  const pause = pauseOf(state, requirementOf(task.spec));
+  if (pause !== undefined) {
+    const { name, since, by, reason } = pause;
+    const who = by === undefined ? '' : ` by ${by}`;
+    const why = reason === undefined ? '' : `: ${reason}`;
+    return `waits: ${name} was paused${who} ${span(now - since)} ago${why}; to go on: conclave resume '${name}'`;
+  }
+  const takers = chances.filter(({ canTake }) => canTake);
+  const [first] = takers;
+  if (first !== undefined) {
+    return takers.length === 1
+      ? `waits for its turn: ${first.id} can take it`
+      : `waits for its turn: ${takers.length} agents can take it`;
+  }
+  const abilities = presentAbilities(state, maxPayloadOf);
+  if (abilities.length === 0) return 'waits: there are no agents';
+  const requirement = requirementOf(task.spec);
+  const { type, capabilities } = requirement;
+  const lack = lackOf(requirement, abilities);
+  switch (lack?.kind) {
+    case 'handler':
+      return `waits: no agent handles \`${type}\``;
+    case 'capability':
+      return `waits: no agent has \`${lack.capability}\``;
+    case 'size':
+      return `waits: it is too large to be sent; it needs ${tooLargeText(requirement, lack.maxPayload)}`;
+    case 'together':
+      return `waits: no agent that handles \`${type}\` has all of ${quoted(capabilities)}`;
+    case undefined:
+      return `waits: ${busyText(chances)}`;
+  }
+}
+
+/** Agents died while it ran there beside others. */
+function aloneText({ task, state }: Facts): string {
+  if (!mustRunAlone(task)) return '';
+  for (const member of state.members.values()) {
+    const other = waitingAloneOn(state, member);
+    if (other !== null)
+      return `; it must run alone, and ${member.id} is being emptied for task ${other.spec.id} first`;
+  }
+  return '; it must run alone, since its agents died when it ran beside others';
+}
+
+/** Somebody could take it, and nobody can. */
+function busyText(chances: readonly Chance[]): string {
+  const capable = chances.filter(({ obstacles }) => obstacles.every(({ kind }) => isPassing(kind)));
+  const full = capable.filter(({ obstacles }) => obstacles.every(({ kind }) => kind === 'slots'));
+  if (full.length === capable.length) {
+    const [only] = capable;
+    return capable.length === 1 && only !== undefined
+      ? `the only capable agent, ${only.id}, is full`
+      : `all ${capable.length} capable agents are full`;
+  }
+  const why = capable
+    .slice(0, NAMED_MAX)
+    .map(({ id, obstacles }) => `${id} ${obstacles.map(shortText).join(' and ')}`);
+  return `none of ${capable.length} capable agents can take it now: ${listOf(why, capable.length)}`;
+}
+
+function isPassing(kind: ObstacleKind): boolean {
+  return kind === 'slots' || kind === 'apart' || kind === 'suspect' || kind === 'draining';
+}
+
+function shortText({ kind }: Obstacle): string {
+  if (kind === 'apart') return 'is kept for a task that must run alone';
+  return kind === 'slots' ? 'is full' : `is ${kind}`;
+}
+
+function aheadText({ ahead }: Facts): string {
+  if (ahead === null || ahead.tasks === 0) return '';
+  const count = `${ahead.isAtLeast ? 'at least ' : ''}${ahead.tasks}`;
+  return `; ${count} ${ahead.tasks === 1 ? 'task' : 'tasks'} of higher priority, or as high and older, ${ahead.tasks === 1 ? 'goes' : 'go'} first`;
+}
+
+function runText({ run, now }: Facts): string {
+  if (run === null) return 'an agent';
+  const { agent, attempt, since, retriesLeft, progress } = run;
+  const left = retriesLeft === 1 ? '1 retry left' : `${retriesLeft} retries left`;
+  const done = progress === null ? '' : `, ${Math.floor(progress.share * 100)} % done`;
+  const note = progress?.note ?? null;
+  return `${agent} for ${span(now - since)}, attempt ${attempt}, ${left}${done}${note === null ? '' : ` (${note})`}`;
+}
+
+function triesText({ attempt }: Task): string {
+  if (attempt === 0) return 'before it ran';
+  return attempt === 1 ? 'in its first attempt' : `after ${attempt} attempts`;
+}
+
+export function handlerText(type: string): Obstacle {
+  return {
+    kind: 'handler',
+    text: `has no handler for \`${type}\``,
+    remedy: `start it with a handler for \`${type}\`, or one for any type (\`*\`)`,
+  };
+}
+
+export function capabilityText(missing: readonly string[]): Obstacle {
+  const names = quoted(missing);
+  return { kind: 'capability', text: `lacks ${names}`, remedy: `give it ${names}, or ask for less` };
+}
+
+export function sizeText(needed: number, maxPayload: number): Obstacle {
+  return {
+    kind: 'size',
+    text: `cannot receive it: its NATS server has a max_payload of ${maxPayload} bytes`,
+    remedy: `raise max_payload of that server to ${needed} or more, or submit a smaller payload`,
+  };
+}
+
+export function obstacleText(
+  kind: Exclude<ObstacleKind, 'handler' | 'capability' | 'size'>,
+  member: Member,
+): Obstacle {
+  const { id, profile, lingering } = member;
+  switch (kind) {
+    case 'slots': {
+      const used = `${usedSlots(member)} of ${profile.slots} slots are in use`;
+      const deaf =
+        lingering.size === 0
+          ? ''
+          : `, ${lingering.size} by handlers that go on although their attempt is over`;
+      return { kind, text: used + deaf, remedy: 'wait until one is free, or give it more slots' };
+    }
+    case 'apart':
+      return {
+        kind,
+        text: `takes nothing new: task ${member.apart ?? ''} must run alone there`,
+        remedy: 'wait until that task has ended, or cancel it',
+      };
+    case 'draining':
+      return { kind, text: 'is draining', remedy: `conclave resume ${id}` };
+    case 'suspect':
+      return {
+        kind,
+        text: 'was not heard in time',
+        remedy: 'it is alive again when it answers; until the timeout, then it is dead',
+      };
+    case 'dead':
+      return { kind, text: 'is dead', remedy: 'start it again' };
+    case 'left':
+      return { kind, text: 'has left', remedy: 'start it again' };
+    default:
+      return assertNever(kind);
+  }
+}
+
+function quoted(names: readonly string[]): string {
+  return listOf(
+    names.slice(0, NAMED_MAX).map((name) => `\`${name}\``),
+    names.length,
+  );
+}
+
+/** The first of them, and how many more there are. */
+function listOf(names: readonly string[], total: number): string {
+  const shown = names.slice(0, NAMED_MAX);
+  return total > shown.length ? `${shown.join(', ')} and ${total - shown.length} more` : shown.join(', ');
+}
+
+/** `350 ms`, `12 s`, `3 min`, `24 h`: rounded up, so that it is never "in 0 s". */
+function span(ms: number): string {
+  if (ms < 1_000) return `${Math.max(0, Math.ceil(ms))} ms`;
+  if (ms < 120_000) return `${Math.ceil(ms / 1_000)} s`;
+  return ms < 7_200_000 ? `${Math.ceil(ms / 60_000)} min` : `${Math.ceil(ms / 3_600_000)} h`;
+}

@@ -1,0 +1,38 @@
+/**
+ * Whether an agent can receive a task. Every NATS server has its own `max_payload`, and a leaf node drops its link to the
+ * hub when a larger message arrives over it.
+ */
+import type { TaskSpec } from '../model/events.ts';
+import type { Member } from '../model/state.ts';
+
+/** Every agent is assumed to receive this much, also before its first heartbeat has said how much. */
+export const RECEIVABLE_BYTES = 8_192;
+/** The message's headers, and the assignment's fields other than payload and target. */
+const ENVELOPE_BYTES = 1_200;
+/** Sizes are rounded up to this, because tasks of each size wait in a queue of their own. */
+const STEP_BYTES = 4_096;
+/** A UTF-16 unit takes at most three bytes in UTF-8, and six when JSON escapes it. */
+const UTF8_BYTES_MAX = 3;
+const ESCAPED_BYTES_MAX = 6;
+
+/** The `max_payload` that a member announced; Infinity if its heartbeats name none, null before the first. */
+export type MaxPayloadOf = (member: Member) => number | null;
+
+/** The `max_payload` needed to receive this task, or 0 if any will do. */
+export function maxPayloadFor({ payload, target }: Partial<Pick<TaskSpec, 'payload' | 'target'>>): number {
+  if (typeof payload !== 'string') return 0;
+  const otherBytes = ENVELOPE_BYTES + ESCAPED_BYTES_MAX * (target?.length ?? 0);
+  if (UTF8_BYTES_MAX * payload.length + otherBytes <= RECEIVABLE_BYTES) return 0;
+  const bytes = utf8Bytes(payload) + otherBytes;
+  return bytes <= RECEIVABLE_BYTES ? 0 : Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
+}
+
+function utf8Bytes(text: string): number {
+  let bytes = text.length;
+  for (let i = text.search(/[\x80-\uffff]/); i >= 0 && i < text.length; i += 1) {
+    const unit = text.charCodeAt(i);
+    // Each half of a surrogate pair accounts for two of its four bytes.
+    if (unit >= 0x80) bytes += unit < 0x800 || (unit >= 0xd800 && unit <= 0xdfff) ? 1 : 2;
+  }
+  return bytes;
+}

@@ -1,0 +1,319 @@
+/**
+ * Which agent gets which task: SPEC T3. Least load first, ties spread evenly; tasks by priority, then age. Agents
+ * with the same handlers and capabilities form a class with one heap; tasks with the same requirement form a
+ * queue: so a choice looks at classes and queues, never at all agents or all tasks.
+ *
+ * A task that must run alone (`running-alone.ts`) gets an empty agent or, if there is none, one that is given nothing
+ * more until it has run empty and the task has ended. One agent at a time is emptied so, at most half of those with several slots
+ * are kept for single tasks, and whenever such a task has ended the others go first.
+ *
+ * The leader's index over the state, rebuilt when a term starts. `placement-twin.ts` in the tests is the slow
+ * obvious version.
+ */
+import { abilityKeyOf, abilityOf, canTake, type Ability } from './ability.ts';
+import { Heap, KeyedHeap } from '../../lib/heap.ts';
+import { memberOf, taskOf, type LedgerEvent } from '../model/events.ts';
+import { RECEIVABLE_BYTES, type MaxPayloadOf } from './message-size.ts';
+import { pauseOf } from '../pauses/pauses.ts';
+import type { AgentId, TaskId } from '../model/ids.ts';
+import { busySince, isQuieter, isRoomier, quietRoomOf, type QuietRoom, type Room } from './rooms.ts';
+import { patienceOf, waitingAloneOn } from '../tasks/running-alone.ts';
+import {
+  currentAttempt,
+  partsOfKey,
+  usedSlots,
+  type FleetState,
+  type Member,
+  type Task,
+} from '../model/state.ts';
+import {
+  first,
+  goesFirst,
+  requirementOf,
+  signatureOf,
+  WaitingTasks,
+  type Queue,
+  type Waiting,
+} from './waiting.ts';
+
+export interface PlacementOptions {
+  /** Load that the agent's author set, 0–1; 0 when none is known. */
+  readonly loadOf: (id: AgentId) => number;
+  /** Soft reasons not to give an agent anything new: it is suspect. */
+  readonly isEligible: (id: AgentId) => boolean;
+  /** Default: every agent can receive every task. Call `touch` when it changes. */
+  readonly maxPayloadOf?: MaxPayloadOf;
+}
+
+export interface Placed {
+  readonly id: TaskId;
+  readonly agent: AgentId;
+  readonly attempt: number;
+}
+
+interface AgentClass {
+  readonly ability: Ability;
+  readonly rooms: KeyedHeap<Room>;
+  /** The same rooms, for tasks that must run alone. */
+  readonly quiet: KeyedHeap<QuietRoom>;
+  /** Rooms whose place in `quiet` is out of date. They are sorted in when such a task is placed, which is rare. */
+  readonly unsorted: Map<AgentId, Room>;
+}
+
+type Wanted = Pick<Queue, 'signature' | 'requirement'>;
+
+export class Placement {
+  readonly #state: FleetState;
+  readonly #options: PlacementOptions;
+  readonly #waiting = new WaitingTasks();
+  readonly #classes = new Map<string, AgentClass>();
+  readonly #classOf = new Map<AgentId, AgentClass>();
+  readonly #matching = new Map<string, readonly AgentClass[]>();
+  readonly #turns = new Map<AgentId, number>();
+  readonly #touched = new Set<AgentId>();
+  #turn = 0;
+  /** Agents with several slots that take new tasks. */
+  readonly #wide = new Set<AgentId>();
+  /** Agents with several slots that have a task which must run alone. */
+  readonly #apart = new Set<AgentId>();
+  /** Agents that have such a task and still others. */
+  readonly #emptied = new Set<AgentId>();
+  /** A task that ran alone has ended: those that need not go first. */
+  #isOthersTurn = false;
+
+  constructor(state: FleetState, options: PlacementOptions) {
+    this.#state = state;
+    this.#options = options;
+    for (const id of state.members.keys()) this.touch(id);
+    for (const task of state.tasks.values()) if (task.status === 'pending') this.#waiting.add(task);
+  }
+
+  /** Tasks that it holds, at most about twice as many as wait. */
+  get size(): number {
+    return this.#waiting.size;
+  }
+
+  /** The next task of each queue. */
+  *queueHeads(): Iterable<Task> {
+    for (const queue of this.#waiting.queues()) yield first(queue) as Task;
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    if (event.type === 'task.assigned' && this.#tookSlot(event.agent)) return;
+    const task = taskOf(event);
+    if (task !== null) this.#look(this.#state.tasks.get(task));
+    const member = memberOf(event);
+    if (member === null) return;
+    if (!this.#state.members.has(member)) this.#turns.delete(member);
+    this.touch(member);
+    if (event.type === 'member.joined') this.#lookAtSurvivors(member);
+  }
+
+  /** The agent's room may have changed: its load, its eligibility. */
+  touch(id: AgentId): void {
+    this.#touched.add(id);
+  }
+
+  /** Chooses up to `limit` times, best task first. `assign` must emit the assignment before it returns. */
+  place(limit: number, assign: (placed: Placed) => void): number {
+    this.#refresh();
+    let placed = 0;
+    if (this.#isOthersTurn) {
+      placed = this.#placeFrom((queue) => !queue.isAlone, limit, assign);
+      this.#isOthersTurn = placed === limit;
+    }
+    return placed + this.#placeFrom(() => true, limit - placed, assign);
+  }
+
+  /**
+   * A task that waits for its agent to run empty, and had better be handed back and placed anew; null: there is none.
+   * Ask before placing and, since an agent may be left that is empty, after it.
+   */
+  misplaced(): Task | null {
+    this.#refresh();
+    for (const id of this.#emptied) {
+      const member = this.#state.members.get(id);
+      const task = member === undefined ? null : waitingAloneOn(this.#state, member);
+      if (member !== undefined && task !== null && this.#isBetterElsewhere(task, member)) return task;
+    }
+    return null;
+  }
+
+  #placeFrom(isMeant: (queue: Queue) => boolean, limit: number, assign: (placed: Placed) => void): number {
+    const queues = new Heap<Queue>((a, b) => goesFirst(first(a) as Waiting, first(b) as Waiting));
+    for (const queue of this.#waiting.queues())
+      if (
+        isMeant(queue) &&
+        pauseOf(this.#state, queue.requirement) === undefined &&
+        this.#best(queue) !== undefined
+      )
+        queues.push(queue);
+    let placed = 0;
+    while (placed < limit) {
+      const queue = queues.pop();
+      if (queue === undefined) break;
+      const task = first(queue) as Task | undefined;
+      const room = this.#best(queue);
+      if (task === undefined || room === undefined) continue;
+      queue.heap.pop();
+      this.#turn += 1;
+      this.#turns.set(room.key, this.#turn);
+      assign({ id: task.spec.id, agent: room.key, attempt: task.attempt + 1 });
+      placed += 1;
+      this.#refresh();
+      if (first(queue) !== undefined) queues.push(queue);
+    }
+    return placed;
+  }
+
+  #look(task: Task | undefined): void {
+    // Neither changes what is free: its slot was taken before.
+    if (task === undefined || task.status === 'running' || task.status === 'cancelling') return;
+    if (task.status === 'pending') this.#waiting.add(task);
+    else if (task.status === 'cancelled') this.#waiting.cancelled(task);
+    const agent = currentAttempt(task)?.agent;
+    if (agent !== undefined) this.touch(agent);
+  }
+
+  /** What its handlers lost may be forgiven: its tasks may run beside others again. */
+  #lookAtSurvivors(id: AgentId): void {
+    for (const key of this.#state.members.get(id)?.lingering ?? [])
+      this.#look(this.#state.tasks.get(partsOfKey(key).id));
+  }
+
+  #isBetterElsewhere(task: Task, member: Member): boolean {
+    const wanted = { signature: signatureOf(task.spec), requirement: requirementOf(task.spec) };
+    const ability = this.#classOf.get(member.id)?.ability;
+    if (!this.#isOpen(member) || ability === undefined || !canTake(ability, wanted.requirement)) return true;
+    const other = this.#quietest(wanted);
+    if (other === undefined || other.used === 0) return other !== undefined;
+    const waitedMs = this.#state.at - (currentAttempt(task)?.assignedAt ?? 0);
+    return waitedMs > patienceOf(task) && other.busySince > busySince(this.#state, member);
+  }
+
+  #best(queue: Queue): Room | undefined {
+    if (queue.isAlone) return this.#bestAlone(queue);
+    let best: Room | undefined;
+    for (const each of this.#matchingClasses(queue)) {
+      const room = each.rooms.peek();
+      if (room !== undefined && (best === undefined || isRoomier(room, best))) best = room;
+    }
+    return best;
+  }
+
+  #bestAlone(queue: Queue): Room | undefined {
+    const room = this.#quietest(queue);
+    if (room === undefined || room.hasOneSlot) return room;
+    const mayBeSetApart = this.#apart.size < Math.max(1, this.#wide.size >> 1);
+    return mayBeSetApart && (room.used === 0 || this.#emptied.size === 0) ? room : undefined;
+  }
+
+  #quietest(wanted: Wanted): QuietRoom | undefined {
+    let best: QuietRoom | undefined;
+    for (const each of this.#matchingClasses(wanted)) {
+      this.#sortQuiet(each);
+      const room = each.quiet.peek();
+      if (room !== undefined && (best === undefined || isQuieter(room, best))) best = room;
+    }
+    return best;
+  }
+
+  #sortQuiet({ quiet, unsorted }: AgentClass): void {
+    for (const [id, room] of unsorted) {
+      const member = this.#state.members.get(id);
+      if (member !== undefined) quiet.set(quietRoomOf(this.#state, member, room));
+    }
+    unsorted.clear();
+  }
+
+  #matchingClasses(queue: Wanted): readonly AgentClass[] {
+    let matching = this.#matching.get(queue.signature);
+    if (matching === undefined) {
+      matching = [...this.#classes.values()].filter(({ ability }) => canTake(ability, queue.requirement));
+      this.#matching.set(queue.signature, matching);
+    }
+    return matching;
+  }
+
+  /** Most assignments change nothing of an agent but its room. False: this one may have. */
+  #tookSlot(id: AgentId): boolean {
+    const member = this.#state.members.get(id);
+    const agentClass = this.#classOf.get(id);
+    if (member?.apart !== null || agentClass === undefined) return false;
+    this.#refreshRoom(member, agentClass);
+    return true;
+  }
+
+  #refresh(): void {
+    if (this.#touched.size === 0) return;
+    for (const id of this.#touched) this.#refreshOne(id);
+    this.#touched.clear();
+  }
+
+  #refreshOne(id: AgentId): void {
+    const member = this.#state.members.get(id);
+    const now = member === undefined ? undefined : this.#classFor(member);
+    const before = this.#classOf.get(id);
+    if (before !== undefined && before !== now) close(before, id);
+    this.#refreshApart(id, member);
+    if (member === undefined || now === undefined) {
+      this.#classOf.delete(id);
+      return;
+    }
+    this.#classOf.set(id, now);
+    this.#refreshRoom(member, now);
+  }
+
+  #refreshRoom(member: Member, now: AgentClass): void {
+    const { id } = member;
+    const used = usedSlots(member);
+    if (member.apart !== null || used >= member.profile.slots || !this.#isOpen(member)) {
+      close(now, id);
+      return;
+    }
+    const load = Math.max(this.#options.loadOf(id), used / member.profile.slots);
+    const room = { key: id, load, turn: this.#turns.get(id) ?? 0 };
+    now.rooms.set(room);
+    now.unsorted.set(id, room);
+  }
+
+  #refreshApart(id: AgentId, member: Member | undefined): void {
+    const isWide = member !== undefined && member.profile.slots > 1;
+    if (isWide && this.#isOpen(member)) this.#wide.add(id);
+    else this.#wide.delete(id);
+    if (isWide && member.apart !== null) this.#apart.add(id);
+    else if (this.#apart.delete(id)) this.#isOthersTurn = true;
+    if (member !== undefined && member.apart !== null && usedSlots(member) > 1) this.#emptied.add(id);
+    else this.#emptied.delete(id);
+  }
+
+  #isOpen({ id, status }: Member): boolean {
+    return status === 'alive' && this.#options.isEligible(id);
+  }
+
+  #classFor(member: Member): AgentClass {
+    const { profile } = member;
+    const { maxPayloadOf } = this.#options;
+    const maxPayload = maxPayloadOf === undefined ? Infinity : (maxPayloadOf(member) ?? RECEIVABLE_BYTES);
+    const key = `${abilityKeyOf(profile)}|${maxPayload}`;
+    let found = this.#classes.get(key);
+    if (found === undefined) {
+      found = {
+        ability: { ...abilityOf(profile), maxPayload },
+        rooms: new KeyedHeap(isRoomier),
+        quiet: new KeyedHeap(isQuieter),
+        unsorted: new Map(),
+      };
+      this.#classes.set(key, found);
+      this.#matching.clear();
+    }
+    return found;
+  }
+}
+
+function close({ rooms, quiet, unsorted }: AgentClass, id: AgentId): void {
+  rooms.remove(id);
+  quiet.remove(id);
+  unsorted.delete(id);
+}

@@ -1,0 +1,35 @@
+/**
+ * How ledger events take tasks and proposals out of the state. Only what has ended goes. Its keys stay for their
+ * window, and a handler that outlived its attempt keeps its slot.
+ */
+import { assert, InvariantBroken, present } from '../../lib/assert.ts';
+import { taskBytes } from '../model/bytes.ts';
+import { removeEnded } from './ended-tasks.ts';
+import type { ProposalId, TaskId } from '../model/ids.ts';
+import { isEnded, type FleetState } from '../model/state.ts';
+
+export function dropTask(state: FleetState, id: TaskId): void {
+  const { tasks, counts, bytes } = state;
+  const task = present(tasks.get(id), 'task ', id);
+  if (!isEnded(task)) throw new InvariantBroken(`task ${id} is dropped and is ${task.status}`);
+  const { type } = task.spec;
+  const left = (counts.tasksByType.get(type) ?? 0) - 1;
+  bytes.kept -= taskBytes(task);
+  removeEnded(state, task);
+  tasks.delete(id);
+  if (task.status === 'failed') state.keysByWork.delete(id);
+  counts.tasks[task.status] -= 1;
+  if (left > 0) counts.tasksByType.set(type, left);
+  else counts.tasksByType.delete(type);
+  counts.tasksDropped += 1;
+}
+
+export function dropProposal({ proposals, decided, counts, bytes }: FleetState, id: ProposalId): void {
+  const proposal = present(proposals.get(id), `proposal ${id}`);
+  assert(proposal.status !== 'open', `proposal ${id} is dropped and is open`);
+  proposals.delete(id);
+  bytes.kept -= proposal.bytes;
+  if (decided.delete(id)) bytes.decided -= proposal.bytes;
+  counts.proposals[proposal.status] -= 1;
+  counts.proposalsDropped += 1;
+}

@@ -1,0 +1,48 @@
+/** Decisions about what is kept no longer: SPEC T11. The oldest go first, and nothing that has not ended. */
+import { present } from '../../lib/assert.ts';
+import type { DecisionContext } from '../model/decision.ts';
+import type { ProposalId, TaskId } from '../model/ids.ts';
+import { oldestToDrop, type Kept } from './retention.ts';
+import type { Settings } from '../settings/settings.ts';
+import type { FleetState } from '../model/state.ts';
+import { keptTasks, type TaskRetentionSettings } from './task-retention.ts';
+
+export type RetentionSettings = TaskRetentionSettings &
+  Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;
+
+/** An id in an entry, at the most. */
+const ID_BYTES = 32;
+
+/** Drops the oldest of one queue of ended tasks, each with the proposal that it waited for. */
+export function decideTasksDrop(context: DecisionContext, keptOf = keptTasks): void {
+  const ids = oldestToDrop(keptOf(context.state, context.settings, context.isAwaited), context.at);
+  if (ids.length === 0) return;
+  const gates = context.state.proposals.size === 0 ? [] : ids.flatMap((id) => gateOf(context.state, id));
+  context.mayBreak?.((ids.length + gates.length) * ID_BYTES);
+  context.emit({ type: 'tasks.dropped', ids });
+  if (gates.length > 0) context.emit({ type: 'proposals.dropped', ids: gates });
+}
+
+/** Drops the oldest decided proposals; one that a task waited for goes with its task. */
+export function decideProposalsDrop(context: DecisionContext): void {
+  const ids = oldestToDrop(keptProposals(context.state, context.settings), context.at);
+  if (ids.length === 0) return;
+  context.mayBreak?.(ids.length * ID_BYTES);
+  context.emit({ type: 'proposals.dropped', ids });
+}
+
+export function keptProposals(
+  { proposals, decided: ids, bytes }: FleetState,
+  { decidedProposalsMax: max, decidedProposalsBytesMax: bytesMax, decidedProposalsMs: ms }: RetentionSettings,
+): Kept<ProposalId> {
+  const endedAt = (id: ProposalId): number =>
+    present(proposals.get(id)?.decidedAt, `decision on proposal ${id}`);
+  const bytesOf = (id: ProposalId): number => present(proposals.get(id), `proposal ${id}`).bytes;
+  return { ids, endedAt, bytesOf, bytes: () => bytes.decided, max, bytesMax, ms };
+}
+
+/** The proposal that it waited for; decided before the task ended, or with it. */
+function gateOf({ tasks, proposals }: FleetState, id: TaskId): ProposalId[] {
+  const gate = tasks.get(id)?.spec.proposal ?? null;
+  return gate !== null && proposals.has(gate) ? [gate] : [];
+}

@@ -1,0 +1,50 @@
+/**
+ * The byte limit of the ledger's stream, and the retention and snapshot policy that follows from it. The snapshot stream
+ * has the same limit.
+ */
+import { defaultSettings, type Settings } from '../settings/settings.ts';
+
+export const MIB = 1024 ** 2;
+/** Limit of a new ledger, if the account has room. Release 0.2.0 opens no smaller one. */
+export const LEDGER_BYTES_DEFAULT = 1024 * MIB;
+/** Smallest supported limit. Below it, a single proposal of the maximum size would not be retained. */
+export const LEDGER_BYTES_MIN = 16 * MIB;
+
+/** Size relative to the default, at most 1. An unknown limit counts as the default. */
+function scaleOf(ledgerBytesMax = LEDGER_BYTES_DEFAULT): number {
+  return Math.min(1, Math.max(ledgerBytesMax, LEDGER_BYTES_MIN) / LEDGER_BYTES_DEFAULT);
+}
+
+/** Bytes of entries after which a snapshot is due. */
+export function snapshotIntervalBytes(
+  { snapshotBytes }: Pick<Settings, 'snapshotBytes'>,
+  ledgerBytesMax: number | undefined,
+): number {
+  const scale = scaleOf(ledgerBytesMax);
+  return scale === 1 ? snapshotBytes : Math.min(snapshotBytes, defaultSettings.snapshotBytes * scale);
+}
+
+/** Bytes after which the leader shortens a small ledger at once: a burst can fill it between two periodic checks. */
+export function burstBytes(ledgerBytesMax: number): number {
+  return scaleOf(ledgerBytesMax) === 1
+    ? Infinity
+    : 2 * snapshotIntervalBytes(defaultSettings, ledgerBytesMax);
+}
+
+/** Lowers `keptBytesMax` and its shares for a small ledger, so that three snapshots of the state fit in the snapshot stream. */
+export function settingsWithin(settings: Settings, ledgerBytesMax: number | undefined): Settings {
+  const scale = scaleOf(ledgerBytesMax);
+  const share = scale === 1 ? 1 : (defaultSettings.keptBytesMax * scale) / settings.keptBytesMax;
+  if (share >= 1) return settings;
+  return {
+    ...settings,
+    keptBytesMax: Math.round(settings.keptBytesMax * share),
+    endedTasksBytesMax: Math.round(settings.endedTasksBytesMax * share),
+    decidedProposalsBytesMax: Math.round(settings.decidedProposalsBytesMax * share),
+  };
+}
+
+/** For messages: `128 MiB`, rounded down. */
+export function mebibytes(bytes: number): string {
+  return `${Math.floor(bytes / MIB)} MiB`;
+}

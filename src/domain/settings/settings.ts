@@ -1,0 +1,195 @@
+/**
+ * Every number that a fleet can be tuned by: its default, and the relations that must hold between them. What each
+ * means, in which unit, and why it is as it is: `setting-notes.ts`, which docs/reference/limits.md prints.
+ */
+import { invalidFields, type FieldProblem } from '../model/errors.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from '../formats/format-numbers.ts';
+import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN } from '../members/pace.ts';
+import { DECIDED_BYTES_PARTS, ENDED_BYTES_PARTS, slackOf } from '../retention/retention.ts';
+
+/** What each means: docs/reference/limits.md. Numbers of the units there; names in `Ms` are milliseconds. */
+export type Settings = Readonly<typeof defaults>;
+
+/** Those that are given; the others have their defaults. */
+export type GivenSettings = { readonly [Name in keyof Settings]?: Settings[Name] | undefined };
+
+const defaults = {
+  heartbeatIntervalMs: 1_000,
+  heartbeatsPerSecondMax: 500,
+  suspectAfterIntervals: 3,
+  deadAfterIntervals: 5,
+  unreachableMs: 2_000,
+  probeIntervalMs: 250,
+  leaderSilenceMs: 3_000,
+  appendTimeoutMs: 2_000,
+  appendResignReplicatedMs: 12_000,
+  standbysMax: 5,
+  preemptMargin: 0,
+  preemptTenureMs: 60_000,
+  maxRetries: 3,
+  retryBackoffMs: 500,
+  retryBackoffMsMax: 60_000,
+  payloadBytesMax: 262_144,
+  submitTasksMax: 1_000,
+  tasksMax: 1_000_000,
+  keptBytesMax: 201_326_592,
+  endedTasksMax: 50_000,
+  endedTasksBytesMax: 67_108_864,
+  endedTasksMs: 86_400_000,
+  failedTasksMax: 10_000,
+  requestWindowMs: 120_000,
+  idempotencyWindowMs: 3_600_000,
+  requestKeysMax: 1_000_000,
+  membersMax: 10_000,
+  proposalsOpenMax: 1_000,
+  decidedProposalsMax: 1_000,
+  decidedProposalsBytesMax: 16_777_216,
+  decidedProposalsMs: 86_400_000,
+  votersMax: 10_000,
+  agentRequestsPerSecondMax: 2_000,
+  clientRequestsPerSecondMax: 10_000,
+  quorum: 0.5,
+  proposalTimeoutMs: 30_000,
+  forgetMembersMs: 600_000,
+  entryBytesMax: 450_000,
+  entryEventsMax: 5_000,
+  snapshotEntries: 10_000,
+  snapshotBytes: 67_108_864,
+  snapshotLookMs: 5_000,
+  ledgerFullShare: 0.8,
+  ledgerKeptMs: 86_400_000,
+  refuseRemovedMs: 86_400_000,
+  leaveGraceMs: 10_000,
+  formatMax: FORMAT_LATEST as number,
+  formatDelayMs: 60_000,
+};
+export const defaultSettings: Settings = defaults;
+
+/** Time for a leaving agent's last messages, each of which may have to be repeated. */
+const GOODBYE_MS = 2_000;
+/** The fewest payloads and results of the largest size that `endedTasksBytesMax` must hold. */
+const VALUES_KEPT_MIN = 4;
+
+type Key = keyof Settings;
+const keys = Object.keys(defaultSettings) as Key[];
+/** Settings that may be 0, which means none or never. 0 has no meaning for any other setting. */
+export const mayBeZero: ReadonlySet<string> = new Set<Key>(['ledgerKeptMs', 'maxRetries', 'preemptMargin']);
+
+/** Fills in defaults. Throws `INVALID` naming every unknown, wrong or contradictory setting. */
+export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> = {}): Settings {
+  const problems: FieldProblem[] = [];
+  const values: Record<string, number> = {};
+  for (const [name, value] of Object.entries(given)) {
+    if (value === undefined) continue;
+    if (!keys.includes(name as Key)) {
+      problems.push({ field: `settings.${name}`, message: 'is unknown' });
+    } else if (
+      typeof value !== 'number' ||
+      !Number.isFinite(value) ||
+      value < 0 ||
+      (value === 0 && !mayBeZero.has(name))
+    ) {
+      const message = mayBeZero.has(name) ? 'must be a number of 0 or more' : 'must be a number above 0';
+      problems.push({ field: `settings.${name}`, message });
+    } else {
+      values[name] = value;
+    }
+  }
+  const settings = { ...defaults, ...derivedSettings({ ...defaults, ...values }), ...values };
+  problems.push(...relations(settings, (name) => name in values));
+  if (problems.length > 0) throw invalidFields(problems);
+  return settings;
+}
+
+/** The end of `leaveGraceMs`, in which an agent hands back what it has not finished, says goodbye and resigns. */
+export function goodbyeMs({ leaveGraceMs }: Settings): number {
+  return Math.min(GOODBYE_MS, leaveGraceMs / 2);
+}
+
+/** The settings whose default follows from another one. */
+export function derivedSettings({ keptBytesMax, endedTasksMs, retryBackoffMs }: Settings): Partial<Settings> {
+  return {
+    endedTasksBytesMax: keptBytesMax / ENDED_BYTES_PARTS,
+    decidedProposalsBytesMax: keptBytesMax / DECIDED_BYTES_PARTS,
+    decidedProposalsMs: endedTasksMs,
+    retryBackoffMsMax: Math.max(defaults.retryBackoffMsMax, retryBackoffMs),
+  };
+}
+
+function relations(settings: Settings, isGiven: (name: Key) => boolean): FieldProblem[] {
+  const rules: [Key, boolean, string][] = [
+    [
+      'heartbeatIntervalMs',
+      settings.heartbeatIntervalMs >= HEARTBEAT_MS_MIN && settings.heartbeatIntervalMs <= HEARTBEAT_MS_MAX,
+      `must be ${HEARTBEAT_MS_MIN} to ${HEARTBEAT_MS_MAX}`,
+    ],
+    ['standbysMax', settings.standbysMax >= 1, 'must be at least 1: somebody has to follow the leader'],
+    [
+      'deadAfterIntervals',
+      settings.deadAfterIntervals > settings.suspectAfterIntervals,
+      'must be above suspectAfterIntervals: an agent is suspect first',
+    ],
+    [
+      'suspectAfterIntervals',
+      settings.suspectAfterIntervals >= 2,
+      'must be 2 or more: one heartbeat can be lost',
+    ],
+    [
+      'retryBackoffMsMax',
+      settings.retryBackoffMsMax >= settings.retryBackoffMs,
+      'must not be below retryBackoffMs',
+    ],
+    [
+      'leaderSilenceMs',
+      settings.leaderSilenceMs >= 2 * settings.probeIntervalMs,
+      'must be at least two probes long: twice probeIntervalMs',
+    ],
+    [
+      'appendResignReplicatedMs',
+      settings.appendResignReplicatedMs > settings.appendTimeoutMs,
+      'must be above appendTimeoutMs',
+    ],
+    [
+      'endedTasksMax',
+      settings.endedTasksMax + slackOf(settings.endedTasksMax) < settings.tasksMax,
+      'must be at least a twentieth below tasksMax: ended tasks alone would leave no room',
+    ],
+    [
+      'keptBytesMax',
+      isGiven('decidedProposalsBytesMax') ||
+        settings.keptBytesMax >= DECIDED_BYTES_PARTS * settings.entryBytesMax,
+      `must be at least ${DECIDED_BYTES_PARTS} times entryBytesMax: what has ended must not go at once`,
+    ],
+    [
+      'formatMax',
+      Number.isInteger(settings.formatMax) && settings.formatMax >= FORMAT_BASE,
+      `must be a whole number of at least ${FORMAT_BASE}`,
+    ],
+    [
+      'keptBytesMax',
+      settings.keptBytesMax > 1.05 * (settings.endedTasksBytesMax + settings.decidedProposalsBytesMax),
+      'must be a twentieth above endedTasksBytesMax plus decidedProposalsBytesMax: open work needs room',
+    ],
+    [
+      'endedTasksBytesMax',
+      !isGiven('endedTasksBytesMax') ||
+        settings.endedTasksBytesMax >= VALUES_KEPT_MIN * settings.payloadBytesMax,
+      `must be at least ${VALUES_KEPT_MIN} times payloadBytesMax: a task must not be dropped as soon as it ends`,
+    ],
+    [
+      'decidedProposalsBytesMax',
+      !isGiven('decidedProposalsBytesMax') || settings.decidedProposalsBytesMax >= settings.entryBytesMax,
+      'must not be below entryBytesMax: a proposal must not be dropped as soon as it is decided',
+    ],
+    ['ledgerFullShare', settings.ledgerFullShare <= 1, 'must not be above 1'],
+    ['quorum', settings.quorum <= 1, 'must not be above 1'],
+    [
+      'entryBytesMax',
+      settings.entryBytesMax >= settings.payloadBytesMax,
+      'must not be below payloadBytesMax',
+    ],
+  ];
+  return rules
+    .filter(([, holds]) => !holds)
+    .map(([key, , message]) => ({ field: `settings.${key}`, message }));
+}

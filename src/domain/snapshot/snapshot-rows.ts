@@ -1,0 +1,320 @@
+/**
+ * The records of a snapshot, one row each: fields in a fixed order without their names, since there are many. Each
+ * record is written and read side by side. A row shares with its record only what never changes.
+ */
+import { proposalBytes, valuesIn } from '../model/bytes.ts';
+import {
+  encodings,
+  type AttemptEnd,
+  type Decision,
+  type ElectionCause,
+  type Loss,
+  type People,
+  type Profile,
+  type TaskError,
+  type Voter,
+  type Weighting,
+} from '../model/events.ts';
+import { broken, Fields } from '../model/fields.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from '../model/ids.ts';
+import type {
+  Attempt,
+  Ballot,
+  Leadership,
+  Member,
+  MemberStatus,
+  Proposal,
+  Remembered,
+  Removed,
+  Task,
+  Term,
+} from '../model/state.ts';
+import { proposalStatuses, taskStatuses } from '../model/statuses.ts';
+
+export type Row = readonly unknown[];
+
+const memberStatuses: readonly MemberStatus[] = ['alive', 'draining', 'dead', 'left'];
+
+/** In format 2. Format 3 appends fields to the rows of tasks and attempts. */
+const TASK_FIELDS = 22;
+
+export function taskRow(task: Task, format: number): Row {
+  const { spec } = task;
+  const row = [
+    spec.id,
+    spec.type,
+    spec.payload ?? null,
+    spec.priority,
+    spec.requiredCapabilities,
+    spec.target,
+    spec.maxRetries,
+    spec.runTimeoutMs,
+    spec.notBefore,
+    spec.proposal,
+    task.ordinal,
+    task.submittedAt,
+    task.status,
+    task.dueAt,
+    task.attempt,
+    task.failures,
+    task.attempts.map((attempt) => attemptRow(attempt, format)),
+    task.result ?? null,
+    task.error,
+    task.endedAt,
+    task.changed,
+    spec.traceparent ?? null,
+  ];
+  // `push` would double the capacity of each row.
+  return format >= 3 ? row.concat(task.interruptions, task.falseDeaths) : row;
+}
+
+export function taskIn(row: unknown, format: number): Task {
+  const fields = Fields.row(row, TASK_FIELDS + (format >= 3 ? 2 : 0), 'a task');
+  // One literal, in the field order of a submitted task: on Node 20, a spread with added fields gives each task a hidden
+  // class of its own, which doubles its memory.
+  const task: Task & { spec: { traceparent?: string } } = {
+    spec: {
+      id: fields.text() as TaskId,
+      type: fields.text(),
+      payload: fields.any(),
+      priority: fields.number(),
+      requiredCapabilities: fields.texts(),
+      target: fields.textOrNull(),
+      maxRetries: fields.count(),
+      runTimeoutMs: fields.numberOrNull(),
+      notBefore: fields.numberOrNull(),
+      proposal: fields.textOrNull() as ProposalId | null,
+    },
+    ordinal: fields.count(),
+    submittedAt: fields.number(),
+    status: fields.oneOf(taskStatuses),
+    dueAt: fields.numberOrNull(),
+    attempt: fields.count(),
+    failures: fields.count(),
+    interruptions: 0,
+    falseDeaths: 0,
+    attempts: fields.list((attempt) => attemptIn(attempt, format)),
+    result: fields.any(),
+    valueBytes: 0,
+    error: fields.orNull(errorIn),
+    endedAt: fields.numberOrNull(),
+    changed: fields.count(),
+  };
+  const traceparent = fields.textOrNull();
+  if (traceparent !== null) task.spec.traceparent = traceparent;
+  if (format >= 3) {
+    task.interruptions = fields.count();
+    task.falseDeaths = fields.count();
+  }
+  task.valueBytes = valuesIn(task);
+  return task;
+}
+
+const ATTEMPT_FIELDS = 10;
+
+function attemptRow(of: Attempt, format: number): Row {
+  const { attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error } = of;
+  const row = [attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error];
+  if (format >= 3) row.push(of.attemptToken);
+  return row;
+}
+
+function attemptIn(row: unknown, format: number): Attempt {
+  const fields = Fields.row(row, ATTEMPT_FIELDS + (format >= 3 ? 1 : 0), 'an attempt');
+  const attempt = {
+    attempt: fields.count(),
+    agent: fields.text() as AgentId,
+    incarnation: fields.text() as Incarnation,
+    fencingToken: fields.count(),
+    attemptToken: 0,
+    assignedAt: fields.number(),
+    startedAt: fields.numberOrNull(),
+    endedAt: fields.numberOrNull(),
+    end: fields.textOrNull() as AttemptEnd | null,
+    loss: fields.textOrNull() as Loss | null,
+    error: fields.orNull(errorIn),
+  };
+  attempt.attemptToken = format >= 3 ? fields.count() : attempt.fencingToken;
+  return attempt;
+}
+
+function errorIn(value: unknown): TaskError {
+  const field = Fields.named(value, 'an error');
+  field('message').text();
+  return value as TaskError;
+}
+
+const MEMBER_FIELDS = 12;
+
+export function memberRow(member: Member): Row {
+  const { id, incarnation, profile, status, since, joinedAt, apart, completed, sharedUntil } = member;
+  const [held, lingering, lost] = [[...member.held], [...member.lingering], [...member.lost]];
+  const work = [held, lingering, apart, lost, completed, sharedUntil];
+  return [id, incarnation, profile, status, since, joinedAt, ...work];
+}
+
+export function memberIn(row: unknown): Member {
+  const fields = Fields.row(row, MEMBER_FIELDS, 'a member');
+  return {
+    id: fields.text() as AgentId,
+    incarnation: fields.text() as Incarnation,
+    profile: profileIn(fields.any()),
+    status: fields.oneOf(memberStatuses),
+    since: fields.number(),
+    joinedAt: fields.number(),
+    held: new Set(fields.texts<TaskId>()),
+    lingering: new Set(fields.texts()),
+    apart: fields.textOrNull() as TaskId | null,
+    lost: new Set(fields.texts()),
+    completed: fields.count(),
+    sharedUntil: fields.number(),
+  };
+}
+
+function profileIn(value: unknown): Profile {
+  const field = Fields.named(value, 'a profile');
+  const { encoding } = value as Profile;
+  return {
+    capabilities: field('capabilities').texts(),
+    priority: field('priority').number(),
+    slots: field('slots').count(),
+    electable: field('electable').flag(),
+    labels: field('labels').entries((text, name) => {
+      if (typeof text !== 'string') throw broken(`label ${name} is not a text`);
+      return text;
+    }),
+    handles: field('handles').texts(),
+    ...(encoding === undefined ? {} : { encoding: field('encoding').oneOf(encodings) }),
+  };
+}
+
+const PROPOSAL_FIELDS = 17;
+
+export function proposalRow(proposal: Proposal): Row {
+  const { spec, openedAt, status, decidedAt, ballots, peopleBallots } = proposal;
+  return [
+    spec.id,
+    spec.type,
+    spec.description,
+    spec.data ?? null,
+    spec.proposer,
+    spec.quorum,
+    spec.weighting,
+    spec.deadlineAt,
+    spec.electorate.map(({ id, weight }) => [id, weight]),
+    spec.outsiders,
+    spec.people === null ? null : [spec.people.names, spec.people.approvals],
+    spec.task,
+    openedAt,
+    status,
+    decidedAt,
+    Array.from(ballots, ballotRow),
+    Array.from(peopleBallots, ballotRow),
+  ];
+}
+
+export function proposalIn(row: unknown): Proposal {
+  const fields = Fields.row(row, PROPOSAL_FIELDS, 'a proposal');
+  const proposal = {
+    spec: {
+      id: fields.text() as ProposalId,
+      type: fields.text(),
+      description: fields.text(),
+      data: fields.any(),
+      proposer: fields.text(),
+      quorum: fields.number(),
+      weighting: fields.text() as Weighting,
+      deadlineAt: fields.number(),
+      electorate: fields.list(voterIn),
+      outsiders: fields.texts(),
+      people: fields.orNull(peopleIn),
+      task: fields.textOrNull() as TaskId | null,
+    },
+    openedAt: fields.number(),
+    status: fields.oneOf(proposalStatuses),
+    decidedAt: fields.numberOrNull(),
+    ballots: new Map(fields.list(ballotIn)),
+    peopleBallots: new Map(fields.list(ballotIn)),
+  };
+  return { ...proposal, bytes: proposalBytes(proposal) };
+}
+
+function voterIn(row: unknown): Voter {
+  const fields = Fields.row(row, 2, 'a voter');
+  return { id: fields.text(), weight: fields.count() };
+}
+
+function peopleIn(row: unknown): People {
+  const fields = Fields.row(row, 2, 'the people of a proposal');
+  return { names: fields.texts(), approvals: fields.count() };
+}
+
+function ballotRow([voter, { decision, reason, at }]: readonly [string, Ballot]): Row {
+  return [voter, decision, reason, at];
+}
+
+function ballotIn(row: unknown): [string, Ballot] {
+  const fields = Fields.row(row, 4, 'a ballot');
+  const voter = fields.text();
+  const decision = fields.text() as Decision;
+  return [voter, { decision, reason: fields.textOrNull(), at: fields.number() }];
+}
+
+export function rememberedRow([key, remembered]: readonly [string, Remembered]): Row {
+  const { digest, expiresAt, tasks, proposal, windowMs } = remembered;
+  const row = [key, digest, expiresAt, tasks, proposal];
+  return windowMs === undefined ? row : [...row, windowMs];
+}
+
+export function rememberedIn(row: unknown): [string, Remembered] {
+  const hasWindow = Array.isArray(row) && row.length > 5;
+  const fields = Fields.row(row, hasWindow ? 6 : 5, 'a request key');
+  const key = fields.text();
+  return [
+    key,
+    {
+      digest: fields.text(),
+      expiresAt: fields.number(),
+      tasks: fields.list(runItemIn),
+      proposal: fields.textOrNull() as ProposalId | null,
+      ...(hasWindow ? { windowMs: fields.number() } : {}),
+    },
+  ];
+}
+
+function runItemIn(item: unknown): TaskId | number {
+  if (typeof item !== 'string' && !Number.isInteger(item))
+    throw broken('a request key names what is no task');
+  return item as TaskId | number;
+}
+
+export function removedRow([incarnation, { id, expiresAt }]: readonly [Incarnation, Removed]): Row {
+  return [incarnation, id, expiresAt];
+}
+
+export function removedIn(row: unknown): [Incarnation, Removed] {
+  const fields = Fields.row(row, 3, 'a removed process');
+  const incarnation = fields.text() as Incarnation;
+  return [incarnation, { id: fields.text() as AgentId, expiresAt: fields.number() }];
+}
+
+export function leadershipIn(value: unknown): Leadership {
+  const field = Fields.named(value, 'a leader');
+  return { id: field('id').text() as AgentId, incarnation: field('incarnation').text() as Incarnation };
+}
+
+export function termRow({ term, leader, sequence, startedAt, cause, vacancyMs }: Term): Row {
+  return [term, leader, sequence, startedAt, cause, vacancyMs];
+}
+
+export function termIn(row: unknown): Term {
+  const fields = Fields.row(row, 6, 'a term');
+  return {
+    term: fields.count(),
+    leader: fields.text() as AgentId,
+    sequence: fields.count(),
+    startedAt: fields.number(),
+    cause: fields.text() as ElectionCause,
+    vacancyMs: fields.number(),
+  };
+}

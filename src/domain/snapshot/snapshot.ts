@@ -1,0 +1,208 @@
+/**
+ * The fleet's state as plain data, and back: what spares a replay. Maps and sets become lists in their order, since
+ * whoever goes on from here decides in that order. A snapshot shares nothing that changes with the state it was taken
+ * from, nor a restored state with its snapshot.
+ *
+ * Each ledger format has one snapshot version, and a snapshot is written in the format of its state: in format 2 it must have
+ * exactly the shape that release 0.2.0 reads. An unknown version is refused.
+ */
+import { measured, type Records } from '../model/bytes.ts';
+import { isKeptApart } from '../retention/ended-tasks.ts';
+import type { Candidate, ElectionCause, HandoverReason } from '../model/events.ts';
+import { broken, Fields } from '../model/fields.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from '../formats/format-numbers.ts';
+import { NewerFormat } from '../formats/format.ts';
+import { IdMap, IdSet } from '../model/id-map.ts';
+import type { AgentId, ProposalId, TaskId } from '../model/ids.ts';
+import { linkKeys } from '../keys/key-lifetimes.ts';
+import { pauseIn, pauseRow } from '../pauses/pauses.ts';
+import {
+  leadershipIn,
+  memberIn,
+  memberRow,
+  proposalIn,
+  proposalRow,
+  rememberedIn,
+  rememberedRow,
+  removedIn,
+  removedRow,
+  taskIn,
+  taskRow,
+  termIn,
+  termRow,
+} from './snapshot-rows.ts';
+import { emptyState, isEnded, isGate, type Counts, type FleetState } from '../model/state.ts';
+
+/** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3. */
+const VERSION_OFFSET = 4;
+
+/** Plain data: lists, objects, numbers, texts, true, false and null, and what users gave. */
+export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
+
+export interface Restored {
+  readonly state: FleetState;
+  readonly lastHash: string;
+}
+
+/** Takes a state that stands between two entries. `lastHash`: of the bytes of its last entry. */
+export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash: string }) {
+  return {
+    v: Math.max(state.format, FORMAT_BASE) + VERSION_OFFSET,
+    genesis: state.genesis,
+    sequence: state.sequence,
+    term: state.term,
+    at: state.at,
+    /** SHA-256, hex: what the next entry must name as previous. */
+    lastHash,
+    fencingToken: state.fencingToken,
+    leader: state.leader,
+    handover: state.handover,
+    previousLeader: state.previousLeader,
+    previousHandover: state.previousHandover,
+    leaderSince: state.leaderSince,
+    lastElection: state.lastElection,
+    terms: state.terms.map(termRow),
+    tasksCreated: state.tasksCreated,
+    proposalsCreated: state.proposalsCreated,
+    members: Array.from(state.members.values(), memberRow),
+    removed: Array.from(state.removed, removedRow),
+    tasks: Array.from(state.tasks.values(), (task) => taskRow(task, state.format)),
+    proposals: Array.from(state.proposals.values(), proposalRow),
+    pauses: Array.from(state.pauses.values(), pauseRow),
+    requests: Array.from(state.requests, rememberedRow),
+    keys: Array.from(state.keys, rememberedRow),
+    ended: [...state.ended],
+    ...(state.format >= 3 ? { failed: [...state.failed] } : {}),
+    decided: [...state.decided],
+    counts: plainCounts(state.counts),
+  };
+}
+
+/** Throws `LEDGER_BROKEN` when the value is not a snapshot of a known version, or contradicts itself. */
+export function restore(value: unknown): Restored {
+  const field = Fields.named(value, 'it');
+  const version = field('v').count();
+  const format = version - VERSION_OFFSET;
+  if (format > FORMAT_LATEST) throw new NewerFormat(`a snapshot of version ${version}`);
+  if (format < FORMAT_BASE) throw broken(`its version is ${version}, which no release reads`);
+  const lastHash = field('lastHash').text();
+  const records = stateIn(field, format);
+  checkReferences(records);
+  linkKeys(records);
+  return { state: { ...records, bytes: measured(records) }, lastHash };
+}
+
+function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Records {
+  return {
+    genesis: field('genesis').text(),
+    format,
+    sequence: field('sequence').count(),
+    term: field('term').count(),
+    at: field('at').number(),
+    fencingToken: field('fencingToken').count(),
+    leader: field('leader').orNull(leadershipIn),
+    handover: field('handover').textOrNull() as HandoverReason | null,
+    previousLeader: field('previousLeader').orNull(leadershipIn),
+    previousHandover: field('previousHandover').textOrNull() as HandoverReason | null,
+    leaderSince: field('leaderSince').number(),
+    lastElection: field('lastElection').orNull(electionIn),
+    terms: field('terms').list(termIn),
+    tasksCreated: field('tasksCreated').count(),
+    proposalsCreated: field('proposalsCreated').count(),
+    members: new Map(
+      field('members')
+        .list(memberIn)
+        .map((member) => [member.id, member]),
+    ),
+    removed: new Map(field('removed').list(removedIn)),
+    tasks: new IdMap(
+      field('tasks')
+        .list((row) => taskIn(row, format))
+        .map((task) => [task.spec.id, task]),
+    ),
+    proposals: new Map(
+      field('proposals')
+        .list(proposalIn)
+        .map((proposal) => [proposal.spec.id, proposal]),
+    ),
+    pauses: new Map(
+      field('pauses')
+        .list(pauseIn)
+        .map((pause) => [pause.name, pause]),
+    ),
+    requests: new Map(field('requests').list(rememberedIn)),
+    keys: new Map(field('keys').list(rememberedIn)),
+    keysByWork: new IdMap(),
+    ended: new IdSet(field('ended').texts<TaskId>()),
+    failed: new IdSet(format >= 3 ? field('failed').texts<TaskId>() : []),
+    decided: new Set(field('decided').texts<ProposalId>()),
+    counts: countsIn(field('counts').any()),
+  };
+}
+
+function electionIn(value: unknown): NonNullable<FleetState['lastElection']> {
+  const field = Fields.named(value, 'the last election');
+  const cause = field('cause').text() as ElectionCause;
+  return {
+    cause,
+    candidates: field('candidates').list(candidateIn),
+    durationMs: field('durationMs').number(),
+  };
+}
+
+function candidateIn(value: unknown): Candidate {
+  const field = Fields.named(value, 'a candidate');
+  return { id: field('id').text() as AgentId, score: field('score').number() };
+}
+
+/** As in the state, maps as lists of pairs. */
+function plainCounts(counts: Counts): Readonly<Record<string, unknown>> {
+  const { tasks, tasksByType, proposals, outcomes, decisions, ...numbers } = counts;
+  return {
+    ...numbers,
+    tasks: { ...tasks },
+    tasksByType: [...tasksByType],
+    proposals: { ...proposals },
+    outcomes: { ...outcomes },
+    decisions: { ...decisions },
+  };
+}
+
+/** Each of them as the empty state has it: a number, several by name, or a map. */
+function countsIn(value: unknown): Counts {
+  const template = Object.entries(emptyState().counts) as [string, unknown][];
+  const field = Fields.named(value, 'the counts');
+  const read = template.map(([name, like]) => {
+    if (typeof like === 'number') return [name, field(name).count()];
+    if (like instanceof Map) return [name, new Map(field(name).list(typeCountIn))];
+    const part = Fields.named(field(name).any(), `the counts of ${name}`);
+    return [name, Object.fromEntries(Object.keys(like as object).map((each) => [each, part(each).count()]))];
+  });
+  return Object.fromEntries(read) as Counts;
+}
+
+function typeCountIn(row: unknown): [string, number] {
+  const fields = Fields.row(row, 2, 'the count of a type');
+  return [fields.text(), fields.count()];
+}
+
+/** Everything that is named is there, and what waits to be dropped is what has ended. */
+function checkReferences(state: Records): void {
+  const { members, tasks, proposals, ended, decided, counts } = state;
+  for (const { id, held } of members.values())
+    for (const task of held)
+      if (!tasks.has(task)) throw broken(`${id} holds task ${task}, which is not there`);
+  for (const id of [...ended, ...state.failed]) {
+    const task = tasks.get(id);
+    if (task === undefined || !isEnded(task)) throw broken(`task ${id} is said to have ended`);
+    if (ended.has(id) === isKeptApart(state, task)) throw broken(`task ${id} is in the wrong list`);
+  }
+  for (const id of decided) {
+    const proposal = proposals.get(id);
+    const isOver = proposal !== undefined && proposal.decidedAt !== null && !isGate(state, proposal);
+    if (!isOver) throw broken(`proposal ${id} is said to wait to be dropped`);
+  }
+  const { completed, failed, cancelled } = counts.tasks;
+  if (ended.size + state.failed.size !== completed + failed + cancelled)
+    throw broken(`not all ended tasks are among the ended`);
+}

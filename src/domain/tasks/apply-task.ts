@@ -1,0 +1,243 @@
+/** How ledger events change tasks, and the slots that their attempts take. */
+import { assertNever, InvariantBroken, present } from '../../lib/assert.ts';
+import { taskBytes, valueBytes, valuesIn } from '../model/bytes.ts';
+import { addEnded, removeEnded } from '../retention/ended-tasks.ts';
+import type { AttemptEnd, EventAbout, EventOf, Loss, TaskError } from '../model/events.ts';
+import { restartWindowsOf } from '../keys/key-lifetimes.ts';
+import { countsAsFailure, isItsOwn, mustRunAlone } from './running-alone.ts';
+import {
+  attemptKey,
+  currentAttempt,
+  isEnded,
+  noteCompany,
+  usedSlots,
+  type Attempt,
+  type FleetState,
+  type Task,
+  type EndStatus,
+  type TaskStatus,
+} from '../model/state.ts';
+import { follow, type Chart, type EventGuards } from '../model/transitions.ts';
+
+export type TaskEvent = EventAbout<'task'>;
+
+/** Attempts remembered per task, oldest dropped. */
+const ATTEMPTS_KEPT_MAX = 100;
+/** One for all tasks that were never assigned: a million of them may wait. */
+const none: readonly Attempt[] = [];
+
+/** The guards that the task chart names; they see the event alone. */
+export const taskGuards = {
+  isGated: (event: EventOf<'task.submitted'>) => event.task.proposal !== null,
+  isLater: (event: EventOf<'task.submitted' | 'task.approved'>) =>
+    (event.type === 'task.submitted' ? event.task.notBefore : event.notBefore) !== null,
+} satisfies EventGuards;
+
+export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): void {
+  if (event.type === 'task.submitted') {
+    create(state, event, chart);
+    return;
+  }
+  const task = present(state.tasks.get(event.id), 'task ', event.id);
+  const from = { what: 'task ', id: event.id, status: task.status };
+  const status = follow(chart, taskGuards, from, event) as TaskStatus;
+  const wasEnded = isEnded(task);
+  if (wasEnded) removeEnded(state, task);
+  state.bytes.kept -= taskBytes(task);
+  step(state, task, event);
+  state.bytes.kept += taskBytes(task);
+  state.counts.tasks[task.status] -= 1;
+  state.counts.tasks[status] += 1;
+  task.status = status;
+  task.changed = state.sequence;
+  if (isEnded(task)) {
+    addEnded(state, task);
+    restartWindowsOf(state, event.id);
+  }
+  if (isEnded(task) !== wasEnded) noteEnd(state, task);
+}
+
+/** It has ended, or is at work again. */
+function noteEnd({ counts }: FleetState, task: Task): void {
+  if (isEnded(task)) counts.outcomes[task.status as EndStatus] += 1;
+  else counts.retriedByHand += 1;
+}
+
+function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Chart): void {
+  const { task: spec } = event;
+  if (state.tasks.has(spec.id)) throw new InvariantBroken(`task ${spec.id} exists`);
+  const from = { what: 'task ', id: spec.id, status: chart.initial };
+  const status = follow(chart, taskGuards, from, event) as TaskStatus;
+  const task: Task = {
+    spec,
+    ordinal: state.tasksCreated,
+    submittedAt: state.at,
+    status,
+    dueAt: spec.notBefore,
+    attempt: 0,
+    failures: 0,
+    interruptions: 0,
+    falseDeaths: 0,
+    attempts: none,
+    result: undefined,
+    valueBytes: valuesIn({ spec, result: undefined }),
+    error: null,
+    endedAt: null,
+    changed: state.sequence,
+  };
+  state.tasks.set(spec.id, task);
+  state.bytes.kept += taskBytes(task);
+  state.tasksCreated += 1;
+  state.counts.tasks[status] += 1;
+  state.counts.tasksByType.set(spec.type, (state.counts.tasksByType.get(spec.type) ?? 0) + 1);
+}
+
+function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: 'task.submitted' }>): void {
+  switch (event.type) {
+    case 'task.approved':
+      task.dueAt = event.notBefore;
+      break;
+    case 'task.due':
+      task.dueAt = null;
+      break;
+    case 'task.assigned':
+      assign(state, task, event);
+      break;
+    case 'task.started':
+      isCurrent(task, event.attempt).startedAt = event.since ?? state.at;
+      break;
+    case 'task.completed':
+      isCurrent(task, event.attempt);
+      endAttempt(state, task, { end: 'completed', error: null, lingers: false });
+      task.result = event.result;
+      task.valueBytes += valueBytes(event.result);
+      task.endedAt = state.at;
+      break;
+    case 'task.attemptFailed':
+      isCurrent(task, event.attempt);
+      endAttempt(state, task, event);
+      task.failures += 1;
+      task.dueAt = event.retryAt;
+      state.counts.retries += 1;
+      break;
+    case 'task.attemptLost': {
+      const attempt = isCurrent(task, event.attempt);
+      const error = { message: event.reason };
+      endAttempt(state, task, { end: 'lost', error, lingers: false, loss: event.loss });
+      if (countsAsFailure(attempt)) task.failures += 1;
+      if (state.format >= 3) task.interruptions += 1;
+      state.counts.reassigned += 1;
+      break;
+    }
+    case 'task.attemptReturned': {
+      isCurrent(task, event.attempt);
+      const error = event.reason === undefined ? null : { message: event.reason };
+      endAttempt(state, task, { end: 'returned', error, lingers: false });
+      if (error !== null) task.interruptions += 1;
+      break;
+    }
+    case 'task.attemptResumed':
+      resume(state, task, isCurrent(task, event.attempt));
+      break;
+    case 'task.failed':
+      if (event.end !== null) {
+        const loss = event.end === 'lost' ? (event.loss ?? 'alone') : null;
+        endAttempt(state, task, { end: event.end, error: event.error, lingers: event.lingers, loss });
+        task.failures += 1;
+      }
+      task.error = event.error;
+      task.endedAt = state.at;
+      break;
+    case 'task.cancelling':
+      break;
+    case 'task.cancelled':
+      if (task.status === 'cancelling') {
+        endAttempt(state, task, { end: 'cancelled', error: null, lingers: event.lingers === true });
+      }
+      task.endedAt = state.at;
+      break;
+    case 'task.retried':
+      task.failures = 0;
+      task.interruptions = 0;
+      task.falseDeaths = 0;
+      // What was lost beside others stays: the task may still be what ends its agents.
+      for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
+      task.error = null;
+      task.endedAt = null;
+      break;
+    default:
+      assertNever(event);
+  }
+}
+
+function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>): void {
+  const member = present(state.members.get(event.agent), 'member ', event.agent);
+  if (event.attempt !== task.attempt + 1)
+    throw new InvariantBroken(`task ${task.spec.id}: attempt ${event.attempt} after ${task.attempt}`);
+  if (member.status !== 'alive')
+    throw new InvariantBroken(`task ${task.spec.id} assigned to a member that is ${member.status}`);
+  if (mustRunAlone(task)) member.apart = task.spec.id;
+  task.attempt = event.attempt;
+  const attempt: Attempt = {
+    attempt: event.attempt,
+    agent: member.id,
+    incarnation: member.incarnation,
+    fencingToken: state.fencingToken,
+    attemptToken: state.format >= 3 ? state.sequence : state.fencingToken,
+    assignedAt: state.at,
+    startedAt: null,
+    endedAt: null,
+    end: null,
+    loss: null,
+    error: null,
+  };
+  task.attempts =
+    task.attempts.length === 0 ? [attempt] : [...task.attempts.slice(1 - ATTEMPTS_KEPT_MAX), attempt];
+  member.held.add(task.spec.id);
+}
+
+/** Undoes the end of the attempt, except that it stays counted as an interruption. */
+function resume(state: FleetState, task: Task, attempt: Attempt): void {
+  const { id } = task.spec;
+  if (attempt.end !== 'lost' && attempt.end !== 'returned')
+    throw new InvariantBroken(`task ${id}: an attempt that ended as ${String(attempt.end)} is resumed`);
+  const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
+  if (countsAsFailure(attempt)) task.failures -= 1;
+  attempt.startedAt ??= attempt.assignedAt;
+  attempt.endedAt = attempt.end = attempt.loss = attempt.error = null;
+  const key = attemptKey(id, attempt.attempt);
+  member.lost.delete(key);
+  member.lingering.delete(key);
+  if (mustRunAlone(task) && usedSlots(member) === 0) member.apart = id;
+  member.held.add(id);
+}
+
+function isCurrent(task: Task, attempt: number): Attempt {
+  const current = present(currentAttempt(task), 'attempt of task ', task.spec.id);
+  if (current.attempt !== attempt)
+    throw new InvariantBroken(`task ${task.spec.id}: attempt ${attempt} is not current`);
+  return current;
+}
+
+interface Ending {
+  readonly end: AttemptEnd;
+  readonly error?: TaskError | null;
+  readonly lingers: boolean;
+  readonly loss?: Loss | null;
+}
+
+function endAttempt(state: FleetState, task: Task, ending: Ending): void {
+  const attempt = present(currentAttempt(task), 'attempt of task ', task.spec.id);
+  attempt.endedAt = state.at;
+  attempt.end = ending.end;
+  attempt.loss = ending.loss ?? null;
+  attempt.error = ending.error ?? null;
+  const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
+  member.held.delete(task.spec.id);
+  if (member.apart === task.spec.id) member.apart = null;
+  if (ending.lingers) member.lingering.add(attemptKey(task.spec.id, attempt.attempt));
+  else noteCompany(member, state.at);
+  if (ending.end === 'lost' && ending.loss !== 'forgotten')
+    member.lost.add(attemptKey(task.spec.id, attempt.attempt));
+  if (ending.end === 'completed') member.completed += 1;
+}

@@ -1,0 +1,382 @@
+/** Decisions about tasks: submit, cancel, retry, and what agents report of their attempts. SPEC T1–T9. */
+import { backoffMs } from '../../lib/backoff.ts';
+import { assertNever, present } from '../../lib/assert.ts';
+import { accepted, bytesLimitOf, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
+import {
+  openProposal,
+  refusalOf,
+  withdrawProposal,
+  type ProposalRequest,
+} from '../votes/decide-proposals.ts';
+import type { EventOf, Loss, TaskError, TaskSpec } from '../model/events.ts';
+import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
+import { idsIn, runsOf } from '../model/id-runs.ts';
+import { timeOrderedId, type AgentId, type TaskId } from '../model/ids.ts';
+import { interruptionLimitOf, stallHintOf } from './interruptions.ts';
+import { liveKey } from '../keys/key-lifetimes.ts';
+import { isResumable, recordLateResult, type Reporter } from './late-results.ts';
+import { noTask } from './missing-task.ts';
+import { emptiedFor, isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
+import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from '../model/state.ts';
+
+/** One task of a submit, checked at the door; lists sorted, defaults not yet filled in. */
+export interface TaskRequest extends Omit<TaskSpec, 'id' | 'maxRetries' | 'notBefore' | 'proposal'> {
+  readonly maxRetries: number | null;
+  readonly delayMs: number | null;
+  readonly idempotencyKey: string | null;
+  /** Tells a repeat under the same key from another task. */
+  readonly digest: string;
+  readonly approval: ProposalRequest | null;
+}
+
+export interface SubmitRequest extends NamedRequest {
+  readonly tasks: readonly TaskRequest[];
+}
+
+/** All or nothing. A repeat answers with the first one's ids. */
+export function decideSubmit(context: DecisionContext, request: SubmitRequest): Verdict<readonly TaskId[]> {
+  const { state } = context;
+  const repeat = repeatOf(context, request);
+  if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(idsIn(repeat.tasks));
+  const digests = new Map<string, string>();
+  const created: TaskRequest[] = [];
+  for (const task of request.tasks) {
+    const key = task.idempotencyKey;
+    const digest = key === null ? undefined : (liveKey(state, key, context.at)?.digest ?? digests.get(key));
+    if (digest === undefined) created.push(task);
+    else if (digest !== task.digest) {
+      return refused('CONFLICT', `idempotency key ${key ?? ''} was used before with another body`);
+    }
+    if (key !== null) digests.set(key, task.digest);
+  }
+  // Nothing is new: nothing has to be remembered, so no limit can stand in the way.
+  if (created.length === 0) return accepted(request.tasks.map((task) => submitOne(context, task)));
+  const limit = context.refusalOfNew?.() ?? bytesLimitOf(context) ?? limitOf(context, created, request);
+  if (limit !== null) return refused('LIMIT_REACHED', limit);
+  const approvals = created.map((task) => task.approval).filter((approval) => approval !== null);
+  const refusal = refusalOf(context, approvals);
+  if (refusal !== null) return refusal;
+  const ids = request.tasks.map((task) => submitOne(context, task));
+  context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: runsOf(ids) });
+  return accepted(ids);
+}
+
+/** Which limit the new tasks would exceed; null: none. `created`: without repeats. */
+function limitOf(
+  context: DecisionContext,
+  created: readonly TaskRequest[],
+  request: NamedRequest,
+): string | null {
+  const { state, settings } = context;
+  if (state.tasks.size + created.length > settings.tasksMax)
+    return `the fleet keeps ${settings.tasksMax} tasks`;
+  const keyed = created.filter((task) => task.idempotencyKey !== null).length;
+  return keyLimitOf(context, request, keyed);
+}
+
+function submitOne(context: DecisionContext, request: TaskRequest): TaskId {
+  const { state, settings, at } = context;
+  const { idempotencyKey: key, digest } = request;
+  const known = key === null ? undefined : liveKey(state, key, at)?.tasks[0];
+  if (typeof known === 'string') return known;
+  const { genesis, tasksCreated: ordinal } = state;
+  const id = timeOrderedId({ kind: 'task', at, genesis, ordinal }) as TaskId;
+  const approval = request.approval === null ? null : openProposal(context, request.approval, id);
+  const { traceparent } = request;
+  const plainSpec: TaskSpec = {
+    id,
+    type: request.type,
+    payload: request.payload,
+    priority: request.priority,
+    requiredCapabilities: request.requiredCapabilities,
+    target: request.target,
+    maxRetries: request.maxRetries ?? settings.maxRetries,
+    runTimeoutMs: request.runTimeoutMs,
+    notBefore: request.delayMs === null ? null : at + request.delayMs,
+    proposal: approval?.id ?? null,
+  };
+  const spec = traceparent === undefined ? plainSpec : { ...plainSpec, traceparent };
+  const by = context.asked?.by;
+  const type = 'task.submitted';
+  const event: EventOf<typeof type> = by === undefined ? { type, task: spec } : { type, task: spec, by };
+  context.emit(
+    key === null ? event : { ...event, key: rememberedKey(context, { key, digest, isIdempotency: true }) },
+  );
+  return id;
+}
+
+export interface CancelAnswer {
+  readonly status: 'cancelled' | 'cancelling';
+}
+
+export function decideCancel(context: DecisionContext, id: TaskId): Verdict<CancelAnswer> {
+  const task = context.state.tasks.get(id);
+  if (task === undefined) return refused('NOT_FOUND', noTask(id, context.state));
+  if (isEnded(task)) return refused('ALREADY_ENDED', `task ${id} is ${task.status}`);
+  // Its agent has not heard of it yet: nobody has to be told to stop.
+  if (emptiedFor(context.state, task) !== null) takeBack(context, task);
+  switch (task.status) {
+    case 'cancelling':
+      return accepted({ status: 'cancelling' });
+    case 'assigned':
+    case 'running':
+      context.emit({ type: 'task.cancelling', id, ...context.asked });
+      return accepted({ status: 'cancelling' });
+    default:
+      if (task.spec.proposal !== null) withdrawProposal(context, task.spec.proposal);
+      context.emit({ type: 'task.cancelled', id, ...context.asked });
+      return accepted({ status: 'cancelled' });
+  }
+}
+
+/** By hand: a failed task gets its retries anew. */
+export function decideRetry(context: DecisionContext, id: TaskId): Verdict<null> {
+  const task = context.state.tasks.get(id);
+  if (task === undefined) return refused('NOT_FOUND', noTask(id, context.state));
+  if (task.status !== 'failed')
+    return refused('CONFLICT', `task ${id} is ${task.status}; only a failed one can be retried`);
+  // Without an attempt, it failed because the fleet did not approve it: a retry would go around the vote.
+  if (task.attempt === 0)
+    return refused('CONFLICT', `task ${id} was not approved; submit it again to ask again`);
+  context.emit({ type: 'task.retried', id, ...context.asked });
+  return accepted(null);
+}
+
+/**
+ * A change of one thing, told from its own repeats: one whose first answer was lost must not be refused for what the
+ * first one did. `again`: what a repeat is answered, as it stands now.
+ */
+export function decideOnce<T>(
+  context: DecisionContext,
+  request: NamedRequest,
+  change: {
+    /** Those that it changes, as the answer to a repeat would name them. */
+    readonly tasks: readonly TaskId[];
+    readonly decide: () => Verdict<T>;
+    readonly again: () => T;
+  },
+): Verdict<T> {
+  const repeat = repeatOf(context, request);
+  if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(change.again());
+  const limit = keyLimitOf(context, request);
+  if (limit !== null) return refused('LIMIT_REACHED', limit);
+  const verdict = change.decide();
+  if (verdict.kind === 'accepted') {
+    const remembered = rememberedKey(context, request);
+    context.emit({ type: 'request.accepted', request: remembered, tasks: change.tasks });
+  }
+  return verdict;
+}
+
+export type Report = { readonly id: TaskId; readonly attempt: number } & (
+  | { readonly kind: 'started'; /** How long ago; default 0. */ readonly agoMs?: number }
+  | { readonly kind: 'completed'; readonly result: unknown }
+  | { readonly kind: 'failed'; readonly error: TaskError; readonly isFinal: boolean }
+  | { readonly kind: 'returned' }
+);
+
+/** `stale`: the attempt is not this agent's any more; its handler must stop. */
+export type ReportAnswer = 'recorded' | 'stale';
+
+/** What an agent says of one of its attempts. Said again, it is answered as before. */
+export function decideReport(context: DecisionContext, from: Reporter, report: Report): ReportAnswer {
+  const task = context.state.tasks.get(report.id);
+  const attempt = task?.attempts.find((each) => each.attempt === report.attempt);
+  if (task === undefined || attempt === undefined) return releaseForgotten(context, from, report);
+  if (attempt.agent !== from.agent || attempt.incarnation !== from.incarnation) return 'stale';
+  if (attempt.end === null) {
+    record(context, task, report);
+    return 'recorded';
+  }
+  return afterTheEnd(context, attempt, report);
+}
+
+function record(context: DecisionContext, task: Task, report: Report): void {
+  const { id, attempt } = report;
+  if (task.status === 'cancelling') {
+    if (report.kind !== 'started') context.emit({ type: 'task.cancelled', id });
+    return;
+  }
+  switch (report.kind) {
+    case 'started':
+      if (task.status === 'assigned') start(context, task, context.at - (report.agoMs ?? 0));
+      break;
+    case 'completed':
+      context.emit({ type: 'task.completed', id, attempt, result: report.result });
+      break;
+    case 'failed':
+      fail(context, task, { end: 'failed', error: report.error, isFinal: report.isFinal });
+      break;
+    case 'returned':
+      handBack(context, task);
+      break;
+    default:
+      assertNever(report);
+  }
+}
+
+/** The agent has reported that it did not run the attempt to its end. */
+function handBack(context: DecisionContext, task: Task): void {
+  const { agent } = present(currentAttempt(task), 'attempt of task ', task.spec.id);
+  if (context.state.members.get(agent)?.status === 'draining') takeBack(context, task);
+  else interrupt(context, task, `agent ${agent} returned the task without running it to its end`);
+}
+
+/** Its latest attempt has begun, at this ledger time or when it was assigned, whatever was later. */
+function start(context: DecisionContext, task: Task, begunAt: number): void {
+  const { at } = context;
+  const { spec, attempt } = task;
+  const { agent, assignedAt = at } = currentAttempt(task) ?? {};
+  const member = agent === undefined ? undefined : context.state.members.get(agent);
+  // What must run alone was sent when nothing else was at work there.
+  const sentAt = member?.apart === spec.id ? Math.max(assignedAt, member.sharedUntil) : assignedAt;
+  const since = Math.max(begunAt, sentAt);
+  const event = { type: 'task.started', id: spec.id, attempt } as const;
+  context.emit(since < at ? { ...event, since } : event);
+}
+
+/** The ledger learns only now that it has begun: most attempts end before anybody has to know. */
+export function startAccepted(context: DecisionContext, task: Task): void {
+  const agent = task.status === 'assigned' ? currentAttempt(task)?.agent : undefined;
+  if (agent !== undefined && context.isAccepted?.(agent, task.spec.id) === true) start(context, task, 0);
+}
+
+function afterTheEnd(context: DecisionContext, attempt: Attempt, report: Report): ReportAnswer {
+  const { agent } = attempt;
+  if (report.kind === 'completed' && recordLateResult(context, attempt, report)) return 'recorded';
+  // `stale` would abort a handler whose result is still wanted.
+  if (report.kind === 'started' && isResumable(context.state, attempt, report)) return 'recorded';
+  if (lingers(context, agent, report)) {
+    const answer = release(context, agent, report);
+    // Its agent was taken for dead: the slot is free again, and what it says of the task comes too late.
+    return attempt.end === 'lost' ? 'stale' : answer;
+  }
+  return isRepeat(attempt, report) ? 'recorded' : 'stale';
+}
+
+/** The task was dropped, or keeps this attempt no longer; a handler of it may have a slot all the same. */
+function releaseForgotten(context: DecisionContext, from: Reporter, report: Report): ReportAnswer {
+  const { agent, incarnation } = from;
+  if (context.state.members.get(agent)?.incarnation !== incarnation) return 'stale';
+  return lingers(context, agent, report) ? release(context, agent, report) : 'stale';
+}
+
+function lingers({ state }: DecisionContext, agent: AgentId, { id, attempt }: Report): boolean {
+  return state.members.get(agent)?.lingering.has(attemptKey(id, attempt)) === true;
+}
+
+/** The handler that outlived its attempt has returned. */
+function release(context: DecisionContext, agent: AgentId, { id, attempt, kind }: Report): ReportAnswer {
+  if (kind === 'started') return 'stale';
+  context.emit({ type: 'attempt.released', id, attempt, agent });
+  return 'recorded';
+}
+
+/** Whether this report ended the attempt, or freed its slot afterwards. */
+function isRepeat({ end }: Attempt, { kind }: Report): boolean {
+  if (kind === 'started') return false;
+  return end === kind || end === 'cancelled' || end === 'timedOut';
+}
+
+/** Ends the current attempt as failed or timed out: retried after a backoff, or the end of the task. */
+export function fail(
+  context: DecisionContext,
+  task: Task,
+  how: { end: 'failed' | 'timedOut'; error: TaskError; isFinal: boolean },
+): void {
+  const { settings, at } = context;
+  const lingers = how.end === 'timedOut';
+  const failures = task.failures + 1;
+  const { id, maxRetries } = task.spec;
+  if (how.isFinal || failures > maxRetries) {
+    context.emit({ type: 'task.failed', id, end: how.end, error: how.error, lingers });
+    return;
+  }
+  const delay = backoffMs({
+    failures,
+    baseMs: settings.retryBackoffMs,
+    maxMs: settings.retryBackoffMsMax,
+    chance: context.chance(),
+  });
+  const { end, error } = how;
+  context.emit({
+    type: 'task.attemptFailed',
+    id,
+    attempt: task.attempt,
+    end,
+    error,
+    retryAt: at + delay,
+    lingers,
+  });
+}
+
+/**
+ * Ends the current attempt because its agent is gone, or does not know of it. It counts if it had started and nothing
+ * else ran beside it. If it had not started, the task goes on to the next agent, but not for ever (ADR 0017).
+ */
+export function lose(
+  context: DecisionContext,
+  task: Task,
+  { reason, loss }: { readonly reason: string; readonly loss: Loss },
+): void {
+  const { id } = task.spec;
+  if (task.status === 'cancelling') {
+    context.emit({ type: 'task.cancelled', id });
+    return;
+  }
+  startAccepted(context, task);
+  const verdict = (isItsOwn(loss) ? verdictOn(task, loss) : null) ?? interruptionLimitOf(task);
+  if (verdict === null) {
+    context.emit({ type: 'task.attemptLost', id, attempt: task.attempt, reason, loss });
+    return;
+  }
+  const error = { message: `${reason}${verdict}${stallHintOf(task)}` };
+  const failed = { type: 'task.failed', id, end: 'lost', error, lingers: false } as const;
+  context.emit(context.state.format >= 3 ? { ...failed, loss } : failed);
+}
+
+/** What to say when this loss is one too many; null: it is not. */
+function verdictOn(task: Task, loss: Loss): string | null {
+  const { attempts, failures, spec } = task;
+  if (currentAttempt(task)?.startedAt === null) {
+    if (unstartedLosses(task) + 1 < LOST_UNSTARTED_MAX) return null;
+    return `; ${LOST_UNSTARTED_MAX} attempts in a row were lost before they started, so the task may be what ends its agents`;
+  }
+  if (failures + 1 <= spec.maxRetries) return null;
+  if (loss === 'forgotten' || task.falseDeaths > 0) return '';
+  const times = attempts.filter((each) => each.loss === 'alone' && each.startedAt !== null).length + 1;
+  return times === 1
+    ? ' while the task ran there alone'
+    : `; the task ended its agent ${times} times, running alone`;
+}
+
+/** The latest attempts before the current one that were lost, alone, before they started. */
+function unstartedLosses({ attempts }: Task): number {
+  const before = attempts.slice(0, -1);
+  return (
+    before.length - 1 - before.findLastIndex(({ loss, startedAt }) => !isItsOwn(loss) || startedAt !== null)
+  );
+}
+
+/** Takes the current attempt back from an agent that stays. It costs no retry, but counts as an interruption. */
+export function interrupt(context: DecisionContext, task: Task, reason: string): void {
+  if (context.state.format < 3 || task.status === 'cancelling') {
+    takeBack(context, task);
+    return;
+  }
+  const { id } = task.spec;
+  const verdict = interruptionLimitOf(task);
+  if (verdict === null) {
+    context.emit({ type: 'task.attemptReturned', id, attempt: task.attempt, reason });
+    return;
+  }
+  const error = { message: `${reason}${verdict}` };
+  context.emit({ type: 'task.failed', id, end: 'returned', error, lingers: false });
+}
+
+/** Takes the current attempt back from an agent that leaves. This never counts against the task. */
+export function takeBack(context: DecisionContext, task: Task): void {
+  const { id } = task.spec;
+  if (task.status === 'cancelling') context.emit({ type: 'task.cancelled', id });
+  else context.emit({ type: 'task.attemptReturned', id, attempt: task.attempt });
+}

@@ -1,0 +1,27 @@
+/**
+ * Bounds on attempts that end without an outcome, so that no task returns to `pending` for ever. An interruption is an attempt that
+ * was lost, or taken back from an agent that is not leaving. docs/guides/tasks.md lists every path.
+ *
+ * The counters are part of the state from format 3 on. In format 2 they stay 0, so neither bound is reached.
+ */
+import type { Task } from '../model/state.ts';
+
+/** Interruptions beyond `maxRetries` at which a task fails. Above the 22 that `running-alone.ts` may need to isolate a task. */
+export const INTERRUPTIONS_MAX = 25;
+
+/** How often a task gets its retry back because an agent that was declared dead turned out to be alive. */
+export const REFUNDS_MAX = 2;
+
+/** The end of the final error if one more interruption would be too many, or null. */
+export function interruptionLimitOf({ interruptions, spec }: Task): string | null {
+  const count = interruptions + 1;
+  if (count < spec.maxRetries + INTERRUPTIONS_MAX) return null;
+  return `; the task was interrupted ${count} times without an outcome`;
+}
+
+/** The end of the final error of a task whose agents were declared dead and came back, or an empty string. */
+export function stallHintOf({ falseDeaths }: Task): string {
+  if (falseDeaths === 0) return '';
+  const times = falseDeaths === 1 ? 'once' : `${falseDeaths} times`;
+  return `; ${times} before, its agent fell silent and came back, so the handler probably blocks the event loop: move the work to a worker thread, or raise deadAfterIntervals`;
+}

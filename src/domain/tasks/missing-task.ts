@@ -1,0 +1,20 @@
+/** Why an id names no task. An id holds its fleet and its ordinal, so a dropped task can be recognised without keeping anything. */
+import { parseTaskId, type TaskId } from '../model/ids.ts';
+import type { FleetState } from '../model/state.ts';
+
+export function wasDropped(state: FleetState, id: string): boolean {
+  if (state.counts.tasksDropped === 0 || state.tasks.has(id as TaskId)) return false;
+  const parts = parseTaskId(id, state.genesis);
+  return parts !== null && parts.ordinal < state.tasksCreated && parts.at <= state.at;
+}
+
+/** The message of `NOT_FOUND`. `isDropped` is undefined if a 0.2.0 leader answered, which does not say. */
+export function missingTaskText(id: string, isDropped: boolean | undefined): string {
+  if (isDropped === undefined) return `no task ${id}: it was dropped, or never existed`;
+  if (!isDropped) return `no task ${id} in this fleet`;
+  return `task ${id} has ended and was dropped: read outcomes sooner, or raise the settings endedTasksMax, endedTasksBytesMax, endedTasksMs or failedTasksMax`;
+}
+
+export function noTask(id: string, state: FleetState): string {
+  return missingTaskText(id, wasDropped(state, id));
+}

@@ -1,0 +1,266 @@
+/** Decisions about proposals and ballots. SPEC V1–V11; the arithmetic is in `quorum.ts` and `people.ts`. */
+import {
+  accepted,
+  bytesLimitOf,
+  refused,
+  type DecisionContext,
+  type Refusal,
+  type Verdict,
+} from '../model/decision.ts';
+import type {
+  Decision,
+  People,
+  ProposalOutcome,
+  ProposalSpec,
+  RequestKey,
+  Voter,
+  Weighting,
+} from '../model/events.ts';
+import { timeOrderedId, type AgentId, type ProposalId, type TaskId } from '../model/ids.ts';
+import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
+import { finalOutcome, outcomeNow, PEOPLE_TIMEOUT_MS } from './people.ts';
+import { weightOf } from './quorum.ts';
+import { isPresent, type FleetState, type Proposal } from '../model/state.ts';
+
+/** Checked at the door. */
+export interface ProposalRequest extends Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer'> {
+  readonly quorum: number | null;
+  readonly timeoutMs: number | null;
+  readonly weighting: Weighting;
+  /** Names of people or programs that may vote beside the members. */
+  readonly voters: readonly string[];
+  /** People who must approve; null: nobody is asked by name. */
+  readonly people: People | null;
+  /** Whether the members and `voters` vote. False only where people are named. */
+  readonly hasFleet: boolean;
+}
+
+export function decidePropose(
+  context: DecisionContext,
+  request: ProposalRequest,
+  key: NamedRequest,
+): Verdict<ProposalId> {
+  const repeat = repeatOf(context, key);
+  if (repeat !== undefined && 'kind' in repeat) return repeat;
+  if (repeat !== undefined) {
+    if (repeat.proposal !== null) return accepted(repeat.proposal);
+    return refused('CONFLICT', `key ${key.key} was used before for something else than a proposal`);
+  }
+  const limit = context.refusalOfNew?.() ?? bytesLimitOf(context) ?? keyLimitOf(context, key);
+  if (limit !== null) return refused('LIMIT_REACHED', limit);
+  const refusal = refusalOf(context, [request]);
+  if (refusal !== null) return refusal;
+  return accepted(openProposal(context, request, null, rememberedKey(context, key)).id);
+}
+
+/** Why a request that opens these proposals, perhaps none, cannot be taken now; null: it can. */
+export function refusalOf(context: DecisionContext, requests: readonly ProposalRequest[]): Refusal | null {
+  const { state, settings, excessBytes = 0 } = context;
+  if (requests.length > 0 && state.counts.proposals.open + requests.length > settings.proposalsOpenMax) {
+    return refused('LIMIT_REACHED', `at most ${settings.proposalsOpenMax} proposals are open at once`);
+  }
+  for (const request of requests) {
+    if (!request.hasFleet) continue;
+    const electorate = electorateOf(context, request);
+    if (electorate.length > settings.votersMax) {
+      return refused(
+        'TOO_LARGE',
+        `a proposal has at most ${settings.votersMax} voters, this one would have ${electorate.length}`,
+      );
+    }
+    if (electorate.every(({ weight }) => weight === 0)) {
+      return refused(
+        'CONFLICT',
+        `nobody's vote would weigh anything: no member is alive, or all weigh 0 by ${request.weighting}`,
+      );
+    }
+  }
+  if (excessBytes <= 0) return null;
+  const message = `in the ledger this may take ${excessBytes} bytes more than a message of NATS holds: send less at once`;
+  return refused('TOO_LARGE', message);
+}
+
+/** Opens a proposal. With a task: the task waits for its approval. */
+export function openProposal(
+  context: DecisionContext,
+  request: ProposalRequest,
+  task: TaskId | null,
+  key?: RequestKey,
+): ProposalSpec {
+  const { state, settings, at } = context;
+  const { genesis, proposalsCreated: ordinal } = state;
+  const id = timeOrderedId({ kind: 'proposal', at, genesis, ordinal }) as ProposalId;
+  const timeoutMs = request.people === null ? settings.proposalTimeoutMs : PEOPLE_TIMEOUT_MS;
+  const proposal: ProposalSpec = {
+    id,
+    type: request.type,
+    description: request.description,
+    data: request.data,
+    proposer: request.proposer,
+    quorum: request.quorum ?? settings.quorum,
+    weighting: request.weighting,
+    deadlineAt: at + (request.timeoutMs ?? timeoutMs),
+    electorate: request.hasFleet ? electorateOf(context, request) : [],
+    outsiders: outsidersOf(state, request.voters),
+    people: request.people,
+    task,
+  };
+  context.emit({
+    type: 'proposal.opened',
+    proposal,
+    ...(key === undefined ? {} : { key }),
+    ...senderOf(context),
+  });
+  return proposal;
+}
+
+function senderOf({ asked }: DecisionContext): { readonly by?: string } {
+  return asked?.by === undefined ? {} : { by: asked.by };
+}
+
+function electorateOf(context: DecisionContext, request: ProposalRequest): Voter[] {
+  const { state } = context;
+  const voters: Voter[] = [];
+  for (const member of state.members.values()) {
+    if (member.status !== 'alive') continue;
+    const health = context.healthOf(member.id);
+    voters.push({
+      id: member.id,
+      weight: weightOf(request.weighting, { health, priority: member.profile.priority }),
+    });
+  }
+  for (const id of outsidersOf(state, request.voters)) voters.push({ id, weight: 1_000 });
+  return voters;
+}
+
+/** A member that is named as a voter votes as a member; who is named twice votes once. */
+function outsidersOf(state: FleetState, voters: readonly string[]): string[] {
+  return [...new Set(voters)].filter((id) => state.members.get(id as AgentId)?.status !== 'alive');
+}
+
+/** What is said when an id is unknown. The state does not tell whether the proposal was dropped or never existed. */
+export function noProposal(id: string): string {
+  return `no proposal ${id}: it was dropped, or never existed`;
+}
+
+/** A vote, and who says that it is the voter's. */
+export interface BallotRequest {
+  readonly proposal: ProposalId;
+  readonly voter: string;
+  /**
+   * `agent`, `person`: it came on the subject that only the agent, or only the person, of that name may use. `client`: it
+   * came from anybody who may speak for outside voters.
+   */
+  readonly by: 'agent' | 'person' | 'client';
+  readonly decision: Decision;
+  readonly reason: string | null;
+}
+
+/** One vote of one voter. The same again is answered as before. */
+export function decideBallot(context: DecisionContext, ballot: BallotRequest): Verdict<null> {
+  const { voter, decision, reason } = ballot;
+  const proposal = context.state.proposals.get(ballot.proposal);
+  if (proposal === undefined) return refused('NOT_FOUND', noProposal(ballot.proposal));
+  const refusal = refusalOfVoter(proposal.spec, ballot);
+  if (refusal !== null) return refusal;
+  const isPerson = ballot.by === 'person' && isNamed(proposal.spec, voter);
+  const before = (isPerson ? proposal.peopleBallots : proposal.ballots).get(voter);
+  if (before !== undefined) {
+    if (before.decision === decision) return accepted(null);
+    return refused('ALREADY_VOTED', `${voter} already voted ${before.decision}`);
+  }
+  if (proposal.status !== 'open')
+    return refused('PROPOSAL_CLOSED', `proposal ${ballot.proposal} is ${proposal.status}`);
+  // Its timer may ring a moment later, as after a time without a leader.
+  if (context.at >= proposal.spec.deadlineAt)
+    return refused('PROPOSAL_CLOSED', `the deadline of proposal ${ballot.proposal} is over`);
+  const sender = context.asked?.by === voter ? {} : senderOf(context);
+  context.emit({ type: 'ballot.cast', id: ballot.proposal, voter, isPerson, decision, reason, ...sender });
+  settle(context, proposal);
+  return accepted(null);
+}
+
+/** Whether the proposal asks this person by name. */
+function isNamed({ people }: ProposalSpec, name: string): boolean {
+  return people?.names.includes(name) === true;
+}
+
+/** Whether this agent has a vote. An outside voter of its name is somebody else. */
+export function isElector({ electorate, outsiders }: ProposalSpec, id: string): boolean {
+  return electorate.some((voter) => voter.id === id) && !outsiders.includes(id);
+}
+
+/** Why this is not the word of anybody who has a vote; null: it is. */
+function refusalOfVoter(spec: ProposalSpec, { voter, by }: BallotRequest): Refusal | null {
+  const isPerson = isNamed(spec, voter);
+  if (by === 'client' && isPerson) {
+    const own = `their own subject, person.ballot.${voter}, or with a token of their own name`;
+    return refused('FORBIDDEN', `${spec.id} asks the person ${voter}, who alone can answer: on ${own}`);
+  }
+  const hasVote =
+    by === 'agent' ? isElector(spec, voter) : spec.outsiders.includes(voter) || (by === 'person' && isPerson);
+  if (hasVote) return null;
+  const what = by === 'agent' && isPerson ? `the agent ${voter} is not the person ${voter}, and` : voter;
+  return refused('NOT_A_VOTER', `${what} is not in the electorate of ${spec.id}`);
+}
+
+/** Closes the proposal if its outcome cannot change, or nobody is left who could still vote. */
+export function settle(context: DecisionContext, proposal: Proposal): void {
+  if (proposal.status !== 'open') return;
+  const outcome = finalOutcome(proposal, () => isAwaited(context.state, proposal));
+  if (outcome !== null) conclude(context, proposal, outcome);
+}
+
+/** The deadline has come. */
+export function expireProposal(context: DecisionContext, proposal: Proposal): void {
+  conclude(context, proposal, outcomeNow(proposal));
+}
+
+/** The task that waits for it is being cancelled, in the same entry: there is nothing left to vote on. */
+export function withdrawProposal(context: DecisionContext, id: ProposalId): void {
+  if (context.state.proposals.get(id)?.status !== 'open') return;
+  context.emit({ type: 'proposal.decided', id, outcome: 'withdrawn' });
+}
+
+/** The decision and its task's next step stand in one entry. */
+function conclude(context: DecisionContext, proposal: Proposal, outcome: ProposalOutcome): void {
+  const { id, task } = proposal.spec;
+  context.emit({ type: 'proposal.decided', id, outcome });
+  if (task !== null) settleApproval(context, task, proposal);
+}
+
+/** The task's approval was decided: goes on or ends. */
+function settleApproval(context: DecisionContext, id: TaskId, proposal: Proposal): void {
+  const task = context.state.tasks.get(id);
+  if (task?.status !== 'awaiting_approval') return;
+  const { spec, status, peopleBallots } = proposal;
+  if (status === 'approved') {
+    const { notBefore } = task.spec;
+    const isLater = notBefore !== null && notBefore > context.at;
+    context.emit({ type: 'task.approved', id, notBefore: isLater ? notBefore : null });
+    return;
+  }
+  const [no] = [...peopleBallots].filter(([, { decision }]) => decision === 'reject');
+  const byWhom = no === undefined ? '' : ` by ${no[0]}${no[1].reason === null ? '' : `: ${no[1].reason}`}`;
+  const how = status === 'expired' ? 'expired' : `was ${status}${byWhom}`;
+  const message = `not approved: proposal ${spec.id} ${how}`;
+  const error = { message, code: 'NOT_APPROVED' };
+  context.emit({ type: 'task.failed', id, end: null, error, lingers: false });
+}
+
+function isAwaited(state: FleetState, proposal: Proposal): boolean {
+  return proposal.spec.electorate.some((voter) => {
+    if (voter.weight === 0 || proposal.ballots.has(voter.id)) return false;
+    if (proposal.spec.outsiders.includes(voter.id)) return true;
+    const member = state.members.get(voter.id as AgentId);
+    return member !== undefined && isPresent(member);
+  });
+}
+
+/** A voter is gone: nobody waits for it any longer. */
+export function settleWithout(context: DecisionContext, voter: AgentId): void {
+  for (const proposal of context.state.proposals.values()) {
+    if (proposal.status !== 'open') continue;
+    if (proposal.spec.electorate.some((each) => each.id === voter)) settle(context, proposal);
+  }
+}

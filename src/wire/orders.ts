@@ -1,0 +1,68 @@
+/**
+ * What an operator tells the leader to do with one agent, or with some work: a row for each order. From it follow its endpoint
+ * on NATS, its routes over HTTP and its command. An order that was carried out before succeeds, and changes nothing.
+ */
+import { decideDrain, decideRemove } from '../domain/members/decide-members.ts';
+import type { DecisionContext, Verdict } from '../domain/model/decision.ts';
+import type { AgentId } from '../domain/model/ids.ts';
+import { decidePause, decideUnpause } from '../domain/pauses/pauses.ts';
+
+export interface Order {
+  /** What the command and the routes are said to do. */
+  readonly does: string;
+  /** What is so afterwards, behind the name. */
+  readonly done: string;
+  /** The same as a word, for programs. */
+  readonly state: string;
+  readonly example: string;
+  readonly routes: readonly OrderRoute[];
+  decide(context: DecisionContext, id: AgentId): Verdict<null>;
+}
+
+export interface OrderRoute {
+  readonly method: 'POST' | 'PUT' | 'DELETE';
+  /** Below `/coordination`; its parameter is the name. */
+  readonly path: string;
+  readonly operationId: string;
+}
+
+export const orders = {
+  pause: {
+    does: 'start nothing new of a type, a capability or everything; what runs goes on',
+    done: 'is paused',
+    state: 'paused',
+    example: "pause type:scan --reason 'a new rule set'",
+    routes: [{ method: 'PUT', path: 'pauses/:name', operationId: 'pauseWork' }],
+    decide: decidePause,
+  },
+  drain: {
+    does: 'give an agent no new task; what it runs it finishes',
+    done: 'takes no new task',
+    state: 'draining',
+    example: 'drain agent_3',
+    routes: [{ method: 'POST', path: 'agents/:agent_id/drain', operationId: 'drainAgent' }],
+    decide: decideDrain,
+  },
+  resume: {
+    does: 'go on with what was paused, or give a drained agent tasks again',
+    done: 'takes tasks again',
+    state: 'alive',
+    example: 'resume type:scan',
+    routes: [
+      { method: 'POST', path: 'agents/:agent_id/resume', operationId: 'resumeAgent' },
+      { method: 'DELETE', path: 'pauses/:name', operationId: 'resumeWork' },
+    ],
+    decide: decideUnpause,
+  },
+  remove: {
+    does: 'take an agent out of the fleet at once; its tasks go to others, its process ends',
+    done: 'is removed',
+    state: 'removed',
+    example: 'remove agent_3',
+    routes: [{ method: 'DELETE', path: 'agents/:agent_id', operationId: 'removeAgent' }],
+    decide: decideRemove,
+  },
+} as const satisfies Record<string, Order>;
+
+export type OrderVerb = keyof typeof orders;
+export const orderVerbs = Object.keys(orders) as OrderVerb[];
