@@ -67,4 +67,4 @@ export type { OpenTelemetryApi } from './sdk/tracing.ts';
 export { VERSION } from './sdk/version.ts';
 export { startHttpServer } from './http/start.ts';
 export type { HttpOptions, HttpServer } from './http/options.ts';
-export type { Scope, TokenEntry } from './http/tokens.ts';
+export type { Scope, TokenEntry } from './http/access/tokens.ts';

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { chromium, type BrowserContextOptions, type Page } from 'playwright-core';
-import { makeToken } from '../../src/http/tokens.ts';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import { perimeter } from '../../test/night/perimeter.ts';
 import { stage } from '../../test/night/stage.ts';
 import { browserPath } from '../../test/support/browser.ts';

@@ -6,10 +6,15 @@ import cors from '@fastify/cors';
 import helmet from '@fastify/helmet';
 import Fastify, { type FastifyError, type FastifyInstance } from 'fastify';
 import type { Socket } from 'node:net';
-import { guardOrigin, guardScopes, type Access } from './auth.ts';
+import { guardOrigin, guardScopes, type Access } from './access/auth.ts';
 import type { Backend } from './backend.ts';
 import { serveConsole } from './console.ts';
-import { IDEMPOTENCY_HEADER, MIN_SEQUENCE_HEADER, REQUEST_ID_HEADER, SEQUENCE_HEADER } from './headers.ts';
+import {
+  IDEMPOTENCY_HEADER,
+  MIN_SEQUENCE_HEADER,
+  REQUEST_ID_HEADER,
+  SEQUENCE_HEADER,
+} from './requests/headers.ts';
 import {
   BODY_BYTES_MAX,
   CONNECTIONS_MAX,
@@ -18,15 +23,15 @@ import {
   REQUEST_RECEIVED_MS,
   SLOW_REQUEST_LOOK_MS,
   URL_LENGTH_MAX,
-} from './limits.ts';
-import { liveRoutes, type LiveSources } from './live-events.ts';
-import type { Metrics } from './metrics.ts';
-import { entryIn } from './moment-query.ts';
-import { describeApi } from './openapi.ts';
-import { documentOf, HttpError, PROBLEM_TYPE, sendProblem } from './problem.ts';
-import { publishBelow, withoutPublicPath } from './public-url.ts';
-import { limitRate } from './rate.ts';
-import { lineUp, requestIdOf } from './request-line.ts';
+} from './requests/limits.ts';
+import { liveRoutes, type LiveSources } from './live/live-events.ts';
+import type { Metrics } from './metrics/metrics.ts';
+import { entryIn } from './schemas/moment-query.ts';
+import { describeApi } from './schemas/openapi.ts';
+import { documentOf, HttpError, PROBLEM_TYPE, sendProblem } from './requests/problem.ts';
+import { publishBelow, withoutPublicPath } from './access/public-url.ts';
+import { limitRate } from './access/rate.ts';
+import { lineUp, requestIdOf } from './requests/request-line.ts';
 import { addAgentRoutes } from './routes/agents.ts';
 import { addOrderRoutes } from './routes/orders.ts';
 import { addBulkRoutes } from './routes/bulk.ts';
@@ -40,9 +45,9 @@ import { addSessionRoutes } from './routes/session.ts';
 import { addStatusRoutes } from './routes/status.ts';
 import { addTaskRoutes } from './routes/tasks.ts';
 import type { Shutdown } from './shutdown.ts';
-import { addSocketRoutes } from './sockets.ts';
-import { refuseUnknownRoutes } from './unknown-route.ts';
-import { compileCheck, readJsonOnly } from './validation.ts';
+import { addSocketRoutes } from './sockets/sockets.ts';
+import { refuseUnknownRoutes } from './requests/unknown-route.ts';
+import { compileCheck, readJsonOnly } from './schemas/validation.ts';
 
 /** For answers that no hook sees. */
 const bare = {

@@ -4,10 +4,10 @@ import type { Clock } from '../ports.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
 import type { Queries } from '../runtime/reads/queries.ts';
 import type { PastThread } from './past/thread.ts';
-import type { MachineViews } from './machines.ts';
-import type { Reads } from './reads.ts';
+import type { MachineViews } from './live/machines.ts';
+import type { Reads } from './requests/reads.ts';
 import type { Shutdown } from './shutdown.ts';
-import type { Writes } from './writes.ts';
+import type { Writes } from './requests/writes.ts';
 
 export interface Backend {
   readonly queries: Queries;

@@ -11,9 +11,9 @@ import {
 import { flag, texts } from '../sdk/option-values.ts';
 import type { NamesOf } from '../wire/unknown-name.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
-import { isLoopback, isOrigin } from './origin.ts';
-import { publicUrlOf } from './public-url.ts';
-import { checkTokens, type TokenEntry } from './tokens.ts';
+import { isLoopback, isOrigin } from './access/origin.ts';
+import { publicUrlOf } from './access/public-url.ts';
+import { checkTokens, type TokenEntry } from './access/tokens.ts';
 
 export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
   /** How long a write goes on trying while nobody leads or answers; then 503. Default 3 s. */

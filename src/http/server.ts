@@ -17,21 +17,26 @@ import { defaultLog } from '../sdk/log.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { buildApp } from './app.ts';
 import { untilSeen, type Backend } from './backend.ts';
-import { EventLog } from './event-log.ts';
-import { newSocketCounts } from './event-socket.ts';
-import { CATCH_UP_LOOK_MS, CATCH_UP_WAIT_MS, REQUESTS_PER_SECOND, WRITE_PATIENCE_MS } from './limits.ts';
+import { EventLog } from './events/event-log.ts';
+import { newSocketCounts } from './events/event-socket.ts';
+import {
+  CATCH_UP_LOOK_MS,
+  CATCH_UP_WAIT_MS,
+  REQUESTS_PER_SECOND,
+  WRITE_PATIENCE_MS,
+} from './requests/limits.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
-import { KnownTokens } from './known-tokens.ts';
-import { publicUrlRefusal, type ProxyOptions } from './local-only.ts';
-import { MachineViews } from './machines.ts';
-import { createMetrics } from './metrics.ts';
+import { KnownTokens } from './access/known-tokens.ts';
+import { publicUrlRefusal, type ProxyOptions } from './access/local-only.ts';
+import { MachineViews } from './live/machines.ts';
+import { createMetrics } from './metrics/metrics.ts';
 import { checkHttp, type HttpOptions, type HttpServer } from './options.ts';
 import { LedgerSource } from './past/ledger-source.ts';
 import { PastThread } from './past/thread.ts';
-import { publicUrlOf } from './public-url.ts';
-import { readsOf } from './reads.ts';
+import { publicUrlOf } from './access/public-url.ts';
+import { readsOf } from './requests/reads.ts';
 import { Shutdown, SHUTTING_DOWN } from './shutdown.ts';
-import { writesOf } from './writes.ts';
+import { writesOf } from './requests/writes.ts';
 
 export async function serve(options: HttpOptions): Promise<HttpServer> {
   checkHttp(options);

@@ -2,7 +2,7 @@
 import type { FastifyInstance } from 'fastify';
 import { ConclaveError } from '../domain/model/errors.ts';
 import type { Clock, Subscription } from '../ports.ts';
-import { SHUTDOWN_FLUSH_MS, SHUTDOWN_GRACE_MS } from './limits.ts';
+import { SHUTDOWN_FLUSH_MS, SHUTDOWN_GRACE_MS } from './requests/limits.ts';
 
 export const SHUTTING_DOWN = 'the server is shutting down';
 

@@ -4,7 +4,7 @@
  */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { makeToken } from '../../src/http/tokens.ts';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import { perimeter } from '../night/perimeter.ts';
 import { stage, type Stage } from '../night/stage.ts';
 import { faultsOn } from './accessibility.ts';

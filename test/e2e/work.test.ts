@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join as pathOf } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
-import { makeToken } from '../../src/http/tokens.ts';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import { freePort } from '../support/free-port.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, saysThat, withVisitor } from './visitor.ts';

@@ -1,7 +1,7 @@
 /** Who may call: tokens and scopes, and, without tokens, this machine alone and no foreign page. */
 import { request } from 'node:http';
 import { expect, test } from 'vitest';
-import { makeToken, type Scope } from '../../src/http/tokens.ts';
+import { makeToken, type Scope } from '../../src/http/access/tokens.ts';
 import { problemLike, root, withSites, type Called, type CallOptions, type Site } from './site.ts';
 
 const open = withSites();

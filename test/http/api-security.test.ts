@@ -4,8 +4,8 @@
  */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { BODY_BYTES_MAX, HEADER_BYTES_MAX, URL_LENGTH_MAX } from '../../src/http/limits.ts';
-import { identify, tokensFrom, type Scope } from '../../src/http/tokens.ts';
+import { BODY_BYTES_MAX, HEADER_BYTES_MAX, URL_LENGTH_MAX } from '../../src/http/requests/limits.ts';
+import { identify, tokensFrom, type Scope } from '../../src/http/access/tokens.ts';
 import { openRaw } from './fuzz-raw.ts';
 import { addressOf, keyed, made, root, upgradeStatus, withGuardedSite, type Called } from './guarded-site.ts';
 

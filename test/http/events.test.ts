@@ -4,7 +4,7 @@ import { afterEach, expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/apply.ts';
 import { emptyState } from '../../src/domain/model/state.ts';
-import { committedJson } from '../../src/http/event-json.ts';
+import { committedJson } from '../../src/http/events/event-json.ts';
 import { joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src/index.ts';
 import { PublicEvents } from '../../src/runtime/reads/public-events.ts';
 import { Listener, startEventServer, type EventServer, type Heard } from '../support/event-server.ts';

@@ -6,7 +6,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { FastifyInstance, RouteOptions } from 'fastify';
 import { afterAll, beforeAll } from 'vitest';
 import { WebSocket } from 'ws';
-import { makeToken } from '../../src/http/tokens.ts';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import {
   joinFleet,
   startHttpServer,

@@ -1,7 +1,7 @@
 /** `WS /coordination/live`, of real agents on a real nats-server. */
 import { expect, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
-import { makeToken } from '../../src/http/tokens.ts';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import { upgradeStatus } from './guarded-site.ts';
 import { root, withSites, type Site } from './site.ts';
 import { PATIENCE_MS } from '../support/until.ts';

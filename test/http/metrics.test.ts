@@ -1,7 +1,7 @@
 /** `/metrics` of a real fleet on a real nats-server, as text. */
 import { afterEach, expect, test } from 'vitest';
-import { metricList } from '../../src/http/metric-list.ts';
-import { createMetrics, type Metrics } from '../../src/http/metrics.ts';
+import { metricList } from '../../src/http/metrics/metric-list.ts';
+import { createMetrics, type Metrics } from '../../src/http/metrics/metrics.ts';
 import { joinFleet, type Agent, type JoinOptions } from '../../src/index.ts';
 import { Listener, startEventServer, type EventServer } from '../support/event-server.ts';
 import { withServer } from '../support/nats-server.ts';

@@ -1,7 +1,7 @@
 /** Hosts, origins and tokens, as tables. */
 import { describe, expect, test } from 'vitest';
-import { isAllowedOrigin, isLoopback, isOrigin } from '../../src/http/origin.ts';
-import { identify, makeToken, tokensFrom } from '../../src/http/tokens.ts';
+import { isAllowedOrigin, isLoopback, isOrigin } from '../../src/http/access/origin.ts';
+import { identify, makeToken, tokensFrom } from '../../src/http/access/tokens.ts';
 
 describe('an origin may call when it is the own one, or named', () => {
   test.each([

@@ -3,7 +3,7 @@ import { connect } from 'nats';
 import { expect, test } from 'vitest';
 import { connectFleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { makeToken } from '../../src/http/tokens.ts';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import { conclave } from '../support/command.ts';
 import { problemLike, root, withSites } from './site.ts';
 

@@ -1,7 +1,7 @@
 /** A server without tokens behind a reverse proxy. */
 import { request } from 'node:http';
 import { expect, test } from 'vitest';
-import { makeToken } from '../../src/http/tokens.ts';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { root, withSites, type Site } from './site.ts';
 

@@ -3,7 +3,7 @@ import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { makeToken, type TokenEntry } from '../../src/http/tokens.ts';
+import { makeToken, type TokenEntry } from '../../src/http/access/tokens.ts';
 import { startConclave } from '../support/command.ts';
 import { Listener } from '../support/event-server.ts';
 import { freePort } from '../support/free-port.ts';

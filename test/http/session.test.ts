@@ -1,9 +1,9 @@
 /** Logging a browser in: a token is given once, a cookie stands for it, and only this server's own page can use that. */
 import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { SESSION_MS } from '../../src/http/limits.ts';
-import { seal, unseal } from '../../src/http/session.ts';
-import { makeToken } from '../../src/http/tokens.ts';
+import { SESSION_MS } from '../../src/http/requests/limits.ts';
+import { seal, unseal } from '../../src/http/access/session.ts';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import { upgradeStatus } from './guarded-site.ts';
 import { problemLike, root, withSites, type Called, type Site } from './site.ts';
 

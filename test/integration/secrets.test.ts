@@ -5,7 +5,7 @@
 import { createUser } from 'nkeys.js';
 import { connect, type ConnectionOptions, jwtAuthenticator, nkeyAuthenticator } from 'nats';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { makeToken } from '../../src/http/tokens.ts';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import { conclave, startConclave, type Ended } from '../support/command.ts';
 import { newScratch } from '../support/deployed-command.ts';
 import { freePort } from '../support/free-port.ts';

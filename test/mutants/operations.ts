@@ -8,7 +8,7 @@ export const operations: readonly Mutant[] = [
   {
     rule: 'HTTP, local only',
     breaks: 'a server without tokens serves forwarded requests',
-    file: 'src/http/local-only.ts',
+    file: 'src/http/access/local-only.ts',
     find: 'if (forwarded !== undefined)',
     replace: "if (forwarded === 'none')",
     tests: of('http/proxy'),
@@ -16,7 +16,7 @@ export const operations: readonly Mutant[] = [
   {
     rule: 'HTTP, local only',
     breaks: 'a server without tokens serves requests although its address is public',
-    file: 'src/http/local-only.ts',
+    file: 'src/http/access/local-only.ts',
     find: 'if (refusal !== null) return refusal;',
     replace: '',
     tests: of('http/proxy'),

@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
 import { isPresent, usedSlots, type Member } from '../../src/domain/model/state.ts';
-import type { makeToken } from '../../src/http/tokens.ts';
+import type { makeToken } from '../../src/http/access/tokens.ts';
 import { startHttpServer, type HttpServer } from '../../src/index.ts';
 import { openNatsPorts, type NatsPorts } from '../../src/nats/ports.ts';
 import { startPrivateServer } from '../../src/nats/private-server.ts';

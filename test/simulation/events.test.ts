@@ -4,8 +4,8 @@
  */
 import { describe, expect, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
-import { EventLog } from '../../src/http/event-log.ts';
-import { snakeKeys } from '../../src/http/event-json.ts';
+import { EventLog } from '../../src/http/events/event-log.ts';
+import { snakeKeys } from '../../src/http/events/event-json.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';

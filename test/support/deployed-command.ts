@@ -2,7 +2,7 @@
  * A command line as a deployment file has it, given to the command itself with the files that the deployment mounts. Where
  * NATS should be nobody listens: a command that got as far as to say so has understood every word and read every file.
  */
-import { makeToken } from '../../src/http/tokens.ts';
+import { makeToken } from '../../src/http/access/tokens.ts';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

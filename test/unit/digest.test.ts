@@ -1,8 +1,8 @@
 /** What is shown live: made once for all who look, never queued, and nothing at all while nobody looks. */
 import { EventEmitter } from 'node:events';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Digest } from '../../src/http/digest.ts';
-import type { Socket } from '../../src/http/sockets.ts';
+import { Digest } from '../../src/http/live/digest.ts';
+import type { Socket } from '../../src/http/sockets/sockets.ts';
 import { realClock } from '../../src/nats/clock.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 

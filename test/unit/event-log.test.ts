@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import type { Entry } from '../../src/domain/model/events.ts';
 import type { TaskId } from '../../src/domain/model/ids.ts';
 import { emptyState } from '../../src/domain/model/state.ts';
-import { snakeKeys } from '../../src/http/event-json.ts';
-import { EventLog, type EventLogOptions, type Position } from '../../src/http/event-log.ts';
+import { snakeKeys } from '../../src/http/events/event-json.ts';
+import { EventLog, type EventLogOptions, type Position } from '../../src/http/events/event-log.ts';
 
 /** A ledger that says what the test wants: `n` events in an entry. */
 class Source {

@@ -1,6 +1,6 @@
 /** docs/reference/metrics.md, the dashboard and the alerts name the metrics that there are, and no others. */
 import { describe, expect, it } from 'vitest';
-import { metricList, type MetricDefinition } from '../../src/http/metric-list.ts';
+import { metricList, type MetricDefinition } from '../../src/http/metrics/metric-list.ts';
 import { codeIn, tableRows, textOf } from '../support/docs.ts';
 import { namedIn } from '../support/promql.ts';
 

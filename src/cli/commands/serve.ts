@@ -4,7 +4,7 @@ import { watchFile } from 'node:fs';
 import { given } from '../../domain/model/fields.ts';
 import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
 import type { HttpServer } from '../../http/options.ts';
-import { tokensFrom, type TokenEntry } from '../../http/tokens.ts';
+import { tokensFrom, type TokenEntry } from '../../http/access/tokens.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';

@@ -10,7 +10,7 @@ import { LEDGER_BYTES_MIN } from '../../domain/retention/ledger-size.ts';
 import { defaultSettings, mayBeZero, type Settings } from '../../domain/settings/settings.ts';
 import { settingNotes } from '../../domain/settings/setting-notes.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
-import { REQUESTS_PER_SECOND, WRITE_PATIENCE_MS } from '../../http/limits.ts';
+import { REQUESTS_PER_SECOND, WRITE_PATIENCE_MS } from '../../http/requests/limits.ts';
 import type { Parser } from '../values.ts';
 import {
   choice,

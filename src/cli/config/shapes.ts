@@ -3,8 +3,8 @@
  * its JSON Schema), and described to people. One definition serves all three.
  */
 import { invalidField } from '../../domain/model/errors.ts';
-import { isOrigin } from '../../http/origin.ts';
-import { isPublicUrl, PUBLIC_URL_ALLOWED } from '../../http/public-url.ts';
+import { isOrigin } from '../../http/access/origin.ts';
+import { isPublicUrl, PUBLIC_URL_ALLOWED } from '../../http/access/public-url.ts';
 import { withoutLogin } from '../../nats/server-urls.ts';
 import { decimal, integer, list, name, oneOf, pairs, text, withChoices, type Parser } from '../values.ts';
 

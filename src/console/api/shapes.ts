@@ -1,6 +1,6 @@
 /**
  * What the HTTP API answers, derived from the wire's own types: the same fields in snake_case, and the few names that
- * differ. See `src/http/schemas.ts`, which does the same to the values.
+ * differ. See `src/http/schemas/schemas.ts`, which does the same to the values.
  */
 import type { ExplanationView } from '../../wire/explanation.ts';
 import type { MachineView } from '../../wire/machines.ts';

@@ -8,7 +8,7 @@ import { ConclaveError } from '../../domain/model/errors.ts';
 import type { Clock, TimerHandle } from '../../ports.ts';
 import { Past } from '../../runtime/reads/past/past.ts';
 import type { PastSource } from '../../runtime/reads/past/source.ts';
-import { PAST_IDLE_MS, PAST_QUESTIONS_MAX } from '../limits.ts';
+import { PAST_IDLE_MS, PAST_QUESTIONS_MAX } from '../requests/limits.ts';
 import { PortCalls } from './port-calls.ts';
 
 /** What a thread of ours is started with. */

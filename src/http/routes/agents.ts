@@ -3,10 +3,10 @@ import type { FastifyInstance } from 'fastify';
 import { noAgent } from '../../domain/members/decide-members.ts';
 import type { AgentsPage } from '../../wire/views.ts';
 import type { Backend } from '../backend.ts';
-import { answers, ref } from '../openapi.ts';
-import { pages, queries } from '../pages.ts';
-import { addItem, addView } from '../read-route.ts';
-import { shapes } from '../schemas.ts';
+import { answers, ref } from '../schemas/openapi.ts';
+import { pages, queries } from '../schemas/pages.ts';
+import { addItem, addView } from '../requests/read-route.ts';
+import { shapes } from '../schemas/schemas.ts';
 
 const path = '/coordination/agents';
 

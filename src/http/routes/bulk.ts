@@ -5,8 +5,8 @@ import { given } from '../../domain/model/fields.ts';
 import { inSteps, type BulkOptions, type TaskSelection } from '../../sdk/bulk.ts';
 import type { Backend } from '../backend.ts';
 import { fieldPath } from '../../wire/naming.ts';
-import { answers, problems } from '../openapi.ts';
-import { asOf, examples, shapes } from '../schemas.ts';
+import { answers, problems } from '../schemas/openapi.ts';
+import { asOf, examples, shapes } from '../schemas/schemas.ts';
 
 const changed = {
   type: 'object',

@@ -4,16 +4,16 @@ import { castOwnBallot } from '../../compat/ballots.ts';
 import { noProposal } from '../../domain/votes/decide-proposals.ts';
 import type { BallotMessage, ProposeMessage } from '../../wire/messages.ts';
 import type { ProposalsPage } from '../../wire/views.ts';
-import { actorOf, isOwnWord } from '../auth.ts';
+import { actorOf, isOwnWord } from '../access/auth.ts';
 import type { Backend } from '../backend.ts';
-import { inputHeaders } from '../header-schemas.ts';
-import { DECISION_GRACE_MS, DECISION_WAIT_MS } from '../limits.ts';
-import { answers, problems, ref, written } from '../openapi.ts';
-import { byId, pages, queries } from '../pages.ts';
+import { inputHeaders } from '../schemas/header-schemas.ts';
+import { DECISION_GRACE_MS, DECISION_WAIT_MS } from '../requests/limits.ts';
+import { answers, problems, ref, written } from '../schemas/openapi.ts';
+import { byId, pages, queries } from '../schemas/pages.ts';
 import { fieldPath } from '../../wire/naming.ts';
-import { addItem, addView } from '../read-route.ts';
-import { asOf, exactly, examples, shapes, someOf } from '../schemas.ts';
-import { keysOf } from '../writes.ts';
+import { addItem, addView } from '../requests/read-route.ts';
+import { asOf, exactly, examples, shapes, someOf } from '../schemas/schemas.ts';
+import { keysOf } from '../requests/writes.ts';
 
 const path = '/coordination/consensus';
 const waitQuery = someOf({

@@ -4,10 +4,10 @@ import { ConclaveError } from '../../domain/model/errors.ts';
 import { TERMS_MAX } from '../../domain/model/state.ts';
 import { look, type ElectionLook } from '../../runtime/reads/past/looks.ts';
 import type { Backend } from '../backend.ts';
-import { ELECTION_WAIT_MS } from '../limits.ts';
-import { answers, problems } from '../openapi.ts';
-import { addView } from '../read-route.ts';
-import { asOf, exactly, shapes } from '../schemas.ts';
+import { ELECTION_WAIT_MS } from '../requests/limits.ts';
+import { answers, problems } from '../schemas/openapi.ts';
+import { addView } from '../requests/read-route.ts';
+import { asOf, exactly, shapes } from '../schemas/schemas.ts';
 
 const path = '/coordination/election';
 const { properties: status = {} } = shapes.status.schema;

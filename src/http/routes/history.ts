@@ -2,11 +2,11 @@
 import type { FastifyInstance } from 'fastify';
 import { STEPS, STEPS_MAX } from '../../runtime/reads/past/chronicle.ts';
 import type { Backend } from '../backend.ts';
-import { atParameter, timeOf, timeParameter } from '../moment-query.ts';
-import { answers, ref } from '../openapi.ts';
-import { reading } from '../read-route.ts';
-import { unseen } from '../reads.ts';
-import { asOf, exactly, shapes, someOf } from '../schemas.ts';
+import { atParameter, timeOf, timeParameter } from '../schemas/moment-query.ts';
+import { answers, ref } from '../schemas/openapi.ts';
+import { reading } from '../requests/read-route.ts';
+import { unseen } from '../requests/reads.ts';
+import { asOf, exactly, shapes, someOf } from '../schemas/schemas.ts';
 
 const ENTRIES = 20;
 const ENTRIES_MAX = 100;

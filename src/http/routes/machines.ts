@@ -3,12 +3,12 @@ import type { FastifyInstance } from 'fastify';
 import { ledgerCharts, processCharts, type MachineView } from '../../wire/machines.ts';
 import type { OverviewView } from '../../wire/overview.ts';
 import type { Backend } from '../backend.ts';
-import { machineThen } from '../machines.ts';
-import { whenOf } from '../moment-query.ts';
-import { answers, ref } from '../openapi.ts';
-import { idParameter } from '../pages.ts';
-import { reading } from '../read-route.ts';
-import { exactly, shapes } from '../schemas.ts';
+import { machineThen } from '../live/machines.ts';
+import { whenOf } from '../schemas/moment-query.ts';
+import { answers, ref } from '../schemas/openapi.ts';
+import { idParameter } from '../schemas/pages.ts';
+import { reading } from '../requests/read-route.ts';
+import { exactly, shapes } from '../schemas/schemas.ts';
 
 interface ByKindAndId {
   readonly Params: { readonly kind: MachineView['kind']; readonly id: string };

@@ -5,8 +5,8 @@ import type { Desk } from '../../mcp/tool.ts';
 import type { AskOptions } from '../../sdk/caller.ts';
 import type { AnswerTo, ApiVerb } from '../../wire/verbs.ts';
 import type { Backend } from '../backend.ts';
-import type { Identity } from '../tokens.ts';
-import { ownKey } from '../writes.ts';
+import type { Identity } from '../access/tokens.ts';
+import { ownKey } from '../requests/writes.ts';
 
 export function addMcpRoute(app: FastifyInstance, { writes }: Backend): void {
   app.route({

@@ -4,9 +4,9 @@ import { orders, orderVerbs, type Order, type OrderRoute, type OrderVerb } from 
 import { WORK_PATTERN } from '../../domain/pauses/pauses.ts';
 import type { Backend } from '../backend.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
-import { answers, problems, ref } from '../openapi.ts';
-import { idParameter } from '../pages.ts';
-import { asOf, exactly, shapes, someOf } from '../schemas.ts';
+import { answers, problems, ref } from '../schemas/openapi.ts';
+import { idParameter } from '../schemas/pages.ts';
+import { asOf, exactly, shapes, someOf } from '../schemas/schemas.ts';
 
 const reason = { type: 'string', maxLength: 1_024, description: 'why; it stands in the ledger' };
 const why: JsonSchema = {

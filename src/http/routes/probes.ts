@@ -4,8 +4,8 @@
  */
 import type { FastifyInstance } from 'fastify';
 import type { ReadReplica } from '../../runtime/reads/read-replica.ts';
-import type { Metrics } from '../metrics.ts';
-import { onlyProblems } from '../openapi.ts';
+import type { Metrics } from '../metrics/metrics.ts';
+import { onlyProblems } from '../schemas/openapi.ts';
 import { SHUTTING_DOWN, type Shutdown } from '../shutdown.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
 

@@ -3,15 +3,15 @@
  * there is nobody to be, and everybody may do everything.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { SESSION_MS, TOKEN_LENGTH_MAX } from '../limits.ts';
-import type { KnownTokens } from '../known-tokens.ts';
+import { SESSION_MS, TOKEN_LENGTH_MAX } from '../requests/limits.ts';
+import type { KnownTokens } from '../access/known-tokens.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
-import { answers, onlyProblems } from '../openapi.ts';
-import { HttpError } from '../problem.ts';
-import { exactly } from '../schemas.ts';
-import { setSession } from '../session-cookie.ts';
-import { seal } from '../session.ts';
-import { identify, scopes, type Identity, type TokenEntry } from '../tokens.ts';
+import { answers, onlyProblems } from '../schemas/openapi.ts';
+import { HttpError } from '../requests/problem.ts';
+import { exactly } from '../schemas/schemas.ts';
+import { setSession } from '../access/session-cookie.ts';
+import { seal } from '../access/session.ts';
+import { identify, scopes, type Identity, type TokenEntry } from '../access/tokens.ts';
 
 const path = '/coordination/session';
 

@@ -1,9 +1,9 @@
 /** How the fleet stands: in figures, and on one page as an operator looks at it. */
 import type { FastifyInstance } from 'fastify';
 import type { Backend } from '../backend.ts';
-import { answers, ref } from '../openapi.ts';
-import { addView } from '../read-route.ts';
-import { shapes } from '../schemas.ts';
+import { answers, ref } from '../schemas/openapi.ts';
+import { addView } from '../requests/read-route.ts';
+import { shapes } from '../schemas/schemas.ts';
 
 export function addStatusRoutes(app: FastifyInstance, { reads }: Backend): void {
   addView(app, reads, '/coordination/status', {

@@ -1,0 +1,194 @@
+/**
+ * `GET /coordination/events`, a WebSocket: what the fleet commits, from any position that is still kept, and what it
+ * is about to do. Owns the sockets: how many there are, whether they are alive, and their end. What one of them is
+ * sent is `event-stream.ts`.
+ *
+ * Who may not listen is refused before the upgrade, with a problem document: a foreign page (403, by `auth.ts`), a bad query (400).
+ */
+import type { FastifyRequest } from 'fastify';
+import type { Clock, Subscription, TimerHandle } from '../../ports.ts';
+import type { ElectionNews } from '../../runtime/reads/election-watch.ts';
+import type { ReadReplica } from '../../runtime/reads/read-replica.ts';
+import { hearsayJson } from './event-json.ts';
+import type { EventLog } from './event-log.ts';
+import { eventQueryOf, eventQuerySchema, type EventQuery } from './event-query.ts';
+import { EventStream, type StreamLimits } from './event-stream.ts';
+import { closeCodes, type Socket, type SocketRoute } from '../sockets/sockets.ts';
+
+export const EVENTS_PATH = '/coordination/events';
+
+/** For `/metrics`; one for the whole server. */
+export interface SocketCounts {
+  open: number;
+  /** Events sent, to all of them together. */
+  sent: number;
+  /** Let go because they did not read. */
+  slow: number;
+  /** Turned away because there are too many, or the ledger is not read yet. */
+  refused: number;
+}
+
+export interface EventLimits extends StreamLimits {
+  readonly socketsMax: number;
+  readonly pingIntervalMs: number;
+  /** How long a listener waits for a server that is still reading the ledger. */
+  readonly catchUpWaitMs: number;
+}
+
+export interface EventsOptions {
+  readonly readReplica: Pick<ReadReplica, 'asOf' | 'isCaughtUp' | 'brokenBy' | 'ledgerNow'>;
+  readonly log: EventLog;
+  readonly clock: Clock;
+  /** News that are not in the ledger, as an `ElectionWatch` hears them. Called once. */
+  readonly onNews: (listen: (news: ElectionNews) => void) => Subscription;
+  readonly counts: SocketCounts;
+  readonly limits?: Partial<EventLimits>;
+}
+
+/** Bytes that wait in one socket. */
+const BUFFERED_BYTES_MAX = 1_048_576;
+const SLOW_READER_MS = 5_000;
+const SOCKETS_MAX = 1_000;
+const PING_INTERVAL_MS = 15_000;
+const CATCH_UP_WAIT_MS = 10_000;
+const CATCH_UP_LOOK_MS = 100;
+
+const defaults: EventLimits = {
+  bufferedBytesMax: BUFFERED_BYTES_MAX,
+  slowReaderMs: SLOW_READER_MS,
+  socketsMax: SOCKETS_MAX,
+  pingIntervalMs: PING_INTERVAL_MS,
+  catchUpWaitMs: CATCH_UP_WAIT_MS,
+};
+
+export function newSocketCounts(): SocketCounts {
+  return { open: 0, sent: 0, slow: 0, refused: 0 };
+}
+
+export function eventsRoute(options: EventsOptions): SocketRoute {
+  return {
+    url: EVENTS_PATH,
+    schema: {
+      tags: ['events'],
+      operationId: 'followEvents',
+      summary: 'Follow what the fleet does (WebSocket)',
+      description: 'An upgrade to a WebSocket.',
+      querystring: eventQuerySchema,
+    },
+    // `preValidation` has done it.
+    validatorCompiler: () => () => true,
+    preValidation: (request, _reply, done) => {
+      queryOf(request);
+      done();
+    },
+    advice: 'this is an event stream',
+    sockets: new EventSockets(options),
+  };
+}
+
+/** Throws `INVALID`. */
+function queryOf(request: FastifyRequest): EventQuery {
+  return eventQueryOf(request.query as Readonly<Record<string, unknown>>);
+}
+
+/** All listeners of one server. */
+class EventSockets {
+  readonly #options: EventsOptions;
+  readonly #limits: EventLimits;
+  readonly #streams = new Set<EventStream>();
+  readonly #subscriptions: readonly Subscription[];
+  #pingTimer: TimerHandle | null = null;
+  #isClosed = false;
+
+  constructor(options: EventsOptions) {
+    this.#options = options;
+    this.#limits = { ...defaults, ...options.limits };
+    this.#subscriptions = [
+      options.log.onGrown(() => {
+        for (const stream of this.#streams) stream.read();
+      }),
+      options.onNews((news) => {
+        this.#tell(news);
+      }),
+    ];
+    this.#schedulePing();
+  }
+
+  add(socket: Socket, request: FastifyRequest): void {
+    const { log, clock, readReplica, counts } = this.#options;
+    const stream = new EventStream({
+      socket,
+      log,
+      query: queryOf(request),
+      clock,
+      limits: this.#limits,
+      asOf: () => readReplica.asOf,
+      onSent: () => {
+        counts.sent += 1;
+      },
+      onSlow: () => {
+        counts.slow += 1;
+      },
+    });
+    if (this.#isClosed) {
+      stream.close(closeCodes.goingAway, 'the server is closing');
+      return;
+    }
+    if (this.#streams.size >= this.#limits.socketsMax) {
+      this.#refuse(stream, `there are ${this.#limits.socketsMax} listeners; try another server, or later`);
+      return;
+    }
+    this.#streams.add(stream);
+    counts.open += 1;
+    socket.once('close', () => {
+      this.#streams.delete(stream);
+      counts.open -= 1;
+    });
+    this.#begin(stream, clock.now() + this.#limits.catchUpWaitMs);
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    for (const each of this.#subscriptions) each.close();
+    if (this.#pingTimer !== null) this.#options.clock.clearTimeout(this.#pingTimer);
+    for (const stream of this.#streams) stream.close(closeCodes.goingAway, 'the server is closing');
+  }
+
+  #begin(stream: EventStream, patientUntil: number): void {
+    const { readReplica, clock } = this.#options;
+    if (readReplica.brokenBy !== null) this.#refuse(stream, 'the ledger cannot be followed here');
+    else if (readReplica.isCaughtUp) stream.begin();
+    else if (clock.now() >= patientUntil) this.#refuse(stream, 'the ledger is still being read here');
+    else {
+      clock.setTimeout(() => {
+        if (!this.#isClosed && this.#streams.has(stream)) this.#begin(stream, patientUntil);
+      }, CATCH_UP_LOOK_MS);
+    }
+  }
+
+  #refuse(stream: EventStream, reason: string): void {
+    this.#options.counts.refused += 1;
+    stream.close(closeCodes.tryLater, reason);
+  }
+
+  #tell(news: ElectionNews): void {
+    const { kind, ...item } = news;
+    const { readReplica } = this.#options;
+    const text = hearsayJson(kind, item, { term: item.term, at: readReplica.ledgerNow() });
+    const about = { kind, type: null, agent: news.kind === 'election.started' ? news.agent : null };
+    for (const stream of this.#streams) stream.tell(text, about);
+  }
+
+  /** Also where a ledger that broke is noticed: nothing more will come. */
+  #schedulePing(): void {
+    const { clock, readReplica } = this.#options;
+    this.#pingTimer = clock.setTimeout(() => {
+      for (const stream of this.#streams) {
+        if (readReplica.brokenBy === null) stream.ping();
+        else stream.close(closeCodes.internal, 'the ledger cannot be followed here any more');
+      }
+      this.#schedulePing();
+    }, this.#limits.pingIntervalMs);
+  }
+}

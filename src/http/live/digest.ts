@@ -1,0 +1,120 @@
+/**
+ * Something that changes all the time, shown to everybody who looks at it: made once for all of them, a few times a
+ * second. While nobody looks there is no timer, and nothing is made. Whoever reads slowly misses some, and has the newest
+ * one next: none is ever queued.
+ */
+import type { Clock, TimerHandle } from '../../ports.ts';
+import type { Log } from '../../runtime/messaging/log.ts';
+import { closeCodes, Peer, type Socket } from '../sockets/sockets.ts';
+
+export interface DigestOptions {
+  readonly clock: Clock;
+  readonly log: Log;
+  /** The message to send, JSON. The same text as before: nothing has changed. Null: there is nothing to show yet. */
+  readonly make: () => string | null;
+}
+
+const DIGEST_INTERVAL_MS = 250;
+/** One that is slow to make is made less often: it may take a tenth of the time. */
+const DIGEST_PAUSES = 9;
+/** Each viewer hears something at least once a second, or takes the server for gone. */
+const DIGEST_BEAT_MS = 700;
+const DIGEST_PING_INTERVAL_MS = 15_000;
+const VIEWERS_MAX = 1_000;
+const beat = JSON.stringify({ kind: 'beat' });
+
+interface Viewer {
+  readonly socket: Socket;
+  readonly peer: Peer;
+  /** The last digest that was sent to it. */
+  seen: string | null;
+  toldAt: number;
+  pingedAt: number;
+}
+
+export class Digest {
+  readonly #options: DigestOptions;
+  readonly #viewers = new Set<Viewer>();
+  #latest: string | null = null;
+  #timer: TimerHandle | null = null;
+  #isClosed = false;
+
+  constructor(options: DigestOptions) {
+    this.#options = options;
+  }
+
+  /** It is sent the latest at once. */
+  add(socket: Socket): void {
+    const { clock } = this.#options;
+    const peer = new Peer(socket, clock);
+    if (this.#isClosed) {
+      peer.close(closeCodes.goingAway, 'the server is closing');
+      return;
+    }
+    if (this.#viewers.size >= VIEWERS_MAX) {
+      peer.close(closeCodes.tryLater, `${VIEWERS_MAX} look at this already; try another server, or later`);
+      return;
+    }
+    const viewer: Viewer = { socket, peer, seen: null, toldAt: -Infinity, pingedAt: clock.now() };
+    this.#viewers.add(viewer);
+    socket.once('close', () => {
+      this.#viewers.delete(viewer);
+      if (this.#viewers.size === 0) this.#rest();
+    });
+    if (this.#timer === null) this.#look();
+    else this.#tell(viewer);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#end(closeCodes.goingAway, 'the server is closing');
+  }
+
+  #look(): void {
+    const { clock, log, make } = this.#options;
+    const startedAt = clock.now();
+    try {
+      this.#latest = make();
+    } catch (error) {
+      log.error({ err: error }, 'what is shown live could not be made');
+      this.#end(closeCodes.internal, 'this could not be made');
+      return;
+    }
+    const pauseMs = DIGEST_PAUSES * (clock.now() - startedAt);
+    this.#timer = clock.setTimeout(
+      () => {
+        this.#look();
+      },
+      Math.min(DIGEST_BEAT_MS, Math.max(DIGEST_INTERVAL_MS, pauseMs)),
+    );
+    for (const viewer of this.#viewers) this.#tell(viewer);
+  }
+
+  #tell(viewer: Viewer): void {
+    const { socket, peer } = viewer;
+    const now = this.#options.clock.now();
+    if (now - viewer.pingedAt >= DIGEST_PING_INTERVAL_MS) {
+      viewer.pingedAt = now;
+      peer.ping();
+    }
+    // It has not taken the last one yet.
+    if (socket.bufferedAmount > 0) return;
+    const isNew = this.#latest !== null && this.#latest !== viewer.seen;
+    if (!isNew && now - viewer.toldAt < DIGEST_BEAT_MS) return;
+    socket.send(isNew && this.#latest !== null ? this.#latest : beat);
+    viewer.toldAt = now;
+    viewer.seen = this.#latest;
+  }
+
+  #end(code: number, reason: string): void {
+    this.#rest();
+    for (const { peer } of this.#viewers) peer.close(code, reason);
+    this.#viewers.clear();
+  }
+
+  #rest(): void {
+    if (this.#timer !== null) this.#options.clock.clearTimeout(this.#timer);
+    this.#timer = null;
+    this.#latest = null;
+  }
+}

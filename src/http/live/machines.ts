@@ -1,0 +1,132 @@
+/**
+ * Where any statechart stands. Those of tasks, proposals and members are moved by the ledger, which this server follows;
+ * those of a process are known to it alone, so it is asked.
+ */
+import { statePaths } from '../../../actors/table.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
+import type { Bus } from '../../ports.ts';
+import { answered } from '../../runtime/messaging/answered.ts';
+import { namesIn } from '../../runtime/reads/event-lines.ts';
+import { LedgerMoves } from '../../runtime/reads/ledger-moves.ts';
+import type { ReadReplica } from '../../runtime/reads/read-replica.ts';
+import { doorForAnswers } from '../../wire/door.ts';
+import { ChartsSchema, type LedgerChart, type MachineView, type ProcessChart } from '../../wire/machines.ts';
+import type { Subjects } from '../../wire/subjects.ts';
+
+export interface MachinesOptions {
+  readonly readReplica: ReadReplica;
+  readonly bus: Bus;
+  readonly subjects: Subjects;
+}
+
+const PROCESS_PATIENCE_MS = 1_000;
+const door = doorForAnswers(ChartsSchema);
+
+export class MachineViews {
+  readonly #options: MachinesOptions;
+  readonly #moves = new LedgerMoves();
+
+  /** Before the read replica starts, so that nothing is missed. */
+  constructor(options: MachinesOptions) {
+    this.#options = options;
+    const { readReplica } = options;
+    readReplica.onEntry((entry, sequence) => {
+      this.#moves.add(entry, sequence);
+    });
+    readReplica.onGap(() => {
+      this.#moves.clear();
+    });
+  }
+
+  /** Throws `NOT_FOUND`; `TIMEOUT` when the agent does not say how its own charts stand. */
+  async look(kind: MachineView['kind'], id: string): Promise<MachineView> {
+    switch (kind) {
+      case 'agent':
+      case 'election':
+      case 'coordinator':
+        return this.#inProcess(kind, id as AgentId);
+      default:
+        return this.#inLedger(kind, id);
+    }
+  }
+
+  #inLedger(kind: LedgerChart, id: string): MachineView {
+    const { readReplica } = this.#options;
+    const state = this.#stateOf(kind, id);
+    if (state === undefined) throw missing(kind, id);
+    const moves = this.#moves.of(
+      kind,
+      id,
+      namesIn(() => readReplica.state),
+    );
+    const [last] = moves;
+    const since = last?.to === state ? last.at : null;
+    return { kind, id, state, since, moves, memory: [], beside: [] };
+  }
+
+  #stateOf(kind: LedgerChart, id: string): string | undefined {
+    const { readReplica } = this.#options;
+    const { tasks, proposals } = readReplica.state;
+    switch (kind) {
+      case 'task': {
+        const task = tasks.get(id as TaskId);
+        return task && statePaths.task[task.status];
+      }
+      case 'proposal': {
+        const proposal = proposals.get(id as ProposalId);
+        return proposal && statePaths.proposal[proposal.status];
+      }
+      case 'member': {
+        const status = readReplica.memberState(id as AgentId);
+        return status === null ? undefined : statePaths.member[status];
+      }
+    }
+  }
+
+  #inProcess(kind: ProcessChart, id: AgentId): Promise<MachineView> {
+    const { readReplica, bus, subjects } = this.#options;
+    if (!readReplica.state.members.has(id)) throw missing('agent', id);
+    const subject = subjects.charts(id);
+    const { rejections } = readReplica;
+    return new Promise((resolve, reject) => {
+      bus.request({ subject, data: new Uint8Array(), timeoutMs: PROCESS_PATIENCE_MS }, (outcome) => {
+        const heard = answered(outcome, { door, subject, rejections });
+        const charts = heard.kind === 'answer' ? heard.value.charts : [];
+        const found = charts.find((each) => each.kind === kind);
+        if (found !== undefined) {
+          const beside = charts
+            .filter((each) => each !== found)
+            .map((each) => ({ kind: each.kind, state: each.state }));
+          resolve({ id, ...found, beside });
+        } else if (heard.kind === 'answer') reject(missing(`${kind} chart of`, id));
+        else {
+          const message = `${id} does not answer, and nobody else knows how its own charts stand`;
+          reject(new ConclaveError('TIMEOUT', message));
+        }
+      });
+    });
+  }
+}
+
+/** As it was after an entry, as far as its latest moves go back. Throws `NOT_FOUND` when they do not. */
+export function machineThen(
+  machine: MachineView,
+  last: { readonly sequence: number; readonly at: number },
+): MachineView {
+  const { kind, id } = machine;
+  const isLater = ({ sequence, at }: MachineView['moves'][number]): boolean =>
+    sequence === null ? at > last.at : sequence > last.sequence;
+  const later = machine.moves.filter(isLater);
+  const moves = machine.moves.slice(later.length);
+  const next = later.at(-1);
+  const state = next === undefined ? machine.state : (moves[0]?.to ?? next.from);
+  if (state === null)
+    throw new ConclaveError('NOT_FOUND', `how the ${kind} chart of ${id} stood then is not known any more`);
+  const since = next === undefined ? machine.since : (moves[0]?.at ?? null);
+  return { kind, id, state, since, moves, memory: [], beside: [] };
+}
+
+function missing(what: string, id: string): ConclaveError {
+  return new ConclaveError('NOT_FOUND', `there is no ${what} ${id}`);
+}

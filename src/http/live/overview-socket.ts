@@ -1,0 +1,53 @@
+/**
+ * `GET /coordination/live`, a WebSocket: the fleet on one page, whenever it has changed. Made from this server's own copy
+ * of the ledger and the heartbeats that it hears, so no agent notices how many look.
+ */
+import type { Clock } from '../../ports.ts';
+import type { Log } from '../../runtime/messaging/log.ts';
+import type { ReadReplica } from '../../runtime/reads/read-replica.ts';
+import type { OverviewView } from '../../wire/overview.ts';
+import { Digest } from './digest.ts';
+import { shapes } from '../schemas/schemas.ts';
+import type { SocketRoute } from '../sockets/sockets.ts';
+
+export interface LiveOptions {
+  readonly readReplica: ReadReplica;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export function overviewRoute(options: LiveOptions): SocketRoute {
+  return {
+    url: '/coordination/live',
+    schema: {
+      tags: ['status'],
+      operationId: 'followOverview',
+      summary: 'The fleet on one page, whenever it changes (WebSocket)',
+      description:
+        'An upgrade to a WebSocket. Sends `{"kind":"overview","overview":…}` when the fleet has changed, at most 4 times a second, and else `{"kind":"beat"}` at least once a second.',
+    },
+    advice: 'GET /coordination/overview answers once',
+    sockets: new Digest({ ...options, make: overviewMaker(options.readReplica) }),
+  };
+}
+
+/** Gives the same text until something but ages has changed. */
+function overviewMaker(readReplica: ReadReplica): () => string | null {
+  let shown = '';
+  let text: string | null = null;
+  return () => {
+    if (!readReplica.isCaughtUp) return null;
+    const overview = readReplica.queries.overview();
+    const now = JSON.stringify(withoutAges(overview));
+    if (now === shown) return text;
+    shown = now;
+    text = JSON.stringify({ kind: 'overview', overview: shapes.overview.outward(overview) });
+    return text;
+  };
+}
+
+function withoutAges(overview: OverviewView): OverviewView {
+  const { status } = overview;
+  const tasks = { ...status.tasks, oldestWaitingMs: null };
+  return { ...overview, at: 0, status: { ...status, sinceMs: null, tasks } };
+}

@@ -1,0 +1,112 @@
+/**
+ * Reading from this server's copy: how recent it has to be, and how recent it is. A read that cannot be as recent as
+ * it was asked to be is refused, never answered with something older. One that names an entry of the past is answered as
+ * the fleet was after it.
+ */
+import type { FastifyRequest } from 'fastify';
+import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import type { ReadReplica } from '../../runtime/reads/read-replica.ts';
+import { look, type LookName, type Looks } from '../../runtime/reads/past/looks.ts';
+import type { AsOf } from '../../wire/views.ts';
+import { MIN_SEQUENCE_HEADER, SEQUENCE_HEADER } from './headers.ts';
+import { MIN_SEQUENCE_WAIT_MS } from './limits.ts';
+import type { Unseen, When } from '../../runtime/reads/past/past.ts';
+import { whenOf } from '../schemas/moment-query.ts';
+import type { PastThread } from '../past/thread.ts';
+import { HttpError } from './problem.ts';
+import type { Exchange, Writes } from './writes.ts';
+
+export interface Reads {
+  /** How recent this server's copy is now. */
+  readonly asOf: AsOf;
+  /** Before a read: throws `BEHIND`, `LEDGER_BROKEN`, `INVALID`, or what asking the leader throws. */
+  prepare(request: FastifyRequest): Promise<void>;
+  /**
+   * Answers with what there is to see: now, or after the entry that the request names. Throws `PURGED` for one that is not
+   * kept any more, `NOT_FOUND` for one that is not there yet, and what `bodyOf` throws.
+   */
+  show<L extends LookName>(exchange: Exchange, wanted: Wanted<L>): Promise<object>;
+  /** The body of an answer, with `as_of`; sets the header that says the same. */
+  answer<T extends object>(reply: Exchange['reply'], body: T, asOf?: AsOf): T & { readonly as_of: AsOf };
+}
+
+export interface Wanted<L extends LookName> {
+  readonly look: L;
+  readonly asked: Looks[L]['asked'];
+  readonly bodyOf: (answer: Looks[L]['answer']) => object;
+}
+
+export function readsOf(parts: {
+  readonly readReplica: ReadReplica;
+  readonly writes: Writes;
+  readonly past: PastThread;
+}): Reads {
+  const { readReplica, writes, past } = parts;
+  const answer: Reads['answer'] = (reply, body, asOf = readReplica.asOf) => {
+    // A write has set its own.
+    if (!reply.hasHeader(SEQUENCE_HEADER)) void reply.header(SEQUENCE_HEADER, String(asOf.sequence));
+    return { ...body, as_of: asOf };
+  };
+  return {
+    get asOf() {
+      return readReplica.asOf;
+    },
+    async prepare(request) {
+      checkUsable(readReplica);
+      const least = minSequenceOf(request);
+      if (least !== null) await reach(readReplica, least);
+      if (isConsistent(request)) await reach(readReplica, await writes.barrier(request));
+    },
+    async show({ request, reply }, wanted) {
+      const when = whenOf(request.query);
+      if (when === null)
+        return answer(reply, wanted.bodyOf(look(readReplica.queries, wanted.look, wanted.asked)));
+      const sight = await past.look(when, wanted.look, wanted.asked);
+      if (sight.kind !== 'seen') throw unseen(when, sight);
+      return answer(reply, wanted.bodyOf(sight.answer), sight.asOf);
+    },
+    answer,
+  };
+}
+
+export function unseen(when: When, why: Unseen): Error {
+  const what = 'at' in when ? `entry ${when.at}` : `what was at ${new Date(when.time).toISOString()}`;
+  if (why.kind === 'unwritten')
+    return new ConclaveError('NOT_FOUND', `${what} is not there yet: the ledger ends at ${why.last}`);
+  const oldest = `the oldest entry after which the fleet can be shown is ${why.oldest}`;
+  return new HttpError('PURGED', `${what} is not kept any more: ${oldest}`);
+}
+
+function checkUsable({ brokenBy, isCaughtUp }: ReadReplica): void {
+  if (brokenBy !== null) {
+    throw new ConclaveError(
+      'LEDGER_BROKEN',
+      `this server cannot follow the ledger any more: ${brokenBy.message}`,
+      {
+        cause: brokenBy,
+      },
+    );
+  }
+  if (!isCaughtUp)
+    throw new HttpError('BEHIND', 'this server is still reading the ledger from its beginning');
+}
+
+async function reach(readReplica: ReadReplica, sequence: number): Promise<void> {
+  if (await readReplica.reach(sequence, MIN_SEQUENCE_WAIT_MS)) return;
+  const message = `this server has read the ledger up to ${readReplica.asOf.sequence}, not yet up to ${sequence}`;
+  throw new HttpError('BEHIND', message);
+}
+
+function minSequenceOf(request: FastifyRequest): number | null {
+  const given = request.headers['min-sequence'];
+  if (given === undefined) return null;
+  const value = typeof given === 'string' && /^\d{1,16}$/.test(given) ? Number(given) : NaN;
+  if (!Number.isSafeInteger(value))
+    throw invalidField(MIN_SEQUENCE_HEADER, 'must be a sequence, an integer of 0 or more');
+  return value;
+}
+
+function isConsistent(request: FastifyRequest): boolean {
+  const query = request.query as { readonly consistent?: unknown } | undefined;
+  return query?.consistent === true;
+}

@@ -1,0 +1,39 @@
+/** Requests that no route takes: 404, or 405 with the methods that the address does take. */
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { HttpError } from './problem.ts';
+
+/** Call it after the checks of who may call, and before the routes are added. */
+export function refuseUnknownRoutes(app: FastifyInstance): void {
+  const methods = new Map<string, Set<string>>();
+  app.addHook('onRoute', ({ url, method }) => {
+    const known = methods.get(url) ?? new Set();
+    for (const each of [method].flat()) known.add(each);
+    methods.set(url, known);
+  });
+  // Before the body is looked at: what is wrong with that does not matter where nobody takes it.
+  app.addHook('preParsing', (request, reply, _body, done) => {
+    if (!request.is404) {
+      done();
+      return;
+    }
+    const path = pathOf(request);
+    const allowed = methods.get(path) ?? [...methods].find(([url]) => patternOf(url).test(path))?.[1];
+    if (allowed === undefined) {
+      done(new ConclaveError('NOT_FOUND', `there is no ${path}; see /docs`));
+      return;
+    }
+    const names = [...allowed].sort().join(', ');
+    void reply.header('Allow', names);
+    done(new HttpError('METHOD_NOT_ALLOWED', `${path} takes ${names}`));
+  });
+}
+
+function pathOf(request: FastifyRequest): string {
+  return request.url.split('?', 1)[0] ?? '';
+}
+
+/** `/a/:b` as a regular expression; addresses with wildcards are no API of ours. */
+function patternOf(url: string): RegExp {
+  return new RegExp(`^${url.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll(/:\w+/g, '[^/]+')}$`);
+}
