@@ -22,8 +22,8 @@ const sources = [
   'src/sdk/proposal.ts',
   'src/sdk/bulk.ts',
   'src/sdk/page.ts',
-  'src/nats/credentials.ts',
-  'src/nats/connection.ts',
+  'src/nats/connection/credentials.ts',
+  'src/nats/connection/connection.ts',
   'src/runtime/agent/attempts.ts',
   'src/runtime/agent/running-task.ts',
 ];

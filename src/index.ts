@@ -22,7 +22,11 @@ export type { TermView } from './wire/history.ts';
 export type { JudgedProposal, ReasonedDecision, VoteHandler } from './runtime/agent/ballots.ts';
 export { Agent, type AgentChanges } from './sdk/agent.ts';
 export { joinFleet } from './sdk/join.ts';
-export { startPrivateServer, type PrivateServer, type PrivateServerOptions } from './nats/private-server.ts';
+export {
+  startPrivateServer,
+  type PrivateServer,
+  type PrivateServerOptions,
+} from './nats/server/private-server.ts';
 export { connectFleet } from './sdk/connect.ts';
 export { replayLedger, type Replayed, type ReplayOptions } from './sdk/replay.ts';
 export { verifyLedger, type VerifyOptions } from './sdk/verify.ts';

@@ -1,7 +1,7 @@
 /** Writes the OpenAPI document that a server gives into the file that is named, for whoever checks it or makes a client of it. */
 import { writeFile } from 'node:fs/promises';
 import { startHttpServer } from '../../src/index.ts';
-import { startPrivateServer } from '../../src/nats/private-server.ts';
+import { startPrivateServer } from '../../src/nats/server/private-server.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 
 const [, , path = 'dist/openapi.json'] = process.argv;

@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { joinFleet, startHttpServer } from '../../src/index.ts';
-import { startPrivateServer } from '../../src/nats/private-server.ts';
+import { startPrivateServer } from '../../src/nats/server/private-server.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 
 const VERSION = '4.32.5';

@@ -6,7 +6,7 @@
 # `make setup` installs into .local/bin of the repository, the default; `conclave up` passes ~/.local/bin.
 #
 # Looks at CONCLAVE_NATS_SERVER (if set, only there), PATH, /usr/sbin, the folder: the same places, in the same
-# order, as src/nats/server-binary.ts. Wants a durable release (src/nats/server-version.ts); takes
+# order, as src/nats/server/server-binary.ts. Wants a durable release (src/nats/server/server-version.ts); takes
 # >= 2.10 with a warning. On Debian and Ubuntu the package comes from the mirror that this machine is configured
 # with, checked with that mirror's own keys, from a newer suite; apt's lists and caches for it are in a temporary
 # folder. Elsewhere it uses Homebrew.

@@ -49,7 +49,7 @@ export async function connectOptionsOf(
 
 /** What cannot be used is said with the place where it was given. */
 async function checkLogin({ login, loginSources }: SharedOptions): Promise<void> {
-  const { libraryAuth } = await import('../nats/credentials.ts');
+  const { libraryAuth } = await import('../nats/connection/credentials.ts');
   try {
     libraryAuth(login);
   } catch (error) {

@@ -2,7 +2,7 @@
 import { accessSync, constants } from 'node:fs';
 import { createServer } from 'node:net';
 import { ConclaveError } from '../domain/model/errors.ts';
-import { startPrivateServer, type PrivateServer } from '../nats/private-server.ts';
+import { startPrivateServer, type PrivateServer } from '../nats/server/private-server.ts';
 import type { Configuration } from './config/configuration.ts';
 import { loggerOf } from './logger.ts';
 import { withFolder } from './named-files.ts';

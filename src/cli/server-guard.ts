@@ -4,7 +4,7 @@
  */
 import { backoffMs } from '../lib/backoff.ts';
 import { ConclaveError } from '../domain/model/errors.ts';
-import type { PrivateServer, ServerDeath } from '../nats/private-server.ts';
+import type { PrivateServer, ServerDeath } from '../nats/server/private-server.ts';
 import { realRandom } from '../nats/random.ts';
 import { printItem } from './output.ts';
 

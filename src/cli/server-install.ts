@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { ConclaveError } from '../domain/model/errors.ts';
-import { findNatsServer, manualInstall, packageRoot, userServerPath } from '../nats/server-binary.ts';
+import { findNatsServer, manualInstall, packageRoot, userServerPath } from '../nats/server/server-binary.ts';
 
 export interface InstallOptions {
   /** The configured path of the server. If there is one, nothing is installed, because only that path would be used. */

@@ -1,6 +1,6 @@
 /** What `conclave up` says when the fleet runs: where it is, who leads, and what to try. */
 import type { HttpServer } from '../http/options.ts';
-import type { PrivateServer } from '../nats/private-server.ts';
+import type { PrivateServer } from '../nats/server/private-server.ts';
 import type { AgentProcess } from './agent-processes.ts';
 import type { Configuration } from './config/configuration.ts';
 import { loginPaths } from './config/keys.ts';

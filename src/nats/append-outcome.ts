@@ -1,6 +1,6 @@
 /** What JetStream's answer to an append proves. */
 import type { AppendOutcome, RequestOutcome } from '../ports.ts';
-import { numberAt, readOutcome } from './jetstream-api.ts';
+import { numberAt, readOutcome } from './streams/jetstream-api.ts';
 
 /** `isDuplicated`: a second stream captures the subject, and may be the one that answered. */
 export function appendOutcomeOf(

@@ -4,7 +4,7 @@
  */
 import { ErrorCode, NatsError } from 'nats';
 import { ConclaveError, invalidField } from '../domain/model/errors.ts';
-import { CONNECTIONS_REMEDY } from './connection-limits.ts';
+import { CONNECTIONS_REMEDY } from './connection/connection-limits.ts';
 
 /** What a JetStream API error says, as far as it makes a difference to us. */
 export type JetStreamFault =

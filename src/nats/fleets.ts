@@ -2,7 +2,7 @@
 import { NatsError, type NatsConnection, type ServiceIdentity } from 'nats';
 import { subjectsOf } from '../wire/subjects.ts';
 import { answerDoor, type AnswerTo } from '../wire/verbs.ts';
-import { connectNats, readyAddress, type NatsAddress } from './connection.ts';
+import { connectNats, readyAddress, type NatsAddress } from './connection/connection.ts';
 import { reasonOf } from './errors.ts';
 
 const NO_RESPONDERS = '503';

@@ -4,8 +4,8 @@ import type { ConclaveError } from '../domain/model/errors.ts';
 import { given } from '../domain/model/fields.ts';
 import type { Ports } from '../ports.ts';
 import { subjectsOf } from '../wire/subjects.ts';
-import { NatsBus } from './bus.ts';
-import type { ServerInfo } from './client.ts';
+import { NatsBus } from './bus/bus.ts';
+import type { ServerInfo } from './connection/client.ts';
 import { realClock } from './clock.ts';
 import {
   broughtConnection,
@@ -13,17 +13,17 @@ import {
   readyAddress,
   type NatsAddress,
   type RefusalHeard,
-} from './connection.ts';
-import { inDomain } from './jetstream-api.ts';
-import { checkLedgerDomain } from './ledger-elsewhere.ts';
-import { NatsLedger } from './ledger.ts';
+} from './connection/connection.ts';
+import { inDomain } from './streams/jetstream-api.ts';
+import { checkLedgerDomain } from './topology/ledger-elsewhere.ts';
+import { NatsLedger } from './ledger/ledger.ts';
 import type { NatsLog } from './log.ts';
-import { watchOutages } from './outage.ts';
+import { watchOutages } from './connection/outage.ts';
 import { realRandom } from './random.ts';
-import { Redial } from './redial.ts';
-import { snapshotSubjectsOf } from './snapshot-subjects.ts';
-import type { StreamPlacement } from './stream-config.ts';
-import { inTurn } from './turns.ts';
+import { Redial } from './connection/redial.ts';
+import { snapshotSubjectsOf } from './ledger/snapshot-subjects.ts';
+import type { StreamPlacement } from './streams/stream-config.ts';
+import { inTurn } from './connection/turns.ts';
 
 export interface NatsPortsOptions extends NatsAddress {
   /**

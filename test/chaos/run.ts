@@ -7,7 +7,7 @@ import { setPriority } from 'node:os';
 import { connectFleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
-import { findNatsServer } from '../../src/nats/server-binary.ts';
+import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import {
   serverNames,
   startClusterServers,

@@ -5,7 +5,7 @@ import { connect, type NatsConnection } from 'nats';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { BusStatus, LedgerFollower } from '../../src/ports.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
-import { startPrivateServer, type PrivateServer } from '../../src/nats/private-server.ts';
+import { startPrivateServer, type PrivateServer } from '../../src/nats/server/private-server.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { binary, withServer } from '../support/nats-server.ts';
 import { startRawServer } from '../support/raw-server.ts';

@@ -1,10 +1,14 @@
 /** The store of snapshots on a real broker: its stream, its parts, and what only a broker can do to them. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { LedgerConnection, SaveOutcome, Snapshots, Unavailable } from '../../src/ports.ts';
-import type { SendRequest } from '../../src/nats/jetstream-api.ts';
+import type { SendRequest } from '../../src/nats/streams/jetstream-api.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
-import { startPrivateServer } from '../../src/nats/private-server.ts';
-import { natsSnapshots, SnapshotParts, type NatsSnapshotsOptions } from '../../src/nats/snapshot-parts.ts';
+import { startPrivateServer } from '../../src/nats/server/private-server.ts';
+import {
+  natsSnapshots,
+  SnapshotParts,
+  type NatsSnapshotsOptions,
+} from '../../src/nats/ledger/snapshot-parts.ts';
 import { leftoversOf, surveySnapshots } from '../../src/snapshots/survey.ts';
 import { attempt, run, type Steps } from '../../src/steps.ts';
 import { hashOf } from '../../src/wire/entry.ts';

@@ -2,9 +2,9 @@
 import { connect, type StreamConfig } from 'nats';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { ConclaveError } from '../../src/domain/model/errors.ts';
-import type { SendRequest } from '../../src/nats/jetstream-api.ts';
-import { NatsLedgerConnection } from '../../src/nats/ledger-connection.ts';
-import { purgeUpTo } from '../../src/nats/stream-bounds.ts';
+import type { SendRequest } from '../../src/nats/streams/jetstream-api.ts';
+import { NatsLedgerConnection } from '../../src/nats/ledger/ledger-connection.ts';
+import { purgeUpTo } from '../../src/nats/streams/stream-bounds.ts';
 import type { AppendOutcome, Ledger, LedgerConnection, OpenOutcome } from '../../src/ports.ts';
 import { openNatsPorts, type NatsPorts, type NatsPortsOptions } from '../../src/nats/ports.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';

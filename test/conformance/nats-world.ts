@@ -5,7 +5,7 @@ import { realClock } from '../../src/nats/clock.ts';
 import type { NatsLog } from '../../src/nats/log.ts';
 import { openNatsPorts, type NatsPorts } from '../../src/nats/ports.ts';
 import { realRandom } from '../../src/nats/random.ts';
-import { snapshotSubjectsOf, type SnapshotSubjects } from '../../src/nats/snapshot-subjects.ts';
+import { snapshotSubjectsOf, type SnapshotSubjects } from '../../src/nats/ledger/snapshot-subjects.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
 import type { ConformanceWorld } from './world.ts';

@@ -1,7 +1,7 @@
 /** What a server of HTTP shows and logs while NATS, or the ledger, is away. */
 import { afterEach, expect, test } from 'vitest';
 import { joinFleet, startHttpServer, type HttpServer, type JoinOptions } from '../../src/index.ts';
-import { startPrivateServer, type PrivateServer } from '../../src/nats/private-server.ts';
+import { startPrivateServer, type PrivateServer } from '../../src/nats/server/private-server.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { binary } from '../support/nats-server.ts';
 import { until } from '../support/until.ts';

@@ -2,7 +2,7 @@
 import { connect } from 'nats';
 import { expect, test, vi } from 'vitest';
 import { joinFleet, startHttpServer } from '../../src/index.ts';
-import { startPrivateServer } from '../../src/nats/private-server.ts';
+import { startPrivateServer } from '../../src/nats/server/private-server.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { binary } from '../support/nats-server.ts';
 import { problemLike, root, withSites } from './site.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { OutcomeView } from '../../src/index.ts';
-import { findNatsServer } from '../../src/nats/server-binary.ts';
+import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import { answerOf, isRunning, startConclave, startUp, type UpDocument } from '../support/command.ts';
 import { binary } from '../support/nats-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';

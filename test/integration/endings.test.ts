@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { connectFleet, type Fleet } from '../../src/index.ts';
-import { startPrivateServer, type PrivateServer } from '../../src/nats/private-server.ts';
+import { startPrivateServer, type PrivateServer } from '../../src/nats/server/private-server.ts';
 import { SAME_PRESS_MS } from '../../src/sdk/signals.ts';
 import { answerOf, isRunning, startConclave, startUp } from '../support/command.ts';
 import { binary, withServer } from '../support/nats-server.ts';

@@ -1,7 +1,7 @@
 /** An account's limits on subscriptions, connections, consumers and message size: the fleet works, or says which to raise. */
 import { expect, onTestFinished, test } from 'vitest';
 import { joinFleet, type Agent, type JoinOptions, type Log } from '../../src/index.ts';
-import { SUBSCRIPTIONS_NEEDED } from '../../src/nats/connection-limits.ts';
+import { SUBSCRIPTIONS_NEEDED } from '../../src/nats/connection/connection-limits.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { limitedAccount, serverWith, type Access } from '../support/limited-account.ts';
 import { makeOperator } from '../support/operator.ts';

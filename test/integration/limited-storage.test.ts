@@ -2,7 +2,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { MIB } from '../../src/domain/retention/ledger-size.ts';
 import { joinFleet, startPrivateServer, type Agent, type JoinOptions } from '../../src/index.ts';
-import { planStreams } from '../../src/nats/stream-plan.ts';
+import { planStreams } from '../../src/nats/streams/stream-plan.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import {
   limitedAccount,

@@ -11,7 +11,7 @@ import { connect, type NatsConnection } from 'nats';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { orderVerbs } from '../../src/wire/orders.ts';
 import type { AgentId } from '../../src/domain/model/ids.ts';
-import { snapshotSubjectsOf } from '../../src/nats/snapshot-subjects.ts';
+import { snapshotSubjectsOf } from '../../src/nats/ledger/snapshot-subjects.ts';
 import { subjectsOf, type AgentVerb } from '../../src/wire/subjects.ts';
 import { apiVerbs } from '../../src/wire/verbs.ts';
 import { root } from '../support/docs.ts';

@@ -11,8 +11,8 @@ import {
   startPrivateServer,
   type PrivateServer,
   type PrivateServerOptions,
-} from '../../src/nats/private-server.ts';
-import { findNatsServer } from '../../src/nats/server-binary.ts';
+} from '../../src/nats/server/private-server.ts';
+import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import { binary } from '../support/nats-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
@@ -129,7 +129,7 @@ describe('a private server', () => {
   });
 
   it('ends with its parent, and so does its folder, also when the parent is killed outright', async () => {
-    const module = join(import.meta.dirname, '../../src/nats/private-server.ts');
+    const module = join(import.meta.dirname, '../../src/nats/server/private-server.ts');
     const script = `import { startPrivateServer } from ${JSON.stringify(module)};
       const { url, pid, storeDir } = await startPrivateServer(${JSON.stringify({ binary })});
       console.log(JSON.stringify({ url, pid, storeDir }));

@@ -4,7 +4,7 @@
  */
 import { connect } from 'nats';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { findNatsServer } from '../../src/nats/server-binary.ts';
+import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import { startCluster, type NatsCluster } from '../support/nats-cluster.ts';
 import { binary } from '../support/nats-server.ts';
 import { olderServer } from '../support/older-servers.ts';

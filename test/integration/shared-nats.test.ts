@@ -2,7 +2,7 @@
 import { connect, Events, type NatsConnection } from 'nats';
 import { NatsConnectionImpl } from 'nats/lib/nats-base-client/nats.js';
 import { expect, test } from 'vitest';
-import { connectPromptly } from '../../src/nats/transport.ts';
+import { connectPromptly } from '../../src/nats/connection/transport.ts';
 import { withServer } from '../support/nats-server.ts';
 
 const server = withServer({ syncAlways: false });

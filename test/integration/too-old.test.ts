@@ -1,7 +1,7 @@
 /** A real nats-server that is older than what Conclave works on is refused, in words that say what to do. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connectFleet, joinFleet } from '../../src/index.ts';
-import { oldestVersion, durableVersions } from '../../src/nats/server-version.ts';
+import { oldestVersion, durableVersions } from '../../src/nats/server/server-version.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave } from '../support/command.ts';
 import { olderServer } from '../support/older-servers.ts';

@@ -5,7 +5,7 @@ export const accounts: readonly Mutant[] = [
   {
     rule: '7, durability',
     breaks: 'release 2.15.0 is called durable because 2.14.8 is',
-    file: 'src/nats/server-version.ts',
+    file: 'src/nats/server/server-version.ts',
     find: "before: '2.15.0' }",
     replace: "before: '2.15.1' }",
     tests: of('unit/durability', 'version 2.15.0 keeps what it acknowledges: false'),
@@ -21,7 +21,7 @@ export const accounts: readonly Mutant[] = [
   {
     rule: '3, the stream',
     breaks: 'a follower insists on one replica in an account without that tier',
-    file: 'src/nats/follower.ts',
+    file: 'src/nats/ledger/follower.ts',
     find: 'this.#replicas = replicas;',
     replace: 'this.#replicas = 1;',
     tests: of(
@@ -32,7 +32,7 @@ export const accounts: readonly Mutant[] = [
   {
     rule: '3, the stream',
     breaks: 'a leader that has lost subscriptions goes on leading',
-    file: 'src/nats/complaints.ts',
+    file: 'src/nats/connection/complaints.ts',
     find: '/maximum subscriptions/i',
     replace: '/minimum subscriptions/i',
     tests: of('integration/limited-connections', 'with 20 subscriptions, the first agent is refused'),

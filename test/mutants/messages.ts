@@ -367,7 +367,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, brought connections',
     breaks: 'a connection that was brought is closed with the bus',
-    file: 'src/nats/bus.ts',
+    file: 'src/nats/bus/bus.ts',
     find: 'if (this.#isBrought) this.#takeLeave();',
     replace: 'if (this.#isBrought && this.#open.size < 0) this.#takeLeave();',
     tests: of(

@@ -173,7 +173,7 @@ export const reading: readonly Mutant[] = [
     rule: '3.7',
     breaksAlso: [12],
     breaks: 'a purge may empty the ledger',
-    file: 'src/nats/stream-bounds.ts',
+    file: 'src/nats/streams/stream-bounds.ts',
     find: "else if (upTo >= bounds.last) done({ kind: 'refused', last: bounds.last });",
     replace: '',
     tests: of(
@@ -221,7 +221,7 @@ export const reading: readonly Mutant[] = [
     rule: '3.7',
     breaksAlso: [12],
     breaks: 'a purge counts from the end there is when it arrives, and removes what was written since',
-    file: 'src/nats/stream-bounds.ts',
+    file: 'src/nats/streams/stream-bounds.ts',
     find: 'body: { seq: upTo + 1 }',
     replace: 'body: { keep: bounds.last - upTo }',
     tests: of(

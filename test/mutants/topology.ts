@@ -5,7 +5,7 @@ export const topology: readonly Mutant[] = [
   {
     rule: '3, the stream',
     breaks: 'an agent creates a second ledger without asking for one elsewhere',
-    file: 'src/nats/ledger-elsewhere.ts',
+    file: 'src/nats/topology/ledger-elsewhere.ts',
     find: 'timeoutMs: censusTimeoutMs })) > 0;',
     replace: 'timeoutMs: censusTimeoutMs })) > 1;',
     tests: of(
@@ -16,7 +16,7 @@ export const topology: readonly Mutant[] = [
   {
     rule: '3, the stream',
     breaks: 'an acknowledgement from another domain is taken for our own',
-    file: 'src/nats/ledger-connection.ts',
+    file: 'src/nats/ledger/ledger-connection.ts',
     find: 'if (sequence === 0 || domain === this.domain) return false;',
     replace: 'if (sequence >= 0) return false;',
     tests: of(
@@ -38,7 +38,7 @@ export const topology: readonly Mutant[] = [
   {
     rule: '3.8',
     breaks: 'a connection is cut while a large message is arriving on it',
-    file: 'src/nats/link-monitor.ts',
+    file: 'src/nats/connection/link-monitor.ts',
     find: 'isReceiving && hasGrown ? 0 : this.#quietTicks + 1;',
     replace: 'this.#quietTicks + 1;',
     tests: of('infra/slow-links', 'an agent gets a large payload and returns a large result when %s is slow'),

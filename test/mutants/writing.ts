@@ -135,7 +135,7 @@ export const writing: readonly Mutant[] = [
     rule: '3.2',
     breaksAlso: [3],
     breaks: 'an append does not say which sequence it expects',
-    file: 'src/nats/ledger-connection.ts',
+    file: 'src/nats/ledger/ledger-connection.ts',
     find: "headers: { 'Nats-Expected-Last-Sequence': String(entry.expectedLast) },",
     replace: 'headers: {},',
     tests: of('conformance/nats', 'lets exactly one of two connections have a slot, fifty times'),
@@ -200,7 +200,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.4',
     breaks: 'a slot is read from whichever copy is at hand, which may not have it yet',
-    file: 'src/nats/ledger-connection.ts',
+    file: 'src/nats/ledger/ledger-connection.ts',
     find: 'verb: `STREAM.MSG.GET.${this.#stream}`',
     replace: 'verb: `DIRECT.GET.${this.#stream}`',
     tests: of('conformance/nats', 'tells a slot that is not there yet from one that is there no more'),
@@ -208,7 +208,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.4',
     breaks: 'the ledger is created so that any of its copies answers reads',
-    file: 'src/nats/stream-config.ts',
+    file: 'src/nats/streams/stream-config.ts',
     find: 'allow_direct: false,',
     replace: 'allow_direct: true,',
     tests: of('conformance/nats-stream', 'is created as the ledger needs it, and accepted the next time'),
@@ -224,7 +224,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.4',
     breaks: 'an append carries a message id, which the broker looks at before the expected sequence',
-    file: 'src/nats/ledger-connection.ts',
+    file: 'src/nats/ledger/ledger-connection.ts',
     find: "headers: { 'Nats-Expected-Last-Sequence': String(entry.expectedLast) },",
     replace:
       "headers: { 'Nats-Expected-Last-Sequence': String(entry.expectedLast), 'Nats-Msg-Id': String(entry.expectedLast) },",
@@ -333,7 +333,7 @@ export const writing: readonly Mutant[] = [
     breaksAlso: [16],
     breaks:
       "the ledger's connection reconnects by itself, and what was written before lands behind what came since",
-    file: 'src/nats/ledger.ts',
+    file: 'src/nats/ledger/ledger.ts',
     find: 'connectNats(address, null,',
     replace: 'connectNats(address, new Redial(this.#options),',
     tests: of(
@@ -345,7 +345,7 @@ export const writing: readonly Mutant[] = [
     rule: '3.8',
     breaksAlso: [16],
     breaks: 'nobody pings: a link that is silently dead is found out by nobody',
-    file: 'src/nats/connection.ts',
+    file: 'src/nats/connection/connection.ts',
     find: 'const pingIntervalMs = 1_000;',
     replace: 'const pingIntervalMs = 120_000;',
     tests: of(
@@ -387,7 +387,7 @@ export const writing: readonly Mutant[] = [
     rule: '3.9',
     breaksAlso: [7],
     breaks: 'while the connection is down, what is published is kept by the library and sent later',
-    file: 'src/nats/bus.ts',
+    file: 'src/nats/bus/bus.ts',
     find: 'if (!this.isOnline || !this.#outbound.hasRoom) return false;',
     replace: 'if (!this.#outbound.hasRoom) return false;',
     tests: of('conformance/nats', 'refuses while offline, and what it refused is never sent'),

@@ -9,7 +9,7 @@ import { isPresent, usedSlots, type Member } from '../../src/domain/model/state.
 import type { makeToken } from '../../src/http/access/tokens.ts';
 import { startHttpServer, type HttpServer } from '../../src/index.ts';
 import { openNatsPorts, type NatsPorts } from '../../src/nats/ports.ts';
-import { startPrivateServer } from '../../src/nats/private-server.ts';
+import { startPrivateServer } from '../../src/nats/server/private-server.ts';
 import type { LedgerConnection } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { contentTypes, encode } from '../../src/wire/codec.ts';

@@ -20,7 +20,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { exitCodes } from '../../src/cli/exit-codes.ts';
-import { findNatsServer } from '../../src/nats/server-binary.ts';
+import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import type { UpDocument } from '../support/command.ts';
 import { root, textOf } from '../support/docs.ts';
 import { freePort } from '../support/free-port.ts';

@@ -8,7 +8,7 @@ import { createWriteStream, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { connect, type JetStreamManager } from 'nats';
-import { findNatsServer } from '../../src/nats/server-binary.ts';
+import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 
 export const serverNames = ['one', 'two', 'three'] as const;
 export type ServerName = (typeof serverNames)[number];

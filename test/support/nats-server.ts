@@ -4,7 +4,7 @@ import {
   startPrivateServer,
   type PrivateServer,
   type PrivateServerOptions,
-} from '../../src/nats/private-server.ts';
+} from '../../src/nats/server/private-server.ts';
 
 /** What CONCLAVE_NATS_SERVER says; tests pass it wherever a binary can be named. */
 export const binary = process.env['CONCLAVE_NATS_SERVER'];

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { findNatsServer } from '../../src/nats/server-binary.ts';
+import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import { binary } from './nats-server.ts';
 
 export interface RawServer {

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Authenticator } from 'nats';
 import { afterAll, describe, expect, test } from 'vitest';
-import { libraryAuth, type NatsAuth } from '../../src/nats/credentials.ts';
-import { serverUrls } from '../../src/nats/server-urls.ts';
+import { libraryAuth, type NatsAuth } from '../../src/nats/connection/credentials.ts';
+import { serverUrls } from '../../src/nats/connection/server-urls.ts';
 import { makeOperator } from '../support/operator.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-credentials-'));

@@ -1,8 +1,8 @@
 /** What an acknowledgement is worth, by what is known of the broker. */
 import { expect, test } from 'vitest';
 import { durabilityOf, type Broker } from '../../src/domain/health/durability.ts';
-import { isSound } from '../../src/nats/broker.ts';
-import { tooOld } from '../../src/nats/server-version.ts';
+import { isSound } from '../../src/nats/ledger/broker.ts';
+import { tooOld } from '../../src/nats/server/server-version.ts';
 
 const best: Broker = {
   version: '2.15.1',

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { AgentId } from '../../src/domain/model/ids.ts';
-import { snapshotSubjectsOf } from '../../src/nats/snapshot-subjects.ts';
+import { snapshotSubjectsOf } from '../../src/nats/ledger/snapshot-subjects.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { orderVerbs } from '../../src/wire/orders.ts';
 import { apiVerbs } from '../../src/wire/verbs.ts';

@@ -1,6 +1,6 @@
 /** When a way to NATS is tried again, on virtual time, with a loop that asks and waits as the client library does. */
 import { expect, test } from 'vitest';
-import { delayBefore, Redial } from '../../src/nats/redial.ts';
+import { delayBefore, Redial } from '../../src/nats/connection/redial.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 
 /** What a dial comes to; `broken`: it opens, and breaks at once. */

@@ -1,6 +1,6 @@
 /** Hundreds of agents of one process that connect at the same moment. */
 import { expect, test } from 'vitest';
-import { inTurn } from '../../src/nats/turns.ts';
+import { inTurn } from '../../src/nats/connection/turns.ts';
 
 test('eight connections are opened at once, the others in their order, and a failed one holds up nobody', async () => {
   const begun: number[] = [];

@@ -5,7 +5,7 @@ import { keyAt, keyPaths, variableOf, type KeyPath } from '../config/keys.ts';
 import { layersOfFile, readLayers } from '../config/layers.ts';
 import { sourceText } from '../config/source.ts';
 import { fileSchema } from '../config/schema.ts';
-import { looksSecret } from '../../nats/secret-text.ts';
+import { looksSecret } from '../../nats/connection/secret-text.ts';
 import { printAnswer, remark, tableOf, type Cell } from '../output.ts';
 import { commandLineOf, sharedOptionsOf } from '../shared-options.ts';
 

@@ -35,7 +35,7 @@ async function tryAgent(words: readonly string[], { check }: Options, command: C
   const [{ checks, runChecks }, { startPrivateServer }, { openNatsPorts }, { silentLog }] = await Promise.all(
     [
       import('../try-agent/run-checks.ts'),
-      import('../../nats/private-server.ts'),
+      import('../../nats/server/private-server.ts'),
       import('../../nats/ports.ts'),
       import('../../runtime/messaging/log.ts'),
     ],

@@ -5,7 +5,7 @@
 import { invalidField } from '../../domain/model/errors.ts';
 import { isOrigin } from '../../http/access/origin.ts';
 import { isPublicUrl, PUBLIC_URL_ALLOWED } from '../../http/access/public-url.ts';
-import { withoutLogin } from '../../nats/server-urls.ts';
+import { withoutLogin } from '../../nats/connection/server-urls.ts';
 import { decimal, integer, list, name, oneOf, pairs, text, withChoices, type Parser } from '../values.ts';
 
 export interface ValueShape<T> {

@@ -1,14 +1,14 @@
 /** Checks of the account's limits, judged as the server judges an agent with the same options. */
 import { mebibytes } from '../../domain/retention/ledger-size.ts';
-import { limitsOf, type AccountLimits } from '../../nats/account.ts';
-import { SUBSCRIPTIONS_NEEDED, SUBSCRIPTIONS_REMEDY } from '../../nats/connection-limits.ts';
-import { readyAddress } from '../../nats/connection.ts';
+import { limitsOf, type AccountLimits } from '../../nats/streams/account.ts';
+import { SUBSCRIPTIONS_NEEDED, SUBSCRIPTIONS_REMEDY } from '../../nats/connection/connection-limits.ts';
+import { readyAddress } from '../../nats/connection/connection.ts';
 import { ACCOUNT_FULL_REMEDY, reasonOf } from '../../nats/errors.ts';
-import { numberAt, objectAt, type Json } from '../../nats/jetstream-api.ts';
+import { numberAt, objectAt, type Json } from '../../nats/streams/jetstream-api.ts';
 import { realRandom } from '../../nats/random.ts';
-import { planStreams } from '../../nats/stream-plan.ts';
-import { creationRemedy } from '../../nats/stream-setup.ts';
-import { countSubscriptions } from '../../nats/subscription-count.ts';
+import { planStreams } from '../../nats/streams/stream-plan.ts';
+import { creationRemedy } from '../../nats/streams/stream-setup.ts';
+import { countSubscriptions } from '../../nats/connection/subscription-count.ts';
 import { silentLog } from '../../runtime/messaging/log.ts';
 import { addressOf } from '../../sdk/connect.ts';
 import type { ConnectOptions } from '../../sdk/options.ts';

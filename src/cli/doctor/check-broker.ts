@@ -1,8 +1,8 @@
 /** Checks of the server itself: who it is, how far away, how much it takes, how its clock goes, what it keeps to itself. */
 import { duration } from '../../lib/duration.ts';
-import { objectAt, type ApiOutcome } from '../../nats/jetstream-api.ts';
-import { isSound } from '../../nats/broker.ts';
-import { durableVersions } from '../../nats/server-version.ts';
+import { objectAt, type ApiOutcome } from '../../nats/streams/jetstream-api.ts';
+import { isSound } from '../../nats/ledger/broker.ts';
+import { durableVersions } from '../../nats/server/server-version.ts';
 import type { Fsync } from '../../domain/health/durability.ts';
 import type { ConnectOptions } from '../../sdk/options.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';

@@ -1,10 +1,10 @@
 /** Checks of JetStream: whether it is there, and how the fleet's two streams are. */
 import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/retention/ledger-size.ts';
-import { limitsOf } from '../../nats/account.ts';
-import { numberAt, objectAt, whyNot, type ApiOutcome, type Json } from '../../nats/jetstream-api.ts';
-import { snapshotSubjectsOf } from '../../nats/snapshot-subjects.ts';
-import { mismatchRemedy, streamMismatch, type StreamWish } from '../../nats/stream-config.ts';
+import { limitsOf } from '../../nats/streams/account.ts';
+import { numberAt, objectAt, whyNot, type ApiOutcome, type Json } from '../../nats/streams/jetstream-api.ts';
+import { snapshotSubjectsOf } from '../../nats/ledger/snapshot-subjects.ts';
+import { mismatchRemedy, streamMismatch, type StreamWish } from '../../nats/streams/stream-config.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 

@@ -1,7 +1,7 @@
 /** Whether the fleet has exactly one ledger, in the JetStream domain that this process is configured to use. */
-import { isFault, objectAt, readOutcome } from '../../nats/jetstream-api.ts';
-import { identityOf } from '../../nats/stream-census.ts';
-import { supersededSubject } from '../../nats/superseded.ts';
+import { isFault, objectAt, readOutcome } from '../../nats/streams/jetstream-api.ts';
+import { identityOf } from '../../nats/topology/stream-census.ts';
+import { supersededSubject } from '../../nats/topology/superseded.ts';
 import {
   areDifferentLedgers,
   describeLedger,

@@ -1,5 +1,5 @@
 /** Whether the broker lets us do what a client does. It says what it forbids, so everything was tried before. */
-import type { PermissionViolation } from '../../nats/complaints.ts';
+import type { PermissionViolation } from '../../nats/connection/complaints.ts';
 import { ok, error, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 

@@ -3,11 +3,11 @@
  * before the checks began, and what was heard meanwhile. Each question is asked once and waits for a bounded time.
  */
 import type { Settings } from '../../domain/settings/settings.ts';
-import type { PermissionViolation } from '../../nats/complaints.ts';
-import { callApi, inDomain, readOutcome, type ApiOutcome } from '../../nats/jetstream-api.ts';
+import type { PermissionViolation } from '../../nats/connection/complaints.ts';
+import { callApi, inDomain, readOutcome, type ApiOutcome } from '../../nats/streams/jetstream-api.ts';
 import type { NatsPorts } from '../../nats/ports.ts';
-import { snapshotSubjectsOf } from '../../nats/snapshot-subjects.ts';
-import type { StreamWish } from '../../nats/stream-config.ts';
+import { snapshotSubjectsOf } from '../../nats/ledger/snapshot-subjects.ts';
+import type { StreamWish } from '../../nats/streams/stream-config.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import { silentLog } from '../../runtime/messaging/log.ts';
 import { Rejections } from '../../runtime/messaging/rejections.ts';

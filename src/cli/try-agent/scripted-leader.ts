@@ -4,7 +4,7 @@
  */
 import type { Problem } from '../../domain/model/errors.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
-import type { NatsBus } from '../../nats/bus.ts';
+import type { NatsBus } from '../../nats/bus/bus.ts';
 import type { Incoming, RequestOutcome, Subscription } from '../../ports.ts';
 import type { ReportReply } from '../../wire/answers.ts';
 import { answer, refuse } from '../../runtime/messaging/respond.ts';

@@ -3,7 +3,7 @@
  * serves one check after the other, until one of them fails or needs a new one.
  */
 import type { AgentId } from '../../domain/model/ids.ts';
-import type { NatsBus } from '../../nats/bus.ts';
+import type { NatsBus } from '../../nats/bus/bus.ts';
 import type { InboxMessage, JoinMessage, WorkMessage } from '../../wire/messages.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { within } from '../time-limit.ts';

@@ -1,5 +1,5 @@
 /**
- * The Bus port of one process over its link to the simulated broker. Behaves as src/nats/bus.ts does on a real
+ * The Bus port of one process over its link to the simulated broker. Behaves as src/nats/bus/bus.ts does on a real
  * one: refuses while offline, reconnects and subscribes again by itself, and keeps requests that were under
  * way waiting for their answer through a reconnect.
  */

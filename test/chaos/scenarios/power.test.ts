@@ -6,7 +6,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { verifyLedger, type HistoryReport } from '../../../src/index.ts';
-import { startPrivateServer } from '../../../src/nats/private-server.ts';
+import { startPrivateServer } from '../../../src/nats/server/private-server.ts';
 import type { AgentProcess } from '../../support/agent-process.ts';
 import { startCluster, type ServerName } from '../../support/nats-cluster.ts';
 import { binary } from '../../support/nats-server.ts';

@@ -1,0 +1,44 @@
+/** Reads the `-ERR` messages of a server from a connection's events, in the forms of both versions of the client library. */
+import type { ConnectionEvent, NatsConnection } from './client.ts';
+import { codeOf, farewellOf, isRefusalCode } from '../errors.ts';
+
+/** What the broker's permissions forbid. */
+export interface PermissionViolation {
+  readonly operation: 'publish' | 'subscription';
+  readonly subject: string;
+}
+
+export type Complaint =
+  | { readonly kind: 'permission'; readonly violation: PermissionViolation }
+  | { readonly kind: 'login' }
+  /** The server ends the connection. */
+  | { readonly kind: 'farewell'; readonly reason: string }
+  /** The server has dropped a subscription. It does not say which, and keeps the connection. */
+  | { readonly kind: 'subscriptionLimit' }
+  | { readonly kind: 'other'; readonly reason: string };
+
+/** Null: the event is not an error. */
+export function complaintOf(nc: NatsConnection, event: ConnectionEvent): Complaint | null {
+  if (event.type !== 'error') return null;
+  const violation = violationIn(event.permissionContext ?? event.error);
+  if (violation !== null) return { kind: 'permission', violation };
+  const code = typeof event.data === 'string' ? event.data : codeOf(event.error);
+  if (isRefusalCode(code)) return { kind: 'login' };
+  const error = event.error ?? lastErrorOf(nc);
+  const farewell = farewellOf(error);
+  if (farewell !== null) return { kind: 'farewell', reason: farewell };
+  const reason = error?.message ?? code;
+  return /maximum subscriptions/i.test(reason) ? { kind: 'subscriptionLimit' } : { kind: 'other', reason };
+}
+
+function violationIn(source: unknown): PermissionViolation | null {
+  const { operation, subject } = (source ?? {}) as Partial<Record<string, unknown>>;
+  if (typeof subject !== 'string') return null;
+  return { operation: operation === 'publish' ? 'publish' : 'subscription', subject };
+}
+
+/** Version 2 puts only a code in its event. The caller's copy of the library may not be ours, so `instanceof` is of no use. */
+function lastErrorOf(nc: NatsConnection): Error | undefined {
+  const { protocol } = nc as { readonly protocol?: { readonly lastError?: unknown } };
+  return protocol?.lastError instanceof Error ? protocol.lastError : undefined;
+}

@@ -1,0 +1,22 @@
+/** What a process needs of the limits that an account puts on connections, and the errors for limits that are too low. */
+import { ConclaveError, problem, type Problem } from '../../domain/model/errors.ts';
+
+/** Subscriptions on one connection that are enough for any agent, also a leader. Clients add one for each event listener. */
+export const SUBSCRIPTIONS_NEEDED = 50;
+
+export const CONNECTIONS_REMEDY =
+  'raise max_connections of the account or server: an electable agent needs up to 3 connections, an HTTP server 2, any other process 1';
+
+/** Whether this is the error of a dial that the server refused for its limit on connections. */
+export function isConnectionLimit(error: unknown): boolean {
+  return error instanceof ConclaveError && error.message.endsWith(CONNECTIONS_REMEDY);
+}
+
+export const SUBSCRIPTIONS_REMEDY = `raise max_subscriptions of the account, user or server to ${SUBSCRIPTIONS_NEEDED} or more`;
+
+export function subscriptionsExceeded(): Problem {
+  return problem(
+    'FORBIDDEN',
+    `the NATS server refused a subscription (maximum subscriptions exceeded); ${SUBSCRIPTIONS_REMEDY}`,
+  );
+}

@@ -1,0 +1,97 @@
+/**
+ * Something that a process depends on is away: said once with the reason, and once that it is back, however often it was
+ * tried between.
+ */
+import type { Clock } from '../../ports.ts';
+import type { NatsConnection } from './client.ts';
+import { complaintOf } from './complaints.ts';
+import type { NatsLog } from '../log.ts';
+import type { DialFailure, Redial } from './redial.ts';
+
+export interface OutageOptions {
+  readonly clock: Pick<Clock, 'now'>;
+  readonly log: NatsLog;
+  /** As in `the connection to NATS is lost`. */
+  readonly lost: string;
+  readonly back: string;
+}
+
+export class Outage {
+  readonly #options: OutageOptions;
+  #since: number | null = null;
+  /** A reason of another kind is news: the server is back, say, and refuses the password. */
+  readonly #said = new Set<DialFailure>();
+
+  constructor(options: OutageOptions) {
+    this.#options = options;
+  }
+
+  /** How long it has lasted; 0: there is none. */
+  get lastsMs(): number {
+    return this.#since === null ? 0 : this.#options.clock.now() - this.#since;
+  }
+
+  begin(): void {
+    this.#since ??= this.#options.clock.now();
+  }
+
+  explain(why: DialFailure, reason: string): void {
+    if (this.#since === null || this.#said.has(why)) return;
+    this.#said.add(why);
+    const { log, lost } = this.#options;
+    log.warn({ why }, `${lost}: ${reason}; trying again until it is back`);
+  }
+
+  /** `isTold`: also if nobody was told that it had begun. */
+  end({ isTold = false } = {}): void {
+    if (this.#since === null) return;
+    const awayMs = Math.round(this.lastsMs);
+    const isToBeTold = isTold || this.#said.size > 0;
+    this.#since = null;
+    this.#said.clear();
+    if (isToBeTold) this.#options.log.warn({ awayMs }, this.#options.back);
+  }
+}
+
+/** Tells of each outage of a connection that reconnects, and tells `redial`, if it is ours to say when it dials, how it went. */
+export function watchOutages(
+  nc: NatsConnection,
+  { clock, log, redial }: Pick<OutageOptions, 'clock' | 'log'> & { readonly redial: Redial | null },
+): void {
+  const outage = new Outage({
+    clock,
+    log,
+    lost: 'the connection to NATS is lost',
+    back: 'the connection to NATS was lost, and is back',
+  });
+  /** What became of the latest try; null: there was none yet. */
+  let latest: 'silence' | 'refusal' | null = null;
+  const watch = async (): Promise<void> => {
+    for await (const status of nc.status()) {
+      const { type } = status;
+      const complaint = complaintOf(nc, status);
+      if (type === 'disconnect') {
+        outage.begin();
+        latest = null;
+      } else if (type === 'reconnecting') {
+        if (latest === 'silence') outage.explain('away', `no server answers at ${nc.getServer()}`);
+        latest = 'silence';
+      } else if (complaint?.kind === 'login') {
+        outage.explain('refused', `${nc.getServer()} refused the credentials; check them`);
+        redial?.wasRefused();
+        latest = 'refusal';
+      } else if (complaint?.kind === 'farewell') {
+        // It may come before the connection breaks.
+        outage.begin();
+        outage.explain('unready', `${nc.getServer()} ended it: ${complaint.reason}`);
+        latest = 'refusal';
+      } else if (type === 'reconnect') {
+        redial?.opened();
+        outage.end({ isTold: true });
+      }
+    }
+  };
+  watch().catch((error: unknown) =>
+    log.error({ err: error }, 'the outages of the connection cannot be watched'),
+  );
+}

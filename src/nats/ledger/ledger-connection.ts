@@ -1,0 +1,334 @@
+/**
+ * The ledger's own connection: compare-and-set appends and reads at the stream's leader (DESIGN §3 rules 1–5), purges
+ * by sequence, and the snapshots beside the ledger (rule 7).
+ *
+ * Invariants:
+ * - An append carries the expected last sequence and never a message id (rule 4).
+ * - `stored` and `refused` are said only on the broker's word (`stored` on that of the stream's own domain), `notStored` only on its 503; all else is `unknown`.
+ * - When the connection closes, every append that waits ends as `unknown` in that turn.
+ */
+import { LEDGER_BYTES_DEFAULT } from '../../domain/retention/ledger-size.ts';
+import type {
+  AppendOutcome,
+  BoundsOutcome,
+  BusStatus,
+  LedgerConnection,
+  PurgeOutcome,
+  BusRequest,
+  RequestOutcome,
+  SlotOutcome,
+  Snapshots,
+} from '../../ports.ts';
+import { fullnessOf } from '../streams/account.ts';
+import { appendOutcomeOf } from '../append-outcome.ts';
+import type { NatsConnection } from '../connection/client.ts';
+import { watchConnection, type RefusalHeard } from '../connection/connection.ts';
+import type { DuplicateWatch } from '../topology/duplicate-watch.ts';
+import { reasonOf } from '../errors.ts';
+import {
+  callApi,
+  dataOf,
+  inDomain,
+  isFault,
+  numberAt,
+  objectAt,
+  parseObject,
+  readOutcome,
+  whyNot,
+  type Json,
+  type SendRequest,
+} from '../streams/jetstream-api.ts';
+import { awaitingLargeReplies } from '../bus/large-replies.ts';
+import { fence, type NatsLog } from '../log.ts';
+import { RequestMux } from '../bus/request-mux.ts';
+import { natsSnapshots } from './snapshot-parts.ts';
+import type { SnapshotSubjects } from './snapshot-subjects.ts';
+import { boundsOf, purgeUpTo } from '../streams/stream-bounds.ts';
+import { countStreams, domainOf, neverStored } from '../topology/stream-census.ts';
+import type { StreamConfig, StreamWish } from '../streams/stream-config.ts';
+
+const rehearsalTimeoutMs = 2_000;
+/** How long the first append waits for a second stream to answer, and how often it yields to one. */
+const firstAppendCensusMs = 1_000;
+const firstAppendDelaysMax = 3;
+/** Assumed for a broker that has not said how much one message may hold. */
+const payloadBytesMin = 64 * 1024;
+
+export interface NatsLedgerConnectionOptions {
+  readonly wish: StreamWish;
+  readonly inboxPrefix?: string;
+  readonly jetstreamDomain?: string;
+  readonly snapshots: SnapshotSubjects;
+  /** Whether a save creates the stream of the snapshots. */
+  readonly mayCreate: boolean;
+  readonly log: NatsLog;
+  /** The stream's configuration, each time that the broker says it along with the bounds. */
+  readonly onConfig: (config: StreamConfig) => void;
+  /** Each thing that the broker's permissions forbid. */
+  readonly refused: RefusalHeard;
+  readonly duplicates: DuplicateWatch;
+}
+
+export class NatsLedgerConnection implements LedgerConnection {
+  /** Known once the stream has been looked at. */
+  replicas = 1;
+  bytesMax = LEDGER_BYTES_DEFAULT;
+  /** The stream's JetStream domain, likewise. Acknowledgements from any other are ignored. */
+  domain = '';
+  /** Sends requests to JetStream's API, also before the stream is known to be good. */
+  readonly request: SendRequest;
+  readonly #nc: NatsConnection;
+  readonly #mux: RequestMux;
+  readonly #log: NatsLog;
+  readonly #stream: string;
+  readonly #subject: string;
+  readonly #onConfig: (config: StreamConfig) => void;
+  readonly snapshots: Snapshots;
+  readonly #listeners: (() => void)[] = [];
+  readonly #duplicates: DuplicateWatch;
+  #census: Promise<boolean> | null = null;
+  #firstAppendDelays = 0;
+  #isClosed = false;
+  #hasBroken = false;
+  /** These credentials may not ask about the account. */
+  #isAccountHidden = false;
+
+  constructor(nc: NatsConnection, options: NatsLedgerConnectionOptions) {
+    this.#nc = nc;
+    this.#log = options.log;
+    this.#stream = options.wish.stream;
+    this.#subject = options.wish.subject;
+    this.#onConfig = options.onConfig;
+    this.#duplicates = options.duplicates;
+    this.#mux = new RequestMux(nc, { ...options, onStray: (data) => this.#heardStray(data) });
+    const request = inDomain((message, done) => this.#request(message, done), options.jetstreamDomain);
+    this.request = awaitingLargeReplies(request, () => this.#isClosed);
+    this.snapshots = this.#snapshotsOf(options);
+    const heard = (change: BusStatus): void => {
+      if (!this.#isClosed) this.#hasBroken = change === 'closed' || change === 'offline';
+      if (change === 'closed') this.#closed();
+      // Whoever opened it may have asked the library to reconnect: this one must not.
+      if (change === 'offline') this.close();
+    };
+    watchConnection(nc, options.log, heard, (refusal) => {
+      const { operation, subject } = refusal;
+      if (operation === 'publish') this.#mux.refused(subject);
+      const isOfAccount = subject.endsWith('.API.INFO');
+      this.#isAccountHidden ||= isOfAccount;
+      // Whoever writes the ledger tells why it cannot.
+      return isOfAccount || subject === this.#subject ? 'handled' : options.refused(refusal);
+    });
+  }
+
+  /** It ended, and not because it was closed here. */
+  get hasBroken(): boolean {
+    return this.#hasBroken;
+  }
+
+  get isRemote(): boolean {
+    return this.domain !== (this.#nc.info?.domain ?? '');
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  append(
+    entry: { readonly data: Uint8Array; readonly expectedLast: number; readonly timeoutMs: number },
+    done: (outcome: AppendOutcome) => void,
+  ): void {
+    const isContestable = entry.expectedLast === 0 && this.domain !== '';
+    if (!isContestable || this.#firstAppendDelays >= firstAppendDelaysMax) {
+      this.#append(entry, done);
+      return;
+    }
+    // Two ledgers that were created together are both empty, so each would store the other's entries.
+    void this.isDuplicated(firstAppendCensusMs).then((isDuplicated) => {
+      this.#firstAppendDelays += 1;
+      if (isDuplicated) fence(this.#log, 'ledger append', () => done({ kind: 'refused' }));
+      else this.#append(entry, done);
+    });
+  }
+
+  /** Whether a second stream captures the ledger's subject. */
+  isDuplicated(timeoutMs = rehearsalTimeoutMs): Promise<boolean> {
+    const census = { subject: this.#subject, stream: this.#stream, enough: 2, timeoutMs };
+    this.#census ??= countStreams(this.#mux, census).then((count) => {
+      this.#census = null;
+      if (count > 1) this.#duplicates.found();
+      return count > 1;
+    });
+    return this.#census;
+  }
+
+  #append(entry: Parameters<LedgerConnection['append']>[0], done: (outcome: AppendOutcome) => void): void {
+    const message = {
+      data: entry.data,
+      headers: { 'Nats-Expected-Last-Sequence': String(entry.expectedLast) },
+      timeoutMs: entry.timeoutMs,
+      // The appender allows for slow links itself.
+      timeoutMsMax: entry.timeoutMs,
+    };
+    this.#send(message, {
+      done: (outcome) => done(this.#appendOutcome(outcome, entry.expectedLast + 1)),
+      failed: (reason) => done({ kind: 'unknown', reason }),
+    });
+  }
+
+  rehearse(done: (trouble: string | null) => void): void {
+    const message = { data: new Uint8Array(0), headers: neverStored, timeoutMs: rehearsalTimeoutMs };
+    this.#send(message, {
+      done: (outcome) => {
+        const answer = readOutcome(outcome);
+        if (answer.kind === 'answer')
+          done(`the broker takes what it must refuse: ${JSON.stringify(answer.body)}`);
+        else if (isFault(answer, 'otherStream')) this.#lookAtAccount(done);
+        else done(whyNot(answer));
+      },
+      failed: done,
+    });
+  }
+
+  readSlot(sequence: number, done: (outcome: SlotOutcome) => void): void {
+    this.#readSlot(sequence, (outcome) => fence(this.#log, 'ledger read', () => done(outcome)), true);
+  }
+
+  readBounds(done: (outcome: BoundsOutcome) => void): void {
+    callApi(this.request, { verb: `STREAM.INFO.${this.#stream}` }, (outcome) =>
+      fence(this.#log, 'ledger bounds', () => {
+        if (outcome.kind === 'answer') this.#onConfig(objectAt(outcome.body, 'config'));
+        done(boundsOf(outcome));
+      }),
+    );
+  }
+
+  purge(upTo: number, done: (outcome: PurgeOutcome) => void): void {
+    purgeUpTo({ request: this.request, stream: this.#stream, upTo }, (outcome) =>
+      fence(this.#log, 'ledger purge', () => done(outcome)),
+    );
+  }
+
+  onClosed(listen: () => void): void {
+    if (this.#nc.isClosed()) this.#later(listen);
+    else this.#listeners.push(listen);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#nc.close().catch((error: unknown) => {
+      this.#log.warn({ reason: reasonOf(error) }, 'a ledger connection did not close cleanly');
+    });
+  }
+
+  #snapshotsOf({ snapshots: subjects, wish, mayCreate, log }: NatsLedgerConnectionOptions): Snapshots {
+    return natsSnapshots({
+      mayCreate,
+      subjects,
+      log,
+      request: this.request,
+      // As many copies as the ledger has: once that is purged, there is nothing else.
+      wish: () => ({
+        ...wish,
+        stream: subjects.stream,
+        subject: subjects.all,
+        replicas: this.replicas,
+        bytesMax: this.bytesMax,
+      }),
+      payloadBytesMax: () => this.#nc.info?.max_payload ?? payloadBytesMin,
+    });
+  }
+
+  #appendOutcome(outcome: RequestOutcome, slot: number): AppendOutcome {
+    if (outcome.kind === 'timeout' && this.#isClosed)
+      return { kind: 'unknown', reason: 'the connection closed' };
+    const isDuplicated = this.#duplicates.fault !== null;
+    return appendOutcomeOf(outcome, { stream: this.#stream, slot, isDuplicated });
+  }
+
+  #readSlot(sequence: number, done: (outcome: SlotOutcome) => void, mayAskAgain: boolean): void {
+    const call = { verb: `STREAM.MSG.GET.${this.#stream}`, body: { seq: sequence } };
+    callApi(this.request, call, (outcome) => {
+      if (outcome.kind === 'answer') done({ kind: 'entry', data: dataOf(outcome.body) });
+      else if (isFault(outcome, 'messageMissing')) this.#whyMissing(sequence, done, mayAskAgain);
+      else done({ kind: 'unavailable', reason: whyNot(outcome) });
+    });
+  }
+
+  /** Not there: not yet, or no more. */
+  #whyMissing(sequence: number, done: (outcome: SlotOutcome) => void, mayAskAgain: boolean): void {
+    this.readBounds((bounds) => {
+      if (bounds.kind === 'unavailable') done(bounds);
+      else if (sequence > bounds.last) done({ kind: 'absent' });
+      else if (sequence < bounds.first) done({ kind: 'compacted' });
+      // It landed between the two questions.
+      else if (mayAskAgain) this.#readSlot(sequence, done, false);
+      else {
+        // A hole inside the stream: no reader can get past it but by a snapshot, as if it were compacted.
+        this.#log.error({ stream: this.#stream, sequence, ...bounds }, 'the ledger lacks an entry');
+        done({ kind: 'compacted' });
+      }
+    });
+  }
+
+  #closed(): void {
+    this.#isClosed = true;
+    this.#mux.endAll({ kind: 'timeout' });
+    for (const listen of this.#listeners.splice(0)) fence(this.#log, 'ledger connection closed', listen);
+  }
+
+  /** Its limits are looked at by a broker only when everything else is right and a message is about to be stored. */
+  #lookAtAccount(done: (trouble: string | null) => void): void {
+    if (this.#isAccountHidden) {
+      done(null);
+      return;
+    }
+    callApi(this.request, { verb: 'INFO' }, (outcome) =>
+      done(outcome.kind === 'answer' ? fullnessOf(outcome.body, this.replicas) : null),
+    );
+  }
+
+  /** To the ledger's subject. `failed`: it was not sent. */
+  #send(
+    message: Omit<BusRequest, 'subject'>,
+    on: { readonly done: (outcome: RequestOutcome) => void; readonly failed: (reason: string) => void },
+  ): void {
+    if (this.#isClosed) {
+      this.#later(() => on.failed('the connection is closed'));
+      return;
+    }
+    try {
+      this.#request({ ...message, subject: this.#subject }, on.done);
+    } catch (error) {
+      this.#log.error({ reason: reasonOf(error), bytes: message.data.length }, 'an entry was not sent');
+      this.#later(() => on.failed(reasonOf(error)));
+    }
+  }
+
+  /** Waits past acknowledgements from other domains. */
+  #request(message: BusRequest, done: (outcome: RequestOutcome) => void): () => void {
+    if (message.subject.startsWith('$JS.')) return this.#mux.request(message, done);
+    const isOwn = (outcome: RequestOutcome): boolean =>
+      outcome.kind !== 'reply' || !this.#isStoredElsewhere(parseObject(outcome.data) ?? {});
+    return this.#mux.request(message, done, isOwn);
+  }
+
+  #isStoredElsewhere(acknowledgement: Json): boolean {
+    const sequence = numberAt(acknowledgement, 'seq') ?? 0;
+    const domain = domainOf(acknowledgement);
+    if (sequence === 0 || domain === this.domain) return false;
+    if (acknowledgement['stream'] === this.#stream) this.#duplicates.storedElsewhere(domain, sequence);
+    return true;
+  }
+
+  /** A reply may be merely late, so a census decides whether it came from a second stream. */
+  #heardStray(data: Uint8Array): void {
+    const body = parseObject(data);
+    if (body?.['stream'] !== this.#stream || this.#isStoredElsewhere(body)) return;
+    if (this.#duplicates.fault === null) void this.isDuplicated();
+    else this.#duplicates.found();
+  }
+
+  #later(run: () => void): void {
+    queueMicrotask(() => fence(this.#log, 'ledger', run));
+  }
+}

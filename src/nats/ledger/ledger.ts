@@ -1,0 +1,346 @@
+/**
+ * The Ledger on JetStream: opens connections that do not reconnect, each after the stream has been verified,
+ * and followers on the bus.
+ */
+import type { Clock, Ledger, LedgerFollower, OpenOutcome, Random, Subscription } from '../../ports.ts';
+import type { Broker, Fsync } from '../../domain/health/durability.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { given } from '../../domain/model/fields.ts';
+import { found, type Streak } from '../../lib/streak.ts';
+import { brokerOf, lacksJetStream } from './broker.ts';
+import type { NatsBus } from '../bus/bus.ts';
+import type { ServerInfo } from '../connection/client.ts';
+import { connectNats, type ReadyAddress, type RefusalHeard } from '../connection/connection.ts';
+import { isConnectionLimit } from '../connection/connection-limits.ts';
+import { DuplicateWatch } from '../topology/duplicate-watch.ts';
+import { jetStreamMissing, reasonOf } from '../errors.ts';
+import { Follower } from './follower.ts';
+import { inDomain } from '../streams/jetstream-api.ts';
+import { NatsLedgerConnection } from './ledger-connection.ts';
+import { findLedgerElsewhere } from '../topology/ledger-elsewhere.ts';
+import { NatsLedgerTopology } from '../topology/ledger-topology.ts';
+import { fence, type NatsLog } from '../log.ts';
+import { Outage } from '../connection/outage.ts';
+import { onceDue, Redial, type DialFailure } from '../connection/redial.ts';
+import type { SnapshotSubjects } from './snapshot-subjects.ts';
+import { streamMismatch, type StreamConfig, type StreamWish } from '../streams/stream-config.ts';
+import { createLedgerStreams } from '../streams/stream-creation.ts';
+import { setUpStream, streamGone, type SetupOutcome } from '../streams/stream-setup.ts';
+
+/** A broker that restarts, or fails over, may not know a stream for a while: NATS's own fail-over takes 4–10 s. */
+const gonePatienceMs = 12_000;
+/** For the whole of connecting, creating and verifying. */
+const openTimeoutMs = 5_000;
+const openRoundTrips = 10;
+/** Added for the first connection, which may have to look for the ledger in other domains. */
+const searchTimeoutMs = 5_000;
+/** Who wants a connection hears after so long that there is none, and may ask again. */
+const turnPatienceMs = 5_000;
+/** A ledger that cannot be reached for so long is told of. */
+const toldAfterMs = 3_000;
+/** Within this time, a limit on connections ends the process instead of leaving it waiting. */
+const startingMs = 30_000;
+
+export interface NatsLedgerOptions {
+  readonly address: ReadyAddress;
+  readonly wish: StreamWish;
+  readonly snapshots: SnapshotSubjects;
+  /** Whether streams that are not there are created. */
+  readonly mayCreate: boolean;
+  /** False: a missing ledger is waited for. */
+  readonly createLedger: boolean;
+  /** What is known of the server's writing to disk, which it does not tell. */
+  readonly fsync?: Fsync;
+  readonly bus: NatsBus;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: NatsLog;
+}
+
+export class NatsLedger implements Ledger {
+  readonly topology: NatsLedgerTopology;
+  readonly #duplicates: DuplicateWatch;
+  readonly #options: NatsLedgerOptions;
+  readonly #connections = new Set<NatsLedgerConnection>();
+  readonly #followers = new Set<Follower>();
+  /** A broker that had JetStream once and has not now is restarting, or its leader is away. */
+  #hasOpened = false;
+  /** The broker says that the stream, which was there, is not; monotonic. */
+  #gone: Streak | null = null;
+  /** Dials are refused for a limit on connections; monotonic. */
+  #overLimit: Streak | null = null;
+  #broker: Broker | null = null;
+  readonly #createdAt: number;
+  readonly #redial: Redial;
+  readonly #outage: Outage;
+  readonly #followOutage: Outage;
+  #trouble: string | null = null;
+  #latestFailure = 'it has not been tried yet';
+  #isClosed = false;
+
+  constructor(options: NatsLedgerOptions) {
+    this.#options = options;
+    this.topology = new NatsLedgerTopology(options, this.#connections);
+    this.#duplicates = new DuplicateWatch(options, options.wish.stream);
+    this.#createdAt = options.clock.now();
+    this.#redial = new Redial(options);
+    this.#outage = new Outage({
+      ...options,
+      lost: 'the ledger cannot be reached',
+      back: 'the ledger can be reached again',
+    });
+    this.#followOutage = new Outage({
+      ...options,
+      lost: 'the ledger cannot be followed',
+      back: 'the ledger can be followed again',
+    });
+  }
+
+  get broker(): Broker | null {
+    const { fault } = this.#duplicates;
+    return fault === null || this.#broker === null ? this.#broker : { ...this.#broker, duplicate: fault };
+  }
+
+  get trouble(): string | null {
+    return this.#trouble;
+  }
+
+  /** Dials no more often than is fair to a broker in trouble, however often it is called. */
+  connect(done: (outcome: OpenOutcome) => void): void {
+    const { bus, clock, log } = this.#options;
+    const host = { bus, clock, redial: this.#redial, isClosed: () => this.#isClosed };
+    onceDue(host, turnPatienceMs, (isDue) => {
+      if (isDue) this.#dial(done);
+      else {
+        const reason = bus.isOnline ? this.#latestFailure : 'the connection to NATS is down';
+        fence(log, 'ledger connect', () => done({ kind: 'unavailable', reason }));
+      }
+    });
+  }
+
+  #dial(done: (outcome: OpenOutcome) => void): void {
+    let isOver = false;
+    const end = (outcome: OpenOutcome): void => {
+      if (isOver) {
+        if (outcome.kind === 'opened') outcome.connection.close();
+        return;
+      }
+      isOver = true;
+      clearTimeout(timer);
+      fence(this.#options.log, 'ledger connect', () => done(outcome));
+    };
+    const fail = (why: DialFailure, reason: string): void => {
+      if (!isOver) this.#failed(why, reason);
+      end({ kind: 'unavailable', reason });
+    };
+    const searches = this.#options.mayCreate && !this.#hasOpened;
+    const timeoutMs =
+      openTimeoutMs +
+      (searches ? searchTimeoutMs : 0) +
+      Math.round(openRoundTrips * this.#options.bus.roundTripMs);
+    const timer = setTimeout(() => fail('unready', `no ledger within ${timeoutMs} ms`), timeoutMs);
+    this.#open().then(
+      (outcome) => {
+        if (outcome.kind === 'unavailable') fail('unready', outcome.reason);
+        else end(outcome);
+      },
+      (error: unknown) => {
+        const isRefused = error instanceof ConclaveError && error.code === 'FORBIDDEN';
+        if (this.#isLockedOut(error)) end({ kind: 'broken', error });
+        else fail(isRefused ? 'refused' : 'away', reasonOf(error));
+      },
+    );
+  }
+
+  /** Whether a limit on connections has kept a starting process out for a while. One that has been at work keeps trying. */
+  #isLockedOut(error: unknown): error is ConclaveError {
+    const now = this.#options.clock.now();
+    this.#overLimit = isConnectionLimit(error)
+      ? found(this.#overLimit, { now, gapMsMax: toldAfterMs })
+      : null;
+    const isStarting = !this.#hasOpened && now - this.#createdAt < startingMs;
+    return isStarting && this.#overLimit !== null && now - this.#overLimit.since >= toldAfterMs;
+  }
+
+  /** The loss of the bus is told by the bus, and a broker that fails over is given a while. */
+  #failed(why: DialFailure, reason: string): void {
+    this.#redial.failed(why);
+    this.#latestFailure = reason;
+    // Who has a connection can reach it; whether the ledger takes anything is told by who writes.
+    if (this.#connections.size === 0) this.#tell(this.#outage, why, reason);
+  }
+
+  #followed(trouble: string | null): void {
+    this.#trouble = trouble;
+    if (trouble === null) this.#followOutage.end();
+    else this.#tell(this.#followOutage, 'unready', trouble);
+  }
+
+  #tell(outage: Outage, why: DialFailure, reason: string): void {
+    outage.begin();
+    const isLasting = why === 'refused' || outage.lastsMs >= toldAfterMs;
+    if (isLasting && this.#options.bus.isOnline) outage.explain(why, reason);
+  }
+
+  follow(from: number, follower: LedgerFollower): Subscription {
+    const { address, bus, clock, log, random, wish } = this.#options;
+    const newConsumer = (): { name: string; inbox: string } => {
+      const name = `${address.role}-${address.id}-${random.id()}`;
+      return { name, inbox: `${address.inboxPrefix ?? '_INBOX'}.${name}` };
+    };
+    const { stream } = wish;
+    const reader: LedgerFollower = {
+      ...follower,
+      stopped: (reason, end) => {
+        this.#followers.delete(following);
+        follower.stopped(reason, end);
+      },
+    };
+    const request = inDomain(bus.request.bind(bus), address.jetstreamDomain);
+    const onTrouble = (reason: string | null): void => this.#followed(reason);
+    const host = { bus, request, clock, random, log, stream, newConsumer, onTrouble };
+    const following = new Follower(host, from, reader);
+    this.#followers.add(following);
+    return {
+      close: () => {
+        following.close();
+        this.#followers.delete(following);
+      },
+    };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const follower of this.#followers) follower.close();
+    for (const connection of this.#connections) connection.close();
+  }
+
+  async #open(): Promise<OpenOutcome> {
+    const { address, wish, mayCreate } = this.#options;
+    const nc = await connectNats(address, null, this.#options.bus.roundTripMs);
+    const { inboxPrefix, jetstreamDomain } = address;
+    const refusal = refusalOf(wish.stream);
+    const connection = new NatsLedgerConnection(nc, {
+      ...this.#options,
+      onConfig: (config) => this.#saw(nc.info?.version, config),
+      refused: refusal.heard,
+      duplicates: this.#duplicates,
+      ...given({ inboxPrefix, jetstreamDomain }),
+    });
+    // A server that we only pass through need not have it.
+    const hasJetStream = this.#hasOpened || jetstreamDomain !== undefined || nc.info?.jetstream === true;
+    const setUp = (creates: boolean): Promise<SetupOutcome> =>
+      new Promise((resolve) => {
+        refusal.told = (error) => resolve({ kind: 'broken', error });
+        setUpStream(
+          {
+            request: connection.request,
+            wish,
+            hasJetStream,
+            mayCreate: creates,
+            create: () => createLedgerStreams({ ...this.#options, request: connection.request }),
+            isMissingFinal: !mayCreate,
+          },
+          resolve,
+        );
+      });
+    let outcome = await setUp(false);
+    if (outcome.kind === 'unavailable' && outcome.isMissing === true && !this.#hasOpened)
+      outcome = await this.#create(connection, nc.info, setUp);
+    refusal.told = null;
+    if (outcome.kind !== 'ready' || this.#isClosed) {
+      connection.close();
+      const isOff = jetstreamDomain === undefined && lacksJetStream(nc.info);
+      const taken = this.#hasOpened && outcome.kind !== 'ready' ? takenAway(outcome, isOff) : null;
+      if (taken !== null) throw taken;
+      return outcome.kind === 'ready' ? { kind: 'unavailable', reason: 'closed' } : this.#judged(outcome);
+    }
+    this.#gone = null;
+    this.topology.stream = outcome.identity;
+    connection.domain = outcome.identity.domain;
+    connection.replicas = Number(outcome.config['num_replicas']);
+    connection.bytesMax = Number(outcome.config['max_bytes']);
+    this.#saw(nc.info?.version, outcome.config);
+    this.#hasOpened = true;
+    this.#redial.opened();
+    this.#outage.end();
+    this.#connections.add(connection);
+    connection.onClosed(() => {
+      this.#connections.delete(connection);
+      if (connection.hasBroken) this.#redial.broke();
+    });
+    return { kind: 'opened', connection };
+  }
+
+  /** Creates the missing stream, unless the fleet has a ledger elsewhere or this agent must not create one. */
+  async #create(
+    { request }: NatsLedgerConnection,
+    server: ServerInfo | undefined,
+    setUp: (creates: boolean) => Promise<SetupOutcome>,
+  ): Promise<SetupOutcome> {
+    const { address, bus, wish, createLedger } = this.#options;
+    const { fleet, jetstreamDomain } = address;
+    const error = await findLedgerElsewhere({ fleet, bus, request, server, jetstreamDomain });
+    if (error !== null) return { kind: 'broken', error };
+    if (!createLedger) {
+      const remedy = 'start an agent that may create it, or check jetstreamDomain (--js-domain)';
+      const reason = `there is no stream ${wish.stream}, and createLedger is false; ${remedy}`;
+      return { kind: 'unavailable', reason };
+    }
+    const created = await setUp(true);
+    // A cluster's reply to a create request omits the domain.
+    return created.kind === 'ready' ? setUp(false) : created;
+  }
+
+  /** A stream that somebody changes while it is used goes on being used: who is there hears what is wrong with it. */
+  #saw(version: string | undefined, config: StreamConfig): void {
+    const { fsync, wish, log } = this.#options;
+    const before = this.#broker?.faults.join();
+    const mismatch = streamMismatch(config, wish);
+    this.#broker = brokerOf({ version, config, fsync, mismatch });
+    // Whoever follows it no more hears nothing of it: this is the proof that it could.
+    if (this.#followers.size === 0) this.#followed(null);
+    if (mismatch !== null && mismatch.message !== before) log.error({ err: mismatch }, mismatch.message);
+  }
+
+  /** A stream that was there is given time; gone for good, it is not made anew in silence. */
+  #judged(outcome: Exclude<SetupOutcome, { kind: 'ready' }>): OpenOutcome {
+    const isGone = outcome.kind === 'unavailable' && outcome.isMissing === true && this.#hasOpened;
+    const { clock, wish } = this.#options;
+    const now = clock.now();
+    this.#gone = isGone ? found(this.#gone, { now, gapMsMax: gonePatienceMs }) : null;
+    if (this.#gone === null || now - this.#gone.since < gonePatienceMs) return outcome;
+    return { kind: 'broken', error: streamGone(wish.stream) };
+  }
+}
+
+/** What somebody took from a fleet that runs, and can give back; null: it is something else. */
+function takenAway(outcome: Exclude<SetupOutcome, { kind: 'ready' }>, isOff: boolean): ConclaveError | null {
+  if (outcome.kind === 'unavailable') return isOff ? jetStreamMissing() : null;
+  const { code } = outcome.error;
+  return code === 'JETSTREAM_MISSING' || code === 'FORBIDDEN' ? outcome.error : null;
+}
+
+interface RefusalWatch {
+  readonly heard: RefusalHeard;
+  /** Null: nobody waits for it. */
+  told: ((error: ConclaveError) => void) | null;
+}
+
+/** A request that the permissions forbid is never answered; the broker's complaint says why. */
+function refusalOf(stream: string): RefusalWatch {
+  const watch: RefusalWatch = {
+    told: null,
+    heard: ({ operation, subject }) => {
+      const isOurs = /^\$JS\.([^.]+\.)?API\.STREAM\./.test(subject) || subject.startsWith('_INBOX');
+      if (!isOurs || watch.told === null) return 'open';
+      const verb = operation === 'publish' ? 'publish' : 'subscribe';
+      const message =
+        `stream ${stream} cannot be looked at or created: these credentials may not ${verb} to ${subject}; ` +
+        `allow it for this user, or create the stream with one that may`;
+      watch.told(new ConclaveError('FORBIDDEN', message));
+      return 'handled';
+    },
+  };
+  return watch;
+}

@@ -1,0 +1,134 @@
+/** The parts of snapshots as messages of a JetStream stream of their own, over one ledger connection (ADR 0010). */
+import type { Snapshots, Unavailable } from '../../ports.ts';
+import { snapshotBytesMax } from '../../snapshots/manifest.ts';
+import type { PartsFound, PartStore, SnapshotPart, StoredPart } from '../../snapshots/parts.ts';
+import { SnapshotProtocol } from '../../snapshots/protocol.ts';
+import { answerTo, available, GivenUp, run, type Steps } from '../../steps.ts';
+import { realClock } from '../clock.ts';
+import { reasonOf } from '../errors.ts';
+import {
+  askJetStream,
+  callApi,
+  dataOf,
+  isFault,
+  objectAt,
+  whyNot,
+  type Json,
+  type SendRequest,
+} from '../streams/jetstream-api.ts';
+import { fence, type NatsLog } from '../log.ts';
+import { realRandom } from '../random.ts';
+import type { SnapshotSubjects } from './snapshot-subjects.ts';
+import type { StreamWish } from '../streams/stream-config.ts';
+import { createStream } from '../streams/stream-creation.ts';
+import { setUpStream } from '../streams/stream-setup.ts';
+
+/** For one part, which may be half as large as the broker takes. */
+const partTimeoutMs = 10_000;
+/** Small enough that others on the connection do not wait long for one. */
+const chunkBytesMax = 512 * 1024;
+
+export interface NatsSnapshotsOptions {
+  readonly request: SendRequest;
+  readonly subjects: SnapshotSubjects;
+  /** How the stream should be configured. A save creates it if it is missing; each connection's first save verifies it. */
+  readonly wish: () => StreamWish;
+  readonly mayCreate: boolean;
+  readonly payloadBytesMax: () => number;
+  readonly log: NatsLog;
+}
+
+export function natsSnapshots(options: NatsSnapshotsOptions): Snapshots {
+  return new SnapshotProtocol(new SnapshotParts(options), {
+    clock: realClock,
+    random: realRandom,
+    log: options.log,
+    bytesMax: snapshotBytesMax,
+    // A reader gets a chunk in base64, a third longer, which must fit as well.
+    chunkBytes: () => Math.min(chunkBytesMax, Math.max(1, Math.floor(options.payloadBytesMax() / 2))),
+  });
+}
+
+export class SnapshotParts implements PartStore {
+  readonly #options: NatsSnapshotsOptions;
+
+  constructor(options: NatsSnapshotsOptions) {
+    this.#options = options;
+  }
+
+  *prepare(): Steps<void> {
+    const { request, wish, mayCreate, log } = this.#options;
+    const create = createStream.bind(null, request, wish(), { mayShrink: true });
+    const setup = { request, wish: wish(), hasJetStream: true, mayCreate, create, isMissingFinal: false };
+    const outcome = available(yield* answerTo(setUpStream.bind(null, setup)));
+    if (outcome.kind === 'ready') return;
+    log.error({ err: outcome.error }, 'snapshots cannot be saved');
+    throw new GivenUp(outcome.error.message);
+  }
+
+  *find(name?: string): Steps<PartsFound> {
+    const { subjects } = this.#options;
+    const filter = name === undefined ? subjects.all : subjects.parts(name);
+    const info = (yield* this.#call('INFO', { subjects_filter: filter })) ?? {};
+    const listed = Object.keys(objectAt(objectAt(info, 'state'), 'subjects'));
+    const { total, ts } = info;
+    // The broker lists 100,000 at most; what is not listed must not be taken for gone.
+    if (typeof total === 'number' && total > listed.length)
+      throw new GivenUp(`the store has ${total} parts, more than the broker lists`);
+    return { parts: listed.flatMap((subject) => subjects.partOf(subject) ?? []), nowMs: timeOf(ts) };
+  }
+
+  *read(part: SnapshotPart): Steps<StoredPart | null> {
+    const body = yield* this.#call('MSG.GET', { last_by_subj: this.#subjectOf(part) });
+    return body === null ? null : { data: dataOf(body), atMs: timeOf(objectAt(body, 'message')['time']) };
+  }
+
+  *store(part: SnapshotPart, data: Uint8Array): Steps<void> {
+    const { request, subjects } = this.#options;
+    const headers = { 'Nats-Expected-Last-Subject-Sequence': '0' };
+    const message = { subject: this.#subjectOf(part), data, headers, timeoutMs: partTimeoutMs };
+    const answer = yield* answerTo(askJetStream.bind(null, request, message));
+    if (answer.kind !== 'answer') throw new GivenUp(whyNot(answer));
+    if (answer.body['stream'] !== subjects.stream)
+      throw new GivenUp(`stored elsewhere: ${JSON.stringify(answer.body)}`);
+  }
+
+  *remove(name: string, which: 'manifest' | 'all'): Steps<void> {
+    const { subjects } = this.#options;
+    yield* this.#call('PURGE', { filter: which === 'all' ? subjects.parts(name) : subjects.manifest(name) });
+  }
+
+  run<T>(steps: Steps<T>, done: (outcome: T | Unavailable) => void): void {
+    const { log } = this.#options;
+    run(caught(steps), (outcome) => queueMicrotask(() => fence(log, 'snapshots', () => done(outcome))));
+  }
+
+  /** Null: there is no such stream or message. */
+  *#call(verb: string, body: Json): Steps<Json | null> {
+    const { request, subjects } = this.#options;
+    const call = { verb: `STREAM.${verb}.${subjects.stream}`, body, timeoutMs: partTimeoutMs };
+    const outcome = yield* answerTo(callApi.bind(null, request, call));
+    if (outcome.kind === 'answer') return outcome.body;
+    if (isFault(outcome, 'streamMissing') || isFault(outcome, 'messageMissing')) return null;
+    throw new GivenUp(whyNot(outcome));
+  }
+
+  #subjectOf({ name, chunk }: SnapshotPart): string {
+    const { subjects } = this.#options;
+    return chunk === null ? subjects.manifest(name) : subjects.chunk(name, chunk);
+  }
+}
+
+/** Whatever is thrown, as when there is no memory for a snapshot, the caller gets an outcome. */
+function* caught<T>(steps: Steps<T>): Steps<T | Unavailable> {
+  try {
+    return yield* steps;
+  } catch (error) {
+    return { kind: 'unavailable', reason: reasonOf(error) };
+  }
+}
+
+function timeOf(value: unknown): number | null {
+  const ms = typeof value === 'string' ? Date.parse(value) : NaN;
+  return Number.isNaN(ms) ? null : ms;
+}

@@ -1,0 +1,125 @@
+/**
+ * Calls of JetStream's JSON API over any request function: a subject below `$JS.API`, a JSON body, a JSON answer
+ * or an error number. Only the shape that we read is looked at; what does not fit it proves nothing.
+ */
+import { isRecord } from '../../domain/model/fields.ts';
+import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
+import type { BusRequest, RequestOutcome } from '../../ports.ts';
+import { faultOf, jetStreamReason, reasonOf, type JetStreamError, type JetStreamFault } from '../errors.ts';
+
+export type SendRequest = (message: BusRequest, done: (outcome: RequestOutcome) => void) => () => void;
+
+export type Json = Readonly<Record<string, unknown>>;
+
+export interface ApiFault {
+  readonly kind: 'fault';
+  readonly fault: JetStreamFault;
+  readonly reason: string;
+}
+
+export type ApiOutcome =
+  | { readonly kind: 'answer'; readonly body: Json }
+  | ApiFault
+  /** Nobody serves the API: JetStream is off, or starting. */
+  | { readonly kind: 'noResponders' }
+  | { readonly kind: 'noAnswer'; readonly reason: string };
+
+/** Reads and changes of the API, which the broker answers in about a millisecond when it is well. */
+const apiTimeoutMs = 2_000;
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+export function callApi(
+  request: SendRequest,
+  call: { readonly verb: string; readonly body?: Json; readonly timeoutMs?: number },
+  done: (outcome: ApiOutcome) => void,
+): void {
+  const message = {
+    subject: `$JS.API.${call.verb}`,
+    data: call.body === undefined ? new Uint8Array(0) : encoder.encode(JSON.stringify(call.body)),
+    timeoutMs: call.timeoutMs ?? apiTimeoutMs,
+  };
+  askJetStream(request, message, done);
+}
+
+/** Any request that JetStream answers. One that cannot be sent has no answer. */
+export function askJetStream(
+  request: SendRequest,
+  message: Parameters<SendRequest>[0],
+  done: (outcome: ApiOutcome) => void,
+): void {
+  try {
+    request(message, (outcome) => done(readOutcome(outcome)));
+  } catch (error) {
+    queueMicrotask(() => done({ kind: 'noAnswer', reason: reasonOf(error) }));
+  }
+}
+
+/** Asks in a JetStream domain, if one is given: the same calls, under another prefix. */
+export function inDomain(request: SendRequest, domain: string | undefined): SendRequest {
+  if (domain === undefined) return request;
+  return (message, done) => {
+    const subject = message.subject.replace(/^\$JS\.API\./, `$JS.${domain}.API.`);
+    return request({ ...message, subject }, done);
+  };
+}
+
+export function readOutcome(outcome: RequestOutcome): ApiOutcome {
+  switch (outcome.kind) {
+    case 'noResponders':
+      return { kind: 'noResponders' };
+    case 'timeout':
+      return { kind: 'noAnswer', reason: outcome.why ?? JETSTREAM_SILENT };
+    case 'offline':
+      return { kind: 'noAnswer', reason: 'not connected' };
+    case 'reply': {
+      const body = parseObject(outcome.data);
+      if (body === null) return { kind: 'noAnswer', reason: 'the broker answered something else than JSON' };
+      const error = body['error'];
+      if (isJetStreamError(error)) {
+        return { kind: 'fault', fault: faultOf(error), reason: jetStreamReason(error) };
+      }
+      return { kind: 'answer', body };
+    }
+  }
+}
+
+/** Why an outcome that is no answer is none. */
+export function whyNot(outcome: Exclude<ApiOutcome, { kind: 'answer' }>): string {
+  return outcome.kind === 'noResponders' ? JETSTREAM_SILENT : outcome.reason;
+}
+
+export function isFault(outcome: ApiOutcome, fault: JetStreamFault): boolean {
+  return outcome.kind === 'fault' && outcome.fault === fault;
+}
+
+/** The bytes of the message in an answer to MSG.GET. */
+export function dataOf(body: Json): Uint8Array {
+  const { data } = objectAt(body, 'message');
+  return Buffer.from(typeof data === 'string' ? data : '', 'base64');
+}
+
+export function objectAt(body: Json, field: string): Json {
+  const value = body[field];
+  return isRecord(value) ? value : {};
+}
+
+export function numberAt(body: Json, field: string): number | null {
+  const value = body[field];
+  return typeof value === 'number' && Number.isSafeInteger(value) ? value : null;
+}
+
+export function parseObject(data: Uint8Array): Json | null {
+  try {
+    const value: unknown = JSON.parse(decoder.decode(data));
+    return isRecord(value) ? value : null;
+  } catch {
+    // Not JSON: an answer that says nothing, like none at all.
+    return null;
+  }
+}
+
+function isJetStreamError(value: unknown): value is JetStreamError {
+  return isRecord(value) && typeof value['err_code'] === 'number' && typeof value['description'] === 'string';
+}

@@ -1,0 +1,146 @@
+/**
+ * The configuration of a fleet's two streams, ledger and snapshots (DESIGN §3): what they are created with, and what
+ * is verified: the ledger's each time a connection is opened, that of the snapshots before a connection's first save.
+ * Every field here carries a guarantee; those that carry none are not looked at.
+ */
+import { ConclaveError, type FieldProblem } from '../../domain/model/errors.ts';
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN } from '../../domain/retention/ledger-size.ts';
+import { isSuperseded, supersededError } from '../topology/superseded.ts';
+
+export interface StreamWish {
+  readonly stream: string;
+  /** The one subject that it captures; with a wildcard, all below it. */
+  readonly subject: string;
+  /** Not given: a new stream gets 1, or 3 if the account allows only that, and an existing one may have any. */
+  readonly replicas?: number;
+  /** Limit of a new stream. Not given: 1 GiB, or what fits. An existing stream may have another. */
+  readonly bytesMax?: number;
+  /** Where a new stream is placed. An existing stream may have been moved, and keeps every guarantee where it is. */
+  readonly placement?: StreamPlacement;
+  /** Accepts a ledger that was superseded by an older one, to read it. Default false. */
+  readonly acceptsSuperseded?: boolean;
+}
+
+/** Which servers of a supercluster may hold it: those of a cluster, and that have all the tags. */
+export interface StreamPlacement {
+  readonly cluster?: string;
+  readonly tags?: readonly string[];
+}
+
+/** A JetStream stream configuration as the broker's API has it. */
+export type StreamConfig = Readonly<Record<string, unknown>>;
+
+/** What must hold exactly. An optional field that the broker leaves out means false, zero or none. */
+function required(wish: StreamWish): StreamConfig {
+  return {
+    name: wish.stream,
+    subjects: [wish.subject],
+    retention: 'limits',
+    storage: 'file',
+    discard: 'new',
+    // Nothing leaves but by a purge that one of us asks for.
+    max_age: 0,
+    max_msgs: -1,
+    max_msgs_per_subject: -1,
+    deny_delete: true,
+    deny_purge: false,
+    sealed: false,
+    allow_rollup_hdrs: false,
+    // One consumer per follower, and entries as large as the broker takes.
+    max_consumers: -1,
+    max_msg_size: -1,
+    // Reads come from the stream's leader, appends are acknowledged after they are stored.
+    allow_direct: false,
+    no_ack: false,
+  };
+}
+
+/** What would break the streams. Not sent: a server leaves it out by itself, and older ones refuse unknown fields. */
+const forbidden: StreamConfig = {
+  // Acknowledged before it is stored.
+  persist_mode: undefined,
+  // Written, or taken out, by the broker itself: past every compare-and-set.
+  mirror: undefined,
+  sources: undefined,
+  allow_msg_ttl: false,
+  subject_delete_marker_ttl: 0,
+  allow_msg_counter: false,
+  allow_msg_schedules: false,
+  // Stored elsewhere, or said elsewhere: in the broker's own name, on subjects that nobody may speak on.
+  subject_transform: undefined,
+  republish: undefined,
+  // Followers that the broker does not take as they are.
+  consumer_limits: undefined,
+};
+
+export function newStreamConfig(wish: StreamWish): StreamConfig {
+  return {
+    ...required(wish),
+    num_replicas: wish.replicas ?? 1,
+    max_bytes: wish.bytesMax ?? LEDGER_BYTES_DEFAULT,
+    ...(wish.placement === undefined ? {} : { placement: wish.placement }),
+  };
+}
+
+/** The fields that are not as we need them, as an error that says how to change them; null when all are. */
+export function streamMismatch(actual: StreamConfig, wish: StreamWish): ConclaveError | null {
+  if (isSuperseded(actual)) return wish.acceptsSuperseded === true ? null : supersededError(wish.stream);
+  const fields = mismatchesOf(actual, wish);
+  if (fields.length === 0) return null;
+  const { stream } = wish;
+  const found = fields.map(({ field, message }) => `${field} ${message}`).join('; ');
+  const message = `stream ${stream}: ${found}; ${mismatchRemedy(stream, fields)}`;
+  return new ConclaveError('LEDGER_MISCONFIGURED', message, { fields });
+}
+
+/** Fields that a server refuses to change back (server/stream.go, `configUpdateCheck`). */
+const permanent: ReadonlySet<string> = new Set([
+  ...['storage', 'sealed', 'deny_purge', 'first_seq', 'persist_mode'],
+  ...['allow_msg_ttl', 'allow_msg_counter', 'allow_msg_schedules'],
+]);
+
+/** How to correct these fields. Deleting a stream loses data, so it is advised only where nothing else works. */
+export function mismatchRemedy(stream: string, fields: readonly FieldProblem[]): string {
+  const isPermanent = ({ field, message }: FieldProblem): boolean =>
+    permanent.has(field) || (field === 'retention' && message.includes('workqueue'));
+  const fixed = fields.filter(isPermanent).map(({ field }) => field);
+  if (fixed.length > 0) {
+    return (
+      `NATS cannot change ${fixed.join(', ')} of an existing stream: restore both of the fleet's streams from a backup, ` +
+      "or stop the agents and delete both with `nats stream rm`, which loses the fleet's tasks"
+    );
+  }
+  const edit = `change it with \`nats stream edit ${stream}\``;
+  const isOurWish = fields.some(({ field }) => field === 'num_replicas') && stream.startsWith('CONCLAVE_');
+  return isOurWish ? `${edit}, and the snapshot stream likewise, or leave out the option replicas` : edit;
+}
+
+function mismatchesOf(actual: StreamConfig, wish: StreamWish): FieldProblem[] {
+  const wrong: FieldProblem[] = [];
+  const note = (field: string, expected: string): void => {
+    wrong.push({ field, message: `is ${shown(actual[field])} and must be ${expected}` });
+  };
+  for (const [field, expected] of Object.entries({ ...required(wish), ...forbidden })) {
+    if (!isSame(actual[field], expected)) note(field, shown(expected));
+  }
+  if (wish.replicas !== undefined && actual['num_replicas'] !== wish.replicas) {
+    note('num_replicas', shown(wish.replicas));
+  }
+  if (![undefined, 0, 1].includes(actual['first_seq'] as number | undefined)) note('first_seq', '1');
+  const bytesMin = Math.min(wish.bytesMax ?? Infinity, LEDGER_BYTES_MIN);
+  const bytes = actual['max_bytes'];
+  if (typeof bytes !== 'number' || bytes < bytesMin) note('max_bytes', `a limit of at least ${bytesMin}`);
+  return wrong;
+}
+
+function isSame(actual: unknown, expected: unknown): boolean {
+  if (actual === undefined || actual === null)
+    return expected === undefined || expected === false || expected === 0;
+  // The default, when the broker says it.
+  if (expected === undefined) return actual === 'default' || JSON.stringify(actual) === '{}';
+  return JSON.stringify(actual) === JSON.stringify(expected);
+}
+
+function shown(value: unknown): string {
+  return value === undefined ? 'not set' : JSON.stringify(value);
+}

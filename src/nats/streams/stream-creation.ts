@@ -1,0 +1,133 @@
+/**
+ * Creates a fleet's streams within the limits of the account and of its servers. JetStream reserves a stream's `max_bytes`
+ * at creation. A server's own limit is not visible to clients, so a size that is refused is halved until it fits.
+ *
+ * The snapshot stream is created first: a ledger without one can never be shortened. Several processes may do this at once.
+ */
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/retention/ledger-size.ts';
+import { answerTo, type Steps } from '../../steps.ts';
+import { realClock } from '../clock.ts';
+import {
+  callApi,
+  isFault,
+  numberAt,
+  objectAt,
+  type ApiOutcome,
+  type Json,
+  type SendRequest,
+} from './jetstream-api.ts';
+import type { NatsLog } from '../log.ts';
+import type { SnapshotSubjects } from '../ledger/snapshot-subjects.ts';
+import { newStreamConfig, type StreamWish } from './stream-config.ts';
+import { planStreams } from './stream-plan.ts';
+
+/** Credentials that may not ask about the account get no answer. The limits are then found by trial. */
+const accountTimeoutMs = 1_000;
+/** Servers report their reservations at most once a second, so a cluster may refuse room that a resize has just freed. */
+const reservationLagMs = 1_500;
+
+export interface LedgerCreation {
+  readonly request: SendRequest;
+  readonly wish: StreamWish;
+  readonly snapshots: SnapshotSubjects;
+  readonly log: NatsLog;
+}
+
+/** Creates the snapshot stream, then the ledger. The outcome describes the ledger, or says why there is none. */
+export function* createLedgerStreams({ request, wish, snapshots, log }: LedgerCreation): Steps<ApiOutcome> {
+  // Ask about the account first, so that a snapshot stream that it counts is also found by the next request.
+  const account = yield* answerTo(callApi.bind(null, request, { verb: 'INFO', timeoutMs: accountTimeoutMs }));
+  let store = yield* describe(request, snapshots.stream);
+  if (store.kind !== 'answer' && !isFault(store, 'streamMissing')) return store;
+  const plan = planStreams({
+    wish,
+    account: account.kind === 'answer' ? account.body : null,
+    snapshots: store.kind === 'answer' ? objectAt(store.body, 'config') : null,
+  });
+  if (plan.kind === 'fault') return yield* existingOr(request, wish.stream, plan);
+
+  const { replicas } = plan;
+  const mayShrink = wish.bytesMax === undefined;
+  const storeWish = { ...wish, stream: snapshots.stream, subject: snapshots.all, replicas };
+  let { bytesMax } = plan;
+  if (store.kind !== 'answer') {
+    store = yield* createStream(request, { ...storeWish, bytesMax }, { mayShrink });
+    if (store.kind !== 'answer') return store;
+    const created = bytesMaxOf(store.body);
+    // Twice this size was refused, so two streams of it do not fit. A cluster learns of reservations too late to say so.
+    if (created < bytesMax && store.body['did_create'] === true) bytesMax = halved(created);
+    else if (mayShrink) bytesMax = Math.min(bytesMax, created);
+  }
+  for (;;) {
+    if (isResizable(store.body, { replicas, bytesMax })) {
+      const body: Json = { ...objectAt(store.body, 'config'), num_replicas: replicas, max_bytes: bytesMax };
+      store = yield* answerTo(
+        callApi.bind(null, request, { verb: `STREAM.UPDATE.${snapshots.stream}`, body }),
+      );
+      if (store.kind !== 'answer') return yield* existingOr(request, wish.stream, store);
+    }
+    const create = createStream.bind(null, request, { ...wish, replicas, bytesMax }, { mayShrink: false });
+    let ledger = yield* create();
+    if (isTooLarge(ledger) && objectAt(store.body, 'cluster')['name'] !== undefined) {
+      yield (done) => realClock.setTimeout(() => done(null), reservationLagMs);
+      ledger = yield* create();
+    }
+    if (ledger.kind === 'answer' && mayShrink) warnIfSmall(log, wish.stream, bytesMaxOf(ledger.body));
+    if (!mayShrink || !isTooLarge(ledger) || bytesMax <= LEDGER_BYTES_MIN) return ledger;
+    bytesMax = halved(bytesMax);
+  }
+}
+
+/** Creates one stream, or describes it if another process was faster. `mayShrink`: a smaller one will do. */
+export function* createStream(
+  request: SendRequest,
+  wish: StreamWish,
+  { mayShrink }: { readonly mayShrink: boolean },
+): Steps<ApiOutcome> {
+  for (let bytesMax = wish.bytesMax ?? LEDGER_BYTES_DEFAULT; ; bytesMax = halved(bytesMax)) {
+    const call = { verb: `STREAM.CREATE.${wish.stream}`, body: newStreamConfig({ ...wish, bytesMax }) };
+    const created = yield* answerTo(callApi.bind(null, request, call));
+    if (isFault(created, 'streamExists')) return yield* describe(request, wish.stream);
+    if (!isTooLarge(created)) return created;
+    // A server checks its own limit before it looks for the name.
+    const outcome = yield* existingOr(request, wish.stream, created);
+    if (outcome.kind === 'answer' || !mayShrink || bytesMax <= LEDGER_BYTES_MIN) return outcome;
+  }
+}
+
+function* describe(request: SendRequest, stream: string): Steps<ApiOutcome> {
+  return yield* answerTo(callApi.bind(null, request, { verb: `STREAM.INFO.${stream}` }));
+}
+
+function* existingOr(request: SendRequest, stream: string, refusal: ApiOutcome): Steps<ApiOutcome> {
+  const existing = yield* describe(request, stream);
+  return existing.kind === 'answer' ? existing : refusal;
+}
+
+/** An empty snapshot stream that does not match the ledger to be created: it took too much room, or an earlier start left it. */
+function isResizable(store: Json, ledger: { readonly replicas: number; readonly bytesMax: number }): boolean {
+  if (numberAt(objectAt(store, 'state'), 'messages') !== 0) return false;
+  const replicas = numberAt(objectAt(store, 'config'), 'num_replicas');
+  const isLarger = bytesMaxOf(store) > ledger.bytesMax && ledger.bytesMax !== LEDGER_BYTES_DEFAULT;
+  return isLarger || replicas !== ledger.replicas;
+}
+
+function isTooLarge(outcome: ApiOutcome): boolean {
+  return isFault(outcome, 'noStorage') || isFault(outcome, 'streamTooLarge');
+}
+
+function halved(bytes: number): number {
+  return Math.max(LEDGER_BYTES_MIN, Math.floor(bytes / 2));
+}
+
+function bytesMaxOf(info: Json): number {
+  return numberAt(objectAt(info, 'config'), 'max_bytes') ?? -1;
+}
+
+function warnIfSmall(log: NatsLog, stream: string, bytesMax: number): void {
+  if (bytesMax >= LEDGER_BYTES_DEFAULT) return;
+  const message =
+    `JetStream has no room for a ledger of ${mebibytes(LEDGER_BYTES_DEFAULT)}, so this one has ${mebibytes(bytesMax)} ` +
+    'and the fleet retains less; set ledgerBytesMax to choose the size of a new ledger';
+  log.warn({ stream, bytesMax }, message);
+}

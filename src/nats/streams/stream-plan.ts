@@ -1,0 +1,69 @@
+/** Chooses the size and the replicas of a new fleet's two streams from the account's limits, or says why there are none. */
+import {
+  LEDGER_BYTES_DEFAULT,
+  LEDGER_BYTES_MIN,
+  mebibytes,
+  MIB,
+} from '../../domain/retention/ledger-size.ts';
+import { limitsOf, usableReplicas, type AccountLimits } from './account.ts';
+import type { JetStreamFault } from '../errors.ts';
+import type { ApiFault, Json } from './jetstream-api.ts';
+import type { StreamConfig, StreamWish } from './stream-config.ts';
+
+export interface StreamPlan {
+  readonly kind: 'plan';
+  readonly replicas: number;
+  readonly bytesMax: number;
+}
+
+export interface PlanFacts {
+  readonly wish: Pick<StreamWish, 'replicas' | 'bytesMax'>;
+  /** The answer to `$JS.API.INFO`, or null if there was none. */
+  readonly account: Json | null;
+  /** The configuration of the snapshot stream, if it exists. The ledger then matches it. */
+  readonly snapshots: StreamConfig | null;
+}
+
+/** A fault is what the server would answer, found before anything is created. */
+export function planStreams({ wish, account, snapshots }: PlanFacts): StreamPlan | ApiFault {
+  const usable = account === null ? [] : usableReplicas(account);
+  const replicas = wish.replicas ?? usable[0] ?? 1;
+  const limits = account === null ? undefined : limitsOf(account, replicas);
+  if (limits === null) {
+    const others = usable.length === 0 ? '' : `, only for ${usable.join(' and ')}`;
+    return fault('noTier', `the account has no JetStream tier for ${replicas} replicas${others}`);
+  }
+  if (limits !== undefined && limits.streamsFree < (snapshots === null ? 2 : 1)) {
+    const reason = `a fleet needs 2 streams, and the account has ${limits.streamsFree} of ${limits.streamsMax} left`;
+    return fault('tooManyStreams', reason);
+  }
+  if (snapshots !== null) {
+    const size = Number(snapshots['max_bytes']);
+    const matching = size >= LEDGER_BYTES_MIN ? Math.min(size, LEDGER_BYTES_DEFAULT) : LEDGER_BYTES_DEFAULT;
+    return { kind: 'plan', replicas, bytesMax: wish.bytesMax ?? matching };
+  }
+  if (limits === undefined)
+    return { kind: 'plan', replicas, bytesMax: wish.bytesMax ?? LEDGER_BYTES_DEFAULT };
+  const bytesMax = wish.bytesMax ?? fittingBytes(limits);
+  return shortageOf(limits, bytesMax) ?? { kind: 'plan', replicas, bytesMax };
+}
+
+/** The default if it fits. Otherwise half of the free storage stays free, for other fleets and streams. */
+function fittingBytes({ bytesFree, streamBytesMax }: AccountLimits): number {
+  const wanted = Math.min(LEDGER_BYTES_DEFAULT, streamBytesMax);
+  const bytes = 2 * wanted <= bytesFree ? wanted : Math.floor(bytesFree / 4 / MIB) * MIB;
+  return Math.max(LEDGER_BYTES_MIN, bytes);
+}
+
+function shortageOf({ bytesFree, streamBytesMax }: AccountLimits, bytesMax: number): ApiFault | null {
+  const needed = `a fleet needs 2 streams of ${mebibytes(bytesMax)}`;
+  if (bytesMax > streamBytesMax)
+    return fault('streamTooLarge', `${needed}, and the account allows ${mebibytes(streamBytesMax)} for each`);
+  if (2 * bytesMax > bytesFree)
+    return fault('noStorage', `${needed}, and the account has room for ${mebibytes(bytesFree)}`);
+  return null;
+}
+
+function fault(name: JetStreamFault, reason: string): ApiFault {
+  return { kind: 'fault', fault: name, reason };
+}

@@ -1,0 +1,137 @@
+/**
+ * Finds one of the fleet's streams, or creates it, and verifies it. Two nodes may do so at once; the one that comes
+ * second finds the stream.
+ */
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { LEDGER_BYTES_MIN, mebibytes } from '../../domain/retention/ledger-size.ts';
+import type { StreamIdentity } from '../../ports.ts';
+import { run, type Steps } from '../../steps.ts';
+import { jetStreamMissing } from '../errors.ts';
+import {
+  callApi,
+  isFault,
+  objectAt,
+  whyNot,
+  type ApiFault,
+  type ApiOutcome,
+  type SendRequest,
+} from './jetstream-api.ts';
+import { identityOf } from '../topology/stream-census.ts';
+import { streamMismatch, type StreamConfig, type StreamWish } from './stream-config.ts';
+
+export type SetupOutcome =
+  | { readonly kind: 'ready'; readonly config: StreamConfig; readonly identity: StreamIdentity }
+  | { readonly kind: 'unavailable'; readonly reason: string; readonly isMissing?: true }
+  | { readonly kind: 'broken'; readonly error: ConclaveError };
+
+export interface StreamSetup {
+  readonly request: SendRequest;
+  readonly wish: StreamWish;
+  /** What the server says of itself; a server that has JetStream and does not serve it is starting or cut off. */
+  readonly hasJetStream: boolean;
+  /** False once the stream has been seen: one that is gone is not made anew in silence. */
+  readonly mayCreate: boolean;
+  /** Creates the stream, and describes it. */
+  readonly create: () => Steps<ApiOutcome>;
+  /** One that is missing will not come: nobody here creates it. */
+  readonly isMissingFinal: boolean;
+}
+
+export function setUpStream(setup: StreamSetup, done: (outcome: SetupOutcome) => void): void {
+  callApi(setup.request, { verb: `STREAM.INFO.${setup.wish.stream}` }, (outcome) => {
+    if (setup.mayCreate && isFault(outcome, 'streamMissing'))
+      run(setup.create(), (created) => done(judge(created, setup)));
+    else done(judge(outcome, setup));
+  });
+}
+
+function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
+  if (outcome.kind === 'answer') {
+    const config = objectAt(outcome.body, 'config');
+    const error = streamMismatch(config, setup.wish);
+    return error === null
+      ? { kind: 'ready', config, identity: identityOf(outcome.body) }
+      : { kind: 'broken', error };
+  }
+  if (outcome.kind === 'noResponders' && !setup.hasJetStream)
+    return { kind: 'broken', error: jetStreamMissing() };
+  if (isFault(outcome, 'streamMissing') && setup.isMissingFinal) {
+    const error = new ConclaveError(
+      'NOT_FOUND',
+      `there is no stream ${setup.wish.stream}: nobody has led this fleet`,
+    );
+    return { kind: 'broken', error };
+  }
+  if (outcome.kind === 'fault') {
+    const error = lasting(outcome, setup.wish);
+    if (error !== null) return { kind: 'broken', error };
+  }
+  const reason = whyNot(outcome);
+  const isMissing = isFault(outcome, 'streamMissing');
+  return isMissing ? { kind: 'unavailable', reason, isMissing } : { kind: 'unavailable', reason };
+}
+
+/** It was there, and somebody removed it. */
+export function streamGone(stream: string): ConclaveError {
+  return new ConclaveError(
+    'LEDGER_BROKEN',
+    `stream ${stream} is gone: somebody deleted it, and with it the fleet's ledger; ` +
+      "restore it from a backup, or delete the fleet's snapshot stream too and start the agents again for a new ledger",
+  );
+}
+
+/** The faults that stay until somebody changes something. */
+function lasting(outcome: ApiFault, wish: StreamWish): ConclaveError | null {
+  if (outcome.fault === 'noJetStream') return jetStreamMissing();
+  const remedy = creationRemedy(outcome, wish);
+  if (remedy === null) return null;
+  const message = `stream ${wish.stream} cannot be created: ${outcome.reason}; ${remedy.advice}`;
+  return new ConclaveError('LEDGER_MISCONFIGURED', message, {
+    fields: [{ field: remedy.field, message: outcome.reason }],
+  });
+}
+
+interface Remedy {
+  /** Of the stream's configuration. */
+  readonly field: string;
+  readonly advice: string;
+}
+
+/** What to change if a stream cannot be created; null: the fault may pass. */
+export function creationRemedy(outcome: ApiFault, wish: StreamWish): Remedy | null {
+  const remedy = (field: string, advice: string): Remedy => ({ field, advice });
+  // Without an explicit size, the smallest has been tried.
+  const smaller =
+    (wish.bytesMax ?? 0) > LEDGER_BYTES_MIN
+      ? `lower ledgerBytesMax (--ledger-bytes-max; at least ${mebibytes(LEDGER_BYTES_MIN)}), leave it out to get what fits, `
+      : '';
+  switch (outcome.fault) {
+    case 'subjectTaken':
+      return remedy('subjects', 'another stream captures its subject: narrow or remove that one');
+    case 'noCluster':
+      return remedy('num_replicas', 'this server is not part of a cluster: set replicas (--replicas) to 1');
+    case 'noResources':
+    case 'noStorage':
+      return remedy(
+        'max_bytes',
+        `${smaller}raise JetStream's storage limit (max_file_store of the server, max_file of the account), or delete unused streams`,
+      );
+    case 'streamTooLarge':
+      return remedy(
+        'max_bytes',
+        `${smaller}${smaller === '' ? '' : 'or '}raise the account's disk_max_stream_bytes`,
+      );
+    case 'tooManyStreams':
+      return remedy(
+        'name',
+        "raise the account's max_streams, or delete unused streams: a fleet has a ledger and a snapshot stream",
+      );
+    case 'noTier':
+      return remedy(
+        'num_replicas',
+        'set replicas (--replicas) to the 1 or 3 of a tier that `nats account info` lists, or add the tier to the account',
+      );
+    default:
+      return null;
+  }
+}
