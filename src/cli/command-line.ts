@@ -32,8 +32,8 @@ import { addVote } from './commands/vote.ts';
 import { addWatch } from './commands/watch.ts';
 import { exampleText } from './examples.ts';
 import { exitCodeMeanings, exitCodes, type ExitCode } from './exit-codes.ts';
-import { reportFailure, reportUsage } from './failure.ts';
-import { addProgramOptions, addSharedOptions, configure } from './shared-options.ts';
+import { reportFailure, reportUsage } from './output/failure.ts';
+import { addProgramOptions, addSharedOptions, configure } from './input/shared-options.ts';
 
 const groups: readonly (readonly [string, readonly ((program: Command) => void)[]])[] = [
   ['Run:', [addUp, addOpen, addAgent, addServe, addMcp, addToken]],

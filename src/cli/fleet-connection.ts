@@ -4,8 +4,8 @@ import type { ConnectOptions, Fleet } from '../index.ts';
 import { withPlace } from './config/source.ts';
 import { ConclaveError } from '../domain/model/errors.ts';
 import type { Log } from '../runtime/messaging/log.ts';
-import { printAnswer } from './output.ts';
-import { sharedOptionsOf, type SharedOptions } from './shared-options.ts';
+import { printAnswer } from './output/output.ts';
+import { sharedOptionsOf, type SharedOptions } from './input/shared-options.ts';
 
 /** What a command works with while it is connected. */
 export interface Connected {
@@ -41,7 +41,7 @@ export async function connectOptionsOf(
   shared: SharedOptions,
   id: string,
 ): Promise<ConnectOptions & { readonly log: Log }> {
-  const { loggerOf } = await import('./logger.ts');
+  const { loggerOf } = await import('./output/logger.ts');
   const { servers, fleet, timeoutMs, login, sync, settings } = shared;
   await checkLogin(shared);
   return { servers, fleet, timeoutMs, settings, ...login, ...sync, log: loggerOf(shared, id) };

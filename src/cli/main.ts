@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The command `conclave`: runs one command line, and ends with its exit code. */
 import { runCommandLine } from './command-line.ts';
-import { reportFailure } from './failure.ts';
+import { reportFailure } from './output/failure.ts';
 
 // `conclave tasks | head -1`: nobody reads on, which is no error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {

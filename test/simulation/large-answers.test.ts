@@ -1,6 +1,6 @@
 /** What the leader has taken, it must be able to pass on. NATS drops a message that is too long, and whoever asked waits in vain. */
 import { describe, expect, test } from 'vitest';
-import { proposalText } from '../../src/cli/proposal-text.ts';
+import { proposalText } from '../../src/cli/output/proposal-text.ts';
 import { fittingProposal } from '../../src/runtime/leader/fitting.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { contentTypes, decode, encode } from '../../src/wire/codec.ts';

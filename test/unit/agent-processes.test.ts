@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { AgentProcesses } from '../../src/cli/agent-processes.ts';
+import { AgentProcesses } from '../../src/cli/up/agent-processes.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-processes-'));
 const [, ownProgram] = process.argv;

@@ -1,7 +1,7 @@
 /** The drawings of the statecharts that the console is built with: every state and arrow has a place of its own. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { layOutCharts } from '../../infra/console/chart-layout.ts';
-import { charts } from '../../src/cli/charts.ts';
+import { charts } from '../../src/cli/charts/charts.ts';
 import type { MachineKind, DrawnChart, DrawnState } from '../../src/console/views/machines/drawn.ts';
 
 const names = Object.keys(charts) as MachineKind[];

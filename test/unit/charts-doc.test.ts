@@ -5,8 +5,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { chartOf, mermaidOf } from '../../src/cli/chart-graph.ts';
-import { charts } from '../../src/cli/charts.ts';
+import { chartOf, mermaidOf } from '../../src/cli/charts/chart-graph.ts';
+import { charts } from '../../src/cli/charts/charts.ts';
 import { blocksByHeading, root, textOf } from '../support/docs.ts';
 
 const path = 'docs/internals/charts.md';

@@ -1,6 +1,6 @@
 /** What others wrote, as a terminal gets it. */
 import { expect, it } from 'vitest';
-import { plainLine, plainText } from '../../src/cli/plain-text.ts';
+import { plainLine, plainText } from '../../src/cli/output/plain-text.ts';
 
 it.each([
   ['a title', '\u001b]0;pwned\u0007', '\\u001b]0;pwned\\u0007'],

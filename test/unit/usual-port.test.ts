@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { onUsualPort } from '../../src/cli/local-server.ts';
+import { onUsualPort } from '../../src/cli/up/local-server.ts';
 import { freePort } from '../support/free-port.ts';
 
 test('the usual port that somebody takes at the last moment is another one, and no failure', async () => {

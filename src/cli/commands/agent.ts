@@ -5,12 +5,17 @@ import { invalidField } from '../../domain/model/errors.ts';
 import type { Configuration } from '../config/configuration.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';
-import type { HandlerSet } from '../handler-module.ts';
-import { healthAddress, openHealthPort } from '../health-port.ts';
-import { printItem, remark } from '../output.ts';
-import { leaveWithParent, tellParent } from '../parent-process.ts';
+import type { HandlerSet } from '../agent/handler-module.ts';
+import { healthAddress, openHealthPort } from '../agent/health-port.ts';
+import { printItem, remark } from '../output/output.ts';
+import { leaveWithParent, tellParent } from '../up/parent-process.ts';
 import type { JoinOptions } from '../../sdk/options.ts';
-import { addKeyOptions, configurationFor, sharedOptionsOf, type SharedOptions } from '../shared-options.ts';
+import {
+  addKeyOptions,
+  configurationFor,
+  sharedOptionsOf,
+  type SharedOptions,
+} from '../input/shared-options.ts';
 
 interface Options {
   readonly demo?: boolean;
@@ -149,10 +154,10 @@ async function handlersOf(
   const given = [module !== undefined, run !== undefined, demo].filter(Boolean).length;
   if (given !== 1)
     throw invalidField('module', 'or run must be given, and not both: they say how the agent does its tasks');
-  if (module !== undefined) return (await import('../handler-module.ts')).handlersOfModule(module);
+  if (module !== undefined) return (await import('../agent/handler-module.ts')).handlersOfModule(module);
   if (run !== undefined) {
-    const { loggerOf } = await import('../logger.ts');
-    return (await import('../program-handler.ts')).handlersOfPrograms(run, loggerOf(shared, id));
+    const { loggerOf } = await import('../output/logger.ts');
+    return (await import('../agent/program-handler.ts')).handlersOfPrograms(run, loggerOf(shared, id));
   }
-  return (await import('../demo-handlers.ts')).demoHandlers;
+  return (await import('../up/demo-handlers.ts')).demoHandlers;
 }

@@ -5,8 +5,8 @@ import type { Command } from 'commander';
 import type { AgentFilter, AgentView } from '../../index.ts';
 import { memberStates } from '../../domain/model/statuses.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { colors, rounded, tableOf, type Cell } from '../output.ts';
-import { name, oneOf } from '../values.ts';
+import { colors, rounded, tableOf, type Cell } from '../output/output.ts';
+import { name, oneOf } from '../input/values.ts';
 
 export function addAgents(program: Command): void {
   program

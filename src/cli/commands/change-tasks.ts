@@ -7,8 +7,8 @@ import { invalidField } from '../../domain/model/errors.ts';
 import type { BulkOptions, BulkResult, TaskSelection } from '../../index.ts';
 import { taskStatuses } from '../../domain/model/statuses.ts';
 import { withFleet, type Connected } from '../fleet-connection.ts';
-import { remark } from '../output.ts';
-import { integer, name, oneOf, text } from '../values.ts';
+import { remark } from '../output/output.ts';
+import { integer, name, oneOf, text } from '../input/values.ts';
 
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;

@@ -1,8 +1,8 @@
 /** `conclave completion`: a script that makes a shell complete the command's words. */
 import { Argument, type Command } from 'commander';
-import { commandWords } from '../completion-words.ts';
-import { scripts, shells, type Shell } from '../completion-scripts.ts';
-import { oneOf } from '../values.ts';
+import { commandWords } from '../completion/completion-words.ts';
+import { scripts, shells, type Shell } from '../completion/completion-scripts.ts';
+import { oneOf } from '../input/values.ts';
 
 export function addCompletion(program: Command): void {
   const shell = new Argument('<shell>', shells.join(', ')).argParser(oneOf('shell', shells));

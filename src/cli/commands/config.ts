@@ -6,8 +6,8 @@ import { layersOfFile, readLayers } from '../config/layers.ts';
 import { sourceText } from '../config/source.ts';
 import { fileSchema } from '../config/schema.ts';
 import { looksSecret } from '../../nats/connection/secret-text.ts';
-import { printAnswer, remark, tableOf, type Cell } from '../output.ts';
-import { commandLineOf, sharedOptionsOf } from '../shared-options.ts';
+import { printAnswer, remark, tableOf, type Cell } from '../output/output.ts';
+import { commandLineOf, sharedOptionsOf } from '../input/shared-options.ts';
 
 interface Options {
   readonly all?: boolean;

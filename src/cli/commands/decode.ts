@@ -7,7 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { truncated } from '../../lib/cut-text.ts';
 import { invalidField } from '../../domain/model/errors.ts';
 import { parseJson } from '../../wire/json.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { sharedOptionsOf } from '../input/shared-options.ts';
 
 export function addDecode(program: Command): void {
   program

@@ -3,9 +3,9 @@ import type { Command } from 'commander';
 import type { Finding, Severity } from '../doctor/finding.ts';
 import { exitCodes, type ExitCode } from '../exit-codes.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
-import { colors, printAnswer } from '../output.ts';
-import { configurationFor, sharedOptionsOf } from '../shared-options.ts';
-import { milliseconds } from '../values.ts';
+import { colors, printAnswer } from '../output/output.ts';
+import { configurationFor, sharedOptionsOf } from '../input/shared-options.ts';
+import { milliseconds } from '../input/values.ts';
 
 interface Options {
   readonly listen: number;

@@ -2,10 +2,10 @@
 import type { Command } from 'commander';
 import { eventPatternOf, type EventPattern } from '../../wire/event-kinds.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { isWanted, subjectOf, type EventFilter } from '../event-filter.ts';
+import { isWanted, subjectOf, type EventFilter } from '../events/event-filter.ts';
 import { Interrupt } from '../interrupt.ts';
-import { clipped, colors, printItem, remark } from '../output.ts';
-import { integer, list, name } from '../values.ts';
+import { clipped, colors, printItem, remark } from '../output/output.ts';
+import { integer, list, name } from '../input/values.ts';
 
 interface Options {
   readonly type?: readonly string[];

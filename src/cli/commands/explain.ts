@@ -2,8 +2,8 @@
 import type { Command } from 'commander';
 import type { ExplanationView } from '../../index.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { tableOf, type Cell } from '../output.ts';
-import { text } from '../values.ts';
+import { tableOf, type Cell } from '../output/output.ts';
+import { text } from '../input/values.ts';
 
 export function addExplain(program: Command): void {
   program

@@ -1,8 +1,8 @@
 /** `conclave fleets`: the fleets of the NATS account. */
 import type { Command } from 'commander';
 import { connectOptionsOf } from '../fleet-connection.ts';
-import { printAnswer, remark, tableOf } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { printAnswer, remark, tableOf } from '../output/output.ts';
+import { sharedOptionsOf } from '../input/shared-options.ts';
 
 export function addFleets(program: Command): void {
   program

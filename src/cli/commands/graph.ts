@@ -3,10 +3,10 @@ import type { Command } from 'commander';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { invalidField } from '../../domain/model/errors.ts';
-import { withFolder } from '../named-files.ts';
-import { printAnswer } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
-import { oneOf } from '../values.ts';
+import { withFolder } from '../input/named-files.ts';
+import { printAnswer } from '../output/output.ts';
+import { sharedOptionsOf } from '../input/shared-options.ts';
+import { oneOf } from '../input/values.ts';
 
 const chartNames = ['agent', 'coordinator', 'election', 'member', 'proposal', 'task'] as const;
 type ChartName = (typeof chartNames)[number];
@@ -61,8 +61,8 @@ async function written(charts: readonly ChartName[], format: Format, dir: string
 }
 
 async function drawn(name: ChartName, format: Format): Promise<string> {
-  const { charts } = await import('../charts.ts');
-  const { chartOf, mermaidOf } = await import('../chart-graph.ts');
+  const { charts } = await import('../charts/charts.ts');
+  const { chartOf, mermaidOf } = await import('../charts/chart-graph.ts');
   const chart = chartOf(charts[name]);
   return format === 'json' ? `${JSON.stringify(chart, null, 2)}\n` : mermaidOf(chart);
 }

@@ -4,8 +4,8 @@ import { invalidField } from '../../domain/model/errors.ts';
 import type { Grants } from '../../mcp/grants.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
-import { list, name } from '../values.ts';
+import { sharedOptionsOf } from '../input/shared-options.ts';
+import { list, name } from '../input/values.ts';
 
 interface Options {
   readonly allow?: readonly Allowed[];

@@ -1,9 +1,9 @@
 /** `conclave open`: the page of a fleet in a browser. */
 import type { Command } from 'commander';
 import { ConclaveError } from '../../domain/model/errors.ts';
-import { hasBrowser } from '../environment.ts';
-import { printAnswer } from '../output.ts';
-import { addKeyOptions, configurationFor, sharedOptionsOf } from '../shared-options.ts';
+import { hasBrowser } from '../input/environment.ts';
+import { printAnswer } from '../output/output.ts';
+import { addKeyOptions, configurationFor, sharedOptionsOf } from '../input/shared-options.ts';
 
 const help = `
 Where no browser can be opened, as over SSH, it prints the address, to be opened elsewhere.`;

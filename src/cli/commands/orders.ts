@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { orders, orderVerbs, type Order } from '../../wire/orders.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { name } from '../values.ts';
+import { name } from '../input/values.ts';
 
 export function addOrders(program: Command): void {
   for (const verb of orderVerbs) {

@@ -4,9 +4,9 @@ import { given } from '../../domain/model/fields.ts';
 import type { ProposalFilter, ProposalView } from '../../index.ts';
 import { proposalStatuses } from '../../domain/model/statuses.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { ago, clipped, countsOf, onward, tableOf, type Cell } from '../output.ts';
-import { proposalText } from '../proposal-text.ts';
-import { integer, oneOf, text } from '../values.ts';
+import { ago, clipped, countsOf, onward, tableOf, type Cell } from '../output/output.ts';
+import { proposalText } from '../output/proposal-text.ts';
+import { integer, oneOf, text } from '../input/values.ts';
 
 interface Options extends ProposalFilter {
   readonly newest?: true;

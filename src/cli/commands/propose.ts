@@ -4,10 +4,10 @@ import { given } from '../../domain/model/fields.ts';
 import type { Weighting } from '../../domain/model/events.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { remark } from '../output.ts';
-import { addPeopleOptions, peopleOf, type PeopleOptions } from '../people-options.ts';
-import { proposalText } from '../proposal-text.ts';
-import { decimal, json, list, milliseconds, name, oneOf, text } from '../values.ts';
+import { remark } from '../output/output.ts';
+import { addPeopleOptions, peopleOf, type PeopleOptions } from '../input/people-options.ts';
+import { proposalText } from '../output/proposal-text.ts';
+import { decimal, json, list, milliseconds, name, oneOf, text } from '../input/values.ts';
 
 interface Options extends PeopleOptions {
   readonly description?: string;

@@ -3,9 +3,9 @@ import type { Command } from 'commander';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { invalidField } from '../../domain/model/errors.ts';
-import { withFolder } from '../named-files.ts';
-import { printAnswer } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { withFolder } from '../input/named-files.ts';
+import { printAnswer } from '../output/output.ts';
+import { sharedOptionsOf } from '../input/shared-options.ts';
 
 export function addSchema(program: Command): void {
   program

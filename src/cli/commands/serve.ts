@@ -8,9 +8,9 @@ import { tokensFrom, type TokenEntry } from '../../http/access/tokens.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';
-import { readNamed } from '../named-files.ts';
-import { printItem } from '../output.ts';
-import { addKeyOptions, configurationFor, sharedOptionsOf } from '../shared-options.ts';
+import { readNamed } from '../input/named-files.ts';
+import { printItem } from '../output/output.ts';
+import { addKeyOptions, configurationFor, sharedOptionsOf } from '../input/shared-options.ts';
 
 /** How often the file of tokens is looked at. Asking works where messages of the file system do not: on network drives, say. */
 const TOKENS_LOOK_MS = 1_000;

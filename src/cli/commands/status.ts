@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { StatusView, TermView } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { colors, countsOf, factsOf, rounded, tableOf, type Fact } from '../output.ts';
+import { colors, countsOf, factsOf, rounded, tableOf, type Fact } from '../output/output.ts';
 
 export function addStatus(program: Command): void {
   program

@@ -7,10 +7,10 @@ import { invalidField } from '../../domain/model/errors.ts';
 import type { Fleet, OutcomeView, TaskHandle, TaskInput } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { withFleet } from '../fleet-connection.ts';
-import { countsOf, remark, tableOf } from '../output.ts';
-import { addPeopleOptions, peopleOf, type PeopleOptions } from '../people-options.ts';
-import { withProgress } from '../progress.ts';
-import { integer, json, list, milliseconds, name, text } from '../values.ts';
+import { countsOf, remark, tableOf } from '../output/output.ts';
+import { addPeopleOptions, peopleOf, type PeopleOptions } from '../input/people-options.ts';
+import { withProgress } from '../output/progress.ts';
+import { integer, json, list, milliseconds, name, text } from '../input/values.ts';
 
 interface Options extends PeopleOptions {
   readonly payload?: unknown;

@@ -7,8 +7,18 @@ import { errorText } from '../../domain/model/error-text.ts';
 import type { TaskFilter, TaskView } from '../../index.ts';
 import { taskStatuses } from '../../domain/model/statuses.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { ago, brief, clipped, countsOf, factsOf, onward, percent, tableOf, type Cell } from '../output.ts';
-import { integer, name, oneOf, text } from '../values.ts';
+import {
+  ago,
+  brief,
+  clipped,
+  countsOf,
+  factsOf,
+  onward,
+  percent,
+  tableOf,
+  type Cell,
+} from '../output/output.ts';
+import { integer, name, oneOf, text } from '../input/values.ts';
 
 interface Options extends TaskFilter {
   readonly newest?: true;

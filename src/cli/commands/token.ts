@@ -1,9 +1,9 @@
 /** `conclave token`: a fresh token for callers of the HTTP API, shown once. */
 import type { Command } from 'commander';
 import { makeToken, scopes, type Scope } from '../../http/access/tokens.ts';
-import { colors, printAnswer } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
-import { list, name, oneOf } from '../values.ts';
+import { colors, printAnswer } from '../output/output.ts';
+import { sharedOptionsOf } from '../input/shared-options.ts';
+import { list, name, oneOf } from '../input/values.ts';
 
 interface Options {
   readonly name: string;

@@ -1,12 +1,12 @@
 /** `conclave try-agent`: tries whether an agent, in whatever language, does what a leader counts on. */
 import type { Command } from 'commander';
 import { exitCodes } from '../exit-codes.ts';
-import { clipped, colors, printItem, remark } from '../output.ts';
+import { clipped, colors, printItem, remark } from '../output/output.ts';
 import { endingSignals, exitCodeOfSignal } from '../../sdk/signals.ts';
-import { configurationFor, sharedOptionsOf } from '../shared-options.ts';
+import { configurationFor, sharedOptionsOf } from '../input/shared-options.ts';
 import type { Result } from '../try-agent/run-checks.ts';
 import type { ShownMessage } from '../try-agent/scripted-leader.ts';
-import { list, text } from '../values.ts';
+import { list, text } from '../input/values.ts';
 import { invalidField } from '../../domain/model/errors.ts';
 
 interface Options {

@@ -1,7 +1,12 @@
 /** `conclave up`: a whole fleet on this machine — a private nats-server and agents — until Ctrl-C. */
 import type { Command } from 'commander';
 import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
-import { addKeyOptions, configurationFor, configurationWords, sharedOptionsOf } from '../shared-options.ts';
+import {
+  addKeyOptions,
+  configurationFor,
+  configurationWords,
+  sharedOptionsOf,
+} from '../input/shared-options.ts';
 
 interface Options {
   readonly http: number | boolean;
@@ -42,13 +47,13 @@ async function up({ http, install = false }: Options, command: Command): Promise
   const configuration = configurationFor(command);
   // The server is its own, and asks nobody who they are.
   const shared = { ...sharedOptionsOf(command), login: {} };
-  const { ensureNatsServer } = await import('../server-install.ts');
+  const { ensureNatsServer } = await import('../up/server-install.ts');
   await ensureNatsServer({
     binary: configuration.value('natsServer'),
     isConfirmed: install,
     isJson: shared.isJson,
   });
-  const { runLocalFleet } = await import('../local-fleet.ts');
+  const { runLocalFleet } = await import('../up/local-fleet.ts');
   await runLocalFleet({
     configuration,
     shared,

@@ -5,9 +5,9 @@ import { ConclaveError } from '../../domain/model/errors.ts';
 import type { HistoryReport } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
-import { colors, countsOf, printAnswer, tableOf } from '../output.ts';
-import { withProgress } from '../progress.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { colors, countsOf, printAnswer, tableOf } from '../output/output.ts';
+import { withProgress } from '../output/progress.ts';
+import { sharedOptionsOf } from '../input/shared-options.ts';
 
 export function addVerify(program: Command): void {
   program

@@ -4,7 +4,7 @@ import { castOwnBallot, isForbidden } from '../../compat/ballots.ts';
 import { given } from '../../domain/model/fields.ts';
 import type { Decision } from '../../domain/model/events.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
-import { name, oneOf, text } from '../values.ts';
+import { name, oneOf, text } from '../input/values.ts';
 
 const decisions = ['approve', 'reject', 'abstain'] as const;
 

@@ -1,8 +1,8 @@
 /** `conclave watch`: the fleet on one page of a terminal, until Ctrl-C. */
 import type { Command } from 'commander';
 import { Interrupt } from '../interrupt.ts';
-import { printItem } from '../output.ts';
-import { sharedOptionsOf } from '../shared-options.ts';
+import { printItem } from '../output/output.ts';
+import { sharedOptionsOf } from '../input/shared-options.ts';
 import { within } from '../time-limit.ts';
 import type { Frame } from '../watch/frame.ts';
 

@@ -6,7 +6,7 @@ import { effectiveSettings, ignoredSettingText, isIgnoredSetting } from '../../c
 import { ConclaveError, invalidFields } from '../../domain/model/errors.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import { nearName } from '../../wire/unknown-name.ts';
-import { variableNames } from '../environment.ts';
+import { variableNames } from '../input/environment.ts';
 import { isKeyPath, keyAt, keyPaths, loginPaths, variablesOf, type KeyPath, type ValueOf } from './keys.ts';
 import type { Layers } from './layers.ts';
 import { sourceText, withPlace, type Given, type Layer } from './source.ts';

@@ -17,8 +17,8 @@ import {
 } from 'yaml';
 import { ConclaveError, invalidField, invalidFields, type FieldProblem } from '../../domain/model/errors.ts';
 import { nearName, unknownText } from '../../wire/unknown-name.ts';
-import { readNamed } from '../named-files.ts';
-import { oneLine } from '../values.ts';
+import { readNamed } from '../input/named-files.ts';
+import { oneLine } from '../input/values.ts';
 import { expanded } from './folders.ts';
 import { isKeyPath, keyAt, keyPaths, type KeyPath } from './keys.ts';
 import type { Given, Layer } from './source.ts';

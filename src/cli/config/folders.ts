@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { variable } from '../environment.ts';
+import { variable } from '../input/environment.ts';
 
 /** Where a program keeps its configuration: `$XDG_CONFIG_HOME/<program>`, or `~/.config/<program>`. */
 export function configFolder(program: string): string {

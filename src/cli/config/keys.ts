@@ -11,7 +11,7 @@ import { defaultSettings, mayBeZero, type Settings } from '../../domain/settings
 import { settingNotes } from '../../domain/settings/setting-notes.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
 import { REQUESTS_PER_SECOND, WRITE_PATIENCE_MS } from '../../http/requests/limits.ts';
-import type { Parser } from '../values.ts';
+import type { Parser } from '../input/values.ts';
 import {
   choice,
   durationMs,

@@ -5,7 +5,7 @@
 import { truncated } from '../../lib/cut-text.ts';
 import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
 import { serverUrls } from '../../nats/connection/server-urls.ts';
-import { variable } from '../environment.ts';
+import { variable } from '../input/environment.ts';
 import { findConfigFile } from './folders.ts';
 import { isKeyPath, keyAt, keyPaths, variablesOf, type KeyPath } from './keys.ts';
 import { readContext, selectedContext, type NatsContext } from './nats-context.ts';

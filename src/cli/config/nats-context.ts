@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { invalidField } from '../../domain/model/errors.ts';
 import { isRecord } from '../../domain/model/fields.ts';
-import { codeOf } from '../values.ts';
+import { codeOf } from '../input/values.ts';
 import { configFolder, expanded } from './folders.ts';
 import { keyAt, type KeyPath } from './keys.ts';
 import { located, type Given, type Layer, type Source } from './source.ts';

@@ -6,7 +6,17 @@ import { invalidField } from '../../domain/model/errors.ts';
 import { isOrigin } from '../../http/access/origin.ts';
 import { isPublicUrl, PUBLIC_URL_ALLOWED } from '../../http/access/public-url.ts';
 import { withoutLogin } from '../../nats/connection/server-urls.ts';
-import { decimal, integer, list, name, oneOf, pairs, text, withChoices, type Parser } from '../values.ts';
+import {
+  decimal,
+  integer,
+  list,
+  name,
+  oneOf,
+  pairs,
+  text,
+  withChoices,
+  type Parser,
+} from '../input/values.ts';
 
 export interface ValueShape<T> {
   /** As it continues "must be". */

@@ -3,8 +3,8 @@ import { truncated } from '../../lib/cut-text.ts';
 import { duration } from '../../lib/duration.ts';
 import type { LineView } from '../../wire/history.ts';
 import type { OverviewView } from '../../wire/overview.ts';
-import { colors } from '../output.ts';
-import { plainLine } from '../plain-text.ts';
+import { colors } from '../output/output.ts';
+import { plainLine } from '../output/plain-text.ts';
 import type { Rates } from './rates.ts';
 import { sparkline } from './sparkline.ts';
 

@@ -7,7 +7,7 @@ import { ReadReplica } from '../../runtime/reads/read-replica.ts';
 import { addressOf } from '../../sdk/connect.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
-import type { SharedOptions } from '../shared-options.ts';
+import type { SharedOptions } from '../input/shared-options.ts';
 
 export interface Onlooker {
   readonly readReplica: ReadReplica;

@@ -1,7 +1,7 @@
 /** The options of a command that asks people by name: `submit` and `propose`. */
 import type { Command } from 'commander';
-import { given } from '../domain/model/fields.ts';
-import type { PeopleInput } from '../index.ts';
+import { given } from '../../domain/model/fields.ts';
+import type { PeopleInput } from '../../index.ts';
 import { integer, list, name } from './values.ts';
 
 export interface PeopleOptions {

@@ -1,7 +1,7 @@
 /** What the user sees when something went wrong: one line on standard error, never a stack trace. */
 import { CommanderError } from 'commander';
-import { problemOf } from '../domain/model/errors.ts';
-import { exitCodeOf, exitCodes, type ExitCode } from './exit-codes.ts';
+import { problemOf } from '../../domain/model/errors.ts';
+import { exitCodeOf, exitCodes, type ExitCode } from '../exit-codes.ts';
 import { plainLine } from './plain-text.ts';
 
 /** Says what went wrong, and gives the exit code for it. */

@@ -1,11 +1,11 @@
 /** Handlers from a user's module. */
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { invalidField } from '../domain/model/errors.ts';
-import { isName } from '../domain/model/ids.ts';
-import type { Handler } from '../runtime/agent/attempts.ts';
-import type { VoteHandler } from '../runtime/agent/ballots.ts';
-import { oneLine } from './values.ts';
+import { invalidField } from '../../domain/model/errors.ts';
+import { isName } from '../../domain/model/ids.ts';
+import type { Handler } from '../../runtime/agent/attempts.ts';
+import type { VoteHandler } from '../../runtime/agent/ballots.ts';
+import { oneLine } from '../input/values.ts';
 
 /** What an agent does. */
 export interface HandlerSet {

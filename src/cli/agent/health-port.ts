@@ -5,8 +5,8 @@
  */
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
-import { ConclaveError, invalidField } from '../domain/model/errors.ts';
-import { codeOf } from './values.ts';
+import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { codeOf } from '../input/values.ts';
 
 export interface HealthAddress {
   readonly host: string;

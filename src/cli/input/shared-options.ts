@@ -4,14 +4,14 @@
  * are known here by it; before a command runs, its configuration is put together from all places.
  */
 import { Option, type Command } from 'commander';
-import { given } from '../domain/model/fields.ts';
-import type { Settings } from '../domain/settings/settings.ts';
-import type { ConnectOptions } from '../sdk/options.ts';
-import { configurationOf, type Configuration } from './config/configuration.ts';
-import { keyAt, keys, logLevels, type KeyPath, type ValueOf } from './config/keys.ts';
-import { layersOfLine, readLayers, type CommandLine } from './config/layers.ts';
-import { sourceText, type Given } from './config/source.ts';
-import { remark } from './output.ts';
+import { given } from '../../domain/model/fields.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
+import type { ConnectOptions } from '../../sdk/options.ts';
+import { configurationOf, type Configuration } from '../config/configuration.ts';
+import { keyAt, keys, logLevels, type KeyPath, type ValueOf } from '../config/keys.ts';
+import { layersOfLine, readLayers, type CommandLine } from '../config/layers.ts';
+import { sourceText, type Given } from '../config/source.ts';
+import { remark } from '../output/output.ts';
 import { list, text, type Parser } from './values.ts';
 
 const HEADING = 'Options of every command:';

@@ -2,23 +2,23 @@
  * A fleet on one machine, from start to end: server, agents, a summary, what happens meanwhile, and leaving nothing
  * behind. Owns the order of these steps; processes and server know how to end themselves.
  */
-import { ConclaveError } from '../domain/model/errors.ts';
-import { effectiveSettings } from '../compat/settings.ts';
-import { connectFleet } from '../sdk/connect.ts';
-import type { HttpServer } from '../http/options.ts';
-import { startHttpServer } from '../http/start.ts';
-import type { Fleet } from '../index.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { effectiveSettings } from '../../compat/settings.ts';
+import { connectFleet } from '../../sdk/connect.ts';
+import type { HttpServer } from '../../http/options.ts';
+import { startHttpServer } from '../../http/start.ts';
+import type { Fleet } from '../../index.ts';
 import { AgentProcesses, type AgentEnd, type AgentProcess } from './agent-processes.ts';
-import { DEFAULT_HTTP_PORT } from '../http/default-port.ts';
-import type { Configuration } from './config/configuration.ts';
-import { connectOptionsOf } from './fleet-connection.ts';
-import { Interrupt } from './interrupt.ts';
+import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
+import type { Configuration } from '../config/configuration.ts';
+import { connectOptionsOf } from '../fleet-connection.ts';
+import { Interrupt } from '../interrupt.ts';
 import { isFree, onUsualPort, startLocalServer } from './local-server.ts';
-import { printItem, remark } from './output.ts';
-import { withProgress } from './progress.ts';
+import { printItem, remark } from '../output/output.ts';
+import { withProgress } from '../output/progress.ts';
 import { ServerGuard } from './server-guard.ts';
-import type { SharedOptions } from './shared-options.ts';
-import { within } from './time-limit.ts';
+import type { SharedOptions } from '../input/shared-options.ts';
+import { within } from '../time-limit.ts';
 import { addressWords, summaryOf } from './up-summary.ts';
 
 export interface LocalFleetOptions {

@@ -1,9 +1,9 @@
 /** Printing: text and tables for people, JSON for programs. Answers go to standard output, remarks to standard error. */
 import Table from 'cli-table3';
 import picocolors from 'picocolors';
-import { truncated } from '../lib/cut-text.ts';
-import { duration } from '../lib/duration.ts';
-import { hasColors } from './environment.ts';
+import { truncated } from '../../lib/cut-text.ts';
+import { duration } from '../../lib/duration.ts';
+import { hasColors } from '../input/environment.ts';
 import { plainLine, plainText } from './plain-text.ts';
 
 const isColored = hasColors(process.stdout);

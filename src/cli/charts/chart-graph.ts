@@ -3,7 +3,7 @@
  * eventless transitions (`always`). Only reads the machine's definition: nothing runs.
  */
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
-import { eventNameOf } from '../runtime/messaging/chart-record.ts';
+import { eventNameOf } from '../../runtime/messaging/chart-record.ts';
 
 export interface ChartEdge {
   /** Name of the event, `after <delay>` or `always`. */

@@ -1,12 +1,12 @@
 /** The nats-server of `conclave up`: on the port that people expect, if it is free. */
 import { accessSync, constants } from 'node:fs';
 import { createServer } from 'node:net';
-import { ConclaveError } from '../domain/model/errors.ts';
-import { startPrivateServer, type PrivateServer } from '../nats/server/private-server.ts';
-import type { Configuration } from './config/configuration.ts';
-import { loggerOf } from './logger.ts';
-import { withFolder } from './named-files.ts';
-import type { SharedOptions } from './shared-options.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { startPrivateServer, type PrivateServer } from '../../nats/server/private-server.ts';
+import type { Configuration } from '../config/configuration.ts';
+import { loggerOf } from '../output/logger.ts';
+import { withFolder } from '../input/named-files.ts';
+import type { SharedOptions } from '../input/shared-options.ts';
 
 export const DEFAULT_PORT = 4_222;
 

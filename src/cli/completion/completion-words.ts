@@ -1,6 +1,6 @@
 /** What can be completed: the commands of a program, their options, and the words that these take, read from its tree. */
 import type { Argument, Command, Option } from 'commander';
-import { choicesOf } from './values.ts';
+import { choicesOf } from '../input/values.ts';
 
 export interface OptionWords {
   /** With its dashes. */

@@ -3,8 +3,13 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { ConclaveError } from '../domain/model/errors.ts';
-import { findNatsServer, manualInstall, packageRoot, userServerPath } from '../nats/server/server-binary.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import {
+  findNatsServer,
+  manualInstall,
+  packageRoot,
+  userServerPath,
+} from '../../nats/server/server-binary.ts';
 
 export interface InstallOptions {
   /** The configured path of the server. If there is one, nothing is installed, because only that path would be used. */

@@ -1,8 +1,8 @@
 /** Logs of the command's processes: readable lines on standard error, or pino's JSON lines with --json. */
 import pino from 'pino';
 import pretty from 'pino-pretty';
-import { hasColors } from './environment.ts';
-import type { SharedOptions } from './shared-options.ts';
+import { hasColors } from '../input/environment.ts';
+import type { SharedOptions } from '../input/shared-options.ts';
 
 export function loggerOf(shared: Pick<SharedOptions, 'isJson' | 'logLevel'>, id: string): pino.Logger {
   const { isJson, logLevel } = shared;

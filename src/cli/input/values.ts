@@ -1,10 +1,10 @@
 /** From words on the command line to values: each parser throws bad input that names the field and what is allowed. */
 import { readFileSync } from 'node:fs';
-import { truncated } from '../lib/cut-text.ts';
-import { ConclaveError, invalidField } from '../domain/model/errors.ts';
-import { isName } from '../domain/model/ids.ts';
-import { parseJson } from '../wire/json.ts';
-import { plain } from '../wire/plain.ts';
+import { truncated } from '../../lib/cut-text.ts';
+import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { isName } from '../../domain/model/ids.ts';
+import { parseJson } from '../../wire/json.ts';
+import { plain } from '../../wire/plain.ts';
 
 export type Parser<T> = (text: string) => T;
 

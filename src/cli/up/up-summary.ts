@@ -1,13 +1,13 @@
 /** What `conclave up` says when the fleet runs: where it is, who leads, and what to try. */
-import type { HttpServer } from '../http/options.ts';
-import type { PrivateServer } from '../nats/server/private-server.ts';
+import type { HttpServer } from '../../http/options.ts';
+import type { PrivateServer } from '../../nats/server/private-server.ts';
 import type { AgentProcess } from './agent-processes.ts';
-import type { Configuration } from './config/configuration.ts';
-import { loginPaths } from './config/keys.ts';
+import type { Configuration } from '../config/configuration.ts';
+import { loginPaths } from '../config/keys.ts';
 import { DEFAULT_PORT } from './local-server.ts';
-import { DEFAULT_HTTP_PORT } from '../http/default-port.ts';
-import { colors } from './output.ts';
-import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../sdk/defaults.ts';
+import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
+import { colors } from '../output/output.ts';
+import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/defaults.ts';
 
 export function summaryOf(of: {
   readonly configuration: Configuration;

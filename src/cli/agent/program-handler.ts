@@ -7,17 +7,17 @@ import { isUtf8 } from 'node:buffer';
 import { accessSync, constants, statSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { invalidField } from '../domain/model/errors.ts';
+import { invalidField } from '../../domain/model/errors.ts';
 import {
   DoNotRetry,
   type Handler,
   type HandlerContext,
   type RunningTask,
-} from '../runtime/agent/attempts.ts';
-import type { Log } from '../runtime/messaging/log.ts';
-import { parseJson } from '../wire/json.ts';
+} from '../../runtime/agent/attempts.ts';
+import type { Log } from '../../runtime/messaging/log.ts';
+import { parseJson } from '../../wire/json.ts';
 import type { HandlerSet } from './handler-module.ts';
-import { codeOf } from './values.ts';
+import { codeOf } from '../input/values.ts';
 
 /** sysexits.h, EX_DATAERR: the input is wrong, and will be wrong next time. */
 const EXIT_DO_NOT_RETRY = 65;

@@ -11,9 +11,9 @@ import { lstat, readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Stats } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { DoNotRetry, type Handler } from '../runtime/agent/attempts.ts';
-import type { HandlerSet } from './handler-module.ts';
-import { codeOf } from './values.ts';
+import { DoNotRetry, type Handler } from '../../runtime/agent/attempts.ts';
+import type { HandlerSet } from '../agent/handler-module.ts';
+import { codeOf } from '../input/values.ts';
 
 const THRESHOLD_MAX = 0.99;
 const ENTRIES_MAX = 10_000;

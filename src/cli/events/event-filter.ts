@@ -1,5 +1,5 @@
 /** Which events `conclave events` shows: the same choice as on the event stream of HTTP servers (docs/reference/events.md). */
-import { fitsKind, type EventPattern } from '../wire/event-kinds.ts';
+import { fitsKind, type EventPattern } from '../../wire/event-kinds.ts';
 
 export interface EventFilter {
   /** Patterns of NATS: `task.completed`, `task.*`, `task.>`. Any of them will do. */

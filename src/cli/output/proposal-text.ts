@@ -1,6 +1,6 @@
 /** A proposal for people: what it asks, how it stands, who voted what. */
-import { duration } from '../lib/duration.ts';
-import type { ProposalView } from '../index.ts';
+import { duration } from '../../lib/duration.ts';
+import type { ProposalView } from '../../index.ts';
 import { ago, brief, colors, factsOf, tableOf } from './output.ts';
 
 export function proposalText(proposal: ProposalView, now = Date.now()): string {

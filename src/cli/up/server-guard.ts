@@ -2,11 +2,11 @@
  * Starts the nats-server of `conclave up` again when it dies, on the same port and data: agents come back to it by themselves.
  * One that does not stay up is given up, and the fleet with it.
  */
-import { backoffMs } from '../lib/backoff.ts';
-import { ConclaveError } from '../domain/model/errors.ts';
-import type { PrivateServer, ServerDeath } from '../nats/server/private-server.ts';
-import { realRandom } from '../nats/random.ts';
-import { printItem } from './output.ts';
+import { backoffMs } from '../../lib/backoff.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import type { PrivateServer, ServerDeath } from '../../nats/server/private-server.ts';
+import { realRandom } from '../../nats/random.ts';
+import { printItem } from '../output/output.ts';
 
 /** Deaths in a row, each within so long after the one before. */
 const DEATHS_MAX = 5;

@@ -1,7 +1,7 @@
 /** Files and folders that an option names. One that cannot be used is bad input. */
 import { readFileSync } from 'node:fs';
-import { invalidField } from '../domain/model/errors.ts';
-import { makeFolder } from '../nats/server/make-folder.ts';
+import { invalidField } from '../../domain/model/errors.ts';
+import { makeFolder } from '../../nats/server/make-folder.ts';
 import { codeOf } from './values.ts';
 
 export function readNamed(field: string, file: string): string {
