@@ -1,4 +1,4 @@
-/** What every Ledger must do, on JetStream and simulated: DESIGN §3, as far as it is the port's. */
+/** What every Ledger must do, on JetStream and simulated: the port's share of the ledger rules in docs/internals/design.md. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { AppendOutcome, LedgerFollower } from '../../src/ports.ts';
 import {

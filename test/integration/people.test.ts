@@ -1,5 +1,5 @@
 /**
- * A person's word on a real nats-server, whose permissions say who is who: SPEC V9–V11. Whoever tries to speak for her,
+ * A person's word on a real nats-server, whose permissions say who is who. Whoever tries to speak for her,
  * by whichever way, does not.
  */
 import { connect } from 'nats';

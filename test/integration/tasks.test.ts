@@ -1,4 +1,4 @@
-/** Tasks of a fleet on a real nats-server: why they wait, and the limits of payloads, results, batches and keys. SPEC T1–T5. */
+/** Tasks of a fleet on a real nats-server: why they wait, and the limits of payloads, results, batches and keys. */
 import { expect, test } from 'vitest';
 import { defaultSettings, type Fleet, type JoinOptions } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

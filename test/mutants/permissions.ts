@@ -1,4 +1,4 @@
-/** Lines of the permission templates: what each role may say and hear, DESIGN §4. */
+/** Lines of the permission templates: what each role may say and hear. */
 import { of, type Mutant } from './mutant.ts';
 
 const mute = of(

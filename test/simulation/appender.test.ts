@@ -1,4 +1,4 @@
-/** What becomes of bytes for a slot: rules 2 to 5 of the ledger, on a simulated one. */
+/** What becomes of bytes for a slot: ledger rules 2 to 5 in docs/internals/design.md, on a simulated ledger. */
 import { expect, test } from 'vitest';
 import type { Ledger } from '../../src/ports.ts';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';

@@ -1,4 +1,4 @@
-/** Which attempts count, what keeps a slot, and what becomes of late ones, in whole simulated fleets: SPEC T6–T9. */
+/** Which attempts count, what keeps a slot, and what becomes of late ones, in whole simulated fleets. */
 import { expect, test } from 'vitest';
 import type { TaskId } from '../../src/domain/model/ids.ts';
 import type { Clock } from '../../src/ports.ts';

@@ -1,4 +1,4 @@
-/** SPEC T28: many tasks are cancelled or retried with one call, and only those that were meant. */
+/** Many tasks are cancelled or retried with one call, and only those that were meant. */
 import { expect, test } from 'vitest';
 import { BULK_STEP_MAX } from '../../src/domain/tasks/decide-bulk.ts';
 import type { Fleet, TaskHandle } from '../../src/index.ts';

@@ -1,4 +1,4 @@
-/** Claims of those who have not read everything: rule 1. */
+/** Claims of those who have not read everything: ledger rule 1 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import type { Entry } from '../../src/domain/model/events.ts';
 import type { AgentId, Incarnation } from '../../src/domain/model/ids.ts';

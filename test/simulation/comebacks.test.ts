@@ -1,6 +1,6 @@
 /**
  * How soon an agent leads that comes to a fleet where nobody is: at once if all have left in order, else only after it
- * has listened for somebody who knows the fleet's time (ADR 0009). `COMEBACKS=1000` plays so many seeds.
+ * has listened for somebody who knows the fleet's time. `COMEBACKS=1000` plays so many seeds.
  */
 import { expect, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';

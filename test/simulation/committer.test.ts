@@ -1,4 +1,4 @@
-/** What stands in one entry, and what waits for it: rule 3 and the answers, in a whole fleet. */
+/** What stands in one entry, and what waits for it: ledger rule 3 in docs/internals/design.md, in a whole fleet. */
 import { expect, test } from 'vitest';
 import type { Entry } from '../../src/domain/model/events.ts';
 import type { Settings } from '../../src/domain/settings/settings.ts';

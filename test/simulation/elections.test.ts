@@ -1,4 +1,4 @@
-/** Who may lead, who is asked, and what everybody can know of it: SPEC E1, E3, E5, E7. */
+/** Who may lead, who is asked, and what everybody can know of it. */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { decode } from '../../src/wire/codec.ts';

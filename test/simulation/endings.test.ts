@@ -1,5 +1,5 @@
 /**
- * Who is told to leave is gone within `leaveGraceMs`, whatever it was at and whatever the broker does: SPEC A3. The
+ * Who is told to leave is gone within `leaveGraceMs`, whatever it was at and whatever the broker does. The
  * clock is a simulated one, so the bound is exact.
  */
 import { describe, expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-/** Silence that says nothing of those who are silent: DESIGN §6. */
+/** Silence that says nothing of those who are silent. */
 import { expect, test } from 'vitest';
 import { memberMachine } from '../../actors/member.ts';
 import { decideLeave } from '../../src/domain/members/decide-members.ts';

@@ -1,4 +1,7 @@
-/** The last entry of a term: rule 10. Whatever is asked of a leader that hands over, nothing follows it. */
+/**
+ * The last entry of a term: ledger rule 10 in docs/internals/design.md. Whatever is asked of a leader that hands over,
+ * nothing follows it.
+ */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';

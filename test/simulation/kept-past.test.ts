@@ -1,4 +1,4 @@
-/** Ledgers that are kept for those who look at the past: ADR 0020. What must hold of any purge is in snapshotter.test.ts. */
+/** Ledgers that are kept for those who look at the past. What must hold of any purge is in snapshotter.test.ts. */
 import { expect, test } from 'vitest';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { settingsFrom, type Settings } from '../../src/domain/settings/settings.ts';

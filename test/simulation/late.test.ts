@@ -1,4 +1,4 @@
-/** Messages that are late, of another process, or of nobody: DESIGN §3 rule 9, §4 and §6. */
+/** Messages that are late, of another process, or of nobody: ledger rule 9 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';

@@ -1,4 +1,4 @@
-/** What a standby concludes of its leader's answers, its silence, and the entries that come: DESIGN §6. */
+/** What a standby concludes of its leader's answers, its silence, and the entries that come. */
 import { expect, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { LeaderWatch } from '../../src/runtime/election/leader-watch.ts';

@@ -1,4 +1,4 @@
-/** What a replica makes of a ledger that is not what it should be: rules 6 and 7. */
+/** What a replica makes of a ledger that is not what it should be: ledger rules 6 and 7 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import type { Entry } from '../../src/domain/model/events.ts';

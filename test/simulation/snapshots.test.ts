@@ -1,4 +1,7 @@
-/** Ledgers that are shortened while the fleet works: rule 7. Whoever comes later goes on from a snapshot. */
+/**
+ * Ledgers that are shortened while the fleet works: ledger rule 7 in docs/internals/design.md. Whoever comes later goes on
+ * from a snapshot.
+ */
 import { expect, test } from 'vitest';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { settingsFrom, type Settings } from '../../src/domain/settings/settings.ts';

@@ -1,4 +1,4 @@
-/** When the ledger may be shortened, and how far: rule 7. */
+/** When the ledger may be shortened, and how far: ledger rule 7 in docs/internals/design.md. */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { settingsFrom } from '../../src/domain/settings/settings.ts';

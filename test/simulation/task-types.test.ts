@@ -1,4 +1,4 @@
-/** Task types that sender and handler share, on a simulated fleet: what is checked where, and what arrives. SPEC T31. */
+/** Task types that sender and handler share, on a simulated fleet: what is checked where, and what arrives. */
 import { expect, expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
 import {

@@ -1,4 +1,4 @@
-/** A leader that cannot append, and has nothing to append: rule 8. */
+/** A leader that cannot append, and has nothing to append: ledger rule 8 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';

@@ -1,4 +1,4 @@
-/** Votes of whole fleets, through the calls of the SDK. Each test is named by what SPEC V1–V8 promises. */
+/** Votes of whole fleets, through the calls of the SDK. Each test is named after a guarantee. */
 import { expect, test } from 'vitest';
 import type { Agent, Decision, Fleet, JoinOptions } from '../../src/index.ts';
 import type { AgentId } from '../../src/domain/model/ids.ts';

@@ -38,7 +38,7 @@ function rooms(...floors: readonly (string | readonly string[])[]): Record<strin
 }
 
 /**
- * Who may import what: DESIGN §2. The longest prefix that fits a file is its row; a file may always import from
+ * Who may import what, as in ARCHITECTURE.md. The longest prefix that fits a file is its row; a file may always import from
  * its own folder and, except in examples, from `src/lib`. `npm:x` is a package (`npm:` any), `node:x` a builtin, `type:x` a package's types only.
  */
 export const importTable: Readonly<Record<string, readonly string[]>> = {

@@ -1,4 +1,4 @@
-/** Joining, changing, draining, leaving and dying: SPEC A2, A3, A5, A7. */
+/** Joining, changing, draining, leaving and dying. */
 import { describe, expect, it } from 'vitest';
 import {
   decideDeath,

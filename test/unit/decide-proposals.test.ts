@@ -1,4 +1,4 @@
-/** Proposals and ballots: SPEC V1–V7. */
+/** Proposals and ballots. */
 import { describe, expect, it } from 'vitest';
 import {
   decideDeath,

@@ -1,4 +1,4 @@
-/** What agents say of their attempts: SPEC T4–T7, T9. */
+/** What agents say of their attempts. */
 import { describe, expect, it } from 'vitest';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
 import { decideCancel, decideReport, decideRetry, lose } from '../../src/domain/tasks/decide-tasks.ts';

@@ -1,4 +1,4 @@
-/** Submitting, cancelling and retrying by hand: SPEC T1, T2, T8, V8. */
+/** Submitting, cancelling and retrying by hand. */
 import { describe, expect, it } from 'vitest';
 import { decideLeave } from '../../src/domain/members/decide-members.ts';
 import { decideBallot } from '../../src/domain/votes/decide-proposals.ts';

@@ -1,4 +1,4 @@
-/** Why a task waits, and why an agent cannot take it: SPEC T3. Placement is the judge of who can. */
+/** Why a task waits, and why an agent cannot take it. Placement is the judge of who can. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideDrain, decideLeave } from '../../src/domain/members/decide-members.ts';

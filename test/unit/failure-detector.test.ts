@@ -1,4 +1,4 @@
-/** Late and silent, in multiples of the interval that the member itself announced: SPEC A5, DESIGN §6. */
+/** Late and silent, in multiples of the interval that the member itself announced. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isDeaf, judge, type Hearing } from '../../src/domain/members/failure-detector.ts';

@@ -1,4 +1,4 @@
-/** The interval that a leader orders: SPEC A6. */
+/** The interval that a leader orders. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bearable, intervalFor } from '../../src/domain/members/pace.ts';

@@ -1,4 +1,4 @@
-/** Work that an operator holds back: SPEC T23. */
+/** Work that an operator holds back. */
 import { describe, expect, it } from 'vitest';
 import { decidePause, decideUnpause, PAUSES_MAX } from '../../src/domain/pauses/pauses.ts';
 import { Placement } from '../../src/domain/placement/placement.ts';

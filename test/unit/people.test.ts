@@ -1,4 +1,4 @@
-/** People whom a proposal asks by name, and who speaks for them: SPEC V9–V11. */
+/** People whom a proposal asks by name, and who speaks for them. */
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';

@@ -1,5 +1,5 @@
 /**
- * What SPEC T3 promises of placement, as properties of any course of submits, completions, and changes of slots,
+ * The guarantees of placement, as properties of any course of submits, completions, and changes of slots,
  * capabilities and drains in between. Each is said of what was chosen and of the state alone: it knows no index, and
  * not how a choice is made.
  */

@@ -1,5 +1,5 @@
 /**
- * Placement as SPEC T3 and T9 say it, slow and obvious: for every single choice look at all waiting tasks and all agents.
+ * A reference implementation of placement, slow and obvious: for every single choice look at all waiting tasks and all agents.
  * Knows nothing of classes, queues or heaps.
  */
 import type { PlacementOptions, Placed } from '../../src/domain/placement/placement.ts';

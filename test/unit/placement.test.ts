@@ -1,4 +1,4 @@
-/** Which agent gets which task, SPEC T3: examples, and `placement-twin.ts` as the judge of everything else. */
+/** Which agent gets which task: examples, and `placement-twin.ts` as the judge of everything else. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideDrain } from '../../src/domain/members/decide-members.ts';

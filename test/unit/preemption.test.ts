@@ -1,4 +1,4 @@
-/** When a leader gives way to a better one: SPEC E6. */
+/** When a leader gives way to a better one. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { looked, type PreemptionLook, type Reign } from '../../src/domain/leadership/preemption.ts';

@@ -1,4 +1,4 @@
-/** The arithmetic of votes, SPEC V1, V4, V5; early closing is compared with every way in which a vote can go on. */
+/** The arithmetic of votes; early closing is compared with every way in which a vote can go on. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Decision, ProposalOutcome, Voter } from '../../src/domain/model/events.ts';

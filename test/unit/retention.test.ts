@@ -1,4 +1,4 @@
-/** What has ended is kept by number and by age, and then dropped: SPEC T11. What is told of it stays true. */
+/** What has ended is kept by number and by age, and then dropped. What is told of it stays true. */
 import { describe, expect, it } from 'vitest';
 import { InvariantBroken } from '../../src/lib/assert.ts';
 import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';

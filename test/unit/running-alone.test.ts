@@ -1,4 +1,4 @@
-/** A task fails only by what it did itself: what a loss says about it, and what becomes of one that is lost again and again. SPEC T9. */
+/** A task fails only by what it did itself: what a loss says about it, and what becomes of one that is lost again and again. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideJoin, decideRemove } from '../../src/domain/members/decide-members.ts';

@@ -1,4 +1,4 @@
-/** SPEC E1: priority + health − load; equal scores: the smallest id. */
+/** The leadership score: priority + health − load; equal scores: the smallest id. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Candidate } from '../../src/domain/model/events.ts';

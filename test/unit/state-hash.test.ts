@@ -1,4 +1,4 @@
-/** The text of a state, which is hashed: DESIGN §3, the same sequence gives the same state hash. */
+/** The text of a state, which is hashed: the same sequence gives the same state hash. */
 import { expect, it } from 'vitest';
 import { IdMap } from '../../src/domain/model/id-map.ts';
 import type { FleetState } from '../../src/domain/model/state.ts';

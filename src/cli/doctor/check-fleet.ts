@@ -32,7 +32,7 @@ export function checkLeader(diagnostics: Diagnostics): Finding {
   return ok('leader', `${view.leader ?? ''}, term ${view.term}, since ${duration(view.sinceMs ?? 0)}`);
 }
 
-/** As the fleet itself judges: SPEC's rules of health, with the tasks that nobody can take. */
+/** As the fleet itself judges: the health rules, with the tasks that nobody can take. */
 export function checkHealth({ status }: Diagnostics): Finding[] {
   if ('failure' in status) return [];
   const { health, reasons } = status.value;

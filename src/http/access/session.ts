@@ -2,7 +2,7 @@
  * Sessions: a token as a browser keeps it once its owner has typed it in. A cookie holds the token and the end of the
  * session, sealed with a key that is made from the token's digest. So each server with the same file of tokens can open
  * it and none has to remember it; who reads the file can make none; and without its line in the file it opens nothing.
- * See docs/internals/decisions/0021.
+ * See docs/internals/design.md.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { identify, type TokenEntry } from './tokens.ts';

@@ -1,4 +1,4 @@
-/** How agents are let in, or not: SPEC A1 and A2. */
+/** How agents are let in, or not. */
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 const worker = { electable: false };

@@ -1,4 +1,4 @@
-/** The lives of agents, as they are lived and as the leader sees them: SPEC A1–A7. */
+/** The lives of agents, as they are lived and as the leader sees them. */
 import type { AgentId } from '../../../src/domain/model/ids.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';

@@ -1,4 +1,4 @@
-/** Who leads, and how it changes: SPEC E1–E7, DESIGN §6. */
+/** Who leads, and how it changes. */
 import type { Candidate } from '../../../src/domain/model/events.ts';
 import type { AgentId } from '../../../src/domain/model/ids.ts';
 import { expectThat, play, type Behaviours } from './stage.ts';

@@ -1,4 +1,4 @@
-/** Agents that are told to leave while something goes wrong: SPEC A3. */
+/** Agents that are told to leave while something goes wrong. */
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 const deaf = { ms: 3_600_000, isDeaf: true };

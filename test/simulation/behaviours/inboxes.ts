@@ -1,4 +1,4 @@
-/** Agents that live and that nothing reaches: SPEC A4 and A5, on the path that assignments take. */
+/** Agents that live and that nothing reaches, on the path that assignments take. */
 import type { AgentId } from '../../../src/domain/model/ids.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';

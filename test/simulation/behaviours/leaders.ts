@@ -1,4 +1,4 @@
-/** A leader in trouble: frozen, cut off, slow to append, too late to claim. DESIGN §3. */
+/** A leader in trouble: frozen, cut off, slow to append, too late to claim. */
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 const ab = { a: { priority: 1 }, b: { priority: 0 } };

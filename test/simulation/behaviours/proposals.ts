@@ -1,4 +1,4 @@
-/** The lives of proposals: SPEC V1–V7, V9–V11. */
+/** The lives of proposals. */
 import type { ProposalId } from '../../../src/domain/model/ids.ts';
 import type { Decision } from '../../../src/domain/model/events.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';

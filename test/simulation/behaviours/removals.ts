@@ -1,4 +1,4 @@
-/** Agents that are removed by hand, whatever they do at that moment: SPEC A7. */
+/** Agents that are removed by hand, whatever they do at that moment. */
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 

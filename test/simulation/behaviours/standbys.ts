@@ -1,4 +1,4 @@
-/** What a leader orders: who stands by and who sleeps, how often to beat, and when it gives way. SPEC A6, E6, DESIGN §3. */
+/** What a leader orders: who stands by and who sleeps, how often to beat, and when it gives way. */
 import type { AgentId } from '../../../src/domain/model/ids.ts';
 import type { FleetNode } from '../../../src/runtime/node.ts';
 import { encode } from '../../../src/wire/codec.ts';

@@ -1,4 +1,4 @@
-/** The lives of tasks: SPEC T1–T9, V8. */
+/** The lives of tasks. */
 import type { Decision } from '../../../src/domain/model/events.ts';
 import { HUNG_RETRY_WAIT_MS } from '../../../src/domain/tasks/hung-retries.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';

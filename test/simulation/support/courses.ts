@@ -37,7 +37,7 @@ const longPace: Pace = {
   phaseMs: { min: 10_000, max: 120_000 },
 };
 
-/** Where nobody is left who knows the fleet's time, a wall clock says it (ADR 0009): there it has to be right. */
+/** Where nobody is left who knows the fleet's time, a wall clock says it: there it has to be right. */
 const comingsAndGoings: readonly StrikeKind[] = [
   ...strikeKinds.filter((kind) => kind !== 'skew'),
   ...Array<StrikeKind>(strikeKinds.length).fill('leave'),

@@ -1,4 +1,4 @@
-/** Bytes to values and back, and what is refused on the way in: DESIGN §4, Content. */
+/** Bytes to values and back, and what is refused on the way in. */
 import fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';

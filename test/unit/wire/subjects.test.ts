@@ -1,4 +1,4 @@
-/** Every subject, and who speaks on it: DESIGN §4. */
+/** Every subject, and who speaks on it. */
 import { describe, expect, it } from 'vitest';
 import { ConclaveError } from '../../../src/domain/model/errors.ts';
 import { subjectsOf, type AgentVerb } from '../../../src/wire/subjects.ts';

@@ -1,4 +1,4 @@
-/** What a ballot would decide, by the fleet's own rules: SPEC V4, V9. */
+/** What a ballot would decide, by the fleet's own rules. */
 import { finalOutcome, outcomeNow, type Votes } from '../../../domain/votes/people.ts';
 import type { Overview, Proposal } from '../../api/shapes.ts';
 
