@@ -1,4 +1,4 @@
-/** What JetStream's answer to an append proves. */
+/** Classifies JetStream's reply to an append. */
 import type { AppendOutcome, RequestOutcome } from '../ports.ts';
 import { numberAt, readOutcome } from './streams/jetstream-api.ts';
 

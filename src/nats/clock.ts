@@ -1,17 +1,17 @@
 /**
- * The real Clock: the process's monotonic clock and Node's timers. Timers keep the process alive; whoever
- * stops a node clears them.
+ * The real Clock: the process's monotonic clock and Node's timers. Timers keep the process alive, so they must be cleared on
+ * shutdown.
  */
 import type { Clock, TimerHandle } from '../ports.ts';
 
-/** Node fires a longer timer at once; ours fires after this long instead, early by the rest. */
+/** Node fires longer timeouts immediately, so they are clamped to this value and fire early. */
 const timeoutMsMax = 2 ** 31 - 1;
 
 export const realClock: Clock = {
   now: () => performance.now(),
   wallNow: () => Date.now(),
   setTimeout: (run, ms) =>
-    // A timer of 0 ms would wait for a millisecond; an immediate waits only for the input that is there.
+    // `setTimeout(0)` waits at least 1 ms; `setImmediate` waits only for pending I/O.
     ms <= 0 ? setImmediate(run) : setTimeout(run, Math.min(ms, timeoutMsMax)),
   clearTimeout: (timer) =>
     isTimeout(timer) ? clearTimeout(timer) : clearImmediate(timer as NodeJS.Immediate),

@@ -1,12 +1,12 @@
 /**
- * What NATS's errors mean to Conclave: the client library's codes, and the numbers of JetStream's API errors
- * (nats-server, server/errors.json). By code, wherever there is one. No other file looks at either.
+ * Maps NATS errors to Conclave's: the client library's codes and JetStream's API error numbers (nats-server,
+ * server/errors.json). Errors are matched by code wherever one exists.
  */
 import { ErrorCode, NatsError } from 'nats';
 import { ConclaveError, invalidField } from '../domain/model/errors.ts';
 import { CONNECTIONS_REMEDY } from './connection/connection-limits.ts';
 
-/** What a JetStream API error says, as far as it makes a difference to us. */
+/** The kinds of JetStream API error that Conclave distinguishes. */
 export type JetStreamFault =
   | 'wrongLastSequence'
   | 'otherStream'
@@ -28,7 +28,7 @@ export type JetStreamFault =
 
 const faults: Readonly<Record<number, JetStreamFault>> = {
   10071: 'wrongLastSequence',
-  // The same, without the number: a copy is in flight.
+  // Like 10071, but without the sequence in its text: another write is still being replicated.
   10164: 'wrongLastSequence',
   10060: 'otherStream',
   10037: 'messageMissing',
@@ -62,14 +62,14 @@ export function faultOf(error: JetStreamError): JetStreamFault {
   return isFull ? 'noStorage' : fault;
 }
 
-/** For logs and reasons, which nobody parses. */
+/** Human-readable text for logs and reasons. Not meant to be parsed. */
 export function reasonOf(error: unknown): string {
   if (error instanceof NatsError) return `${error.code}: ${error.message}`;
   if (error instanceof Error) return error.message;
   return String(error);
 }
 
-/** What to do about an account that may store nothing more. */
+/** Advice for an account that has reached its storage limit. */
 export const ACCOUNT_FULL_REMEDY = "raise the account's JetStream limits, or remove other streams of it";
 
 const remedies: Partial<Record<JetStreamFault, string>> = {
@@ -97,33 +97,33 @@ const refusals: ReadonlySet<string> = new Set([
   ErrorCode.PermissionsViolation,
 ]);
 
-/** Whether a server refuses these credentials. */
+/** Whether the code means that the server rejected the credentials. */
 export function isRefusalCode(code: string): boolean {
   return refusals.has(code);
 }
 
-/** What the library calls every complaint that it does not know. */
+/** The library's code for any server error that it does not recognise. */
 const unnumbered: ReadonlySet<string> = new Set([ErrorCode.ProtocolError]);
 
-/** What a server said last before it ended a connection, or refused to keep one: "maximum connections exceeded", say. */
+/** The server's reason for closing or rejecting a connection, such as "maximum connections exceeded"; otherwise null. */
 export function farewellOf(error: unknown): string | null {
   if (!(error instanceof Error) || !unnumbered.has(codeOf(error))) return null;
-  // The protocol has no numbers for them, and puts quotes around the words.
+  // These errors have no codes in the protocol, and their text is quoted.
   const words = error.message.replaceAll("'", '').toLowerCase();
-  // After a complaint about one of these it goes on.
+  // Errors about subjects and subscriptions leave the connection open.
   if (/subject|subscription/.test(words)) return null;
   return /^maximum .*connections/.test(words) ? `${words}; ${CONNECTIONS_REMEDY}` : words;
 }
 
-/** Somebody answers there, and closed the connection while it was being opened. */
+/** The peer accepted the connection and closed it during the handshake. */
 const cutOffs: ReadonlySet<string> = new Set(['EPIPE', 'ECONNRESET']);
 
-/** A connection that was reset when its TLS handshake was over, so that nobody knows what the server thought of it. */
+/** The connection was reset right after the TLS handshake, before any alert from the server could be read. */
 export const tlsCutOff = 'ERR_TLS_CUT_OFF';
 
 const tlsFailures: ReadonlySet<string> = new Set([ErrorCode.Tls, ErrorCode.ServerOptionNotAvailable]);
 
-/** How Node says that a certificate is not to be trusted (X509_V_ERR_… in its documentation of `tls`), or any TLS error. */
+/** Matches Node's certificate verification errors (X509_V_ERR_… in its `tls` documentation) and other TLS errors. */
 function isTlsFailure(code: string): boolean {
   return (
     tlsFailures.has(code) ||
@@ -131,7 +131,7 @@ function isTlsFailure(code: string): boolean {
   );
 }
 
-/** A connection that could not be opened: who was asked, what went wrong, and what to do about it. */
+/** The error for a failed dial: names the servers, the cause and a remedy. */
 export function connectError(cause: unknown, servers: readonly string[]): ConclaveError {
   const where = servers.join(', ');
   const code = codeOf(cause);
@@ -170,7 +170,7 @@ export function connectError(cause: unknown, servers: readonly string[]): Concla
   );
 }
 
-/** The reason in an OpenSSL error, without its places in OpenSSL's source. */
+/** The reason in an OpenSSL error, without OpenSSL's source locations. */
 function tlsReason(error: unknown): string {
   if (error instanceof Error && 'reason' in error && typeof error.reason === 'string') return error.reason;
   return reasonOf(error);
@@ -196,7 +196,7 @@ const codesByClass: ReadonlyMap<string, string> = new Map([
   ['ClosedConnectionError', ErrorCode.ConnectionClosed],
 ]);
 
-/** The code of an error of Node or of either version of the library, in the terms of version 2; none: empty. */
+/** The code of an error from Node or either library version, using version 2's names. Empty if there is none. */
 export function codeOf(error: unknown): string {
   if (!(error instanceof Error)) return '';
   if ('code' in error && typeof error.code === 'string') return error.code;

@@ -1,4 +1,4 @@
-/** Which fleets an account has: its agents answer for themselves, and the ledgers tell of fleets in which nobody is alive. */
+/** Lists an account's fleets, through service discovery and, for fleets without live agents, through ledger stream names. */
 import { NatsError, type NatsConnection, type ServiceIdentity } from 'nats';
 import { subjectsOf } from '../wire/subjects.ts';
 import { answerDoor, type AnswerTo } from '../wire/verbs.ts';
@@ -6,29 +6,29 @@ import { connectNats, readyAddress, type NatsAddress } from './connection/connec
 import { reasonOf } from './errors.ts';
 
 const NO_RESPONDERS = '503';
-/** So many streams the server names in one answer. */
+/** The server's page size for stream names. */
 const NAMES_PER_PAGE = 1_024;
 const NAMES_MS = 5_000;
 const STATUS_MS = 2_000;
 
 export interface FoundFleet {
   readonly fleet: string;
-  /** Null: nobody leads at this moment. */
+  /** Null if the fleet has no leader. */
   readonly leader: string | null;
-  /** How many are there, as the leader says; else how many answered. Agents in other languages need not. */
+  /** The leader's count, or else the number that answered service discovery, which agents in other languages may not do. */
   readonly agents: number;
 }
 
 export interface FoundFleets {
-  /** By name. */
+  /** Sorted by name. */
   readonly fleets: readonly FoundFleet[];
-  /** Why the streams could not be listed, and fleets without agents are missing; null: none are. */
+  /** Why streams could not be listed, or null. If set, fleets without live agents are missing. */
   readonly unlisted: string | null;
 }
 
 /** Throws as connecting does. */
 export async function findFleets(address: Omit<NatsAddress, 'connect'>): Promise<FoundFleets> {
-  // Without `connect` in the address, the connection is one of our own library, with its whole interface.
+  // Without `connect` in the address, the connection comes from Conclave's own library and has its full interface.
   const nc = (await connectNats(readyAddress(address), null)) as NatsConnection;
   try {
     const [services, streams] = await Promise.all([servicesOf(nc), streamsOf(nc, address.jetstreamDomain)]);
@@ -51,7 +51,7 @@ async function servicesOf(nc: NatsConnection): Promise<ServiceIdentity[]> {
     for await (const service of await nc.services.client().ping())
       if (service.name.startsWith('conclave-')) found.push(service);
   } catch (error) {
-    // No service at all listens.
+    // "No responders" only means that no service is running.
     if (!(error instanceof NatsError && error.code === NO_RESPONDERS)) throw error;
   }
   return found;
@@ -79,7 +79,7 @@ async function streamsOf(
   }
 }
 
-/** As it was found, if its leader cannot be asked. */
+/** Replaces the agent count with the leader's, if the leader answers. */
 async function counted(nc: NatsConnection, found: FoundFleet): Promise<FoundFleet> {
   if (found.leader === null) return found;
   try {

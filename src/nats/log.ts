@@ -1,14 +1,13 @@
 /**
- * The log that the adapters write to (pino's order of arguments), and the fence around every callback.
- * The fence is not politeness: an exception that reaches nats.js 2.29 ends its reading loop for good, with the
- * connection still open.
+ * The adapters' logger (pino's argument order), and the guard around every callback. An exception that reaches nats.js 2.29
+ * permanently ends its read loop while the connection stays open.
  */
 export interface NatsLog {
   warn(fields: object, message: string): void;
   error(fields: object, message: string): void;
 }
 
-/** Runs a callback that is not ours; what it throws is logged and goes no further. */
+/** Runs an external callback, and logs any exception instead of propagating it. */
 export function fence(log: NatsLog, where: string, run: () => void): void {
   try {
     run();

@@ -1,4 +1,4 @@
-/** All four ports on one NATS server or cluster: the only place of this folder that puts the parts together. */
+/** Assembles all four ports on one NATS server or cluster. */
 import type { Fsync } from '../domain/health/durability.ts';
 import type { ConclaveError } from '../domain/model/errors.ts';
 import { given } from '../domain/model/fields.ts';
@@ -27,24 +27,24 @@ import { inTurn } from './connection/turns.ts';
 
 export interface NatsPortsOptions extends NatsAddress {
   /**
-   * Copies of the ledger's stream. Default for a new stream: 1, or 3 if the account allows only that; an existing one may have any number. The snapshots have
-   * as many.
+   * Replicas of the ledger and snapshot streams. By default a new stream gets 1, or 3 if the account allows only that, and an
+   * existing stream may have any number.
    */
   readonly replicas?: 1 | 3;
-  /** Where the two streams are created. Not given: in the cluster that this process is connected to. */
+  /** Where the two streams are created. Default: the cluster that this process is connected to. */
   readonly placement?: StreamPlacement;
-  /** Limit of a new ledger's stream; the snapshots take as much again. Default 1 GiB, or what fits. */
+  /** Size limit of a new ledger stream; the snapshot stream reserves the same again. Default 1 GiB, or as much as fits. */
   readonly ledgerBytesMax?: number;
-  /** Whether a ledger that is not there is created. Default true. */
+  /** Whether a missing ledger is created. Default true. */
   readonly mayCreate?: boolean;
   /** False: an agent waits for a missing ledger instead of creating it, but still creates the snapshot stream. */
   readonly createLedger?: boolean;
   /** Whether a ledger that was superseded by an older one may be read. Default false. */
   readonly acceptsSuperseded?: boolean;
-  /** What is known of the server's writing to disk, which it does not tell. */
+  /** The server's fsync policy, if known. Servers do not report it. */
   readonly fsync?: Fsync;
   readonly log: NatsLog;
-  /** Each thing that the broker's permissions forbid the bus, when it says so. */
+  /** Called for each permission violation on the bus connection. */
   readonly refused?: RefusalHeard;
 }
 
@@ -52,15 +52,15 @@ export interface NatsPorts extends Ports {
   readonly bus: NatsBus;
   /** The server that the bus connected to first. */
   readonly serverInfo: ServerInfo | undefined;
-  /** The error to refuse an electable agent with, if the ledger is in another JetStream domain than it would use. */
+  /** The error that rejects an electable agent configured for a different JetStream domain than the ledger's, or null. */
   checkLedgerDomain(): Promise<ConclaveError | null>;
-  /** Sends what was just published, then closes the bus, every follower and every ledger connection. */
+  /** Flushes pending messages, and closes the bus, every follower and every ledger connection. */
   close(): Promise<void>;
 }
 
 /**
- * Throws INVALID for a fleet's name that is none or a login that cannot be used, NO_NATS when no server answers, FORBIDDEN
- * when one refuses the credentials, NATS_TOO_OLD.
+ * Throws INVALID for an invalid fleet name or unusable credentials, NO_NATS if no server answers, FORBIDDEN if the server
+ * rejects the credentials, and NATS_TOO_OLD.
  */
 export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPorts> {
   const {
@@ -90,7 +90,7 @@ export async function openNatsPorts(options: NatsPortsOptions): Promise<NatsPort
     isBrought: connection !== undefined,
     ...given({ inboxPrefix, refused }),
   });
-  // The limits of the account come in a second INFO, which may follow the end of the handshake. A lost link is retried.
+  // The account's limits arrive in a second INFO, possibly after the handshake. If the flush fails, the link reconnects.
   if (connection === undefined) await nc.flush().catch(() => undefined);
   const wish = {
     stream,

@@ -5,7 +5,7 @@ import type { Random } from '../ports.ts';
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789';
 /** 62^22 is 131 bits. */
 const ID_LENGTH = 22;
-/** The largest multiple of 62 in a byte: what lies above would favour the first letters. */
+/** The largest multiple of 62 that fits in a byte. Higher values are rejected to avoid modulo bias. */
 const FAIR_BYTES = 248;
 
 const block = new Uint8Array(1024);

@@ -1,7 +1,7 @@
 /**
- * The Bus on one NATS connection. It adds what the library lacks: while the connection is down it refuses
- * instead of buffering (DESIGN §3 rule 9), it bounds what it has written and the broker has not yet taken, and
- * no handler's exception reaches the library's reading loop.
+ * The Bus port on one NATS connection. Unlike the client library, it rejects messages while disconnected instead of buffering
+ * them (ledger rule 9 in docs/internals/design.md), bounds the bytes that the broker has not yet read, and keeps handler
+ * exceptions out of the library's read loop.
  */
 import { assert } from '../../lib/assert.ts';
 import type { Problem } from '../../domain/model/errors.ts';
@@ -30,16 +30,16 @@ import { publish, RequestMux } from './request-mux.ts';
 import { countStreams, type Census } from '../topology/stream-census.ts';
 import { keepSubscribed } from './subscription.ts';
 
-/** Requests that wait at once; one more is not sent. */
+/** Limit on pending requests. Further requests end as `offline` without being sent. */
 const requestsMax = 100_000;
 const flushBeforeCloseMs = 500;
 
 export interface NatsBusOptions {
   readonly inboxPrefix?: string;
-  /** The connection is the caller's: it stays open when the bus closes. Default false. */
+  /** The caller owns the connection, so it stays open when the bus closes. Default false. */
   readonly isBrought?: boolean;
   readonly log: NatsLog;
-  /** Each thing that the broker's permissions forbid, when it says so. */
+  /** Called for each permission violation that the broker reports. */
   readonly refused?: RefusalHeard;
 }
 
@@ -51,14 +51,14 @@ export class NatsBus implements Bus {
   readonly #presence: PresenceQuestions;
   readonly #outbound: OutboundGauge;
   readonly #listeners = new Set<(status: BusStatus) => void>();
-  /** What is open on a connection that outlives this bus. */
+  /** Subscriptions to close with the bus when the caller owns the connection. */
   readonly #open = new Set<Subscription>();
   readonly #isBrought: boolean;
   readonly #unwatch: () => void;
   #status: BusStatus = 'online';
   #impairment: Problem | null = null;
   readonly #impairmentListeners = new Set<(problem: Problem) => void>();
-  /** As last seen: a connection that is down has no `info`. */
+  /** Cached because a disconnected connection has no `info`. */
   #payloadBytesMax: number;
 
   constructor(nc: NatsConnection, options: NatsBusOptions) {
@@ -94,12 +94,12 @@ export class NatsBus implements Bus {
     return this.isOnline ? (this.#nc.info?.server_id ?? null) : null;
   }
 
-  /** As the server said when the connection was opened. */
+  /** Based on the server's INFO message. */
   get lacksJetStream(): boolean {
     return lacksJetStream(this.#nc.info);
   }
 
-  /** Why some subscription receives nothing, or null. */
+  /** A problem that keeps some subscription from receiving messages, or null. */
   get impairment(): Problem | null {
     return this.#impairment;
   }
@@ -160,7 +160,7 @@ export class NatsBus implements Bus {
     }
   }
 
-  /** Who hears a subject now; empty also where the broker does not tell. */
+  /** Names of the connections subscribed to a subject. Also empty if the broker does not report them. */
   listenersOf(subject: string, timeoutMs: number): Promise<readonly string[]> {
     return new Promise((resolve) => listenersOf(this.#mux, { subject, timeoutMs }, resolve));
   }
@@ -180,7 +180,7 @@ export class NatsBus implements Bus {
   }
 
   onStatus(listen: (status: BusStatus) => void): Subscription {
-    // A wrapper of its own, so that the same function may listen twice.
+    // Wrap the listener so that the same function can be registered twice.
     const own = (status: BusStatus): void => listen(status);
     this.#listeners.add(own);
     return { close: () => this.#listeners.delete(own) };
@@ -194,8 +194,8 @@ export class NatsBus implements Bus {
   }
 
   /**
-   * Sends what was published in this turn, then closes; of a connection that was brought, all that was opened on it.
-   * Requests that still wait end with `timeout`.
+   * Flushes pending messages and closes the connection. If the caller owns the connection, closes only the subscriptions made
+   * on it. Pending requests end with `timeout`.
    */
   async close(): Promise<void> {
     if (this.isOnline) await atMost(flushBeforeCloseMs, this.#nc.flush());
@@ -254,7 +254,7 @@ export class NatsBus implements Bus {
   }
 }
 
-/** Subjects go into a line protocol as they are: a space or a line break would be a command of its own. */
+/** Subjects are written unescaped into a line protocol, so whitespace would allow command injection. */
 function assertSubject(subject: string): void {
   assert(subject !== '' && !/\s/.test(subject), `not a subject: ${JSON.stringify(subject)}`);
 }
@@ -262,7 +262,7 @@ function assertSubject(subject: string): void {
 async function atMost(ms: number, promise: Promise<void>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<void>((resolve) => (timer = setTimeout(resolve, ms)));
-  // A flush fails when the link goes down: nothing is left to wait for.
+  // A flush fails when the link goes down, which leaves nothing to wait for.
   await Promise.race([promise.catch(() => undefined), late]);
   clearTimeout(timer);
 }

@@ -1,9 +1,9 @@
-/** Headers of a message: plain records on our side, `MsgHdrs` on the client library's. */
+/** Converts message headers between plain records and the client library's `MsgHdrs`. */
 import { headers as emptyHeaders, type MsgHdrs } from 'nats';
 import type { Headers } from '../../ports.ts';
 import type { MessageHeaders } from '../connection/client.ts';
 
-/** Shared by all messages that carry none. */
+/** Shared by all messages without headers. */
 const none: Headers = Object.freeze(Object.create(null) as Record<string, string>);
 
 export function toMsgHdrs(record: Headers): MsgHdrs {

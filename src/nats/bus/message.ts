@@ -1,4 +1,4 @@
-/** A received message as the Bus port shows it. Subject and headers are decoded when first looked at. */
+/** A received message as exposed by the Bus port. Subject and headers are decoded lazily. */
 import type { Headers, Incoming, Outgoing } from '../../ports.ts';
 import type { NatsMessage } from '../connection/client.ts';
 import { toRecord } from './headers.ts';
@@ -31,10 +31,7 @@ export class IncomingMessage implements Incoming {
     return reply === undefined || reply === '' ? null : reply;
   }
 
-  /**
-   * Through the bus, not through the library's own `respond`: that one writes into the buffer of a connection
-   * that is down, and sends it when it is up again.
-   */
+  /** Publishes through the bus, because the library's `respond` buffers while disconnected and sends after the reconnect. */
   respond(data: Uint8Array, headers?: Headers): boolean {
     const subject = this.replyTo;
     if (subject === null) return false;

@@ -1,7 +1,7 @@
 /**
- * How much has been written that the broker is not known to have read. The library and Node buffer without a
- * bound; while a link is dead and not yet found out, that is all that a busy process publishes. Every few
- * megabytes a ping goes behind what was sent: its pong proves the rest.
+ * Tracks bytes written that the broker is not known to have read. The client library and Node buffer without limit, so a busy
+ * process would accumulate everything it publishes until a dead link is detected. A ping is sent every few megabytes, and its
+ * pong confirms the bytes before it.
  */
 const probeBytes = 4 * 1024 * 1024;
 const unprovenBytesMax = 64 * 1024 * 1024;
@@ -27,7 +27,7 @@ export class OutboundGauge {
     const upTo = this.#sentBytes;
     this.#probe().then(
       () => this.#proven(upTo),
-      // The link is down: what was written is gone, and the next one starts empty.
+      // The link is down: the buffered bytes are lost, and the next connection starts empty.
       () => this.#proven(this.#sentBytes),
     );
   }

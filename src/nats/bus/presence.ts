@@ -1,9 +1,9 @@
 /**
- * Whether somebody subscribes to a subject by its whole name, as the broker knows it. A request finds that out by itself ("no
- * responders"), unless somebody watches everything: then the broker has whom to give it to, and says nothing.
+ * Asks the broker whether a subject has an exact (non-wildcard) subscriber. A request normally reveals this through "no
+ * responders", but any wildcard subscriber suppresses that reply.
  *
- * Any client may ask which connections of its account hear a subject, if its permissions let it. Each server of a cluster
- * answers for itself, so only the word of the one that the subscriber was connected to can say that it is gone.
+ * Any client with the permission may list its account's connections that subscribe to a subject. Each server of a cluster
+ * reports only its own connections, so only the server that the subscriber was connected to can confirm that it is gone.
  */
 import { isRecord } from '../../domain/model/fields.ts';
 import type { SubscriberPresence, PresenceQuestion, RequestOutcome } from '../../ports.ts';
@@ -11,9 +11,9 @@ import { parseObject } from '../streams/jetstream-api.ts';
 import type { RequestMux } from './request-mux.ts';
 
 export const connectionsSubject = '$SYS.REQ.ACCOUNT.PING.CONNZ';
-/** Connections in one answer: as many as a server lists if it is not asked for more. */
+/** Connections per reply: the server's default page size. */
 const connectionsMax = 1_024;
-/** Open at once: a server looks at all connections of the account for each. */
+/** Limit on concurrent queries, because each makes a server scan all connections of the account. */
 const questionsMax = 32;
 
 const encoder = new TextEncoder();
@@ -27,12 +27,12 @@ export class PresenceQuestions {
     this.#mux = mux;
   }
 
-  /** It is not asked again: whoever may not ask is as well off as before. */
+  /** Stops all further queries after a permission violation. Presence is then `unknown`. */
   forbid(): void {
     this.#isForbidden = true;
   }
 
-  /** Null: it may not be asked now. Throws what the library throws when it cannot send. */
+  /** Returns null if queries are forbidden or too many are pending. Throws the library's error if it cannot send. */
   ask(question: PresenceQuestion, done: (presence: SubscriberPresence) => void): (() => void) | null {
     if (this.#isForbidden || this.#open.size >= questionsMax) return null;
     const { subject, timeoutMs } = question;
@@ -57,7 +57,7 @@ export class PresenceQuestions {
   }
 }
 
-/** Names of the connections that hear a subject, also through a wildcard, as far as the servers tell within `timeoutMs`. */
+/** Names of the connections subscribed to a subject, wildcards included, as reported within `timeoutMs`. */
 export function listenersOf(
   mux: RequestMux,
   { subject, timeoutMs }: Omit<PresenceQuestion, 'serverId'>,
@@ -75,7 +75,7 @@ export function listenersOf(
     data: encoder.encode(JSON.stringify({ filter_subject: subject })),
     timeoutMs,
   };
-  // Every server answers for itself: it ends when the time is over.
+  // Every server replies separately, so collect replies until the timeout.
   mux.request(
     message,
     () => done([...names]),
@@ -86,14 +86,14 @@ export function listenersOf(
   );
 }
 
-/** Whoever gives its connection no name is known by its address. */
+/** An unnamed connection is identified by its address. */
 function nameOf(connection: unknown): string {
   const name = at(connection, 'name');
   if (typeof name === 'string' && name !== '') return name;
   return `a client at ${String(at(connection, 'ip'))}:${String(at(connection, 'port'))}`;
 }
 
-/** What one server's answer says. */
+/** Interprets one server's reply. */
 function presenceIn(
   answer: unknown,
   { subject, serverId }: { readonly subject: string; readonly serverId: string },

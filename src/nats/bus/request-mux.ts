@@ -1,7 +1,9 @@
 /**
- * Requests on one connection: one inbox subscription for all, a map from the last token of the reply subject to
- * who waits. Cheaper than the library's (no promise, no error object, no stack for each), and its end is ours:
- * exactly one outcome per request (`request-timing.ts` says when that is a timeout), never before `request` has returned, none after it was cancelled.
+ * Multiplexes requests over one inbox subscription, keyed by the last token of the reply subject. Cheaper than the library's
+ * requests, which allocate a promise and an error with a stack trace each.
+ *
+ * Each request gets exactly one outcome, never before `request` has returned, and none after it is cancelled.
+ * `request-timing.ts` decides when it has timed out.
  */
 import { createInbox } from 'nats';
 import type { Headers, Outgoing, BusRequest, RequestOutcome, Subscription } from '../../ports.ts';
@@ -19,13 +21,13 @@ interface Waiting {
   readonly timing: RequestTiming;
   readonly onLateReply: BusRequest['onLateReply'];
   timer: NodeJS.Timeout;
-  /** Why no answer will come, if the broker has said so. */
+  /** The reason that no reply will come, if the broker has reported one. */
   why?: string;
 }
 
 /** Timed-out requests whose replies are still recognised. */
 const overdueMax = 1_000;
-/** How often a request whose timeout was extended is looked at again. */
+/** Interval for rechecking a request whose timeout was extended. */
 const recheckMs = 250;
 
 export interface RequestMuxOptions {
@@ -41,7 +43,7 @@ export class RequestMux {
   readonly #log: NatsLog;
   readonly #inbox: string;
   readonly #subscription: Subscription;
-  /** Each has a timer, so none waits for ever. */
+  /** Every pending request has a timer. */
   readonly #waiting = new Map<string, Waiting>();
   readonly #overdue = new Map<string, Pick<Waiting, 'timing' | 'onLateReply'>>();
   readonly timings: RequestTimings;
@@ -63,8 +65,8 @@ export class RequestMux {
   }
 
   /**
-   * Throws what the library throws when it cannot send: too large, closed, a bad header. Where several answer, `isEnough` says
-   * which answer ends it.
+   * Throws the library's error if it cannot send (message too large, connection closed, invalid header). With several
+   * responders, `isEnough` selects the reply that ends the request.
    */
   request(
     message: BusRequest,
@@ -89,14 +91,14 @@ export class RequestMux {
     };
   }
 
-  /** The broker's permissions forbid to publish there: who waits for an answer is told so when its time is over. */
+  /** Records a publish permission violation. Pending requests on the subject report it when they time out. */
   refused(subject: string): void {
     for (const waiting of this.#waiting.values())
       if (waiting.subject === subject)
         waiting.why = `these credentials may not publish to ${subject}; allow it for this user`;
   }
 
-  /** Ends every request that waits, at the end of this turn. */
+  /** Ends all pending requests in a microtask. */
   endAll(outcome: RequestOutcome): void {
     for (const token of [...this.#waiting.keys()]) queueMicrotask(() => this.#end(token, outcome));
   }
@@ -137,7 +139,7 @@ export class RequestMux {
     );
   }
 
-  /** A process that was paused runs its timers first, so what has arrived meanwhile is read before it counts as silence. */
+  /** After a process pause, timers run before I/O. `setImmediate` lets replies that have already arrived be read first. */
   #expireAfter(token: string, ms: number): NodeJS.Timeout {
     return setTimeout(() => setImmediate(() => this.#expired(token)), ms);
   }

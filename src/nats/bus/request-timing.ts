@@ -10,13 +10,13 @@ import type { LinkState } from '../connection/link-monitor.ts';
 
 /** No request waits longer than this beyond its timeout. */
 const extensionMsMax = 300_000;
-/** A late reply extends the timeouts on its path to twice its delay, up to this long and for this long. */
+/** A late reply extends timeouts on its path to twice its delay. This bounds both the extension and how long it applies. */
 const slowReplyMsMax = 10_000;
 /** A shorter round trip is within what the callers' timeouts allow for. */
 const negligibleMs = 20;
 const pathsMax = 20_000;
 
-/** The way to whoever answers on one subject. */
+/** Timing statistics for the route to the responder of one subject. */
 class Path {
   readonly rate = new TransferRate();
   bytesInFlight = 0;
@@ -24,7 +24,7 @@ class Path {
   timeouts = 0;
   slowReplyMs = 0;
   repliedAt = -Infinity;
-  /** When the latest answered request was sent. NATS keeps the order, so earlier ones are no longer on their way. */
+  /** Send time of the latest answered request. NATS preserves order, so earlier requests are no longer in transit. */
   deliveredUpTo = -Infinity;
 
   allowanceMs(bytes: number): number {
@@ -89,7 +89,7 @@ export class RequestTiming {
   remainingMs(): number {
     const path = this.#path;
     const { epoch, isCongested, roundTripMs } = this.#link;
-    // What was sent on a lost connection is not on its way any more.
+    // A request sent on a lost connection is no longer in transit.
     if (epoch !== this.#epoch) return 0;
     const now = performance.now();
     if (isCongested) this.#congestedAt = now;

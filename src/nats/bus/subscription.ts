@@ -1,6 +1,6 @@
 /**
- * A core subscription that stays: the library brings it back after a reconnect, and this file after the broker
- * refused it (permissions change). A handler's exception is logged; see log.ts why it must not get further.
+ * A core NATS subscription that restores itself. The library resubscribes after a reconnect; this file resubscribes after the
+ * broker rejects the subscription, since permissions can change. Handler exceptions are logged (see ../log.ts).
  */
 import type { Subscription } from '../../ports.ts';
 import type { NatsConnection, NatsMessage } from '../connection/client.ts';

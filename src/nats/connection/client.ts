@@ -3,7 +3,7 @@
  * `@nats-io/nats-core` 3 all fit it.
  */
 
-/** What a server says about itself. */
+/** Fields of the server's INFO message. */
 export interface ServerInfo {
   readonly server_id: string;
   readonly server_name: string;

@@ -2,7 +2,7 @@
 import type { ConnectionEvent, NatsConnection } from './client.ts';
 import { codeOf, farewellOf, isRefusalCode } from '../errors.ts';
 
-/** What the broker's permissions forbid. */
+/** An operation that the broker's permissions forbid. */
 export interface PermissionViolation {
   readonly operation: 'publish' | 'subscription';
   readonly subject: string;
@@ -11,13 +11,13 @@ export interface PermissionViolation {
 export type Complaint =
   | { readonly kind: 'permission'; readonly violation: PermissionViolation }
   | { readonly kind: 'login' }
-  /** The server ends the connection. */
+  /** The server is closing the connection. */
   | { readonly kind: 'farewell'; readonly reason: string }
   /** The server has dropped a subscription. It does not say which, and keeps the connection. */
   | { readonly kind: 'subscriptionLimit' }
   | { readonly kind: 'other'; readonly reason: string };
 
-/** Null: the event is not an error. */
+/** Returns null if the event is not an error. */
 export function complaintOf(nc: NatsConnection, event: ConnectionEvent): Complaint | null {
   if (event.type !== 'error') return null;
   const violation = violationIn(event.permissionContext ?? event.error);
@@ -37,7 +37,7 @@ function violationIn(source: unknown): PermissionViolation | null {
   return { operation: operation === 'publish' ? 'publish' : 'subscription', subject };
 }
 
-/** Version 2 puts only a code in its event. The caller's copy of the library may not be ours, so `instanceof` is of no use. */
+/** Version 2 puts only a code in its event. The caller may use another copy of the library, so its classes cannot be tested. */
 function lastErrorOf(nc: NatsConnection): Error | undefined {
   const { protocol } = nc as { readonly protocol?: { readonly lastError?: unknown } };
   return protocol?.lastError instanceof Error ? protocol.lastError : undefined;

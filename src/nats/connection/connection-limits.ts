@@ -1,4 +1,4 @@
-/** What a process needs of the limits that an account puts on connections, and the errors for limits that are too low. */
+/** The account connection limits that a process needs, and the errors for limits that are too low. */
 import { ConclaveError, problem, type Problem } from '../../domain/model/errors.ts';
 
 /** Subscriptions on one connection that are enough for any agent, also a leader. Clients add one for each event listener. */

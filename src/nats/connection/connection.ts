@@ -1,7 +1,6 @@
 /**
- * Opens connections to NATS: from our options to the library's, with the pings, the reconnect policy and the
- * name that every connection of ours has. The bus's connection reconnects for ever; the ledger's never does
- * (DESIGN §3 rule 8).
+ * Opens NATS connections with Conclave's ping settings, reconnect policy and connection name. The bus connection reconnects
+ * indefinitely; a ledger connection never does (ledger rule 8 in docs/internals/design.md).
  */
 import { ErrorCode, type ConnectionOptions } from 'nats';
 import { given } from '../../domain/model/fields.ts';
@@ -19,59 +18,58 @@ import { tooOld } from '../server/server-version.ts';
 import { connectPromptly } from './transport.ts';
 import { Uplink } from './uplink.ts';
 
-/** Connections that the caller brings or opens, with `nats` 2, `@nats-io/transport-node` 3 or `@nats-io/nats-core` 3. */
+/** Connections supplied by the caller, from `nats` 2, `@nats-io/transport-node` 3 or `@nats-io/nats-core` 3. */
 export interface BroughtConnections {
   /**
-   * Open already, and used for everything but the ledger. It stays the caller's: never closed here. It should reconnect
-   * for ever (`maxReconnectAttempts: -1`) and ping every second or two: its pings find a link that is silently dead.
-   * On a slow link they must allow for the longest transfer instead.
-   * Closed by the caller, an agent on it ends with `NO_NATS`.
+   * An open connection, used for everything except the ledger. Conclave never closes it. It should reconnect indefinitely
+   * (`maxReconnectAttempts: -1`) and ping every second or two, because its own pings detect a dead link. On a slow link the
+   * pings must instead allow for the longest transfer. If the caller closes it, an agent using it ends with `NO_NATS`.
    */
   readonly connection?: NatsConnection | undefined;
   /**
-   * Opens every connection that is needed beyond `connection`: again and again those of the ledger, which never
-   * reconnect. Must hand on the options that it is given, as in `(needed) => connect({ ...mine, ...needed })`; they say where NATS
-   * is only if `servers` was given. What it opens is closed here.
+   * Opens every connection needed besides `connection`. Called repeatedly, because ledger connections never reconnect. Must
+   * forward the options it receives, as in `(needed) => connect({ ...mine, ...needed })`; they include server addresses only
+   * if `servers` was given. Conclave closes these connections.
    */
   readonly connect?: ((needed: ConnectionOptions) => Promise<NatsConnection>) | undefined;
 }
 
 export interface NatsAddress extends NatsAuth, BroughtConnections {
-  /** Empty: `connect` knows. */
+  /** May be empty if `connect` supplies the addresses. */
   readonly servers: string | readonly string[];
   readonly fleet: string;
-  /** What this process is (`agent`, `http`, `cli`), for `nats server report connections`. */
+  /** The kind of process (`agent`, `http`, `cli`), shown by `nats server report connections`. */
   readonly role: string;
   readonly id: string;
-  /** Replies come to subjects below it. Default: NATS's own `_INBOX`. */
+  /** Prefix of reply subjects. Default `_INBOX`. */
   readonly inboxPrefix?: string;
-  /** JetStream is asked in this domain: beyond a leaf node, for one. Default: that of the server. */
+  /** The JetStream domain to use, for example the hub's from a leaf node. Default: the connected server's domain. */
   readonly jetstreamDomain?: string;
 }
 
 /** `link-monitor.ts` takes over from these where it recognises the client library. */
 const pingIntervalMs = 1_000;
 const pingsOutMax = 2;
-/** A timer that rings so much too late shows a process that is late. */
+/** A dial timeout that fires at least this late indicates that this process was stalled. */
 const lateMsMin = 50;
 const dialsMax = 10;
 /**
- * A busy machine or a long round trip makes a handshake slow. The first connection of a process gets a second try with
- * this many times the timeout, before the server is taken for frozen.
+ * A busy machine or a long round trip slows the handshake. The first connection of a process is retried once with the timeout
+ * multiplied by this factor before the server is considered unresponsive.
  */
 const secondDialFactor = 3;
 const timeoutCode: string = ErrorCode.Timeout;
-/** A refused heartbeat comes every second; its complaint is worth a line less often. */
+/** Throttles logging of server errors: a forbidden heartbeat would otherwise be logged every second. */
 const complaintEveryMs = 10_000;
 
-/** An address whose login has been read and checked, to be dialled any number of times. */
+/** An address whose credentials have been loaded and validated. It can be dialled any number of times. */
 export interface ReadyAddress extends LibraryAuth, Omit<NatsAddress, keyof NatsAuth | 'servers'> {
-  /** Without a login. */
+  /** URLs with credentials removed. */
   readonly servers: readonly string[];
   readonly uplink: Uplink;
 }
 
-/** Throws INVALID for an address or a login that cannot be used. */
+/** Throws INVALID for an unusable address or credentials. */
 export function readyAddress(address: NatsAddress): ReadyAddress {
   const { servers, login, isTls } = serverUrls(address.servers);
   if (address.connect === undefined && address.connection === undefined) refuseWebSocket(servers);
@@ -94,8 +92,8 @@ function hasLogin({ authenticator, token, user, creds, nkey }: NatsAuth): boolea
 }
 
 /**
- * Throws NO_NATS, FORBIDDEN or NATS_TOO_OLD. `redial` says when the connection dials again once it is lost; null: it never does.
- * `roundTripMs`: as measured on another connection to the same servers.
+ * Throws NO_NATS, FORBIDDEN or NATS_TOO_OLD. `redial` paces reconnects; null disables them. `roundTripMs` is the round trip
+ * measured on another connection to the same servers.
  */
 export async function connectNats(
   address: ReadyAddress,
@@ -111,7 +109,7 @@ export async function connectNats(
     maxPingOut: pingsOutMax,
     reconnect: redial !== null,
     maxReconnectAttempts: -1,
-    // Two equal refusals in a row end the library's patience; a broker that restarts may refuse for a while.
+    // By default the library gives up after two identical auth errors, but a restarting broker may reject logins for a while.
     ignoreAuthErrorAbort: redial !== null,
     ...(redial === null ? {} : { reconnectDelayHandler: delayBefore(redial) }),
     noAsyncTraces: true,
@@ -131,7 +129,7 @@ export async function connectNats(
   throw problem;
 }
 
-/** A dial that ran out of time while this process was late itself says nothing about the server: it does not count. */
+/** Dials with each timeout in turn. A timeout while this process was stalled says nothing about the server and is not counted. */
 async function inTime(
   dial: (timeoutMs: number) => Promise<NatsConnection>,
   timeoutsMs: readonly number[],
@@ -154,7 +152,7 @@ async function inTime(
   }
 }
 
-/** The caller's own connection, once it is seen to work. Throws NO_NATS or NATS_TOO_OLD. */
+/** Verifies a caller-owned connection. Throws NO_NATS or NATS_TOO_OLD. */
 export async function broughtConnection(nc: NatsConnection): Promise<NatsConnection> {
   await nc.rtt().catch((error: unknown) => {
     throw connectError(error, [nc.isClosed() ? 'the connection that was given' : nc.getServer()]);
@@ -167,10 +165,9 @@ export async function broughtConnection(nc: NatsConnection): Promise<NatsConnect
 export type RefusalHeard = (refusal: PermissionViolation) => 'handled' | 'open';
 
 /**
- * Hears every change of the connection, the last of which is `closed`. What the broker refuses is told to `refused`,
- * and logged unless that says that it has been dealt with; a subscription over the limit goes to `overSubscribed`.
- * The function that it returns ends it: of a connection that
- * stays open.
+ * Reports each status change to `heard`, ending with `closed`. Permission violations go to `refused` and are logged unless it
+ * returns `handled`. Exceeding the subscription limit calls `overSubscribed`. Returns a function that stops watching without
+ * closing the connection.
  */
 export function watchConnection(
   nc: NatsConnection,
@@ -185,13 +182,13 @@ export function watchConnection(
   };
   let complainedAt = -Infinity;
   const handle = (complaint: Complaint | null): void => {
-    // The last two end the connection, and whoever loses it reports why.
+    // `login` and `farewell` close the connection, and are reported where the loss is handled.
     if (complaint === null || complaint.kind === 'login' || complaint.kind === 'farewell') return;
     if (complaint.kind === 'subscriptionLimit' && overSubscribed !== undefined) {
       overSubscribed();
       return;
     }
-    // A publish that the broker refused is known only from its complaint, which names the subject.
+    // The broker reports a forbidden publish only through this error, which names the subject.
     if (complaint.kind === 'permission' && refused(complaint.violation) === 'handled') return;
     const now = performance.now();
     if (now - complainedAt < complaintEveryMs) return;

@@ -1,11 +1,11 @@
 /**
- * How a process logs in to NATS: from what users give (a credentials file, an nkey, a token …) to what the library
- * takes, checked before anything is dialled.
+ * Converts user-supplied NATS credentials (a credentials file, an nkey, a token …) to library options, and validates them
+ * before dialling.
  *
  * Invariants:
- * - A message names the option and the file, never what is secret in them.
- * - Files are read again at every connect, so that what replaces them counts from the next one on. One that cannot be
- *   read or is half written at that moment changes nothing: what was read before goes on counting.
+ * - Error messages name the option and the file, never the secret.
+ * - Files are reread on every connect, so rotated credentials apply from the next connection. If a file is unreadable or half
+ *   written at that moment, its previous contents are used.
  */
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
@@ -15,33 +15,33 @@ import { given } from '../../domain/model/fields.ts';
 import { reasonOf } from '../errors.ts';
 import { looksSecret } from './secret-text.ts';
 
-/** What the library takes as it is. */
+/** Options passed to the client library unchanged. */
 export type LibraryAuth = Pick<ConnectionOptions, 'authenticator' | 'token' | 'user' | 'pass' | 'tls'>;
 
-/** One way to log in, or none; `tls` goes with any. */
+/** At most one authentication method. `tls` can be combined with any of them. */
 export interface NatsAuth {
-  /** A user's name. */
+  /** The user name. */
   readonly user?: string | undefined;
   /** The password of `user`. */
   readonly pass?: string | undefined;
-  /** A token, where the server wants one. */
+  /** An authentication token. */
   readonly token?: string | undefined;
-  /** A credentials file, as `nsc` makes them: its path, or its text. */
+  /** The path or the contents of a credentials file, as created by `nsc`. */
   readonly creds?: string | undefined;
   /** The seed of a user's nkey (`SU…`), or the path of a file that holds it. */
   readonly nkey?: string | undefined;
-  /** A user's JWT, whose nkey `nkey` then is. */
+  /** A user JWT. Requires the matching `nkey`. */
   readonly jwt?: string | undefined;
-  /** Answers the server's challenge itself: one of the `nats` package. */
+  /** An authenticator from the `nats` package, which answers the server's challenge. */
   readonly authenticator?: ConnectionOptions['authenticator'] | undefined;
-  /** TLS, with files or texts of certificates: `{}` wants it, null refuses it. Default: as the server wants. */
+  /** TLS options, with certificates as files or text. `{}` requires TLS and null disables it. Default: as the server requires. */
   readonly tls?: ConnectionOptions['tls'] | undefined;
 }
 
 type Way = 'authenticator' | 'token' | 'user' | 'creds' | 'nkey';
 const ways: readonly Way[] = ['authenticator', 'token', 'user', 'creds', 'nkey'];
 
-/** Throws `INVALID` that names the option, and the file where one is meant. */
+/** Throws `INVALID`, naming the option and, where relevant, the file. */
 export function libraryAuth(auth: NatsAuth): LibraryAuth {
   const [first, second] = ways.filter((way) => auth[way] !== undefined);
   if (first !== undefined && second !== undefined)
@@ -71,9 +71,9 @@ function authenticatorOf({ creds, nkey, jwt }: NatsAuth): Authenticator | undefi
 interface Secret<T> {
   readonly field: string;
   readonly source: string;
-  /** Whether `source` is the thing itself, and no path. */
+  /** Whether `source` is the secret itself rather than a path. */
   readonly isText: (text: string) => boolean;
-  /** Null: it is none. */
+  /** Returns null if the text is not a valid secret. */
   readonly parse: (text: string) => T | null;
 }
 
@@ -86,7 +86,7 @@ function rereading<T>(secret: Secret<T>): () => T {
       try {
         latest = readSecret(secret);
       } catch {
-        // Being replaced, perhaps: the broker judges what we have.
+        // The file may be in the middle of a rotation: keep the previous secret.
       }
     }
     return latest;
@@ -121,7 +121,7 @@ function isSeed(text: string): boolean {
   return /^\s*S[A-Z2-7]{57}\s*$/.test(text);
 }
 
-/** The two blocks of a credentials file: a JWT, and the seed that it was made for. */
+/** Parses the two blocks of a credentials file: the JWT and its seed. */
 function credsIn(text: string): { readonly jwt: string; readonly seed: Uint8Array } | null {
   const blocks = [...text.matchAll(/-{3,}BEGIN [^\n]*-{3,}\s+(\S+)\s+-{3,}END [^\n]*-{3,}/g)];
   const [jwt, seed] = blocks.map(([, content = '']) => content);
@@ -130,22 +130,22 @@ function credsIn(text: string): { readonly jwt: string; readonly seed: Uint8Arra
   return key === null ? null : { jwt, seed: key };
 }
 
-/** The seed in a file. `nk -gen user` and `nsc` write other text around it. */
+/** Extracts the seed from the text that `nk -gen user` and `nsc` write around it. */
 function seedIn(text: string): Uint8Array | null {
   const seed = /^\s*(SU[A-Z2-7]{56})\s*$/m.exec(text)?.[1];
   if (seed === undefined) return null;
   const bytes = new TextEncoder().encode(seed);
   try {
-    // Computes the key of it.
+    // Deriving the public key validates the seed.
     nkeyAuthenticator(bytes)();
     return bytes;
   } catch {
-    // A checksum that does not fit: mistyped, or cut off.
+    // Checksum mismatch: the seed is mistyped or truncated.
     return null;
   }
 }
 
-/** Node says at the dial what is wrong with them, and not in which file. */
+/** Validates TLS files up front, because Node's error at dial time does not name the file. */
 function checkTls(tls: LibraryAuth['tls']): void {
   if (tls === undefined || tls === null) return;
   const cert = pem('tls.certFile', tls.certFile) ?? tls.cert;
@@ -170,7 +170,7 @@ function checkPem(
   parts: { readonly ca?: string; readonly cert?: string; readonly key?: string },
 ): void {
   try {
-    // An authority with nothing in it is taken for none, without a word.
+    // Node silently ignores a CA that contains no certificate.
     if (parts.ca?.includes('-----BEGIN CERTIFICATE-----') === false) throw new Error('no certificate in it');
     createSecureContext(parts);
   } catch (error) {
@@ -181,7 +181,7 @@ function checkPem(
 
 function unreadable(field: string, path: string, error: unknown): ConclaveError {
   const code = error instanceof Error && 'code' in error ? String(error.code) : reasonOf(error);
-  // What the platform says names the path, too.
+  // The system error contains the path too, so drop it if the path may be a secret.
   const cause = looksSecret(path) ? undefined : error;
   return invalidField(field, `names ${fileNamed(path)}, which cannot be read (${code})`, cause);
 }

@@ -11,12 +11,12 @@ import { Uplink } from './uplink.ts';
 
 const tickMs = 250;
 const pingEveryTicks = 4;
-/** How long a pong may take on a connection that carries nothing else, beyond its usual round trip. */
+/** How long a pong may take on an idle connection, beyond the usual round trip. */
 const pongPatienceMs = 2_000;
-/** At least this much per second counts as a transfer that a pong may be queued behind: 16 kbit/s. */
+/** Minimum inbound rate (16 kbit/s) that counts as a transfer which may be delaying a pong. */
 const transferBytesPerSecond = 2_048;
 const roundTripSamples = 4;
-/** The library's own pings would cut a slow transfer. At this interval they only bound one that never ends. */
+/** The library's own pings would abort a slow transfer. At this interval they only bound one that never ends. */
 const libraryPingMs = 120_000;
 
 /** How long opening a connection may take. With TLS it needs about four round trips. */
@@ -40,7 +40,7 @@ interface Counters {
 }
 
 interface Ping {
-  /** Written since the previous ping. */
+  /** Bytes written since the previous ping. */
   readonly bytesAhead: number;
   ticks: number;
 }
@@ -53,8 +53,8 @@ interface Owned {
 const monitors = new WeakMap<NatsConnection, LinkMonitor>();
 
 /**
- * Monitors the connection until it closes. `owned` is given for one that was opened for us. A connection that the caller
- * brought is only observed, and keeps its own pings.
+ * Monitors the connection until it closes. `owned` is given for a connection that Conclave opened. A caller-owned connection
+ * is only observed, and keeps its own ping settings.
  */
 export function linkOf(nc: NatsConnection, owned?: Owned): LinkMonitor {
   const monitor = monitors.get(nc) ?? new LinkMonitor(nc, owned);
@@ -97,7 +97,7 @@ export class LinkMonitor implements LinkState {
     return Math.min(...this.#roundTripsMs);
   }
 
-  /** A connection that was brought outlives its users. It is observed until the last one has released it. */
+  /** A caller-owned connection outlives its users, so monitoring stops when the last user releases it. */
   retain(): () => void {
     this.#users += 1;
     return () => {
@@ -138,7 +138,7 @@ export class LinkMonitor implements LinkState {
     }
   }
 
-  /** `writtenSince`: when most of the bytes ahead of the ping had not been written yet. */
+  /** `writtenSince`: the time after which most of the bytes ahead of the ping were written. */
   #sendPing(ping: Ping, writtenSince: number): void {
     const sentAt = performance.now();
     this.#ping = ping;
@@ -200,7 +200,7 @@ interface Internals {
   };
 }
 
-/** Null while it is disconnected. */
+/** Returns null while disconnected. */
 function socketOf(nc: NatsConnection): object | null {
   const { protocol } = nc as Internals;
   return protocol?.connected === false ? null : (protocol?.transport?.socket ?? nc);

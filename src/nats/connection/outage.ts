@@ -1,7 +1,4 @@
-/**
- * Something that a process depends on is away: said once with the reason, and once that it is back, however often it was
- * tried between.
- */
+/** Logs an outage of a dependency once per kind of failure, and its end once, regardless of the number of retries. */
 import type { Clock } from '../../ports.ts';
 import type { NatsConnection } from './client.ts';
 import { complaintOf } from './complaints.ts';
@@ -11,7 +8,7 @@ import type { DialFailure, Redial } from './redial.ts';
 export interface OutageOptions {
   readonly clock: Pick<Clock, 'now'>;
   readonly log: NatsLog;
-  /** As in `the connection to NATS is lost`. */
+  /** Log message, such as `the connection to NATS is lost`. */
   readonly lost: string;
   readonly back: string;
 }
@@ -19,14 +16,14 @@ export interface OutageOptions {
 export class Outage {
   readonly #options: OutageOptions;
   #since: number | null = null;
-  /** A reason of another kind is news: the server is back, say, and refuses the password. */
+  /** Failure kinds already logged. A new kind is logged too, for example when the server is back but rejects the password. */
   readonly #said = new Set<DialFailure>();
 
   constructor(options: OutageOptions) {
     this.#options = options;
   }
 
-  /** How long it has lasted; 0: there is none. */
+  /** Duration of the current outage, or 0 if there is none. */
   get lastsMs(): number {
     return this.#since === null ? 0 : this.#options.clock.now() - this.#since;
   }
@@ -42,7 +39,7 @@ export class Outage {
     log.warn({ why }, `${lost}: ${reason}; trying again until it is back`);
   }
 
-  /** `isTold`: also if nobody was told that it had begun. */
+  /** `isTold`: log the recovery even if the outage itself was never logged. */
   end({ isTold = false } = {}): void {
     if (this.#since === null) return;
     const awayMs = Math.round(this.lastsMs);
@@ -53,7 +50,7 @@ export class Outage {
   }
 }
 
-/** Tells of each outage of a connection that reconnects, and tells `redial`, if it is ours to say when it dials, how it went. */
+/** Logs each outage of a reconnecting connection, and reports dial results to `redial` if Conclave paces the reconnects. */
 export function watchOutages(
   nc: NatsConnection,
   { clock, log, redial }: Pick<OutageOptions, 'clock' | 'log'> & { readonly redial: Redial | null },
@@ -64,7 +61,7 @@ export function watchOutages(
     lost: 'the connection to NATS is lost',
     back: 'the connection to NATS was lost, and is back',
   });
-  /** What became of the latest try; null: there was none yet. */
+  /** Result of the latest reconnect attempt, or null before the first. */
   let latest: 'silence' | 'refusal' | null = null;
   const watch = async (): Promise<void> => {
     for await (const status of nc.status()) {
@@ -81,7 +78,7 @@ export function watchOutages(
         redial?.wasRefused();
         latest = 'refusal';
       } else if (complaint?.kind === 'farewell') {
-        // It may come before the connection breaks.
+        // This error can arrive before the disconnect event.
         outage.begin();
         outage.explain('unready', `${nc.getServer()} ended it: ${complaint.reason}`);
         latest = 'refusal';

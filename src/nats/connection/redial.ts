@@ -1,37 +1,36 @@
 /**
- * How long a way to NATS waits before it dials again. The first try is at once, the later ones wait longer and longer,
- * with jitter, so that agents which lost the broker at the same moment do not come back at the same moment. The ceiling
- * depends on why it failed: a server that is away may return at any time, and agents must be back soon after it; refused
- * credentials stay refused until somebody changes something.
+ * Backoff for reconnecting to NATS. The first attempt is immediate. Later delays grow, with jitter, so that agents that lost
+ * the broker together do not reconnect together. The maximum delay depends on the failure: an unreachable server may return at
+ * any time and agents must follow quickly, whereas rejected credentials stay rejected until an operator acts.
  *
- * A connection that breaks soon after it was opened counts as a failure: only one that holds ends the series.
+ * A connection that breaks soon after opening counts as a failure. Only a stable connection resets the backoff.
  */
 import { backoffMs } from '../../lib/backoff.ts';
 import type { Bus, Clock, Random } from '../../ports.ts';
 
-/** `unready`: the server answers, and its JetStream does not yet. */
+/** `unready`: the server responds, but its JetStream does not yet. */
 export type DialFailure = 'away' | 'unready' | 'refused';
 
-/** `away`: below `unreachableMs`, after which an agent that has not come back counts as dead. */
+/** The maximum for `away` is below `unreachableMs`, after which an agent that has not reconnected is declared dead. */
 const paces: Readonly<Record<DialFailure, { readonly baseMs: number; readonly maxMs: number }>> = {
   away: { baseMs: 100, maxMs: 1_500 },
   unready: { baseMs: 50, maxMs: 250 },
   refused: { baseMs: 1_000, maxMs: 10_000 },
 };
-/** A connection has held, once it has worked for so long. */
+/** A connection counts as stable after this long. */
 const holdMs = 10_000;
-/** The library counts in whole milliseconds, and would dial a moment before it is due. */
+/** The library counts whole milliseconds, so it may ask slightly before the attempt is due. */
 const roundingMs = 2;
 
 export class Redial {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #random: Pick<Random, 'next'>;
-  /** Failures in a row that were no refusals, and refusals in a row. */
+  /** Consecutive failures other than rejected credentials. `#refusals` counts those. */
   #failures = 0;
   #refusals = 0;
   #failedAt = -Infinity;
   #waitMs = 0;
-  /** Since when it works; null: the latest try failed, or is under way. */
+  /** When the connection opened, or null if the latest attempt failed or is in progress. */
   #worksSince: number | null = null;
 
   constructor(parts: { readonly clock: Pick<Clock, 'now'>; readonly random: Pick<Random, 'next'> }) {
@@ -39,12 +38,12 @@ export class Redial {
     this.#random = parts.random;
   }
 
-  /** Until the next try; 0: now. */
+  /** Time until the next attempt; 0 if it is due. */
   get leftMs(): number {
     return Math.max(0, this.#failedAt + this.#waitMs - this.#clock.now());
   }
 
-  /** From the latest failure to the next try. */
+  /** Delay between the latest failure and the next attempt. */
   get waitMs(): number {
     return this.#waitMs;
   }
@@ -53,7 +52,7 @@ export class Redial {
     this.#worksSince ??= this.#clock.now();
   }
 
-  /** A connection that was open broke. */
+  /** Records the loss of an open connection. */
   broke(): void {
     if (!this.#hasHeld) this.failed('away');
   }
@@ -65,7 +64,7 @@ export class Redial {
       this.#refusals += 1;
       this.#failures = 0;
     } else {
-      // The failure before this one was no refusal, either.
+      // Two consecutive failures of another kind end a series of refusals.
       if (this.#failures > 0) this.#refusals = 0;
       this.#failures += 1;
     }
@@ -74,7 +73,7 @@ export class Redial {
     this.#failedAt = this.#clock.now();
   }
 
-  /** The latest failure was a refusal, which is known only now. */
+  /** Reclassifies the latest failure as rejected credentials. */
   wasRefused(): void {
     const at = this.#failedAt;
     this.failed('refused');
@@ -87,22 +86,22 @@ export class Redial {
 }
 
 /**
- * The library's `reconnectDelayHandler`. The library asks it before each look at a server, and dials if the wait has passed
- * since it dialled that server last, by the wall clock; so every server of a cluster gets a first try at once. After a step
- * backwards of that clock it would wait until the old time is reached again: `-Infinity` makes it dial now.
+ * The library's `reconnectDelayHandler`. The library calls it before considering each server, and dials if the returned delay
+ * has passed, by the wall clock, since it last dialled that server. Every server of a cluster therefore gets an immediate
+ * first attempt. `-Infinity` forces a dial even if the wall clock has stepped backwards.
  */
 export function delayBefore(redial: Redial): () => number {
   return () => {
     if (redial.leftMs > roundingMs) return redial.waitMs;
-    // Nobody says that a dial of the library failed. One that works is told by `opened`.
+    // The library does not report failed dials, so assume failure. `opened` records a success.
     redial.failed('away');
     return -Infinity;
   };
 }
 
 /**
- * Runs when the next try is due and the bus is connected: the bus looks for the broker, and whatever else needs it waits
- * for that instead of looking too. After `patienceMs` it runs with `false`.
+ * Calls `run(true)` once the next attempt is due and the bus is connected, or `run(false)` after `patienceMs`. Waiting for the
+ * bus keeps other connections from dialling an unreachable broker too.
  */
 export function onceDue(
   host: {

@@ -1,6 +1,6 @@
-/** Texts that were meant to be the path of a file and hold the secret itself: they must not get into a message. */
+/** Detects a secret given where a file path was expected, to keep it out of error messages. */
 
-/** A PEM block or a credentials file, a seed (also one that was mistyped), the beginning of a JWT. */
+/** Matches a PEM block or credentials file, a seed (even a mistyped one), or the start of a JWT. */
 const marks = /-----BEGIN|\n|S[A-Z2-7]{40,}|eyJ[\w-]{10,}/i;
 
 export function looksSecret(text: string): boolean {

@@ -1,15 +1,15 @@
 /**
- * Addresses of NATS servers, as people write them: `nats://host:4222`, `tls://host`, `host`, and with a login in front
- * of the host. The library takes digits of a password for the port, so the login is taken out here.
+ * Parses NATS server addresses: `nats://host:4222`, `tls://host` or `host`, optionally with credentials before the host.
+ * Credentials are removed here because the library mistakes digits in a password for the port.
  */
 import { invalidField } from '../../domain/model/errors.ts';
 
 export interface ServerUrls {
-  /** Without a login. */
+  /** URLs with credentials removed. */
   readonly servers: readonly string[];
   /** From the first address that has a login. */
   readonly login: { readonly user?: string; readonly pass?: string; readonly token?: string };
-  /** One of them says `tls://`: a connection without TLS is none. */
+  /** Some address uses `tls://`, so TLS is required. */
   readonly isTls: boolean;
 }
 
@@ -23,7 +23,7 @@ export function serverUrls(given: string | readonly string[]): ServerUrls {
   };
 }
 
-/** Throws `INVALID`: our own connections are TCP, which a WebSocket listener never answers. */
+/** Throws `INVALID` for a WebSocket address: Conclave itself dials only TCP. */
 export function refuseWebSocket(servers: readonly string[]): void {
   const address = servers.find((url) => /^wss?:/i.test(url));
   if (address === undefined) return;
@@ -39,7 +39,7 @@ export function withoutLogin(url: string): string {
   return url.replace(/^([a-z]+:\/\/)?.*@/, '$1');
 }
 
-/** A name without a password is a token, as every NATS client has it. */
+/** A name without a password is a token, as in other NATS clients. */
 function loginOf(text: string): ServerUrls['login'] {
   const at = text.indexOf(':');
   if (at < 0) return { token: decoded(text) };
@@ -50,7 +50,7 @@ function decoded(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    // A percent sign that stands for itself.
+    // Not percent-encoded: treat the percent sign literally.
     return text;
   }
 }

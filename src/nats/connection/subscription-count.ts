@@ -1,4 +1,4 @@
-/** Finds a connection's limit on subscriptions by trial: a server tells clients no other way. */
+/** Finds a connection's subscription limit by trial, because servers do not report it to clients. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { createInbox } from 'nats';
 import { complaintOf } from './complaints.ts';
@@ -16,7 +16,7 @@ export async function countSubscriptions(address: ReadyAddress, wanted: number):
   try {
     const inbox = createInbox(address.inboxPrefix);
     for (let i = 0; i < wanted; i += 1) nc.subscribe(`${inbox}.${i}`);
-    // Every refusal comes before the answer to the flush. Its event is delivered within that turn.
+    // Every rejection precedes the reply to the flush, and its event is delivered in the same event loop turn.
     await nc.flush();
     await Promise.race([counting, nextTurn()]);
     return wanted - refused;

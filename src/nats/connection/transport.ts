@@ -1,20 +1,16 @@
 /**
- * nats.js's TCP transport, minus two ways in which it outlives a dead link, one in which it trusts the wrong certificate,
- * and one in which it does not say why it was cut off (nats.js 2.29.3, node_transport.js):
+ * The TCP transport of nats.js, with four defects fixed (nats.js 2.29.3, node_transport.js):
  *
- * 1. A link found stale is closed only after a last write has been taken by the kernel. While a partition
- *    lasts and the send buffer is full that is never, and with the heartbeat already stopped nothing else
- *    would ever reconnect. Here the socket is destroyed at once.
- * 2. A dial that times out while the server is silent (frozen: its kernel still accepts) leaves its socket
- *    behind: one leak per attempt, and a process that cannot exit. Here it is destroyed as well.
- * 3. The certificate of a server that is addressed by its IP is held against the name `localhost`. Here it is held
- *    against the address.
- * 4. In TLS 1.3 a server judges the client's certificate when the client's handshake is over. What it says then is dropped,
- *    and the dial ends with a timeout. Here it ends with what the server said; or, when the reset of the connection was
- *    faster than what was said before it, with that.
+ * 1. A stale connection is closed only after the kernel accepts a final write. During a partition with a full send buffer that
+ * never happens, and since pings have stopped, nothing would trigger a reconnect. Fix: destroy the socket at once.
+ * 2. A dial that times out against a frozen server, whose kernel still accepts connections, leaks its socket and keeps the
+ * process from exiting. Fix: destroy that socket too.
+ * 3. The certificate of a server addressed by IP is verified against the name `localhost`. Fix: verify against the address.
+ * 4. In TLS 1.3 the server checks the client certificate after the client's handshake has completed. The library drops the
+ * resulting alert and reports a timeout. Fix: report the alert, or the connection reset if that arrived first.
  *
- * The library keeps one transport factory per process, and an application that uses nats.js shares it with us. So ours is
- * installed only for the moment in which one of our connections creates its transport.
+ * The library has one transport factory per process, shared with any application code that uses nats.js. This transport is
+ * therefore installed only while one of Conclave's connections creates its transport.
  */
 import { createConnection, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -33,7 +29,7 @@ class PromptTransport extends NodeTransport {
     this.#failed = failed;
   }
 
-  /** As the library's, but the socket is known from the start, so that `close` can end an unanswered dial. */
+  /** Like the library's `dial`, but stores the socket at once so that `close` can abort an unanswered dial. */
   override dial(to: { hostname: string; port: number }): Promise<Socket> {
     return new Promise((resolve, reject) => {
       const socket = createConnection(to.port, to.hostname);
@@ -51,7 +47,7 @@ class PromptTransport extends NodeTransport {
 
   override startTLS(): Promise<TLSSocket> {
     const { remoteAddress: host } = this.socket;
-    // Only where there is no name: a name goes to the server, an address must not.
+    // Only without a host name: a name is sent to the server as SNI, and an IP address must not be.
     if (this.tlsName === '' && host !== undefined) {
       this.options = { ...this.options, tls: { ...this.options.tls, ...{ host } } };
     }
@@ -71,7 +67,7 @@ class PromptTransport extends NodeTransport {
   }
 
   override async close(error?: Error): Promise<void> {
-    // The declaration hides that there is none before the dial and after the close.
+    // Despite its declared type, the socket is undefined before the dial and after the close.
     const socket = this.socket as NodeTransport['socket'] | undefined;
     await super.close(error);
     socket?.destroy();
@@ -115,7 +111,7 @@ async function forwardStatus(nc: NatsConnectionImpl): Promise<void> {
   for await (const status of nc.protocol.status()) for (const listener of nc.listeners) listener.push(status);
 }
 
-/** What ends a dial without saying why, while the socket knows more. */
+/** Uninformative dial errors, for which the socket's own error is reported instead. */
 const unsaid: ReadonlySet<string> = new Set([ErrorCode.Timeout, 'ECONNRESET']);
 
 export async function connectPromptly(options: ConnectionOptions): Promise<NatsConnection> {

@@ -1,6 +1,6 @@
 /**
- * A process may hold hundreds of agents that all start at the same moment. They open their connections a few at a time:
- * so each is open within its time limit, and those that are open can be heard meanwhile.
+ * Limits concurrent dials. A process may start hundreds of agents at once; connecting a few at a time keeps each dial within
+ * its timeout and leaves time to serve the connections that are already open.
  */
 
 const AT_ONCE_MAX = 8;
@@ -8,7 +8,7 @@ const AT_ONCE_MAX = 8;
 const waiting: (() => void)[] = [];
 let underWay = 0;
 
-/** Runs it as soon as fewer than eight others are under way in this process, in the order of asking. */
+/** Runs `run` once fewer than eight other calls are in progress in this process, in FIFO order. */
 export async function inTurn<T>(run: () => Promise<T>): Promise<T> {
   if (underWay < AT_ONCE_MAX) underWay += 1;
   else await new Promise<void>((resolve) => waiting.push(resolve));

@@ -4,14 +4,14 @@
  */
 import { LARGE_BYTES, TransferRate } from '../../lib/transfer-rate.ts';
 
-/** A link with a shorter round trip is taken for a local network. */
+/** A link with a shorter round trip is assumed to be a local network. */
 const localRoundTripMs = 5;
-/** A process that writes more than this without a pong is taken to be used to a fast link. */
+/** A process that writes more than this without a pong is assumed to have a fast link. */
 const slowBacklogBytesMax = 1024 * 1024;
 
 export class Uplink {
   readonly #rate = new TransferRate();
-  /** A connection was cut while it may have been sending. The next gets the benefit of the doubt. */
+  /** A connection was closed while it may still have been sending, so later ones are not assumed to be fast. */
   #wasCut = false;
 
   /** `backlogBytes`: all that is unconfirmed, including what was written after these bytes. */

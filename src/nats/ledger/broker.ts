@@ -1,4 +1,4 @@
-/** What is seen of the broker that holds the ledger: its version, and the stream's configuration as it says it is. */
+/** Describes the broker that holds the ledger, from its version and the stream configuration that it reports. */
 import type { ConclaveError } from '../../domain/model/errors.ts';
 import type { Broker, Fsync } from '../../domain/health/durability.ts';
 import type { ServerInfo } from '../connection/client.ts';
@@ -8,7 +8,7 @@ import type { StreamConfig } from '../streams/stream-config.ts';
 export interface BrokerFacts {
   readonly version: string | undefined;
   readonly config: StreamConfig;
-  /** Asserted or known; undefined: neither. */
+  /** Asserted by the operator or known for a private server; otherwise undefined. */
   readonly fsync: Fsync | undefined;
   /** What is wrong with the configuration. */
   readonly mismatch: ConclaveError | null;
@@ -26,12 +26,12 @@ export function brokerOf({ version, config, fsync, mismatch }: BrokerFacts): Bro
   };
 }
 
-/** The server says that it has none, and is alone: others of a cluster may have it. */
+/** True for a standalone server without JetStream. In a cluster, other servers may provide it. */
 export function lacksJetStream(info: ServerInfo | undefined): boolean {
   return info !== undefined && info.jetstream !== true && info.cluster === undefined;
 }
 
-/** Null: it does not say which version it has, in a form that we know. */
+/** Whether the version is durable, or null if it is missing or cannot be parsed. */
 export function isSound(version: string | undefined): boolean | null {
   if (version === undefined || !isVersion(version)) return null;
   return isDurableVersion(version);

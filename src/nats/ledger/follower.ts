@@ -1,13 +1,12 @@
 /**
- * Follows the ledger with one ephemeral push consumer, whose messages the broker sends the moment they are
- * stored. The library's ordered consumer does the same with a heartbeat monitor on the wall clock and retries
- * without a bound; this one runs on the Bus port, a monotonic clock, and says when it gives up.
+ * Follows the ledger with an ephemeral push consumer. The library's ordered consumer monitors heartbeats by the wall clock and
+ * retries indefinitely; this one uses the Bus port and a monotonic clock, and reports when it gives up.
  *
  * Invariants:
- * - Entries are handed on in order, none twice: what is not above the last one is dropped.
- * - Anything odd (a gap in the consumer's numbers, silence, a reconnect) means a fresh consumer from the next
- *   entry on. The consumer left behind loses its subscriber, and the broker removes it.
- * - A jump in the *stream's* sequences is handed on: the reader must notice (DESIGN §3 rule 6).
+ * - Entries are delivered in order and at most once: a sequence at or below the last delivered one is dropped.
+ * - Any anomaly (a gap in consumer sequences, silence, a reconnect) starts a new consumer at the next entry. The broker
+ *   removes the old consumer once it has no subscriber.
+ * - A gap in *stream* sequences is passed on for the reader to detect (ledger rule 6 in docs/internals/design.md).
  */
 import { backoffMs } from '../../lib/backoff.ts';
 import type { Bus, Clock, Incoming, LedgerFollower, Random, Subscription, TimerHandle } from '../../ports.ts';
@@ -30,7 +29,7 @@ const watchMs = 500;
 const transferMsMax = 130_000;
 const retryWaitMs = 100;
 const retryWaitMsMax = 2_000;
-/** Consumers in a row that never said a word, before the follower stops: about half a minute. */
+/** The follower stops after this many consecutive consumers that deliver nothing: about half a minute. */
 const attemptsMax = 20;
 const abandonedAfterMs = 5_000;
 
@@ -42,16 +41,16 @@ export interface FollowerHost {
   readonly random: Pick<Random, 'next'>;
   readonly log: NatsLog;
   readonly stream: string;
-  /** The broker says nothing, or does not let us follow: why; null: it speaks again. */
+  /** Called with a reason when the broker is silent or rejects the consumer, and with null when messages arrive. */
   readonly onTrouble: (reason: string | null) => void;
-  /** A fresh consumer name, and the subject to have its messages at. */
+  /** Returns a new consumer name and its delivery subject. */
   readonly newConsumer: () => { readonly name: string; readonly inbox: string };
 }
 
-/** One consumer at the broker: what it sends later than its replacement's birth is not listened to. */
+/** One consumer on the broker. Its messages are ignored once it has been replaced. */
 interface Consumer {
   readonly delivery: Subscription;
-  /** Messages heard; the broker numbers them from 1. */
+  /** Number of entries received. The broker numbers deliveries from 1. */
   heard: number;
   isProbing?: boolean;
 }
@@ -63,7 +62,7 @@ export class Follower {
   #next: number;
   #consumer: Consumer | null = null;
   #attempts = 0;
-  /** Of the consumer. One is enough, but a consumer counts in the account's tier for its own number of replicas. */
+  /** Replicas of the consumer. One is enough, but on a tiered account the consumer's replica count must have a tier. */
   #replicas = 1;
   #heardAt: number;
   #watchedAt: number;
@@ -120,7 +119,7 @@ export class Follower {
   #created(consumer: Consumer, outcome: ApiOutcome): void {
     if (outcome.kind === 'fault' && outcome.fault === 'streamMissing') this.#stop(outcome.reason, 0);
     else if (outcome.kind === 'noAnswer') {
-      // It may exist all the same, with the reply queued behind its entries. If not, it is found to be silent.
+      // The consumer may exist anyway, with the reply queued behind its entries. If not, the silence check replaces it.
       if (consumer.heard === 0) this.#host.onTrouble(outcome.reason);
       this.#lookForTheEnd(consumer);
     } else if (outcome.kind === 'fault' && outcome.fault === 'noTier')
@@ -137,7 +136,7 @@ export class Follower {
     this.#startLater();
   }
 
-  /** The account has no tier for this consumer. It has one for the stream. */
+  /** The account has no tier for this consumer's replica count, so retry with the stream's. */
   #matchStreamReplicas(consumer: Consumer, refusal: ApiFault): void {
     const { request, stream } = this.#host;
     callApi(request, { verb: `STREAM.INFO.${stream}` }, (info) => {
@@ -152,7 +151,7 @@ export class Follower {
     });
   }
 
-  /** A stream that was made anew, or lost its tail, would leave a consumer waiting for what never comes. */
+  /** Detects a stream that was recreated or lost its tail, which would leave the consumer waiting indefinitely. */
   #lookForTheEnd(consumer: Consumer): void {
     const { request, stream } = this.#host;
     const read = this.#next - 1;
@@ -181,7 +180,7 @@ export class Follower {
     }
   }
 
-  /** Flow control is answered; an idle heartbeat says how many messages the broker has sent. */
+  /** Answers flow control, and detects lost messages from the delivery count in an idle heartbeat. */
   #heardControl(consumer: Consumer, message: Incoming): void {
     if (message.replyTo !== null) {
       if (isFlowControl(message.replyTo)) message.respond(new Uint8Array(0));
@@ -196,7 +195,7 @@ export class Follower {
 
   #watchSilence(): void {
     const now = this.#host.clock.now();
-    // After a pause of our own process, what the broker sent is still waiting to be read.
+    // After a pause of this process, messages from the broker may still be waiting to be read.
     const wasPaused = now - this.#watchedAt > 2 * watchMs;
     this.#watchedAt = now;
     this.#watch = this.#host.clock.setTimeout(() => this.#watchSilence(), watchMs);
@@ -228,7 +227,7 @@ export class Follower {
     const waitMs = backoffMs({ ...pace, failures: this.#attempts, chance: random.next() });
     this.#retry = this.#host.clock.setTimeout(() => {
       this.#retry = null;
-      // Offline: the reconnect starts it.
+      // If offline, the reconnect starts the consumer.
       if (this.#host.bus.isOnline) this.#start();
     }, waitMs);
   }
@@ -264,15 +263,15 @@ function consumerConfig(name: string, inbox: string, from: number): Readonly<Rec
   };
 }
 
-/** Nothing is sent anywhere else: who follows the ledger may write where whoever made this message may not. */
+/** Reply only to flow control subjects: a forged message could otherwise make the follower publish with its own permissions. */
 function isFlowControl(subject: string): boolean {
   return subject.startsWith('$JS.FC.');
 }
 
 /**
- * Where a delivered message stands, out of its reply subject; null when it is none:
- * `$JS.ACK.<stream>.<consumer>.<deliveries>.<stream sequence>.<consumer sequence>.<time>.<pending>`, or with
- * domain and account hash after `ACK` and perhaps one more token at the end.
+ * Parses a delivery's position from its reply subject, or returns null if the subject is not of the form
+ * `$JS.ACK.<stream>.<consumer>.<deliveries>.<stream sequence>.<consumer sequence>.<time>.<pending>`. The longer form has a
+ * domain and an account hash after `ACK`, and possibly one more token at the end.
  */
 function positionOf(reply: string | null): { sequence: number; delivery: number } | null {
   if (reply?.startsWith('$JS.ACK.') !== true) return null;

@@ -1,11 +1,12 @@
 /**
- * The ledger's own connection: compare-and-set appends and reads at the stream's leader (DESIGN §3 rules 1–5), purges
- * by sequence, and the snapshots beside the ledger (rule 7).
+ * A dedicated ledger connection: compare-and-set appends and reads from the stream leader (ledger rules 1 to 5 in
+ * docs/internals/design.md), purges by sequence, and snapshots (ledger rule 7).
  *
  * Invariants:
- * - An append carries the expected last sequence and never a message id (rule 4).
- * - `stored` and `refused` are said only on the broker's word (`stored` on that of the stream's own domain), `notStored` only on its 503; all else is `unknown`.
- * - When the connection closes, every append that waits ends as `unknown` in that turn.
+ * - An append carries the expected last sequence and never a message id (ledger rule 4).
+ * - `stored` requires an acknowledgement from the stream's own domain, and `notStored` a 503. `refused` follows a sequence
+ *   conflict or the discovery of a duplicate stream. Every other result is `unknown`.
+ * - When the connection closes, all pending appends end as `unknown` in the same event loop turn.
  */
 import { LEDGER_BYTES_DEFAULT } from '../../domain/retention/ledger-size.ts';
 import type {
@@ -48,10 +49,10 @@ import { countStreams, domainOf, neverStored } from '../topology/stream-census.t
 import type { StreamConfig, StreamWish } from '../streams/stream-config.ts';
 
 const rehearsalTimeoutMs = 2_000;
-/** How long the first append waits for a second stream to answer, and how often it yields to one. */
+/** How long the first append waits for a duplicate stream to answer, and how many times it makes that check. */
 const firstAppendCensusMs = 1_000;
 const firstAppendDelaysMax = 3;
-/** Assumed for a broker that has not said how much one message may hold. */
+/** Assumed if the broker has not reported its maximum payload. */
 const payloadBytesMin = 64 * 1024;
 
 export interface NatsLedgerConnectionOptions {
@@ -59,23 +60,23 @@ export interface NatsLedgerConnectionOptions {
   readonly inboxPrefix?: string;
   readonly jetstreamDomain?: string;
   readonly snapshots: SnapshotSubjects;
-  /** Whether a save creates the stream of the snapshots. */
+  /** Whether saving a snapshot may create the snapshot stream. */
   readonly mayCreate: boolean;
   readonly log: NatsLog;
-  /** The stream's configuration, each time that the broker says it along with the bounds. */
+  /** Receives the stream configuration each time the bounds are read. */
   readonly onConfig: (config: StreamConfig) => void;
-  /** Each thing that the broker's permissions forbid. */
+  /** Called for permission violations that are not handled here. */
   readonly refused: RefusalHeard;
   readonly duplicates: DuplicateWatch;
 }
 
 export class NatsLedgerConnection implements LedgerConnection {
-  /** Known once the stream has been looked at. */
+  /** Set once the stream has been verified. */
   replicas = 1;
   bytesMax = LEDGER_BYTES_DEFAULT;
-  /** The stream's JetStream domain, likewise. Acknowledgements from any other are ignored. */
+  /** The stream's JetStream domain, set once the stream has been verified. Acknowledgements from other domains are ignored. */
   domain = '';
-  /** Sends requests to JetStream's API, also before the stream is known to be good. */
+  /** Sends requests to JetStream's API. Usable before the stream has been verified. */
   readonly request: SendRequest;
   readonly #nc: NatsConnection;
   readonly #mux: RequestMux;
@@ -90,7 +91,7 @@ export class NatsLedgerConnection implements LedgerConnection {
   #firstAppendDelays = 0;
   #isClosed = false;
   #hasBroken = false;
-  /** These credentials may not ask about the account. */
+  /** These credentials may not read the account's info. */
   #isAccountHidden = false;
 
   constructor(nc: NatsConnection, options: NatsLedgerConnectionOptions) {
@@ -107,7 +108,7 @@ export class NatsLedgerConnection implements LedgerConnection {
     const heard = (change: BusStatus): void => {
       if (!this.#isClosed) this.#hasBroken = change === 'closed' || change === 'offline';
       if (change === 'closed') this.#closed();
-      // Whoever opened it may have asked the library to reconnect: this one must not.
+      // A caller's `connect` may have enabled reconnects, but a ledger connection must never reconnect.
       if (change === 'offline') this.close();
     };
     watchConnection(nc, options.log, heard, (refusal) => {
@@ -115,12 +116,12 @@ export class NatsLedgerConnection implements LedgerConnection {
       if (operation === 'publish') this.#mux.refused(subject);
       const isOfAccount = subject.endsWith('.API.INFO');
       this.#isAccountHidden ||= isOfAccount;
-      // Whoever writes the ledger tells why it cannot.
+      // A forbidden append is reported by the writer.
       return isOfAccount || subject === this.#subject ? 'handled' : options.refused(refusal);
     });
   }
 
-  /** It ended, and not because it was closed here. */
+  /** Whether the connection was lost, as opposed to closed by `close`. */
   get hasBroken(): boolean {
     return this.#hasBroken;
   }
@@ -226,7 +227,7 @@ export class NatsLedgerConnection implements LedgerConnection {
       subjects,
       log,
       request: this.request,
-      // As many copies as the ledger has: once that is purged, there is nothing else.
+      // Match the ledger's replicas: after a purge, snapshots are the only copy of the purged history.
       wish: () => ({
         ...wish,
         stream: subjects.stream,
@@ -254,16 +255,16 @@ export class NatsLedgerConnection implements LedgerConnection {
     });
   }
 
-  /** Not there: not yet, or no more. */
+  /** Determines whether a missing entry is not yet written or already purged. */
   #whyMissing(sequence: number, done: (outcome: SlotOutcome) => void, mayAskAgain: boolean): void {
     this.readBounds((bounds) => {
       if (bounds.kind === 'unavailable') done(bounds);
       else if (sequence > bounds.last) done({ kind: 'absent' });
       else if (sequence < bounds.first) done({ kind: 'compacted' });
-      // It landed between the two questions.
+      // The entry was stored between the two requests.
       else if (mayAskAgain) this.#readSlot(sequence, done, false);
       else {
-        // A hole inside the stream: no reader can get past it but by a snapshot, as if it were compacted.
+        // A gap inside the stream. Readers can only pass it with a snapshot, so report it as compacted.
         this.#log.error({ stream: this.#stream, sequence, ...bounds }, 'the ledger lacks an entry');
         done({ kind: 'compacted' });
       }
@@ -276,7 +277,7 @@ export class NatsLedgerConnection implements LedgerConnection {
     for (const listen of this.#listeners.splice(0)) fence(this.#log, 'ledger connection closed', listen);
   }
 
-  /** Its limits are looked at by a broker only when everything else is right and a message is about to be stored. */
+  /** Checks the account's storage limit, which a rehearsal misses: the broker enforces it only when about to store a message. */
   #lookAtAccount(done: (trouble: string | null) => void): void {
     if (this.#isAccountHidden) {
       done(null);
@@ -287,7 +288,7 @@ export class NatsLedgerConnection implements LedgerConnection {
     );
   }
 
-  /** To the ledger's subject. `failed`: it was not sent. */
+  /** Sends to the ledger's subject. Calls `failed` if the message could not be sent. */
   #send(
     message: Omit<BusRequest, 'subject'>,
     on: { readonly done: (outcome: RequestOutcome) => void; readonly failed: (reason: string) => void },
@@ -304,7 +305,7 @@ export class NatsLedgerConnection implements LedgerConnection {
     }
   }
 
-  /** Waits past acknowledgements from other domains. */
+  /** Ignores acknowledgements from other domains and keeps waiting. */
   #request(message: BusRequest, done: (outcome: RequestOutcome) => void): () => void {
     if (message.subject.startsWith('$JS.')) return this.#mux.request(message, done);
     const isOwn = (outcome: RequestOutcome): boolean =>

@@ -1,7 +1,4 @@
-/**
- * The Ledger on JetStream: opens connections that do not reconnect, each after the stream has been verified,
- * and followers on the bus.
- */
+/** The Ledger port on JetStream. Opens non-reconnecting connections, verifying the stream each time, and followers on the bus. */
 import type { Clock, Ledger, LedgerFollower, OpenOutcome, Random, Subscription } from '../../ports.ts';
 import type { Broker, Fsync } from '../../domain/health/durability.ts';
 import { ConclaveError } from '../../domain/model/errors.ts';
@@ -27,29 +24,29 @@ import { streamMismatch, type StreamConfig, type StreamWish } from '../streams/s
 import { createLedgerStreams } from '../streams/stream-creation.ts';
 import { setUpStream, streamGone, type SetupOutcome } from '../streams/stream-setup.ts';
 
-/** A broker that restarts, or fails over, may not know a stream for a while: NATS's own fail-over takes 4–10 s. */
+/** A broker that restarts or fails over may report a stream as missing for a while: NATS's own fail-over takes 4–10 s. */
 const gonePatienceMs = 12_000;
-/** For the whole of connecting, creating and verifying. */
+/** Total timeout for connecting, creating and verifying. */
 const openTimeoutMs = 5_000;
 const openRoundTrips = 10;
 /** Added for the first connection, which may have to look for the ledger in other domains. */
 const searchTimeoutMs = 5_000;
-/** Who wants a connection hears after so long that there is none, and may ask again. */
+/** Timeout for waiting until a dial is due. The caller may retry. */
 const turnPatienceMs = 5_000;
-/** A ledger that cannot be reached for so long is told of. */
+/** An unreachable ledger is logged after this long. */
 const toldAfterMs = 3_000;
-/** Within this time, a limit on connections ends the process instead of leaving it waiting. */
+/** During this start-up period, hitting a connection limit ends the process instead of leaving it waiting. */
 const startingMs = 30_000;
 
 export interface NatsLedgerOptions {
   readonly address: ReadyAddress;
   readonly wish: StreamWish;
   readonly snapshots: SnapshotSubjects;
-  /** Whether streams that are not there are created. */
+  /** Whether missing streams are created. */
   readonly mayCreate: boolean;
-  /** False: a missing ledger is waited for. */
+  /** If false, waits for a missing ledger instead of creating it. */
   readonly createLedger: boolean;
-  /** What is known of the server's writing to disk, which it does not tell. */
+  /** The server's fsync policy, if known. Servers do not report it. */
   readonly fsync?: Fsync;
   readonly bus: NatsBus;
   readonly clock: Clock;
@@ -63,11 +60,11 @@ export class NatsLedger implements Ledger {
   readonly #options: NatsLedgerOptions;
   readonly #connections = new Set<NatsLedgerConnection>();
   readonly #followers = new Set<Follower>();
-  /** A broker that had JetStream once and has not now is restarting, or its leader is away. */
+  /** Once the ledger has been opened, an unresponsive JetStream is treated as a restart or fail-over. */
   #hasOpened = false;
-  /** The broker says that the stream, which was there, is not; monotonic. */
+  /** How long the broker has been reporting a previously seen stream as missing, in monotonic time. */
   #gone: Streak | null = null;
-  /** Dials are refused for a limit on connections; monotonic. */
+  /** How long dials have been rejected by a connection limit, in monotonic time. */
   #overLimit: Streak | null = null;
   #broker: Broker | null = null;
   readonly #createdAt: number;
@@ -105,7 +102,7 @@ export class NatsLedger implements Ledger {
     return this.#trouble;
   }
 
-  /** Dials no more often than is fair to a broker in trouble, however often it is called. */
+  /** Dials with backoff, however often it is called. */
   connect(done: (outcome: OpenOutcome) => void): void {
     const { bus, clock, log } = this.#options;
     const host = { bus, clock, redial: this.#redial, isClosed: () => this.#isClosed };
@@ -152,7 +149,7 @@ export class NatsLedger implements Ledger {
     );
   }
 
-  /** Whether a limit on connections has kept a starting process out for a while. One that has been at work keeps trying. */
+  /** Whether a connection limit has kept a starting process out for a while. A process that has connected before keeps retrying. */
   #isLockedOut(error: unknown): error is ConclaveError {
     const now = this.#options.clock.now();
     this.#overLimit = isConnectionLimit(error)
@@ -162,11 +159,11 @@ export class NatsLedger implements Ledger {
     return isStarting && this.#overLimit !== null && now - this.#overLimit.since >= toldAfterMs;
   }
 
-  /** The loss of the bus is told by the bus, and a broker that fails over is given a while. */
+  /** Records a failed dial. It is not logged while the bus is offline, which has its own log line, or during a brief fail-over. */
   #failed(why: DialFailure, reason: string): void {
     this.#redial.failed(why);
     this.#latestFailure = reason;
-    // Who has a connection can reach it; whether the ledger takes anything is told by who writes.
+    // With another connection open the ledger is reachable, and the writer reports any failing appends.
     if (this.#connections.size === 0) this.#tell(this.#outage, why, reason);
   }
 
@@ -227,7 +224,7 @@ export class NatsLedger implements Ledger {
       duplicates: this.#duplicates,
       ...given({ inboxPrefix, jetstreamDomain }),
     });
-    // A server that we only pass through need not have it.
+    // With an explicit domain, the connected server does not need JetStream itself.
     const hasJetStream = this.#hasOpened || jetstreamDomain !== undefined || nc.info?.jetstream === true;
     const setUp = (creates: boolean): Promise<SetupOutcome> =>
       new Promise((resolve) => {
@@ -292,18 +289,18 @@ export class NatsLedger implements Ledger {
     return created.kind === 'ready' ? setUp(false) : created;
   }
 
-  /** A stream that somebody changes while it is used goes on being used: who is there hears what is wrong with it. */
+  /** A stream that is misconfigured while in use stays in use. The mismatch is logged and reported in `broker`. */
   #saw(version: string | undefined, config: StreamConfig): void {
     const { fsync, wish, log } = this.#options;
     const before = this.#broker?.faults.join();
     const mismatch = streamMismatch(config, wish);
     this.#broker = brokerOf({ version, config, fsync, mismatch });
-    // Whoever follows it no more hears nothing of it: this is the proof that it could.
+    // Without followers nothing else would clear the follow outage, and this reply shows that the stream is reachable.
     if (this.#followers.size === 0) this.#followed(null);
     if (mismatch !== null && mismatch.message !== before) log.error({ err: mismatch }, mismatch.message);
   }
 
-  /** A stream that was there is given time; gone for good, it is not made anew in silence. */
+  /** A stream that has disappeared gets a grace period. After that the ledger is broken; it is never silently recreated. */
   #judged(outcome: Exclude<SetupOutcome, { kind: 'ready' }>): OpenOutcome {
     const isGone = outcome.kind === 'unavailable' && outcome.isMissing === true && this.#hasOpened;
     const { clock, wish } = this.#options;
@@ -314,7 +311,7 @@ export class NatsLedger implements Ledger {
   }
 }
 
-/** What somebody took from a fleet that runs, and can give back; null: it is something else. */
+/** The error if JetStream or a permission was withdrawn from a running fleet, which an operator can undo; otherwise null. */
 function takenAway(outcome: Exclude<SetupOutcome, { kind: 'ready' }>, isOff: boolean): ConclaveError | null {
   if (outcome.kind === 'unavailable') return isOff ? jetStreamMissing() : null;
   const { code } = outcome.error;
@@ -323,11 +320,11 @@ function takenAway(outcome: Exclude<SetupOutcome, { kind: 'ready' }>, isOff: boo
 
 interface RefusalWatch {
   readonly heard: RefusalHeard;
-  /** Null: nobody waits for it. */
+  /** Null while no stream setup is in progress. */
   told: ((error: ConclaveError) => void) | null;
 }
 
-/** A request that the permissions forbid is never answered; the broker's complaint says why. */
+/** A forbidden request gets no reply, so the broker's permission error is used to fail the stream setup. */
 function refusalOf(stream: string): RefusalWatch {
   const watch: RefusalWatch = {
     told: null,

@@ -1,4 +1,4 @@
-/** The parts of snapshots as messages of a JetStream stream of their own, over one ledger connection (ADR 0010). */
+/** Stores snapshot parts as messages in a separate JetStream stream, over one ledger connection. */
 import type { Snapshots, Unavailable } from '../../ports.ts';
 import { snapshotBytesMax } from '../../snapshots/manifest.ts';
 import type { PartsFound, PartStore, SnapshotPart, StoredPart } from '../../snapshots/parts.ts';
@@ -23,9 +23,9 @@ import type { StreamWish } from '../streams/stream-config.ts';
 import { createStream } from '../streams/stream-creation.ts';
 import { setUpStream } from '../streams/stream-setup.ts';
 
-/** For one part, which may be half as large as the broker takes. */
+/** Timeout for one part, which may be up to half the broker's maximum payload. */
 const partTimeoutMs = 10_000;
-/** Small enough that others on the connection do not wait long for one. */
+/** Small enough not to delay other traffic on the connection for long. */
 const chunkBytesMax = 512 * 1024;
 
 export interface NatsSnapshotsOptions {
@@ -44,7 +44,7 @@ export function natsSnapshots(options: NatsSnapshotsOptions): Snapshots {
     random: realRandom,
     log: options.log,
     bytesMax: snapshotBytesMax,
-    // A reader gets a chunk in base64, a third longer, which must fit as well.
+    // Chunks are read back in base64, which is a third larger and must also fit the maximum payload.
     chunkBytes: () => Math.min(chunkBytesMax, Math.max(1, Math.floor(options.payloadBytesMax() / 2))),
   });
 }
@@ -72,7 +72,7 @@ export class SnapshotParts implements PartStore {
     const info = (yield* this.#call('INFO', { subjects_filter: filter })) ?? {};
     const listed = Object.keys(objectAt(objectAt(info, 'state'), 'subjects'));
     const { total, ts } = info;
-    // The broker lists 100,000 at most; what is not listed must not be taken for gone.
+    // The broker lists at most 100,000 subjects, and an unlisted part must not be mistaken for a missing one.
     if (typeof total === 'number' && total > listed.length)
       throw new GivenUp(`the store has ${total} parts, more than the broker lists`);
     return { parts: listed.flatMap((subject) => subjects.partOf(subject) ?? []), nowMs: timeOf(ts) };
@@ -103,7 +103,7 @@ export class SnapshotParts implements PartStore {
     run(caught(steps), (outcome) => queueMicrotask(() => fence(log, 'snapshots', () => done(outcome))));
   }
 
-  /** Null: there is no such stream or message. */
+  /** Returns null if the stream or message does not exist. */
   *#call(verb: string, body: Json): Steps<Json | null> {
     const { request, subjects } = this.#options;
     const call = { verb: `STREAM.${verb}.${subjects.stream}`, body, timeoutMs: partTimeoutMs };
@@ -119,7 +119,7 @@ export class SnapshotParts implements PartStore {
   }
 }
 
-/** Whatever is thrown, as when there is no memory for a snapshot, the caller gets an outcome. */
+/** Turns any exception, such as a failed allocation for a snapshot, into an `unavailable` outcome. */
 function* caught<T>(steps: Steps<T>): Steps<T | Unavailable> {
   try {
     return yield* steps;

@@ -1,7 +1,6 @@
 /**
- * Names in the store of snapshots: the stream, the subject of each part of a snapshot, and what a subject says.
- * A snapshot's name is one token, `<sequence>-<random>`; its parts are `<name>.manifest` and `<name>.<chunk>`,
- * chunks counted from 0.
+ * Stream and subject names of the snapshot store. A snapshot's name is one token, `<sequence>-<random>`. Its parts are
+ * `<name>.manifest` and `<name>.<chunk>`, with chunks numbered from 0.
  */
 import { sequenceOf, type SnapshotPart } from '../../snapshots/parts.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
@@ -10,7 +9,7 @@ export interface SnapshotSubjects {
   readonly stream: string;
   /** Every part of every snapshot. */
   readonly all: string;
-  /** Every part of one. */
+  /** Every part of one snapshot. */
   parts(name: string): string;
   manifest(name: string): string;
   chunk(name: string, index: number): string;
@@ -20,7 +19,7 @@ export interface SnapshotSubjects {
 
 const partForm = /^([^.]+)\.(?:(manifest)|(\d{1,9}))$/;
 
-/** Throws INVALID for a fleet's name that is none. */
+/** Throws INVALID for an invalid fleet name. */
 export function snapshotSubjectsOf(fleet: string): SnapshotSubjects {
   const { snapshotStream: stream, snapshot: parts } = subjectsOf(fleet);
   const root = `_conclave.${fleet}.snapshot.`;

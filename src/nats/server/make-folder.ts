@@ -1,11 +1,11 @@
 /**
- * `mkdir -p`, one folder at a time. Node's own, with `recursive`, never returns where a folder exists and can hold no
- * new one without saying so, as /proc does.
+ * `mkdir -p`, one level at a time. Node's `recursive` option loops forever below a folder such as /proc, which exists but
+ * reports ENOENT for new entries.
  */
 import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 
-/** Throws what the file system says, `ENOTDIR` for a path that is something else. */
+/** Throws the file system's error, or `ENOTDIR` if the path exists and is not a folder. */
 export function makeFolder(path: string): void {
   const missing: string[] = [];
   for (let at = resolve(path); !existsSync(at); at = dirname(at)) missing.push(at);

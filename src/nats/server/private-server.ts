@@ -1,12 +1,12 @@
 /**
- * A nats-server with JetStream for one machine: started from here, on 127.0.0.1 only, with its own
- * folder, and gone when this process is gone, however this process ends.
+ * Runs a single nats-server with JetStream as a child process. It listens on 127.0.0.1 only, has its own folder, and ends with
+ * this process, however this process ends.
  *
- * It owns the server's process, configuration and (if it made it) folder. It does not speak NATS beyond
- * the greeting that says that the server is ready. Not for clusters.
+ * This module owns the server's process, its configuration and, if temporary, its folder. It speaks no NATS beyond reading the
+ * INFO greeting.
  *
- * Two servers never serve one folder: JetStream does not lock it, and they would overwrite the ledger. When `start`
- * and `restart` resolve, clients can connect and JetStream has recovered its streams.
+ * Two servers must never share a folder: JetStream does not lock it, and they would overwrite the ledger. When `start` and
+ * `restart` resolve, clients can connect and JetStream has recovered its streams.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -30,22 +30,22 @@ const stopPatienceMs = 5_000;
 export interface PrivateServerOptions {
   /** The nats-server to run; the caller passes `CONCLAVE_NATS_SERVER` here. Default: searched for. */
   readonly binary?: string | undefined;
-  /** Default: a free one, chosen by the server and kept over restarts. */
+  /** Default: a free port, chosen by the server and kept across restarts. */
   readonly port?: number | undefined;
-  /** Kept at stop. Default: a fresh temporary folder, removed at stop and when this process ends. */
+  /** A given folder is kept on stop. Default: a new temporary folder, removed on stop or when this process ends. */
   readonly storeDir?: string | undefined;
   /** True (default): fsync before every acknowledgement. False is faster and may lose acknowledged entries. */
   readonly syncAlways?: boolean | undefined;
   /**
-   * True: the user `system` with the password `system` may use `nats server …`; then all others must log in as nobody. False
-   * (default): everybody may log in as they like.
+   * If true, user `system` with password `system` may run `nats server …`, and all other clients must connect without
+   * credentials. If false (default), any credentials are accepted.
    */
   readonly hasSystemUser?: boolean | undefined;
-  /** What JetStream may keep on disk. Each fleet counts as 2 GiB, however little it uses. Default 1 PiB: only the disk limits it. */
+  /** JetStream's disk limit. Each fleet reserves 2 GiB, however little it uses. Default 1 PiB, in effect the size of the disk. */
   readonly fileStoreBytesMax?: number | undefined;
   /** How long a start may take, recovery of the store included. Default 30 s. */
   readonly startTimeoutMs?: number | undefined;
-  /** Gets a line per start and stop, and the warning about an old server. */
+  /** Receives a line for each start and stop, and the warning about an old server version. */
   readonly log?: Readonly<Record<'info' | 'warn', (fields: object, message: string) => void>> | undefined;
 }
 
@@ -60,12 +60,12 @@ const names: NamesOf<PrivateServerOptions> = {
   log: true,
 };
 
-/** A server that ended and was not told to. */
+/** An unexpected exit of the server. */
 export interface ServerDeath {
   readonly pid: number;
   /** `SIGKILL` or `exit code 1`. */
   readonly how: string;
-  /** The end of its log. */
+  /** The last lines of the server's log. */
   readonly lastWords: readonly string[];
 }
 
@@ -76,15 +76,15 @@ export interface PrivateServer {
   /** Process id of the running server, or of the last one that ran. `restart` changes it. */
   readonly pid: number;
   readonly version: string;
-  /** How it writes to disk: as it was told to. */
+  /** The fsync policy that the server was configured with. */
   readonly fsync: FsyncPolicy;
-  /** Ends the server and removes its folder if it was a temporary one. Repeating it does nothing. */
+  /** Stops the server and removes its folder if that is temporary. Idempotent. */
   stop(): Promise<void>;
   /** Sends a signal; unless it is SIGSTOP or SIGCONT, resolves when the process has ended. */
   kill(signal: NodeJS.Signals): Promise<void>;
   /** Starts it again on the same port and folder, ending it first if it still runs. */
   restart(): Promise<void>;
-  /** Hears of each death from now on. One listener. */
+  /** Sets the listener for unexpected exits, replacing any previous one. */
   onDeath(listen: (death: ServerDeath) => void): void;
 }
 
@@ -108,7 +108,7 @@ export async function startPrivateServer(options: PrivateServerOptions = {}): Pr
     if (isTemporary) rmSync(storeDir, { recursive: true, force: true });
   };
   let told: (death: ServerDeath) => void = () => undefined;
-  /** Those that are being ended from here. */
+  /** Processes that are being stopped on purpose. */
   const dismissed = new WeakSet<ChildProcess>();
   const dismiss = (child: ChildProcess): Promise<void> => {
     dismissed.add(child);
@@ -128,12 +128,12 @@ export async function startPrivateServer(options: PrivateServerOptions = {}): Pr
     return running;
   };
 
-  // -1 lets the server choose a free port, which nobody can take in between.
+  // -1 lets the server choose a free port, which avoids a race for the port.
   let running = await start(options.port ?? -1).catch((error: unknown) => {
     removeStore();
     throw error;
   });
-  // The watchdog ends the server too, but only after this process; this way it is gone before.
+  // The watchdog kills the server only after this process has exited; this handler kills it first.
   const endWithProcess = (): void => {
     running.child.kill('SIGKILL');
     removeStore();
@@ -177,7 +177,7 @@ interface RunningServer {
   readonly pid: number;
   readonly port: number;
   readonly version: string;
-  /** The end of its log, as it grows. */
+  /** The last lines of the server's log, updated as it runs. */
   readonly lines: readonly string[];
 }
 
@@ -195,7 +195,7 @@ async function run(options: RunOptions): Promise<RunningServer> {
   refuseSecondServer({ storeDir: options.storeDir, pidFile, configFile });
   writeFileSync(configFile, configOf(options, pidFile));
 
-  // Its own process group: Ctrl-C in a terminal then reaches only us, and agents can leave before it goes.
+  // A separate process group keeps Ctrl-C from reaching the server, so agents can leave before it stops.
   const child = spawn(options.binary, ['-c', configFile], {
     stdio: ['ignore', 'ignore', 'pipe'],
     detached: true,
@@ -217,7 +217,7 @@ async function run(options: RunOptions): Promise<RunningServer> {
   }
 }
 
-/** A server with accounts lets in nobody without a login, unless it says whom to take them for. */
+/** A server with accounts rejects anonymous clients unless `no_auth_user` maps them to a user. */
 const systemUser = [
   'authorization { users: [{ user: anybody, password: anybody }] }',
   'no_auth_user: anybody',
@@ -240,11 +240,11 @@ function configOf(options: RunOptions, pidFile: string): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Keeps a second server out of the folder. A recorded process that is gone, or is something else by now, does not count. */
+/** Throws if another server is using the folder. A stale or reused pid in the pid file is ignored. */
 function refuseSecondServer(paths: { storeDir: string; pidFile: string; configFile: string }): void {
   const pid = Number(textOf(paths.pidFile) ?? '');
   if (!(pid > 0) || !isAlive(pid)) return;
-  // Where /proc exists it tells a server on this folder from a stranger that got its number.
+  // Where /proc exists, the command line distinguishes a server on this folder from a process that reused the pid.
   const command = textOf(`/proc/${pid}/cmdline`);
   if (command !== undefined && !command.includes(paths.configFile)) return;
   throw failed(
@@ -256,7 +256,7 @@ function textOf(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8');
   } catch {
-    // Absence is the answer.
+    // An unreadable file counts as missing.
     return undefined;
   }
 }
@@ -271,8 +271,8 @@ function isAlive(pid: number): boolean {
 }
 
 /**
- * Resolves with the port once the server says that it is ready. Reads its log for as long as it runs (a
- * full pipe would block it) and keeps the last lines in `lines`.
+ * Resolves with the port once the server logs that it is ready. Keeps draining the log, since a full pipe would block the
+ * server, and stores the last lines in `lines`.
  */
 function untilReady(child: ChildProcess, lines: string[], timeoutMs: number): Promise<number> {
   return new Promise((ready, fail) => {
@@ -315,8 +315,8 @@ async function greetingOf(port: number): Promise<{ version: string; jetstream: b
 }
 
 /**
- * A process that cannot run code when it is killed leaves this behind: a shell that waits for the end of
- * its input, which comes when we are gone, then ends the server and removes the temporary folder.
+ * Starts a watchdog for the case that this process is killed and cannot clean up. It is a shell that waits for EOF on its
+ * stdin, which comes when this process exits, then kills the server and removes the temporary folder.
  */
 function endWithUs(child: ChildProcess, folderToRemove: string): void {
   if (child.pid === undefined) return;
@@ -324,7 +324,7 @@ function endWithUs(child: ChildProcess, folderToRemove: string): void {
   const args = ['-c', script, 'conclave-watchdog', String(child.pid), folderToRemove];
   const watchdog = spawn('/bin/sh', args, { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
   watchdog.unref();
-  // Without a shell we lose only this precaution.
+  // Without a shell the server still works, but has no watchdog.
   watchdog.on('error', () => undefined);
   child.once('exit', () => watchdog.kill('SIGKILL'));
 }
@@ -333,7 +333,7 @@ function hasEnded(child: ChildProcess): boolean {
   return child.pid === undefined || child.exitCode !== null || child.signalCode !== null;
 }
 
-/** Ends a server in an orderly way, also a stopped one, or by force when that takes too long. */
+/** Stops a server gracefully, even one suspended by SIGSTOP, and kills it if that takes too long. */
 async function end(child: ChildProcess): Promise<void> {
   if (hasEnded(child)) return;
   const exit = once(child, 'exit');

@@ -15,14 +15,13 @@ export interface NatsServerBinary {
   readonly path: string;
   /** `major.minor.patch`, at least 2.10.0. */
   readonly version: string;
-  /** False for releases on which an acknowledged entry may be lost. Warn about it. */
+  /** False for releases that may lose an acknowledged entry. Callers should warn about it. */
   readonly isDurable: boolean;
 }
 
 /**
- * The first durable server, else the first of at least 2.10. With `binary` (where a caller
- * that reads the environment passes `CONCLAVE_NATS_SERVER`) only that one is looked at.
- * Throws `NATS_SERVER_MISSING`, saying what to do.
+ * Returns the first durable server found, or else the first of version 2.10 or newer. If `binary` is given (callers pass
+ * `CONCLAVE_NATS_SERVER`), only that one is considered. Throws `NATS_SERVER_MISSING` with a remedy.
  */
 export async function findNatsServer(
   options: { binary?: string | undefined } = {},
@@ -63,13 +62,13 @@ export function manualInstall(): string {
   return 'mkdir -p ~/.local/bin && curl -sf https://binaries.nats.dev/nats-io/nats-server/v2@latest | PREFIX=~/.local/bin sh';
 }
 
-/** `major.minor.patch` of a binary that runs and says so; undefined for anything else. */
+/** The `major.minor.patch` that a binary reports, or undefined. */
 async function versionOf(path: string): Promise<string | undefined> {
   try {
     const { stdout } = await promisify(execFile)(path, ['--version'], { timeout: 10_000 });
     return /^nats-server: v(\d+\.\d+\.\d+)/.exec(stdout)?.[1];
   } catch {
-    // Not there, not executable, or not a nats-server: all the same to a search.
+    // Missing, not executable or not a nats-server: the search moves on.
     return undefined;
   }
 }

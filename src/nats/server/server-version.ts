@@ -1,4 +1,7 @@
-/** Which nats-servers Conclave works on, and which ones it promises durability on (SPEC, docs/internals/failure-modes.md). */
+/**
+ * The nats-server versions that Conclave supports, and those on which it guarantees durability
+ * (docs/internals/failure-modes.md).
+ */
 import { ConclaveError } from '../../domain/model/errors.ts';
 
 /** Older servers lack what the ledger needs. */
@@ -20,7 +23,7 @@ export function isDurableVersion(version: string): boolean {
   return hasFixOf(durableBackport.from) && !isAtLeast({ version, floor: durableBackport.before });
 }
 
-/** Both `major.minor.patch`; what stands behind a dash (`-beta.1`) is not looked at. */
+/** Compares `major.minor.patch`, ignoring a pre-release suffix such as `-beta.1`. */
 export function isAtLeast(compared: { readonly version: string; readonly floor: string }): boolean {
   const version = numbersOf(compared.version);
   const floor = numbersOf(compared.floor);
@@ -28,7 +31,7 @@ export function isAtLeast(compared: { readonly version: string; readonly floor: 
   return (firstDifference ?? 0) >= 0;
 }
 
-/** Null: new enough, or of a version that is not told in a form that we know. */
+/** Returns null if the version is new enough, missing or cannot be parsed. */
 export function tooOld(where: string, version: string | undefined): ConclaveError | null {
   if (version === undefined || !isVersion(version)) return null;
   if (isAtLeast({ version, floor: oldestVersion })) return null;

@@ -1,6 +1,6 @@
 /**
- * Calls of JetStream's JSON API over any request function: a subject below `$JS.API`, a JSON body, a JSON answer
- * or an error number. Only the shape that we read is looked at; what does not fit it proves nothing.
+ * Calls JetStream's JSON API through any request function. A call has a subject below `$JS.API` and a JSON body, and returns
+ * JSON or an error code. Only the fields that are read are validated, and a malformed reply is treated as inconclusive.
  */
 import { isRecord } from '../../domain/model/fields.ts';
 import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
@@ -20,11 +20,11 @@ export interface ApiFault {
 export type ApiOutcome =
   | { readonly kind: 'answer'; readonly body: Json }
   | ApiFault
-  /** Nobody serves the API: JetStream is off, or starting. */
+  /** Nothing serves the API: JetStream is disabled or still starting. */
   | { readonly kind: 'noResponders' }
   | { readonly kind: 'noAnswer'; readonly reason: string };
 
-/** Reads and changes of the API, which the broker answers in about a millisecond when it is well. */
+/** A healthy broker answers API calls in about a millisecond. */
 const apiTimeoutMs = 2_000;
 
 const encoder = new TextEncoder();
@@ -43,7 +43,7 @@ export function callApi(
   askJetStream(request, message, done);
 }
 
-/** Any request that JetStream answers. One that cannot be sent has no answer. */
+/** Sends any request that JetStream answers. A failure to send is reported as `noAnswer`. */
 export function askJetStream(
   request: SendRequest,
   message: Parameters<SendRequest>[0],
@@ -56,7 +56,7 @@ export function askJetStream(
   }
 }
 
-/** Asks in a JetStream domain, if one is given: the same calls, under another prefix. */
+/** Redirects API calls to a JetStream domain, if one is given, by changing the subject prefix. */
 export function inDomain(request: SendRequest, domain: string | undefined): SendRequest {
   if (domain === undefined) return request;
   return (message, done) => {
@@ -85,7 +85,7 @@ export function readOutcome(outcome: RequestOutcome): ApiOutcome {
   }
 }
 
-/** Why an outcome that is no answer is none. */
+/** The reason that a call failed. */
 export function whyNot(outcome: Exclude<ApiOutcome, { kind: 'answer' }>): string {
   return outcome.kind === 'noResponders' ? JETSTREAM_SILENT : outcome.reason;
 }
@@ -115,7 +115,7 @@ export function parseObject(data: Uint8Array): Json | null {
     const value: unknown = JSON.parse(decoder.decode(data));
     return isRecord(value) ? value : null;
   } catch {
-    // Not JSON: an answer that says nothing, like none at all.
+    // Callers treat a reply that is not JSON like no reply.
     return null;
   }
 }

@@ -1,4 +1,4 @@
-/** What a stream's INFO says of its ends and its size, and removing entries from its beginning (DESIGN §3 rule 7). */
+/** Reads a stream's bounds and size, and purges its oldest entries (ledger rule 7 in docs/internals/design.md). */
 import type { BoundsOutcome, PurgeOutcome } from '../../ports.ts';
 import { callApi, numberAt, objectAt, whyNot, type ApiOutcome, type SendRequest } from './jetstream-api.ts';
 
@@ -25,8 +25,8 @@ function askBounds(
 }
 
 /**
- * By sequence alone: a `keep` counts from the end there is when it arrives, and one that is late removes what was
- * written since. A sequence above the last would empty the stream and move its end, so the end is looked at first.
+ * Purges by sequence, never with `keep`: that counts from the stream's end on arrival, so a delayed request would remove newer
+ * entries. The bounds are read first, because a sequence beyond the last would empty the stream and move its end.
  */
 export function purgeUpTo(
   of: { readonly request: SendRequest; readonly stream: string; readonly upTo: number },

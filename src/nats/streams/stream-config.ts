@@ -1,7 +1,7 @@
 /**
- * The configuration of a fleet's two streams, ledger and snapshots (DESIGN §3): what they are created with, and what
- * is verified: the ledger's each time a connection is opened, that of the snapshots before a connection's first save.
- * Every field here carries a guarantee; those that carry none are not looked at.
+ * The configuration with which a fleet's ledger and snapshot streams are created, and its verification. The ledger is verified
+ * each time a connection opens, and the snapshot stream before a connection's first save. Only fields that a guarantee depends
+ * on are checked.
  */
 import { ConclaveError, type FieldProblem } from '../../domain/model/errors.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN } from '../../domain/retention/ledger-size.ts';
@@ -9,28 +9,28 @@ import { isSuperseded, supersededError } from '../topology/superseded.ts';
 
 export interface StreamWish {
   readonly stream: string;
-  /** The one subject that it captures; with a wildcard, all below it. */
+  /** The stream's only subject, which may contain a wildcard. */
   readonly subject: string;
-  /** Not given: a new stream gets 1, or 3 if the account allows only that, and an existing one may have any. */
+  /** By default a new stream gets 1, or 3 if the account allows only that, and an existing stream may have any number. */
   readonly replicas?: number;
-  /** Limit of a new stream. Not given: 1 GiB, or what fits. An existing stream may have another. */
+  /** Size limit of a new stream. Default 1 GiB, or as much as fits. An existing stream may have a different limit. */
   readonly bytesMax?: number;
-  /** Where a new stream is placed. An existing stream may have been moved, and keeps every guarantee where it is. */
+  /** Placement of a new stream. Not verified, because moving an existing stream affects no guarantee. */
   readonly placement?: StreamPlacement;
   /** Accepts a ledger that was superseded by an older one, to read it. Default false. */
   readonly acceptsSuperseded?: boolean;
 }
 
-/** Which servers of a supercluster may hold it: those of a cluster, and that have all the tags. */
+/** Restricts a stream to the servers that are in the given cluster and have all the tags. */
 export interface StreamPlacement {
   readonly cluster?: string;
   readonly tags?: readonly string[];
 }
 
-/** A JetStream stream configuration as the broker's API has it. */
+/** A stream configuration in the format of JetStream's API. */
 export type StreamConfig = Readonly<Record<string, unknown>>;
 
-/** What must hold exactly. An optional field that the broker leaves out means false, zero or none. */
+/** Fields that must match exactly. An optional field that the broker omits means false, zero or none. */
 function required(wish: StreamWish): StreamConfig {
   return {
     name: wish.stream,
@@ -38,7 +38,7 @@ function required(wish: StreamWish): StreamConfig {
     retention: 'limits',
     storage: 'file',
     discard: 'new',
-    // Nothing leaves but by a purge that one of us asks for.
+    // Messages are removed only by Conclave's own purges.
     max_age: 0,
     max_msgs: -1,
     max_msgs_per_subject: -1,
@@ -46,7 +46,7 @@ function required(wish: StreamWish): StreamConfig {
     deny_purge: false,
     sealed: false,
     allow_rollup_hdrs: false,
-    // One consumer per follower, and entries as large as the broker takes.
+    // Allow one consumer per follower, and entries up to the broker's maximum payload.
     max_consumers: -1,
     max_msg_size: -1,
     // Reads come from the stream's leader, appends are acknowledged after they are stored.
@@ -55,21 +55,21 @@ function required(wish: StreamWish): StreamConfig {
   };
 }
 
-/** What would break the streams. Not sent: a server leaves it out by itself, and older ones refuse unknown fields. */
+/** Fields that must keep their defaults. They are verified but not sent, because older servers reject unknown fields. */
 const forbidden: StreamConfig = {
-  // Acknowledged before it is stored.
+  // Would acknowledge a message before storing it.
   persist_mode: undefined,
-  // Written, or taken out, by the broker itself: past every compare-and-set.
+  // Would let the broker add or remove messages, bypassing compare-and-set.
   mirror: undefined,
   sources: undefined,
   allow_msg_ttl: false,
   subject_delete_marker_ttl: 0,
   allow_msg_counter: false,
   allow_msg_schedules: false,
-  // Stored elsewhere, or said elsewhere: in the broker's own name, on subjects that nobody may speak on.
+  // Would store or republish messages under other subjects, bypassing publish permissions.
   subject_transform: undefined,
   republish: undefined,
-  // Followers that the broker does not take as they are.
+  // Would make the broker reject or alter the followers' consumers.
   consumer_limits: undefined,
 };
 
@@ -82,7 +82,7 @@ export function newStreamConfig(wish: StreamWish): StreamConfig {
   };
 }
 
-/** The fields that are not as we need them, as an error that says how to change them; null when all are. */
+/** An error that lists the misconfigured fields and how to fix them, or null if there are none. */
 export function streamMismatch(actual: StreamConfig, wish: StreamWish): ConclaveError | null {
   if (isSuperseded(actual)) return wish.acceptsSuperseded === true ? null : supersededError(wish.stream);
   const fields = mismatchesOf(actual, wish);
@@ -136,7 +136,7 @@ function mismatchesOf(actual: StreamConfig, wish: StreamWish): FieldProblem[] {
 function isSame(actual: unknown, expected: unknown): boolean {
   if (actual === undefined || actual === null)
     return expected === undefined || expected === false || expected === 0;
-  // The default, when the broker says it.
+  // The broker may report a default explicitly.
   if (expected === undefined) return actual === 'default' || JSON.stringify(actual) === '{}';
   return JSON.stringify(actual) === JSON.stringify(expected);
 }

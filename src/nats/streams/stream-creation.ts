@@ -23,7 +23,7 @@ import { planStreams } from './stream-plan.ts';
 
 /** Credentials that may not ask about the account get no answer. The limits are then found by trial. */
 const accountTimeoutMs = 1_000;
-/** Servers report their reservations at most once a second, so a cluster may refuse room that a resize has just freed. */
+/** Servers report reservations at most once a second, so a cluster may not yet see storage that a resize has just freed. */
 const reservationLagMs = 1_500;
 
 export interface LedgerCreation {
@@ -54,7 +54,7 @@ export function* createLedgerStreams({ request, wish, snapshots, log }: LedgerCr
     store = yield* createStream(request, { ...storeWish, bytesMax }, { mayShrink });
     if (store.kind !== 'answer') return store;
     const created = bytesMaxOf(store.body);
-    // Twice this size was refused, so two streams of it do not fit. A cluster learns of reservations too late to say so.
+    // Twice this size was refused, so two such streams do not fit. A cluster learns of reservations too late to detect that.
     if (created < bytesMax && store.body['did_create'] === true) bytesMax = halved(created);
     else if (mayShrink) bytesMax = Math.min(bytesMax, created);
   }
@@ -78,7 +78,7 @@ export function* createLedgerStreams({ request, wish, snapshots, log }: LedgerCr
   }
 }
 
-/** Creates one stream, or describes it if another process was faster. `mayShrink`: a smaller one will do. */
+/** Creates one stream, or describes it if another process created it first. `mayShrink`: a smaller size is acceptable. */
 export function* createStream(
   request: SendRequest,
   wish: StreamWish,
@@ -89,7 +89,7 @@ export function* createStream(
     const created = yield* answerTo(callApi.bind(null, request, call));
     if (isFault(created, 'streamExists')) return yield* describe(request, wish.stream);
     if (!isTooLarge(created)) return created;
-    // A server checks its own limit before it looks for the name.
+    // A server checks its storage limit before it checks whether the stream exists.
     const outcome = yield* existingOr(request, wish.stream, created);
     if (outcome.kind === 'answer' || !mayShrink || bytesMax <= LEDGER_BYTES_MIN) return outcome;
   }
@@ -104,7 +104,7 @@ function* existingOr(request: SendRequest, stream: string, refusal: ApiOutcome):
   return existing.kind === 'answer' ? existing : refusal;
 }
 
-/** An empty snapshot stream that does not match the ledger to be created: it took too much room, or an earlier start left it. */
+/** Whether the snapshot stream is empty and does not match the planned ledger: it is too large, or left from an earlier start. */
 function isResizable(store: Json, ledger: { readonly replicas: number; readonly bytesMax: number }): boolean {
   if (numberAt(objectAt(store, 'state'), 'messages') !== 0) return false;
   const replicas = numberAt(objectAt(store, 'config'), 'num_replicas');

@@ -1,4 +1,4 @@
-/** Chooses the size and the replicas of a new fleet's two streams from the account's limits, or says why there are none. */
+/** Chooses the size and replicas of a new fleet's two streams from the account's limits, or explains why they do not fit. */
 import {
   LEDGER_BYTES_DEFAULT,
   LEDGER_BYTES_MIN,
@@ -24,7 +24,7 @@ export interface PlanFacts {
   readonly snapshots: StreamConfig | null;
 }
 
-/** A fault is what the server would answer, found before anything is created. */
+/** Returns a fault if the server would reject the streams, so that nothing is created in that case. */
 export function planStreams({ wish, account, snapshots }: PlanFacts): StreamPlan | ApiFault {
   const usable = account === null ? [] : usableReplicas(account);
   const replicas = wish.replicas ?? usable[0] ?? 1;

@@ -1,7 +1,4 @@
-/**
- * Finds one of the fleet's streams, or creates it, and verifies it. Two nodes may do so at once; the one that comes
- * second finds the stream.
- */
+/** Finds or creates one of the fleet's streams, and verifies it. If two nodes race, the second finds the existing stream. */
 import { ConclaveError } from '../../domain/model/errors.ts';
 import { LEDGER_BYTES_MIN, mebibytes } from '../../domain/retention/ledger-size.ts';
 import type { StreamIdentity } from '../../ports.ts';
@@ -27,13 +24,13 @@ export type SetupOutcome =
 export interface StreamSetup {
   readonly request: SendRequest;
   readonly wish: StreamWish;
-  /** What the server says of itself; a server that has JetStream and does not serve it is starting or cut off. */
+  /** Whether JetStream is expected. If so, "no responders" means that it is starting or partitioned, not disabled. */
   readonly hasJetStream: boolean;
-  /** False once the stream has been seen: one that is gone is not made anew in silence. */
+  /** False once the stream has been seen, so that a deleted stream is not silently recreated. */
   readonly mayCreate: boolean;
   /** Creates the stream, and describes it. */
   readonly create: () => Steps<ApiOutcome>;
-  /** One that is missing will not come: nobody here creates it. */
+  /** A missing stream is a permanent error, because this process never creates it. */
   readonly isMissingFinal: boolean;
 }
 
@@ -71,7 +68,7 @@ function judge(outcome: ApiOutcome, setup: StreamSetup): SetupOutcome {
   return isMissing ? { kind: 'unavailable', reason, isMissing } : { kind: 'unavailable', reason };
 }
 
-/** It was there, and somebody removed it. */
+/** The error for a stream that was deleted while in use. */
 export function streamGone(stream: string): ConclaveError {
   return new ConclaveError(
     'LEDGER_BROKEN',
@@ -80,7 +77,7 @@ export function streamGone(stream: string): ConclaveError {
   );
 }
 
-/** The faults that stay until somebody changes something. */
+/** The error for a fault that persists until an operator acts, or null. */
 function lasting(outcome: ApiFault, wish: StreamWish): ConclaveError | null {
   if (outcome.fault === 'noJetStream') return jetStreamMissing();
   const remedy = creationRemedy(outcome, wish);
@@ -92,12 +89,12 @@ function lasting(outcome: ApiFault, wish: StreamWish): ConclaveError | null {
 }
 
 interface Remedy {
-  /** Of the stream's configuration. */
+  /** A field of the stream configuration. */
   readonly field: string;
   readonly advice: string;
 }
 
-/** What to change if a stream cannot be created; null: the fault may pass. */
+/** What to change if a stream cannot be created, or null if the fault may be transient. */
 export function creationRemedy(outcome: ApiFault, wish: StreamWish): Remedy | null {
   const remedy = (field: string, advice: string): Remedy => ({ field, advice });
   // Without an explicit size, the smallest has been tried.

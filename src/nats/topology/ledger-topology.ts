@@ -1,4 +1,4 @@
-/** What the runtime asks of NATS when it hears of another ledger. */
+/** The NATS operations that the runtime uses when it detects a second ledger. */
 import type { Bus, LedgerTopology, StreamIdentity } from '../../ports.ts';
 import type { ReadyAddress } from '../connection/connection.ts';
 import { inDomain } from '../streams/jetstream-api.ts';
