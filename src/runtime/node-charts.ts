@@ -7,7 +7,7 @@ import { charts as compiledCharts } from '../../actors/table.ts';
 import type { Charts } from '../domain/model/transitions.ts';
 import type { Machines } from './election/coordinator.ts';
 
-/** Every chart that a node runs; a test may take an edge out of one. */
+/** Injectable so that a test can remove a transition. */
 export interface NodeCharts extends Machines {
   readonly agent: typeof agentMachine;
   readonly tables: Charts;

@@ -1,4 +1,4 @@
-/** One process in a fleet: an agent, and if it is electable an elector. The one place where their parts are wired. */
+/** Wires up one process of a fleet: an agent and, if it is electable, an elector. */
 import { removalOf } from '../domain/members/decide-members.ts';
 import { problem as problemWith, problemOf, type Problem } from '../domain/model/errors.ts';
 import type { Candidate, Profile } from '../domain/model/events.ts';
@@ -34,20 +34,20 @@ export interface NodeOptions {
   readonly handlers: Readonly<Record<string, Handler>>;
   readonly vote: VoteHandler | null;
   readonly version: string;
-  /** How long it waits to be let in. Default: for as long as it takes. */
+  /** Timeout for joining. Default: wait indefinitely. */
   readonly joinTimeoutMs?: number;
   readonly log: Log;
   readonly charts?: NodeCharts;
   readonly rank?: (candidates: readonly Candidate[]) => readonly Candidate[];
   readonly onJoined?: () => void;
-  /** It left, was refused, replaced, removed, or cannot go on; null: it left as it was told to. */
+  /** Called when the node has ended. `problem` is null after a requested leave, and otherwise gives the reason. */
   readonly onEnded?: (problem: Problem | null) => void;
 }
 
-/** What the agent and the elector of one process have in common. */
+/** Dependencies shared by the agent and the elector. */
 interface Shared extends NodeOptions, Ports, AgentSurroundings {
   readonly inspector: Inspector;
-  /** Somebody who leads, or led, spoke of this term. */
+  /** Called with the term of a message from a current or former leader. */
   readonly onTerm: (term: number) => void;
 }
 
@@ -55,7 +55,7 @@ export class FleetNode {
   readonly id: AgentId;
   readonly incarnation: Incarnation;
   readonly worker: Worker;
-  /** For whatever else this process sends as this agent. */
+  /** Use these for anything else that the process sends as this agent. */
   readonly ports: Ports;
   elector: Elector | null;
   readonly condition: Condition = { health: 1, load: null };
@@ -66,16 +66,16 @@ export class FleetNode {
   readonly #bus: Subscription;
   readonly #impairment: Subscription;
   readonly #ended = { completed: 0, failed: 0 };
-  /** From when it was let in. */
+  /** Opened on the first join. */
   #discovery: Subscription | null = null;
   #profile: Profile;
   #term = 0;
   #hasJoined = false;
-  /** Ends it, however far it has come by then. */
+  /** Timers that end the node even if it has not finished leaving. */
   readonly #deadlines: TimerHandle[] = [];
-  /** Monotonic; null: it has not been told to leave. */
+  /** Monotonic deadline for leaving, or null. */
   #leavesBy: number | null = null;
-  /** Why it ends: its last beat says so, for those who wonder where it is. */
+  /** The fatal error, if any. The last heartbeat carries it so that operators can see why the agent ended. */
   #brokenBy: string | null = null;
   #isEnded = false;
 
@@ -94,7 +94,7 @@ export class FleetNode {
     this.#orderWatch = new OrderWatch({
       ...surroundings,
       term: () => this.#term,
-      // Their term is not taken for known: anybody who may lead can say any, and what came of it would last.
+      // Do not adopt the term of leader orders: any electable agent can claim any term, and the effect would be permanent.
       onOrders: (orders, from) => {
         this.worker.heartbeatTimer.tell(orders.heartbeatIntervalMs);
         this.#becomeUnelectable(whyCannotFollow(orders, ports.bus.payloadBytesMax));
@@ -115,7 +115,7 @@ export class FleetNode {
     this.worker = this.#createWorker(shared);
     this.#bus = ports.bus.onStatus((status) => {
       if (status === 'lameDuck') this.elector?.lameDuck();
-      // Not by us, who close it last of all.
+      // The node unsubscribes before its own connection is closed, so this close is unexpected.
       if (status === 'closed') this.#lose();
     });
     this.#impairment = ports.bus.onImpaired((problem) => {
@@ -131,7 +131,7 @@ export class FleetNode {
     });
   }
 
-  /** It was let in, at some time. */
+  /** Whether the agent has ever joined. */
   get hasJoined(): boolean {
     return this.#hasJoined;
   }
@@ -140,7 +140,7 @@ export class FleetNode {
     return this.#profile;
   }
 
-  /** To be shown: the latest that it has heard of, also from orders, which prove nothing; 0: none. */
+  /** Highest term seen, or 0. For display only: it includes the unverified term of leader orders. */
   get term(): number {
     return Math.max(this.#term, this.#orderWatch.last?.term ?? 0);
   }
@@ -159,14 +159,14 @@ export class FleetNode {
     this.worker.update();
   }
 
-  /** When it has gone, whatever NATS does; null: it has not been told to leave. */
+  /** Monotonic time by which the node will have ended, even without NATS. Null until `leave` is called. */
   get leavesBy(): number | null {
     return this.#leavesBy;
   }
 
   /**
-   * Finishes or hands back its work, resigns if it leads, and goes, all within `leaveGraceMs`. `onEnded` tells when, and why;
-   * null: it was told to, and no more.
+   * Finishes or hands back its work, resigns if it leads, and ends, all within `leaveGraceMs`. Then calls `onEnded` with `why`,
+   * which is null for an ordinary leave.
    */
   leave(why: Problem | null = null): void {
     if (this.#isEnded || this.#leavesBy !== null) return;
@@ -176,7 +176,7 @@ export class FleetNode {
     this.worker.leave(why);
   }
 
-  /** Stops without a word, as a killed process would. */
+  /** Stops without notifying the fleet, like a killed process. */
   close(): void {
     this.#isEnded = true;
     for (const timer of this.#deadlines) this.#options.ports.clock.clearTimeout(timer);
@@ -208,7 +208,7 @@ export class FleetNode {
     };
   }
 
-  /** The ledger's entries would knock this agent's leaf node off its hub. */
+  /** Stops following the ledger when its entries are too large for this agent's leaf node and would disconnect it from the hub. */
   #becomeUnelectable(reason: string | null): void {
     if (reason === null || this.elector === null || this.elector.leader !== null) return;
     this.#options.log.error({}, reason);
@@ -303,7 +303,7 @@ export class FleetNode {
       this.#end(problem);
       return;
     }
-    // Without NATS there is nobody to hand over to.
+    // Without NATS the handover cannot finish, so limit the wait.
     this.#endWithin(goodbyeMs(this.#options.settings), problem);
     this.elector.withdraw(() => {
       this.#end(problem);
@@ -317,7 +317,7 @@ export class FleetNode {
     this.#deadlines.push(this.#options.ports.clock.setTimeout(end, ms));
   }
 
-  /** This process misses messages, and cannot tell which. It must neither lead nor hold tasks. */
+  /** This process is missing messages and cannot tell which, so it must neither lead nor hold tasks. */
   #giveUp(problem: Problem): void {
     if (this.#brokenBy !== null) return;
     this.#brokenBy = problem.message;
@@ -326,7 +326,7 @@ export class FleetNode {
     this.#resignAndEnd(problem);
   }
 
-  /** The bus is gone for good. */
+  /** The bus has closed permanently. */
   #lose(): void {
     const lost = problemWith('NO_NATS', 'the connection to NATS was closed');
     this.worker.attempts.abortAll(lost.message);
@@ -336,7 +336,7 @@ export class FleetNode {
   #end(problem: Problem | null): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
-    // The chart that said so is in the middle of its step.
+    // Deferred, because the chart that triggered this is still in a transition.
     this.#options.ports.clock.setTimeout(() => {
       this.close();
       this.#options.onEnded?.(problem);

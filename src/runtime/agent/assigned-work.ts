@@ -1,6 +1,6 @@
 /**
- * What a leader has given an agent to do: attempts to run, their reports on the way back, and votes. Once the agent leaves, new
- * assignments are turned away.
+ * The work that a leader has assigned to an agent: attempts, their pending reports, and votes. A draining agent returns new
+ * assignments without running them.
  */
 import type { TaskId } from '../../domain/model/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
@@ -13,14 +13,14 @@ import type { Standing } from './heartbeat.ts';
 import { ReportOutbox } from './report-outbox.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-/** What the agent brings along. */
+/** What the node supplies. */
 export interface WorkOptions extends AgentSurroundings {
   readonly settings: Settings;
   readonly handlers: Readonly<Record<string, Handler>>;
   readonly vote: VoteHandler | null;
   readonly standing: () => Standing;
   readonly onTerm: (term: number) => void;
-  /** How many attempts have ended since this process began: counted here, shown by the node. */
+  /** Attempts ended since the process started. Counted here, reported by the node. */
   readonly ended: { completed: number; failed: number };
 }
 
@@ -28,7 +28,7 @@ export interface AssignedWorkOptions extends WorkOptions {
   readonly isDraining: () => boolean;
   /** The leader does not know this incarnation. */
   readonly onUnknown: () => void;
-  /** An attempt has begun or ended, or a report was answered. */
+  /** An attempt started or ended, or a report was answered. */
   readonly onChanged: () => void;
   readonly onProgress: () => void;
 }
@@ -38,9 +38,9 @@ export class AssignedWork {
   readonly #options: AssignedWorkOptions;
   readonly #reportOutbox: ReportOutbox;
   readonly #ballots: Ballots;
-  /** The leader knows that this agent leaves. */
+  /** The leader has acknowledged the drain. */
   #isDrained = false;
-  /** Came after this agent was told to leave, and before the leader knew. */
+  /** Assignments received after the drain began but before the leader acknowledged it. */
   readonly #tooLate: Assignment[] = [];
 
   constructor(options: AssignedWorkOptions) {
@@ -70,7 +70,7 @@ export class AssignedWork {
     return this.#reportOutbox.pending;
   }
 
-  /** The same, and those of assignments that are yet to be turned away. */
+  /** Unanswered reports, plus assignments that have yet to be returned. */
   get reportsPending(): number {
     return this.unanswered + this.#tooLate.length;
   }
@@ -83,7 +83,7 @@ export class AssignedWork {
     for (const request of vote) this.#ballots.ask(request);
   }
 
-  /** Another leader: whoever was asked before will not answer. */
+  /** Resends pending requests after a leader change: the previous leader will not answer them. */
   askAnew(): void {
     this.#reportOutbox.askAnew();
     this.#ballots.askAnew();
@@ -93,31 +93,31 @@ export class AssignedWork {
     this.#reportOutbox.sendResults();
   }
 
-  /** The leader knows that this agent leaves: what it gives back does not come again. */
+  /** Call when the leader has acknowledged the drain: work returned from now on is not assigned to this agent again. */
   drained(): void {
     this.#isDrained = true;
     for (const assignment of this.#tooLate.splice(0)) this.attempts.turnAway(assignment);
   }
 
-  /** Runs and reports nothing more. */
+  /** Stops starting handlers and sending reports. */
   stop(): void {
     this.attempts.stop();
     this.#reportOutbox.stop();
   }
 
-  /** Votes no more either. */
+  /** Like `stop`, and also stops voting. */
   close(): void {
     this.stop();
     this.#ballots.stop();
   }
 
-  /** Assigned before the leader knew that this agent leaves. Given back sooner, it would come again. */
+  /** Holds the assignment until the drain is acknowledged. Returned earlier, it would be assigned to this agent again. */
   #turnAway(assignment: Assignment): void {
     if (this.#isDrained) this.attempts.turnAway(assignment);
     else this.#tooLate.push(assignment);
   }
 
-  /** What does not run any more is answered at once: somebody waits for it. */
+  /** An attempt that is not running is reported as returned at once, because the leader is waiting for it to end. */
   #abort(id: TaskId, attempt: number, reason: string): void {
     if (this.attempts.has(id, attempt)) this.attempts.abort(id, attempt, reason);
     else if (!this.#reportOutbox.carries(attemptKey(id, attempt)))

@@ -1,6 +1,6 @@
 /**
- * The handlers that an agent runs: one per attempt, each with an AbortSignal. What they return or throw becomes a
- * report. An attempt that is running, or has ended here, is not started again.
+ * Runs an agent's handlers, one call per attempt, each with an AbortSignal. The return value or exception becomes a report. An
+ * attempt that is running, or has ended here, is not started again.
  */
 import type { Clock, TimerHandle } from '../../ports.ts';
 import { shareOf } from '../../domain/model/share.ts';
@@ -25,15 +25,15 @@ export interface HandlerContext {
   /** Aborted when the task is cancelled, ran too long, or belongs to another agent now. */
   readonly signal: AbortSignal;
   /**
-   * Reports how far the handler is: a share, 0–1, and perhaps a note of up to 255 characters. Shown with the task while
-   * the handler runs, and not stored. Call it as often as you like.
+   * Reports progress as a fraction from 0 to 1, with an optional note of up to 255 characters. Progress is shown with the task
+   * while the handler runs, and is not stored. Call it as often as you like.
    */
   readonly progress: (share: number, note?: string) => void;
 }
 
 export type Handler = (task: RunningTask, context: HandlerContext) => unknown;
 
-/** Thrown by a handler: fail the task now, retries or not. */
+/** Throw this from a handler to fail the task at once, even if it has retries left. */
 export class DoNotRetry extends Error {
   override readonly name = 'DoNotRetry';
 }
@@ -42,28 +42,28 @@ interface Running {
   readonly id: TaskId;
   readonly attempt: number;
   readonly assignment: Assignment;
-  /** Made when the handler reads its signal, or is told to stop: it takes longer than all else of a short attempt. */
+  /** Created lazily, when the signal is read or aborted: it costs more than the rest of a short attempt. */
   abort: AbortController | null;
   progress: Progress | null;
   readonly startedAt: number;
   isStartSaid: boolean;
-  /** Null: its handler has begun. */
+  /** Null once the handler has been called. */
   batch: Batch | null;
 }
 
 /** Attempts that were accepted together. */
 interface Batch {
-  /** How many of their handlers have not begun. */
+  /** Number of handlers that have not been called yet. */
   waiting: number;
-  /** Begins them. */
+  /** Calls the remaining handlers. */
   readonly timer: TimerHandle;
 }
 
-/** An attempt that runs for so long says that it started; an outcome says it, too. */
+/** An attempt reports `started` only after running this long. For shorter attempts the outcome implies the start. */
 const START_SAID_MS = 250;
-/** Between two looks through all that run. */
+/** Minimum interval between scans of the running attempts. */
 const SAY_PAUSE_MS = 10;
-/** Attempts that ended here and are remembered: what was sent twice may come long after. */
+/** Number of ended attempts to remember: a duplicate assignment may arrive much later. */
 const ENDED_KEPT = 10_000;
 
 export interface AttemptsOptions {
@@ -72,7 +72,7 @@ export interface AttemptsOptions {
   readonly report: (report: Report) => void;
   readonly onChanged: (running: number) => void;
   readonly onProgress: () => void;
-  /** How long a handler waits at the most until it is recorded that it started; null: it need not be. */
+  /** Longest time to delay a handler until its start is in the ledger, or null if it need not wait. */
   readonly recordMs: () => number | null;
   readonly clock: Clock;
   readonly log: Log;
@@ -99,7 +99,7 @@ export class Attempts {
     return this.#running.has(keyOf(id, attempt));
   }
 
-  /** As a heartbeat says it. */
+  /** The running attempts in heartbeat format. */
   list(): RunningBeat[] {
     return listed(this.#running.values(), this.#options.clock.now());
   }
@@ -132,7 +132,7 @@ export class Attempts {
     if (accepted.length === 0) return;
     onChanged(this.count);
     if (recordMs === null) this.#sayAfter(START_SAID_MS);
-    // A handler may block this process, or end it: by then the leader has heard that the assignment is accepted (ADR 0023).
+    // Defer the handlers so that the assignment is acknowledged first: a handler may block or end this process.
     const timer = clock.setTimeout(() => {
       for (const running of accepted) this.#begin(running);
     }, recordMs ?? 0);
@@ -140,7 +140,7 @@ export class Attempts {
     for (const running of accepted) running.batch = batch;
   }
 
-  /** Gives it back unbegun. */
+  /** Returns the assignment without running it. */
   turnAway({ id, attempt }: Assignment): void {
     const key = keyOf(id, attempt);
     if (!this.#running.has(key) && !this.#ended.has(key))
@@ -156,19 +156,19 @@ export class Attempts {
     for (const running of this.#running.values()) stop(running, reason);
   }
 
-  /** As `abortAll`; and what then fails counts for nothing. */
+  /** Like `abortAll`, but attempts that throw from now on are reported as returned, not failed. */
   handBack(reason: string): void {
     this.#isHandingBack = true;
     this.abortAll(reason);
   }
 
-  /** Begins no more handlers. */
+  /** Stops starting handlers. */
   stop(): void {
     this.#isStopped = true;
     this.#sayTimer.clear();
   }
 
-  /** The ledger has it that this attempt started. */
+  /** Call when the attempt's start is in the ledger. */
   recorded(id: TaskId, attempt: number): void {
     const running = this.#running.get(keyOf(id, attempt));
     if (running !== undefined) this.#begin(running);
@@ -206,7 +206,7 @@ export class Attempts {
     const { id, attempt } = running;
     let report: Report = { kind: 'returned', id, attempt };
     try {
-      // Else it was told to stop before it began: a handler that waits for the signal's event would wait for ever.
+      // Skip an attempt that was aborted before it began: a handler waiting for the abort event would wait forever.
       if (running.abort === null) report = this.#completed(running, await this.#handle(running));
     } catch (thrown) {
       if (!this.#isHandingBack) report = this.#failed(running, thrown, isFinal(thrown));
@@ -268,13 +268,13 @@ export class Attempts {
     try {
       return { kind: 'completed', id, attempt, result: storedResult(result, this.#options.resultBytesMax) };
     } catch (error) {
-      // The handler has done its work: it would only do it again.
+      // Fail permanently: the handler has done its work, and a retry would only repeat it.
       return this.#failed(running, error, true);
     }
   }
 }
 
-/** Nearly all attempts are the first, and need no text of their own. */
+/** Nearly all attempts are first attempts, so their key is the task id, which saves a string allocation. */
 function keyOf(id: string, attempt: number): string {
   return attempt === 1 ? id : attemptKey(id, attempt);
 }
@@ -289,10 +289,10 @@ function storedResult(result: unknown, bytesMax: number): string {
   );
 }
 
-/** No private field: that could not be read through a proxy of the context, or an heir. */
+/** A symbol, because a private field cannot be read through a proxy of the context or an object that inherits from it. */
 const signalOf = Symbol('signalOf');
 
-/** What a handler is given beside its task. An object with a getter of its own takes four times as long to make. */
+/** The handler's second argument. A class, because an object literal with a getter takes four times as long to create. */
 class Context {
   readonly progress: HandlerContext['progress'];
   readonly [signalOf]: () => AbortSignal;
@@ -307,7 +307,7 @@ class Context {
     get(this: Context): AbortSignal {
       return this[signalOf]();
     },
-    // A copy has it, too.
+    // So that a spread copy of the context includes the signal.
     enumerable: true,
   };
 }
@@ -316,7 +316,7 @@ function stop(running: Running, reason: string): void {
   (running.abort ??= new AbortController()).abort(new Error(reason));
 }
 
-/** Some of what can be thrown throws when it is looked at. */
+/** `instanceof` can throw, for example on a revoked proxy. */
 function isFinal(thrown: unknown): boolean {
   try {
     return thrown instanceof DoNotRetry;

@@ -1,4 +1,4 @@
-/** An agent's votes: its author's handler is asked once per proposal, the ballot is sent until answered. SPEC V7. */
+/** An agent's votes. The vote handler is called once per proposal, and the ballot is resent until it is answered. */
 import type { UncheckedJson } from '../../compat/types.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { errorKinds } from '../../domain/model/errors.ts';
@@ -12,16 +12,16 @@ import { RESEND_MS } from '../messaging/inbox-call.ts';
 import { taskErrorOf } from './task-error.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-/** What a voter is asked to judge. `data` is what the proposer gave: of a task's approval `{ type, target, payload }`. */
+/** The proposal that a voter judges. `data` comes from the proposer; for a task approval it is `{ type, target, payload }`. */
 export type JudgedProposal = Readonly<Omit<VoteRequest, 'data'>> & { readonly data: UncheckedJson };
 
-/** A decision with its reason, which is kept with the ballot: its first 1,024 characters. */
+/** A decision with a reason. The first 1,024 characters of the reason are stored with the ballot. */
 export interface ReasonedDecision {
   readonly decision: Decision;
   readonly reason?: string | undefined;
 }
 
-/** An agent's author's decision on a proposal. Throws: the agent abstains. */
+/** Decides the agent's vote on a proposal. If it throws, the agent abstains. */
 export type VoteHandler = (
   proposal: JudgedProposal,
 ) => Decision | ReasonedDecision | Promise<Decision | ReasonedDecision>;
@@ -32,14 +32,14 @@ export interface BallotsOptions extends Pick<AgentSurroundings, 'clock' | 'bus' 
 }
 
 const REASON_LENGTH_MAX = 1_024;
-/** Proposals that are remembered as voted on. */
+/** Number of proposals whose ballots are remembered. */
 const REMEMBERED_MAX = 10_000;
 const door = doorFor(BallotReplySchema);
 const headers = { 'Content-Type': contentTypes.json };
 
 type Ballot = Omit<BallotMessage, 'proposal'>;
 
-/** The compiler does not see what plain JavaScript returns, and what is no decision would never be counted. */
+/** Validates the handler's result: plain JavaScript can return anything, and an invalid decision would never be counted. */
 function ballotIn(given: Decision | ReasonedDecision | undefined): Ballot {
   const { decision, reason } = typeof given === 'object' ? given : { decision: given };
   if (decision !== 'approve' && decision !== 'reject' && decision !== 'abstain')
@@ -51,7 +51,7 @@ function ballotIn(given: Decision | ReasonedDecision | undefined): Ballot {
 
 export class Ballots {
   readonly #options: BallotsOptions;
-  /** Proposal → our ballot, or null while the handler thinks. */
+  /** Our ballot by proposal id; null while the handler is running. */
   readonly #cast = new Map<string, Ballot | null>();
   readonly #sending = new Map<string, { readonly ballot: Ballot; readonly forget: () => void }>();
   #isStopped = false;
@@ -60,7 +60,7 @@ export class Ballots {
     this.#options = options;
   }
 
-  /** Asked again by a new leader, the ballot that was cast is sent again. */
+  /** A repeated request, such as one from a new leader, resends the ballot already cast. */
   ask(request: VoteRequest): void {
     const before = this.#cast.get(request.id);
     if (before === null) return;
@@ -72,9 +72,9 @@ export class Ballots {
     void this.#think(request);
   }
 
-  /** A new leader is there: whoever was asked before will not answer. */
+  /** Resends pending ballots after a leader change: the previous leader will not answer them. */
   askAnew(): void {
-    // A copy: what is sent again stands in the map again.
+    // Iterate over a copy, because `#send` adds the entry to the map again.
     for (const [proposal, { ballot, forget }] of [...this.#sending]) {
       forget();
       this.#sending.delete(proposal);
@@ -92,7 +92,7 @@ export class Ballots {
     try {
       if (vote !== null) ballot = ballotIn(await vote(request));
     } catch (error) {
-      // What was thrown may throw when it is looked at.
+      // Log a sanitised copy: inspecting the thrown value may itself throw.
       log.warn({ err: taskErrorOf(error), proposal: request.id }, 'the vote handler failed: abstaining');
     }
     this.#remember(request.id, ballot);

@@ -1,6 +1,6 @@
 /**
- * How `nats micro` finds an agent: each is an instance of the service `conclave-agent-<fleet>`, whose endpoint answers with the
- * last heartbeat. For people who look on; the fleet works without it.
+ * Makes an agent visible to `nats micro`. Each agent is an instance of the service `conclave-agent-<fleet>`, whose endpoint
+ * replies with the latest heartbeat. This is for operators only; the fleet works without it.
  */
 import type { Subscription } from '../../ports.ts';
 import { contentTypes } from '../../wire/codec.ts';
@@ -12,14 +12,14 @@ import type { Worker } from './worker.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
 export interface DiscoveryOptions extends AgentSurroundings, Pick<WorkOptions, 'standing' | 'ended'> {
-  /** The package's. */
+  /** Package version. */
   readonly version: string;
   readonly term: () => number;
-  /** Its last heartbeat is kept as it was sent. */
+  /** `lastBeat` holds the latest heartbeat as it was sent. */
   readonly worker: Pick<Worker, 'attempts' | 'lastBeat'>;
 }
 
-/** Version of the messages that an agent exchanges. */
+/** Version of the agent protocol. */
 const PROTOCOL = '1';
 const json = { 'Content-Type': contentTypes.json };
 

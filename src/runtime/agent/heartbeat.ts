@@ -1,4 +1,4 @@
-/** What an agent says of itself in a heartbeat: of its profile, its condition, and what its process is beside an agent. */
+/** Builds an agent's heartbeat from its profile, its condition and its process's role in the fleet. */
 import { firstCharacters } from '../../lib/cut-text.ts';
 import type { Profile } from '../../domain/model/events.ts';
 import { supportedFormat } from '../../domain/formats/format.ts';
@@ -9,47 +9,47 @@ import type { Heartbeat } from '../../wire/messages.ts';
 import type { AppendFigures } from '../ledger/append-times.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-/** What the agent says of itself beyond its profile. */
+/** The health and load that an agent reports. */
 export interface Condition {
   health: number;
-  /** Set by the author; null: used slots / slots. */
+  /** Set by the application. If null, the load is used slots / slots. */
   load: number | null;
 }
 
 export interface Standing {
   readonly isLeading: boolean;
   readonly isStandby: boolean;
-  /** Why nobody leads, or this process to no avail, if it is for the ledger. */
+  /** The ledger fault that prevents an election or keeps this leader from writing, or null. */
   readonly trouble: string | null;
-  /** Last entry that its replica has applied; 0: it has none. */
+  /** Sequence of the last entry that the replica has applied, or 0 if there is none. */
   readonly sequence: number;
   readonly ledgerAt: number | null;
 }
 
-/** Whom a heartbeat is about. */
+/** The agent that a heartbeat describes. */
 export interface HeartbeatSource extends AgentSurroundings {
   readonly settings: Settings;
   readonly profile: () => Profile;
   readonly condition: Condition;
-  /** What this process is beside an agent: asked by probes. */
+  /** The process's role in the fleet. Also used to answer probes. */
   readonly standing: () => Standing;
-  /** How its appends went, while it leads; null: it does not. */
+  /** Append latency metrics, or null if this process is not the leader. */
   readonly appends: () => AppendFigures | null;
-  /** While it leads: members that beat and do not answer their inbox, so many at the most. */
+  /** Leader only: up to `max` members that send heartbeats but do not answer on their inbox. */
   readonly deaf: (max: number) => readonly AgentId[];
-  /** While it leads: why work does not get done. */
+  /** Leader only: reasons why work is not completing. */
   readonly problems: () => readonly WorkProblem[];
-  /** Why it could not save the snapshot that is due; null: it could, or none is due. */
+  /** Why a due snapshot could not be saved, or null. */
   readonly snapshotError: () => string | null;
   readonly term: () => number;
 }
 
-/** What changes from beat to beat. */
+/** The fields that change between heartbeats. */
 type Present = Required<
   Pick<Heartbeat, 'number' | 'load' | 'intervalMs' | 'lagMs' | 'state' | 'running' | 'reportsPending'>
 >;
 
-/** Names in a beat. */
+/** Maximum number of unresponsive members listed in one heartbeat. */
 const DEAF_TOLD_MAX = 256;
 const TROUBLE_CHARS_MAX = 512;
 

@@ -1,9 +1,9 @@
 /**
- * An agent's ear for its leader, answered at once, by whoever leads or not. It drops work that is late or meant for another
- * process of this id; what is to be done with the rest is not its matter.
+ * Receives the leader's messages to this agent and answers them at once, whether or not this process leads. Work from an older
+ * term or for another incarnation is dropped; the rest is passed to `AssignedWork`.
  *
- * It listens while the agent asks to be let in, so that the first work finds it, and is silent until then: another process may
- * hold the id, and be asked whether it is there.
+ * The inbox subscribes during the join request so that the first assignment finds a subscriber. It answers nothing until the join
+ * is accepted, because the leader may be probing another process that holds the same id.
  */
 import type { Incoming, Subscription } from '../../ports.ts';
 import { DEPTH_FORWARDED_MAX } from '../../wire/codec.ts';
@@ -15,34 +15,34 @@ import type { AssignedWork } from './assigned-work.ts';
 
 export interface InboxOptions extends AgentSurroundings {
   readonly standing: () => Pick<InboxReply, 'isLeading' | 'sequence'>;
-  /** Highest term that this process has heard of. */
+  /** Highest term that this process has seen. */
   readonly term: () => number;
   readonly onTerm: (term: number) => void;
-  /** Takes what is for this process and of the latest term, and asks anew when a new leader has spoken. */
+  /** Receives current work for this incarnation, and resends its pending requests when a new leader is seen. */
   readonly assignedWork: Pick<AssignedWork, 'take' | 'askAnew'>;
 }
 
-// What the leader forwards stands deeper in its message than it stood in the sender's.
+// Values that the leader forwards are nested more deeply than in the original request.
 const door = doorFor(InboxSchema, DEPTH_FORWARDED_MAX);
 
 export class Inbox {
   readonly #options: InboxOptions;
   #subscription: Subscription | null = null;
   #isOpen = false;
-  /** Highest term whose leader has spoken to us. */
+  /** Highest term of a message received on this inbox. */
   #servedTerm = 0;
 
   constructor(options: InboxOptions) {
     this.#options = options;
   }
 
-  /** Answers from now on. */
+  /** Starts answering. */
   open(): void {
     this.listen();
     this.#isOpen = true;
   }
 
-  /** Hears what comes, and answers nothing before it is open. */
+  /** Subscribes, but answers nothing until `open` is called. */
   listen(): void {
     const { bus, subjects, id } = this.#options;
     this.#subscription ??= bus.subscribe(subjects.inbox(id), (message) => {
@@ -50,7 +50,7 @@ export class Inbox {
     });
   }
 
-  /** Listens no more, unless it is open. */
+  /** Unsubscribes, unless the inbox is open. */
   ignore(): void {
     if (!this.#isOpen) this.close();
   }
@@ -80,11 +80,11 @@ export class Inbox {
     answer(message, { incarnation, isLeading, ...voice } satisfies InboxReply, voice);
   }
 
-  /** False when it is meant for another process, which is to answer. */
+  /** Returns false if the work is for another incarnation, which must be the one to answer. */
   #accept(work: WorkMessage): boolean {
     const { incarnation, term, onTerm, assignedWork, log } = this.#options;
     if (work.term < term()) return true;
-    // First: who does not know us tells us nothing of terms.
+    // Check this before `onTerm`: do not adopt a term from a sender that does not know this incarnation.
     if (work.to !== incarnation) {
       log.debug({ to: work.to }, 'work for another incarnation');
       return false;

@@ -1,6 +1,6 @@
 /**
- * A process that waits to be let into its fleet: says why, again and again, and gives up when it was told how long to
- * wait. It does not decide anything: what the leader answered, or that nobody did, is told to it.
+ * Tracks a process that is waiting to join its fleet. Logs the latest reason for the delay periodically, and gives up after
+ * `joinTimeoutMs`. The caller sends the join requests and reports their outcomes here.
  */
 import { problem, type Problem } from '../../domain/model/errors.ts';
 import { ledgerTrouble } from '../../domain/health/health.ts';
@@ -10,13 +10,13 @@ import type { AgentSurroundings } from '../messaging/surroundings.ts';
 import { Timeout } from '../messaging/timeout.ts';
 
 export interface JoinWaitOptions extends AgentSurroundings, Pick<HeartbeatSource, 'profile' | 'standing'> {
-  /** Null: it waits for as long as it takes. */
+  /** Null waits indefinitely. */
   readonly joinTimeoutMs: number | null;
-  /** It has waited for that long, for this reason. Retryable. */
+  /** Called on timeout with the latest reason, which is retryable. */
   readonly onGivenUp: (why: Problem) => void;
 }
 
-/** How a request ends without an answer. */
+/** The ways in which a request can end without a reply. */
 export type Silence = Exclude<RequestOutcome['kind'], 'reply'>;
 
 const FIRST_WARNING_MS = 5_000;
@@ -46,12 +46,12 @@ export class JoinWait {
     });
   }
 
-  /** It asked, and was not let in: refused for now, or not answered. */
+  /** Records a join request that was refused temporarily or not answered. */
   postponed(by: Problem | Silence): void {
     this.#why = typeof by === 'string' ? this.#reasonOf(by) : by;
   }
 
-  /** It is in, or does not wait any longer. */
+  /** Call when the process has joined or stops waiting. */
   end(): void {
     this.#warning.clear();
     this.#deadline.clear();
@@ -76,7 +76,7 @@ export class JoinWait {
     const hope = profile().electable
       ? 'this agent could lead, and has won no election yet'
       : 'this agent is not electable: one that is has to run';
-    // A watcher of the join subjects takes the broker's "nobody there" away: then there is only silence.
+    // Any other subscriber to the join subjects suppresses the broker's no-responders reply, leaving only a timeout.
     return silence === 'noResponders'
       ? problem('NO_LEADER', `nobody leads fleet ${fleet}; ${hope}`)
       : problem('TIMEOUT', `no leader of fleet ${fleet} answers; ${hope}`);

@@ -1,7 +1,6 @@
 /**
- * What an agent asks of its leader about its own membership: to be let in, a changed profile, to be drained, to leave.
- * Each goes to `conclave.<fleet>.agent.join.<id>`; what the answer means is for the agent's chart to say. A changed
- * profile is sent until the leader has taken it or refused it for good.
+ * An agent's membership requests: join, profile update, drain and leave. All go to `conclave.<fleet>.agent.join.<id>`, and the
+ * agent's statechart interprets the replies. A profile update is resent until the leader accepts it or refuses it permanently.
  */
 import { errorKinds, problem, type Problem } from '../../domain/model/errors.ts';
 import type { Profile } from '../../domain/model/events.ts';
@@ -15,7 +14,7 @@ import { answered, type Answered } from '../messaging/answered.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-/** What became of a request to be let in. `postponed`: not answered, or refused in a way that may change. */
+/** Outcome of a join request. `postponed` means no reply, or a retryable refusal. */
 export type JoinVerdict =
   | { readonly kind: 'accepted' }
   | { readonly kind: 'postponed'; readonly by: Problem | Silence }
@@ -24,13 +23,13 @@ export type JoinVerdict =
 export interface MemberRequestsOptions extends AgentSurroundings {
   readonly inbox: Pick<Inbox, 'listen' | 'ignore'>;
   readonly profile: () => Profile;
-  /** It is a member now, and can be reached. */
+  /** Whether the agent is a member and connected. */
   readonly isActive: () => boolean;
-  /** A changed profile is about to be told. */
+  /** Called just before a changed profile is sent. */
   readonly onUpdate: () => void;
-  /** The leader answered, whatever it was asked. */
+  /** Called on a successful reply to any of these requests. */
   readonly onWelcome: (reply: JoinReply) => void;
-  /** The broker says that nobody is there who could answer. */
+  /** Called when the broker reports no responders. */
   readonly onNobody: () => void;
 }
 
@@ -41,9 +40,9 @@ const headers = { 'Content-Type': contentTypes.json };
 
 export class MemberRequests {
   readonly #options: MemberRequestsOptions;
-  /** The profile has changed since it was sent last. */
+  /** The profile has changed since it was last sent. */
   #isUpdateDue = false;
-  /** Another process holds the id. Only while nobody else hears its inbox can the broker tell that it is gone. */
+  /** Another process holds the id. Stay off its inbox, or the broker could not report no responders once it is gone. */
   #isHeld = false;
   #isClosed = false;
 
@@ -51,7 +50,7 @@ export class MemberRequests {
     this.#options = options;
   }
 
-  /** Asks once. */
+  /** Sends one join request, without retrying. */
   join(done: (verdict: JoinVerdict) => void): void {
     const { incarnation, profile, inbox } = this.#options;
     this.#isUpdateDue = false;
@@ -61,7 +60,7 @@ export class MemberRequests {
     });
   }
 
-  /** Asked until answered, or until `isWanted` says no. */
+  /** Retries until the leader answers or `isWanted` returns false. */
   ask(kind: 'drain' | 'leave', isWanted: () => boolean, done: () => void): void {
     this.#request({ kind, incarnation: this.#options.incarnation }, (answer) => {
       if (answer.kind === 'answer' || answer.kind === 'refused') done();
@@ -69,13 +68,13 @@ export class MemberRequests {
     });
   }
 
-  /** The profile has changed: the leader is told now, or as soon as this agent is active. */
+  /** Sends the changed profile now, or as soon as this agent is active. */
   update(): void {
     this.#isUpdateDue = true;
     if (this.#options.isActive()) this.tellIfDue();
   }
 
-  /** Tells of a profile that changed while it could not be told. */
+  /** Sends the profile if a change is pending. */
   tellIfDue(): void {
     if (!this.#isUpdateDue) return;
     const { clock, log, onUpdate } = this.#options;
@@ -91,7 +90,7 @@ export class MemberRequests {
     });
   }
 
-  /** No answer is heard any more. */
+  /** Ignores all further replies. */
   close(): void {
     this.#isClosed = true;
   }
@@ -114,7 +113,7 @@ export class MemberRequests {
         () => {
           if (!this.#isClosed) done(answer);
         },
-        // What came at once may come at once again.
+        // Pause after an immediate failure, to avoid a busy loop.
         answer.kind === 'timeout' ? 0 : RESEND_MS / 4,
       );
     });

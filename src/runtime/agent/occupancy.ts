@@ -1,4 +1,4 @@
-/** What the chart of an agent is told of its load: only what it can see, and not each pause between two short tasks. */
+/** Sends load changes to the agent's statechart. Only changes of level are sent, and short gaps between tasks are ignored. */
 import type { Clock } from '../../ports.ts';
 import { Timeout } from '../messaging/timeout.ts';
 
@@ -9,7 +9,7 @@ export interface Load {
 
 type Level = 'idle' | 'busy' | 'full';
 
-/** Without work for so long it is idle. */
+/** Time without work after which the agent counts as idle. */
 const IDLE_AFTER_MS = 100;
 
 export class Occupancy {
@@ -24,7 +24,7 @@ export class Occupancy {
     this.#timer = new Timeout(of.clock);
   }
 
-  /** `isUrgent`: each change counts, and at once. */
+  /** With `isUrgent`, every change is sent immediately. */
   changed(isUrgent: boolean): void {
     const level = levelOf(this.#load());
     if (level === this.#told && !isUrgent) return;
@@ -32,7 +32,7 @@ export class Occupancy {
     else if (!this.#timer.isSet) this.#timer.set(IDLE_AFTER_MS, () => this.say());
   }
 
-  /** Now, whether or not it is news. */
+  /** Sends the current load, even if it has not changed. */
   say(): void {
     const load = this.#load();
     this.#told = levelOf(load);

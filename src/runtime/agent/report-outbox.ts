@@ -1,6 +1,6 @@
 /**
- * Brings an agent's reports to the leader: batched, one request at a time, the same again until answered. A `started`
- * is left out when the outcome is known: the outcome says it too.
+ * Delivers an agent's reports to the leader in batches, one request at a time, retrying until answered. A `started` report is
+ * dropped if the attempt's outcome is queued too, since the outcome implies the start.
  */
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { errorKinds, problem as problemWith, type Problem } from '../../domain/model/errors.ts';
@@ -21,20 +21,20 @@ import { Timeout } from '../messaging/timeout.ts';
 export interface ReportOutboxOptions extends Pick<AgentSurroundings, 'clock' | 'bus' | 'rejections' | 'log'> {
   readonly subject: string;
   readonly incarnation: string;
-  /** Is told which attempts are not ours any more, and whose start is recorded. */
+  /** Notified of attempts that are no longer ours, and of starts that have been recorded. */
   readonly attempts: Pick<Attempts, 'abort' | 'recorded'>;
   /** The leader does not know this incarnation. */
   readonly onUnknown: () => void;
   readonly onTerm: (term: number) => void;
-  /** Some reports are recorded. */
+  /** Called when a batch of reports has been recorded. */
   readonly onAnswered: () => void;
 }
 
-/** Reports in one message. */
+/** Maximum reports per message. */
 const BATCH_MAX = 500;
-/** A report without its result or error. */
+/** Estimated size of a report without its result or error. */
 const REPORT_BYTES = 80;
-/** Reports in one message, bytes; one alone may be larger. */
+/** Maximum size of a batch. A single report may exceed it. */
 const BATCH_BYTES_MAX = 262_144;
 const door = doorFor(ReportReplySchema);
 const headers = { 'Content-Type': contentTypes.columns };
@@ -46,7 +46,7 @@ export class ReportOutbox {
   #forget: (() => void) | null = null;
   readonly #next: Timeout;
   #isStopped = false;
-  /** Halved when the leader refuses a message, until the one report that it refuses is alone. */
+  /** Halved each time the leader refuses a batch permanently, to isolate the offending report. */
   #batchMax = BATCH_MAX;
 
   constructor(options: ReportOutboxOptions) {
@@ -58,7 +58,7 @@ export class ReportOutbox {
     return this.#waiting.length + this.#inFlight.length;
   }
 
-  /** An outcome of this attempt is on its way. */
+  /** Whether an outcome of this attempt is queued or in flight. */
   carries(key: string): boolean {
     const isIt = (report: Report): boolean =>
       report.kind !== 'started' && attemptKey(report.id, report.attempt) === key;
@@ -70,7 +70,7 @@ export class ReportOutbox {
     this.#schedule(0);
   }
 
-  /** A new leader is there: whoever was asked before will not answer. */
+  /** Resends the batch in flight after a leader change: the previous leader will not answer it. */
   askAnew(): void {
     this.#forget?.();
     this.#forget = null;
@@ -88,7 +88,7 @@ export class ReportOutbox {
     this.#isStopped = true;
   }
 
-  /** With 0: after this turn's other reports, so that they travel together. */
+  /** A delay of 0 batches the reports of the current event-loop turn. */
   #schedule(ms: number): void {
     if (this.#next.isSet || this.#inFlight.length > 0) return;
     this.#next.set(ms, () => this.#send());
@@ -104,7 +104,7 @@ export class ReportOutbox {
     this.#inFlight = batch;
     const { bus, subject, incarnation } = this.#options;
     const data = encode({ incarnation, reports: batch } satisfies ReportMessage, 'columns');
-    // Patience for a commit: longer than the leader's own retry, shorter than giving up on it.
+    // The timeout covers a commit: longer than the leader's append retry, shorter than its limit for giving up.
     this.#forget = bus.request({ subject, data, headers, timeoutMs: 4 * RESEND_MS }, (outcome) => {
       this.#forget = null;
       this.#inFlight = [];
@@ -136,8 +136,8 @@ export class ReportOutbox {
   }
 
   /**
-   * A report that the leader will never take must not hold up the others: the attempt fails with the reason. What says
-   * no result is dropped: the leader counts an attempt as lost that beats do not name.
+   * Replaces a permanently refused report so that it does not block the others. A refused result becomes a final failure with the
+   * reason. Any other report is dropped: the leader treats an attempt missing from heartbeats as lost.
    */
   #instead(report: Report | undefined, problem: Problem): Report[] {
     if (report === undefined) return [];
@@ -157,7 +157,7 @@ export class ReportOutbox {
     return [{ kind: 'failed', id, attempt, error, isFinal: true }];
   }
 
-  /** An answer speaks of every report. */
+  /** Parses the reply, which must contain one answer per report. */
   #heard(batch: readonly Report[], outcome: RequestOutcome): Answered<ReportReply> {
     const { subject, rejections } = this.#options;
     const heard = answered<ReportReply>(outcome, { door, subject, rejections });
@@ -168,7 +168,7 @@ export class ReportOutbox {
     return { kind: 'unusable', why };
   }
 
-  /** Null: there was no answer. */
+  /** `problem` is null if there was no usable reply. */
   #notRecorded(batch: readonly Report[], problem: Problem | null): void {
     const isForGood =
       problem !== null && problem.code !== 'NOT_A_MEMBER' && !errorKinds[problem.code].isRetryable;
@@ -187,7 +187,7 @@ function withoutKnownStarts(reports: Report[]): Report[] {
   return reports.filter(({ kind, id, attempt }) => kind !== 'started' || ended.get(id) !== attempt);
 }
 
-/** How many of the first reports go into one message. */
+/** Number of leading reports that fit into one message. */
 function fitting(reports: readonly Report[], bytesMax: number): number {
   let bytes = 0;
   let count = 0;

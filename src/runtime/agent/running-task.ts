@@ -1,8 +1,8 @@
 /** The first argument of a handler. */
 
 /**
- * What a handler is given. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`, which every
- * attempt shares, or fence writes with `attemptToken`.
+ * The task that a handler receives. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`,
+ * which every attempt shares, or fence writes with `attemptToken`.
  */
 export interface RunningTask<Payload = unknown> {
   /** Id of the task, the same in each attempt. */
@@ -20,10 +20,10 @@ export interface RunningTask<Payload = unknown> {
   readonly attemptToken: number;
   /** The payload. If the type has a schema, the schema's output. */
   readonly payload: Payload;
-  /** The target that the sender gave, like an address or a path. */
+  /** The target given at submission, such as an address or a path. */
   readonly target: string | null;
   /** Tasks with a higher priority run first. */
   readonly priority: number;
-  /** The trace of whoever submitted it, as W3C Trace Context writes it; null: none is known. */
+  /** The submitter's trace context in W3C Trace Context format, or null. */
   readonly traceparent: string | null;
 }

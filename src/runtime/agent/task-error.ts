@@ -1,6 +1,6 @@
 /**
- * What a handler threw, as the error of its attempt: name, message, code, what led to it, and where. Anything can be
- * thrown, also what is no error, and what cannot be shown as text. All of it is bounded.
+ * Converts a value thrown by a handler into the attempt's error: name, message, code, causes and stack. The value need not be an
+ * Error or convertible to a string. Every field is limited in length.
  */
 import { firstCharacters } from '../../lib/cut-text.ts';
 import type { ErrorCause, TaskError } from '../../domain/model/events.ts';
@@ -33,7 +33,7 @@ function saidBy(thrown: unknown, messageMax: number): ErrorCause {
   };
 }
 
-/** A class of errors that sets no name inherits that of its parent: what the class itself is called says more. */
+/** An error class that sets no `name` inherits its parent's, so prefer the more specific constructor name. */
 function nameOf(thrown: unknown): string | undefined {
   const name = wordIn(thrown, 'name');
   try {
@@ -47,7 +47,7 @@ function nameOf(thrown: unknown): string | undefined {
   }
 }
 
-/** What led to it, the nearest first; an `AggregateError` has several. */
+/** The causes, nearest first, including the members of an `AggregateError`. */
 function causesOf(thrown: unknown): ErrorCause[] {
   const found = new Set<unknown>([thrown]);
   for (const each of found)
@@ -61,7 +61,7 @@ function errorsOf(thrown: unknown): readonly unknown[] {
   return Array.isArray(errors) ? (errors as readonly unknown[]).slice(0, CAUSES_MAX) : [];
 }
 
-/** The places alone: the message stands before them, and may be long. */
+/** Only the stack frames. The message that precedes them may be long. */
 function stackOf(thrown: unknown): string {
   const stack = fieldOf(thrown, 'stack');
   if (typeof stack !== 'string') return '';
@@ -76,7 +76,7 @@ function messageOf(thrown: unknown, otherwise: string | undefined): string {
   return otherwise ?? (thrown === '' ? 'the handler threw an empty text' : textOf(thrown));
 }
 
-/** An object that has no text of its own is shown as JSON. */
+/** Falls back to JSON for an object without a useful `toString`. */
 function textOf(value: unknown): string {
   try {
     const text = String(value);
@@ -88,7 +88,7 @@ function textOf(value: unknown): string {
   }
 }
 
-/** Some of what can be thrown throws when it is looked at: a getter, a proxy. */
+/** Reading a field can throw, through a getter or a proxy. */
 function fieldOf(thrown: unknown, name: string): unknown {
   try {
     return typeof thrown === 'object' && thrown !== null

@@ -1,6 +1,6 @@
 /**
- * The part of a process that is an agent: it joins, beats, works, and leaves. Interprets the `agent` chart. What it is given to
- * do is in `assigned-work.ts`, what it says to its leader about its membership in `member-requests.ts`.
+ * The agent part of a process: it joins, sends heartbeats, runs work and leaves. Interprets the `agent` chart. Assignments are
+ * handled in `assigned-work.ts`, membership requests in `member-requests.ts`.
  */
 import { createActor, type ActorRefFrom } from 'xstate';
 import type { AgentEvent, agentMachine } from '../../../actors/agent.ts';
@@ -26,20 +26,20 @@ export interface WorkerOptions extends WorkOptions, HeartbeatSource {
   readonly random: Random;
   readonly machine: typeof agentMachine;
   readonly inspector: Inspector;
-  /** How long it waits to be let in; null: for as long as it takes. */
+  /** Timeout for joining, or null to wait indefinitely. */
   readonly joinTimeoutMs: number | null;
   /** The leader answered a join, a drain or a leave. */
   readonly onWelcome: (reply: JoinReply) => void;
-  /** Nobody answers for the fleet. */
+  /** No leader seems to be answering join requests. */
   readonly onNobody: () => void;
   readonly onJoined: () => void;
-  /** It is over: left, refused, replaced, or removed. */
+  /** The agent has ended: it left, or was refused, replaced or removed. */
   readonly onLeft: (problem: Problem | null) => void;
 }
 
-/** What a handler is told that cannot finish in time. */
+/** Abort reason for handlers that do not finish before the agent leaves. */
 const LEAVES = 'the agent leaves';
-/** Whoever waits to be let in is in so long after there is a leader, at the latest. */
+/** Maximum delay between join requests, which bounds how long joining takes once there is a leader. */
 const JOIN_RETRY_MS_MAX = 2_000;
 const json = { 'Content-Type': contentTypes.json };
 
@@ -52,16 +52,16 @@ export class Worker {
   readonly #work: AssignedWork;
   readonly #requests: MemberRequests;
   readonly #inbox: Inbox;
-  /** While it waits to be let in for the first time. */
+  /** Tracks the wait for the first join. */
   #joinWait: JoinWait | null = null;
   readonly #status: Subscription;
   #refusal: Problem | null = null;
   #isClosed = false;
   #hasJoined = false;
-  /** Times in a row that it asked to be let in, and was not. */
+  /** Consecutive join requests that were postponed. */
   #postponed = 0;
   readonly #occupancy: Occupancy;
-  /** Sent so far. */
+  /** Number of heartbeats sent. */
   #beats = 0;
 
   constructor(options: WorkerOptions) {
@@ -75,7 +75,7 @@ export class Worker {
         this.#tell({ type: 'membership.unknown' });
       },
       onChanged: () => {
-        // Who leaves is done when the leader has what came of its work: it waits for each answer.
+        // A drain ends only when the leader has answered every report, so every change matters then.
         this.#occupancy.changed(this.#isLeaving('draining'));
       },
       onProgress: () => {
@@ -103,18 +103,18 @@ export class Worker {
     options.inspector.show('agent', this.#actor);
     this.#status = bus.onStatus((status) => {
       if (status === 'online') this.#tell({ type: 'connection.up' });
-      // Perhaps to another server: who watches the leader asks that one about it.
+      // The leader may have reconnected to another server, which standbys need to know in order to ask about it.
       if (status === 'online' && isLeading()) this.heartbeatTimer.now();
       if (status === 'offline') this.#tell({ type: 'connection.lost' });
     });
   }
 
-  /** State of the chart, for people. */
+  /** The chart's state, for display. */
   get state(): string {
     return nameOf(this.#actor.getSnapshot().value);
   }
 
-  /** Works, or waits for work, as a member. */
+  /** Whether the agent is a connected member, busy or idle. */
   get isActive(): boolean {
     return this.#is('active');
   }
@@ -129,31 +129,31 @@ export class Worker {
     if (this.#options.bus.isOnline) this.#tell({ type: 'connection.up' });
   }
 
-  /** Finishes its work or hands it back, and says goodbye; connected or not. */
+  /** Finishes or hands back its work, then leaves the fleet. Works while disconnected too. */
   leave(why: Problem | null): void {
     if (this.#isClosed) return;
     this.#refusal = why;
     this.#tell({ type: 'leave' });
-    // Who has nothing to finish does not wait for an answer.
+    // With no work to finish, the chart need not wait for the drain to be answered.
     this.#occupancy.say();
   }
 
-  /** It is no member any more: drops its work at once, and ends with this problem. */
+  /** Ends the agent with this problem, dropping its work at once. Call when it is no longer a member. */
   expel(problem: Problem): void {
     if (this.#isClosed) return;
     this.#refusal = problem;
     this.#tell({ type: 'expelled' });
   }
 
-  /** Leads from now on: others probe it, also before it has joined, and judge it by its beats. */
+  /** Call on becoming leader. Standbys probe its inbox and rely on its heartbeats, even before it has joined. */
   led(): void {
     this.#inbox.open();
     this.heartbeatTimer.restart();
   }
 
   /**
-   * It follows the ledger now, or does no more. Who follows it knows the ledger's time, and says so also before it is let
-   * in: a process with a wrong clock that heard nobody would lead by its own.
+   * Call when the process starts or stops following the ledger. A standby sends heartbeats even before it has joined, because
+   * they carry ledger time: without them, a process with a wrong clock could lead on its own wall clock.
    */
   standbyChanged(): void {
     if (this.#actor.getSnapshot().status !== 'active') return;
@@ -161,17 +161,17 @@ export class Worker {
     else this.heartbeatTimer.now();
   }
 
-  /** It works for another ledger now, whose terms may be lower. */
+  /** Call after switching to another ledger, whose terms may be lower. */
   forgetTerms(): void {
     this.#inbox.forgetTerms();
   }
 
-  /** Tells the leader of a changed profile: now, or as soon as it is a member and connected. */
+  /** Sends the changed profile to the leader, now or as soon as the agent is a connected member. */
   update(): void {
     this.#requests.update();
   }
 
-  /** Stops without a word, as a killed process would. */
+  /** Stops without notifying the fleet, like a killed process. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -183,17 +183,17 @@ export class Worker {
     this.#actor.stop();
   }
 
-  /** Who has left is told nothing more: answers may still come, and its connection goes after it. */
+  /** Drops events once the chart has finished: replies and connection events can still arrive. */
   #tell(event: AgentEvent): void {
     if (this.#actor.getSnapshot().status === 'active') this.#actor.send(event);
   }
 
-  /** Connected, and in this part of its life. */
+  /** Whether the agent is connected and in this phase. */
   #is(part: 'joining' | 'active'): boolean {
     return this.#actor.getSnapshot().matches({ online: part });
   }
 
-  /** Told to leave, and so far with it. */
+  /** Whether the agent is leaving and in this phase. */
   #isLeaving(part: 'draining' | 'goodbye'): boolean {
     return this.#actor.getSnapshot().matches({ leaving: part });
   }
@@ -213,7 +213,7 @@ export class Worker {
         },
         stopWorking: () => {
           this.#stopWorking();
-          // A handler that goes on after this works for nobody.
+          // The result of a handler that is still running could no longer be reported.
           this.attempts.abortAll(this.#refusal?.message ?? LEAVES);
           this.#options.onLeft(this.#refusal);
         },
@@ -260,7 +260,8 @@ export class Worker {
       case 'postponed':
         this.#postponed += 1;
         this.#joinWait?.postponed(verdict.by);
-        // Once may be a busy leader's; where somebody watches everything, the broker never says that nobody is there.
+        // One timeout may be a busy leader. Repeated ones count as no leader, since a wildcard subscriber suppresses
+        // no-responders.
         if (verdict.by === 'timeout' && this.#postponed > 1) this.#options.onNobody();
         this.#tell({ type: 'join.postponed' });
         break;
@@ -275,16 +276,16 @@ export class Worker {
       this.#refusal = problem;
       this.#tell({ type: 'join.refused' });
     } else {
-      // A member already: removed by hand, or somebody else answers for the id, which was taken while we slept.
+      // A refused rejoin: an operator removed this agent, or another process took its id while it was away.
       this.expel(problem.code === 'REMOVED' ? problem : problemWith('REPLACED', problem.message));
     }
   }
 
-  /** It has waited to be let in for as long as it was told to. */
+  /** Called when `joinTimeoutMs` has passed. */
   #giveUp(why: Problem): void {
     if (this.#isClosed) return;
     this.#refusal = why;
-    // Who is not connected cannot be waiting for an answer: it goes as if it were told to.
+    // A disconnected agent has no join request pending, so it leaves instead.
     this.#tell({ type: this.#is('joining') ? 'join.refused' : 'leave' });
   }
 

@@ -1,4 +1,4 @@
-/** The ports of an agent process, with what its bus needs on leaf nodes and slow links. */
+/** Wraps an agent's bus for slow links (`AnnouncingBus`) and leaf nodes (`GuardedBus`). */
 import type { Problem } from '../../domain/model/errors.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
@@ -20,7 +20,7 @@ export interface AgentPortsOptions {
 
 export interface AgentHooks extends Pick<LedgerGuardOptions, 'genesis' | 'onSwitched'> {
   readonly announce: Announce;
-  /** Stops the process without a word. False if it has ended already. */
+  /** Stops the process without notifying the fleet. Returns false if it has already ended. */
   readonly halt: (reason: string) => boolean;
 }
 

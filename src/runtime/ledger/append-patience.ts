@@ -1,14 +1,13 @@
 /**
- * Extra time for appending a large entry over a slow link. The first try on an unmeasured link gets none, so that a
- * failed broker is noticed as quickly as with a small entry. A retry runs on a fresh connection, which shows that the
- * broker answers, and gets more. Beyond a leaf connection the first try gets it all: a fresh connection would only queue
- * behind it.
+ * Extra time for appending a large entry over a slow link. The first try on an unmeasured link gets none, so that a failed broker
+ * is noticed as quickly as with a small entry. A retry runs on a fresh connection, which shows that the broker answers, and gets
+ * more. Across a leaf connection the first try gets the full allowance, because a retry would only queue behind it.
  */
 import { TransferRate } from '../../lib/transfer-rate.ts';
 
-/** The second try may take this many times `appendTimeoutMs` longer. */
+/** Extra time for the second try, in multiples of `appendTimeoutMs`. */
 const SECOND_TRY_TIMEOUTS = 3;
-/** The third gets all that its size calls for; if that fails too, the link is not the cause. */
+/** The third try gets the full allowance for its size. If that fails too, the link is not the cause. */
 const EXTENDED_TRIES_MAX = 2;
 
 export class AppendPatience {

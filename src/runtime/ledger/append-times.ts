@@ -1,20 +1,20 @@
 /**
- * How long a leader's appends took, from sending to being known as stored, since its term began: figures that only
- * grow, so that whoever hears some of them misses nothing. Carried in its heartbeat.
+ * Histogram of a leader's append latency, from sending to confirmation, since its term began. It travels in heartbeats, and its
+ * counters are cumulative so that a missed heartbeat loses nothing.
  */
 
-/** Upper bounds, milliseconds; what took longer counts in none of them, only in `count`. */
+/** Upper bounds of the buckets. Slower appends are included only in `count` and `sumMs`. */
 export const appendBucketsMs = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000] as const;
 
 export interface AppendFigures {
-  /** How many took at most as long as the bound at the same place; each counts in the later ones too. */
+  /** Cumulative: the number of appends that took at most the bound with the same index. */
   readonly buckets: readonly number[];
   readonly sumMs: number;
   readonly count: number;
 }
 
 export class AppendTimes {
-  /** By the smallest bound that fits; the last is beyond all of them. */
+  /** Non-cumulative counts per bucket, plus an overflow bucket. */
   readonly #counts = new Array<number>(appendBucketsMs.length + 1).fill(0);
   #sumMs = 0;
 

@@ -1,10 +1,11 @@
 /**
- * Puts given bytes into a given slot of the ledger and finds out what became of them: DESIGN §3, rules 2–5 and 8.
+ * Appends given bytes at a given ledger sequence (the slot) and determines the outcome. Implements ledger rules 2–5 and 8 in
+ * docs/internals/design.md.
  *
  * I6  Between `write` and its outcome only these bytes are sent, and only to this slot.
- * I7  `committed` is said only when the slot holds exactly these bytes; `foreign` only when it holds others, or
- *     lies below what the stream still has.
- * I8  Nothing is learned from an error's or a read's numbers but whether the slot is ours.
+ * I7  The outcome is `committed` only if the slot holds exactly these bytes, and `foreign` only if it holds other bytes or lies
+ *   below the stream's first sequence.
+ * I8  Sequence numbers in errors and reads are used only to decide whether the slot is ours.
  */
 import { assert, assertNever } from '../../lib/assert.ts';
 import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
@@ -38,34 +39,34 @@ export interface AppenderOptions {
   readonly ledger: Ledger;
   readonly settings: Pick<Settings, 'appendTimeoutMs' | 'appendResignReplicatedMs'>;
   readonly log: Log;
-  /** The ledger cannot be used until somebody changes something. */
+  /** The ledger is unusable until an operator intervenes. */
   readonly onBroken: (error: Error) => void;
 }
 
 /** Pause before a connection or an append is tried again. */
 const RETRY_MS = 50;
-/** Less extra time than this is within the ordinary patience. */
+/** The normal timeout already covers less extra time than this. */
 const EXTRA_MS_MIN = 1_000;
 const REOPEN_MS_MAX = 1_000;
-/** A leader whose ledger has one copy waits so many times `appendTimeoutMs` for a write: time to send it three times. */
+/** With one replica, a write is given up after this multiple of `appendTimeoutMs`: enough for three tries. */
 const TIMEOUTS_MAX = 2.5;
 
 export class Appender {
   readonly #options: AppenderOptions;
   #connection: LedgerConnection | null = null;
-  /** Copies of the stream, by the latest connection. */
+  /** The stream's replica count, as of the latest connection. */
   #replicas = 1;
   #isConnecting = false;
   #isResting = true;
   #isClosed = false;
   #write: Write | null = null;
-  /** Monotonic time since when there is no connection; null while there is one. */
+  /** Monotonic time at which the connection was lost; null while connected. */
   #disconnectedSince: number | null;
-  /** Before the next fresh connection; grows while they do not help. */
+  /** Delay before the next reconnect. Doubles until the write ends. */
   #pauseMs = RETRY_MS;
   /** Why no connection could be opened. */
   #connectTrouble: string | null = null;
-  /** Why the latest append was not stored, or the next one would not be. */
+  /** Why the latest append failed, or the next one would fail. */
   readonly #appendTrouble: LedgerTrouble;
   readonly #patience: AppendPatience;
   #readers: ((connection: LedgerConnection) => void)[] = [];
@@ -77,34 +78,34 @@ export class Appender {
     this.#appendTrouble = new LedgerTrouble(options);
   }
 
-  /** How long there has been no connection to append on; 0 while there is one. */
+  /** Time without an append connection; 0 while connected. */
   disconnectedMs(): number {
     return this.#disconnectedSince === null ? 0 : this.#options.clock.now() - this.#disconnectedSince;
   }
 
-  /** Why the ledger takes nothing from here, in words; null: it does, as far as is known. */
+  /** Why this process cannot append, or null if no fault is known. */
   get trouble(): string | null {
     return this.#connectTrouble ?? this.#appendTrouble.reason;
   }
 
-  /** What was found without writing: why an append would not be stored; null: it would. One that is under way knows better. */
+  /** Records the result of a read-only check of the ledger. A clean result is ignored while a write is in flight. */
   looked(trouble: string | null): void {
     if (trouble !== null) this.#appendTrouble.found(trouble);
     else if (this.#write === null) this.#appendTrouble.over();
   }
 
-  /** Rule 8: who cannot append for longer than this leads no more. */
+  /** A leader that cannot append for this long resigns (ledger rule 8). */
   get patienceMs(): number {
     const { settings } = this.#options;
     return this.#replicas > 1 ? settings.appendResignReplicatedMs : TIMEOUTS_MAX * settings.appendTimeoutMs;
   }
 
-  /** No connection can be had, and the broker may only be failing over: whoever took the lead could not append, either. */
+  /** Whether the lack of a connection could be a broker fail-over, during which no other leader could append either. */
   get mayFailOver(): boolean {
     return this.#replicas > 1 && this.disconnectedMs() <= this.patienceMs;
   }
 
-  /** One at a time. `done` is called once, unless the writer is closed first. */
+  /** Only one write may be in flight. `done` is called once, unless the write is abandoned or the appender is closed first. */
   write(data: Uint8Array, slot: number, done: (outcome: WriteOutcome) => void): void {
     assert(this.#write === null, 'one append in flight');
     const { clock } = this.#options;
@@ -116,20 +117,20 @@ export class Appender {
     this.#send();
   }
 
-  /** Runs with a connection as soon as there is one. */
+  /** Calls `run` as soon as a connection is available. */
   withConnection(run: (connection: LedgerConnection) => void): void {
     if (this.#connection === null) this.#readers.push(run);
     else run(this.#connection);
   }
 
-  /** Forgets the write in flight; its bytes may still land. */
+  /** Forgets the write in flight. Its bytes may still be stored. */
   abandon(): void {
     if (this.#write === null) return;
     this.#options.clock.clearTimeout(this.#write.giveUp);
     this.#write = null;
   }
 
-  /** Holds no connection until `wake`, as at the beginning; there must be nothing to write. */
+  /** Closes the connection until `wake`, which is also the initial state. No write may be in flight. */
   rest(): void {
     assert(this.#write === null, 'nothing is in flight');
     this.#isResting = true;
@@ -252,7 +253,7 @@ export class Appender {
     }
   }
 
-  /** Rule 4: what does the slot hold? */
+  /** Reads the slot to find out whose entry it holds (ledger rule 4). */
   #inspect(write: Write): void {
     const connection = this.#connection;
     if (connection === null) return;
@@ -286,7 +287,7 @@ export class Appender {
     }, RETRY_MS);
   }
 
-  /** A fresh connection; what is in flight is sent again on it. */
+  /** Replaces the connection. The write in flight is resent on the new one. */
   #reopen(): void {
     const connection = this.#connection;
     if (connection === null) return;
@@ -304,7 +305,7 @@ export class Appender {
     if (write === null) return;
     this.abandon();
     this.#pauseMs = RETRY_MS;
-    // Whoever knows what a slot holds can use the ledger.
+    // A resolved slot shows that the ledger is usable.
     if (outcome !== 'unresolved') this.#appendTrouble.over();
     write.done(outcome);
   }

@@ -1,7 +1,6 @@
 /**
- * An electable agent as a reader of the ledger: its replica, the ledger's time, and whether it has caught up. It tells
- * what an entry means for whoever may lead: a term has begun, its leader is at work, or has handed over. What to do
- * about it is not its matter.
+ * Follows the ledger for an electable agent: owns its replica and ledger time, and tracks whether it has caught up. Translates
+ * entries into election events (term started, leader progress, handover) and leaves the reaction to the caller.
  */
 import type { Entry, HandoverReason } from '../../domain/model/events.ts';
 import type { Incarnation } from '../../domain/model/ids.ts';
@@ -18,19 +17,19 @@ export interface FollowingOptions {
   readonly charts: Charts;
   readonly incarnation: Incarnation;
   readonly log: Log;
-  /** Asks the stream's leader for its last sequence, again until it is told. */
+  /** Asks the stream leader for its last sequence, retrying until it answers. */
   readonly measure: (done: (last: number) => void) => void;
-  /** How far the stream is, is known now. */
+  /** The stream's last sequence is now known. */
   readonly onMeasured: () => void;
-  /** Once after each beginning. */
+  /** Called once after each `begin` or `beginAgain`. */
   readonly onCaughtUp: () => void;
-  /** A term has begun, perhaps some entries ago. */
+  /** A term has started, possibly several entries ago. */
   readonly onTermStarted: (term: number, isOwn: boolean) => void;
-  /** An entry was seen to arrive: the ledger takes what is written. */
+  /** A live entry arrived, which shows that the ledger accepts writes. */
   readonly onWritten: () => void;
-  /** The leader of the term has appended something. */
+  /** The current leader has appended an entry. */
   readonly onProgress: () => void;
-  /** It was seen to happen: not for what was replayed. */
+  /** Called only for a live handover, not a replayed one. */
   readonly onHandover: (reason: HandoverReason) => void;
   readonly onRemoved: () => void;
   readonly onBroken: (error: Error) => void;
@@ -40,7 +39,7 @@ export class Following {
   readonly replica: Replica;
   readonly ledgerTime: LedgerTime;
   readonly #options: FollowingOptions;
-  /** Last sequence when it began: later entries are seen to arrive, the others are replayed. Null: not known yet. */
+  /** The stream's last sequence when following began, or null until known. Later entries are live, the rest are replayed. */
   #startedBehind: number | null = null;
   #wasCaughtUp = false;
 
@@ -62,7 +61,7 @@ export class Following {
     });
   }
 
-  /** It has read everything that was there when it began. */
+  /** Whether all entries that existed when following began have been applied. */
   get isCaughtUp(): boolean {
     return this.#startedBehind !== null && this.replica.state.sequence >= this.#startedBehind;
   }
@@ -72,7 +71,7 @@ export class Following {
     this.beginAgain();
   }
 
-  /** The replica replays from nothing: until it is where the stream is now, it knows no leader. */
+  /** Call when the replica replays from the start. The leader is unknown until it has caught up. */
   beginAgain(): void {
     const { measure, onMeasured } = this.#options;
     this.#startedBehind = null;
@@ -84,7 +83,7 @@ export class Following {
     });
   }
 
-  /** Says so again while it is so: whoever is told may not have been able to heed it. */
+  /** Calls `onRemoved` every time, because the receiver may not have been able to act on it earlier. */
   noteRemoval(): void {
     const { incarnation, onRemoved } = this.#options;
     if (this.replica.state.removed.has(incarnation)) onRemoved();
@@ -112,7 +111,7 @@ export class Following {
     if (last?.type === 'term.handedOver' && isLive) onHandover(last.reason);
   }
 
-  /** The entries between were not seen: whoever leads now was elected in one of them. */
+  /** A snapshot skipped entries, which may include the current leader's term-start. */
   #adopted(): void {
     const { state } = this.replica;
     this.ledgerTime.hear(state.at, false);

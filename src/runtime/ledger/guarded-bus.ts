@@ -7,7 +7,7 @@ import type { LedgerGuard, Sender } from './ledger-guard.ts';
 
 export class GuardedBus extends BusDecorator {
   readonly #guard: LedgerGuard;
-  /** By the subject that is subscribed to or requested. */
+  /** The expected sender, by subscribed or requested subject. */
   readonly #senders: ReadonlyMap<string, Sender>;
 
   constructor(inner: Bus, guard: LedgerGuard, agent: { readonly subjects: Subjects; readonly id: AgentId }) {

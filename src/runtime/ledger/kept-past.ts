@@ -1,6 +1,6 @@
 /**
- * What is kept for those who look at the past: how far back the ledger goes, and which snapshots stay beside the two
- * newest, for the past to start from. The ledger's safety rests on those two, and on nothing here.
+ * Retention for historical reads: how far back the ledger reaches, and which snapshots are kept besides the newest two. The
+ * ledger's safety depends only on those two, and on nothing in this file.
  */
 import type { BoundsOutcome, LedgerConnection, StoredSnapshot } from '../../ports.ts';
 import { answerTo, type Steps } from '../../steps.ts';
@@ -9,11 +9,11 @@ import { decodeEntry } from '../../wire/entry.ts';
 export type Bounds = Extract<BoundsOutcome, { readonly kind: 'bounds' }>;
 
 const HELD_MAX = 24;
-/** How much of its byte limit the ledger may use before it is shortened, however young its entries are. */
+/** Fraction of the ledger's byte limit above which it is purged regardless of the age of its entries. */
 const LEDGER_SHARE = 0.5;
-/** How much of the snapshot store old snapshots may use. The store has as much room as the ledger. */
+/** Fraction of the snapshot store that snapshots may fill before old ones are dropped. Its limit equals the ledger's. */
 const ROOM_SHARE = 0.5;
-/** The two newest, and one that is being saved. */
+/** Snapshots to reserve space for: the newest two, and one being saved. */
 const NEEDED = 3;
 
 /** Chooses which old snapshots to keep, spread evenly over the entries. `older`: all but the two newest, oldest first. */
@@ -22,7 +22,7 @@ export function heldForPast(
   of: Pick<Bounds, 'first' | 'bytesMax'> & { readonly newestBytes: number },
 ): readonly StoredSnapshot[] {
   const room = of.bytesMax * ROOM_SHARE - NEEDED * of.newestBytes;
-  // The ledger does not go on from the others.
+  // A snapshot is useless once the entry that follows it has been purged.
   let held = older.filter(({ sequence }) => sequence + 1 >= of.first);
   while (held.length > HELD_MAX || bytesOf(held) > room) {
     const spare = leastMissed(held);
@@ -33,8 +33,8 @@ export function heldForPast(
 }
 
 /**
- * Tells up to which entry nobody needs the ledger any more: the last of the points behind which it goes on with an entry
- * from before `before`, and one more point while it takes too much room. 0: all of it is needed.
+ * Returns the sequence up to which the ledger may be purged, or 0 to keep everything. That is the last of `points` whose next
+ * entry is older than `before`, or one point further if the ledger is too large.
  */
 export function* unneeded(
   connection: Pick<LedgerConnection, 'readSlot'>,
@@ -56,7 +56,7 @@ function bytesOf(snapshots: readonly StoredSnapshot[]): number {
   return snapshots.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** The one whose neighbours are nearest to each other; the oldest and the newest go last. */
+/** The snapshot whose removal leaves the smallest gap. The oldest and the newest are removed last. */
 function leastMissed(held: readonly StoredSnapshot[]): StoredSnapshot | undefined {
   let least: StoredSnapshot | undefined = held[0];
   let gap = Infinity;

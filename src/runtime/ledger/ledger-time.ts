@@ -1,7 +1,7 @@
 /**
- * Ledger time (DESIGN §3): never decreases, goes on from the last entry that was seen to arrive plus this
- * process's own monotonic time; a process that has seen none arrive takes it from the heartbeats of others. Only
- * when there is nobody to ask is the wall clock looked at, so a wrong one cannot expire everything at a fail-over.
+ * Ledger time (see docs/internals/design.md). It never decreases, and is the time of the last live entry plus the monotonic time
+ * since that entry arrived. A process that has seen no live entry learns it from other agents. The wall clock is only the last
+ * resort, so a wrong clock cannot expire every timer at a fail-over.
  */
 import type { Clock } from '../../ports.ts';
 
@@ -14,23 +14,23 @@ export class LedgerTime {
     this.#clock = clock;
   }
 
-  /** An entry was read. `isLive`: it was seen to arrive, not replayed. */
+  /** Records an entry's time. `isLive` is false for a replayed entry. */
   hear(at: number, isLive: boolean): void {
     this.#last = Math.max(this.#last, at);
     if (isLive) this.#anchor = { at, heardAt: this.#clock.now() };
   }
 
-  /** Somebody who saw entries arrive says what time it is. Counts only until we have seen one ourselves. */
+  /** Adopts the ledger time reported by another process, unless it is already anchored. */
   learn(at: number): void {
     this.#anchor ??= { at: Math.max(this.#last, at), heardAt: this.#clock.now() };
   }
 
-  /** Whether it rests on the fleet's own time, not on this machine's wall clock. */
+  /** Whether the time derives from the fleet rather than from this machine's wall clock. */
   get isAnchored(): boolean {
     return this.#anchor !== null;
   }
 
-  /** From now on this process's own estimate counts: it writes the entries. */
+  /** Anchors the time at this process's own estimate. Call when it starts writing entries. */
   take(): void {
     this.#anchor = { at: this.now(), heardAt: this.#clock.now() };
   }

@@ -1,12 +1,12 @@
 /**
- * Why the ledger takes nothing, as this process found or heard: kept for whoever asks, for as long as it lasts, and logged once
- * when it has lasted and once when it is over.
+ * The current reason why the ledger accepts no writes, whether detected here or reported by another process. A lasting fault is
+ * logged once, and once more when it ends.
  */
 import { ledgerTrouble } from '../../domain/health/health.ts';
 import type { Clock } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
 
-/** A connection that breaks, or a broker that chooses a leader in less, is worth no line in a log. */
+/** Shorter faults, such as a reconnect or a quick broker election, are not logged. */
 const TOLD_AFTER_MS = 3_000;
 
 export class LedgerTrouble {
@@ -21,12 +21,12 @@ export class LedgerTrouble {
     this.#log = log;
   }
 
-  /** In words; null: there is none, as far as is known. */
+  /** Null if no fault is known. */
   get reason(): string | null {
     return this.#reason;
   }
 
-  /** It was found, perhaps again. */
+  /** Records a fault. May be called repeatedly for the same one. */
   found(reason: string): void {
     const now = this.#clock.now();
     if (this.#reason === null) this.#since = now;

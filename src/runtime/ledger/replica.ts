@@ -1,9 +1,10 @@
 /**
- * A process's copy of the fleet's state. As a standby it follows the ledger; as a leader it runs ahead of it by
- * what is not yet acknowledged, and stops following.
+ * A process's copy of the fleet state. A standby follows the ledger. A leader stops following, and its state runs ahead of the
+ * ledger by the events that are not yet acknowledged.
  *
- * I9   An entry is applied only if it continues the chain: genesis, sequence, term, previous hash (rule 6).
- * I10  A mismatch stops the replica for good; it never skips. Entries that were purged are in a snapshot (rule 7).
+ * I9   An entry is applied only if it continues the chain: genesis, sequence, term and previous hash (ledger rule 6 in
+ *   docs/internals/design.md).
+ * I10  A mismatch stops the replica permanently; it never skips an entry. A snapshot covers purged entries (ledger rule 7).
  */
 import { ConclaveError } from '../../domain/model/errors.ts';
 import { applyEntry } from '../../domain/apply.ts';
@@ -25,25 +26,25 @@ export interface ReplicaOptions {
   readonly ledger: Ledger;
   readonly charts: Charts;
   readonly log: Log;
-  /** How long the ledger may be shorter than it was; longer than a fail-over of the broker's. */
+  /** How long the ledger may lack committed entries before the replica stops. Must exceed a broker fail-over. */
   readonly lossPatienceMs: number;
-  /** Entries between two snapshots: who has read so many from the first on looks whether one is ahead. */
+  /** Entries between snapshots. After replaying this many from the start, the replica looks for a newer snapshot. */
   readonly snapshotEntries: number;
   /** After each entry that was read from the ledger. */
   readonly onEntry: (entry: Entry, sequence: number) => void;
-  /** The state is another one, from a snapshot: entries that it covers were purged before they were read here. */
+  /** The state was replaced by a snapshot, skipping the entries that it covers. */
   readonly onAdopted: () => void;
-  /** The ledger is not the one that was followed: I10. */
+  /** The ledger no longer matches what was followed (I10). */
   readonly onBroken: (error: ConclaveError) => void;
 }
 
-/** So many tasks count as an entry for who wonders whether a snapshot is ahead. */
+/** Replayed tasks that count as one entry towards looking for a newer snapshot. */
 const LOOK_AHEAD_TASKS_PER_ENTRY = 5;
 const RESTART_MS = 200;
 const RESTART_MS_MAX = 2_000;
 const ADVICE =
   'find out who did that (`conclave verify` says more), and start again only on the stream that is to be kept';
-/** A purge comes after its snapshot; still, what lists them may not know it yet. */
+/** A snapshot is saved before its purge, but the snapshot listing may lag behind. */
 const ADOPT_TRIES_MAX = 25;
 
 export class Replica {
@@ -51,16 +52,16 @@ export class Replica {
   #state = emptyState();
   #lastHash = '';
   #following: Subscription | null = null;
-  /** The last entry known to be in the ledger. It outlives `restart`: another ledger is noticed all the same. */
+  /** The last entry known to be in the ledger. It survives `restart`, so that a replaced ledger is still detected. */
   #anchor: { readonly genesis: string; readonly sequence: number; readonly hash: string } | null = null;
   #isBroken = false;
-  /** The stream ends before what was committed; monotonic. */
+  /** The period, in monotonic time, for which the stream has been missing committed entries. */
   #short: Streak | null = null;
   #shortage: string | null = null;
   #shouldFollow = false;
   #isAdopting = false;
   #adoptTries = 0;
-  /** Times in a row that following ended before an entry came. */
+  /** Consecutive times that following stopped before an entry arrived. */
   #restarts = 0;
   #bytes = 0;
   #lastEntryAt: number;
@@ -74,7 +75,7 @@ export class Replica {
     return this.#state;
   }
 
-  /** Hash of the last entry applied; what the next entry must name as previous. */
+  /** Hash of the last applied entry, which the next entry must carry as `previous`. */
   get lastHash(): string {
     return this.#lastHash;
   }
@@ -93,12 +94,12 @@ export class Replica {
     return this.#isBroken;
   }
 
-  /** What the ledger lacks of what was in it, and what to do about it; null: nothing, as far as is known. */
+  /** Describes the committed entries missing from the ledger and the remedy, or null if none are known to be missing. */
   get shortage(): string | null {
     return this.#shortage;
   }
 
-  /** Monotonic time at which the last entry came. */
+  /** Monotonic time at which the last entry arrived. */
   get lastEntryAt(): number {
     return this.#lastEntryAt;
   }
@@ -123,7 +124,7 @@ export class Replica {
     this.#following = following;
   }
 
-  /** Stops following until `follow`; the state stays. */
+  /** Stops following until `follow` is called. The state is kept. */
   pause(): void {
     this.#shouldFollow = false;
     this.#following?.close();
@@ -170,7 +171,7 @@ export class Replica {
     if (!hadReadMuch && this.#hasReadMuch()) this.#lookAhead(entry.genesis);
   }
 
-  /** Our own entry was acknowledged; its events are applied already. */
+  /** Records that our own entry was acknowledged. Its events have already been applied. */
   advance(data: Uint8Array, sequence: number): void {
     this.#lastHash = hashOf(data);
     this.#bytes += data.length;
@@ -179,8 +180,8 @@ export class Replica {
   }
 
   /**
-   * The stream's last entry, as its broker says; 0: there is no stream. `committed`: `committedSequence` when that was
-   * asked. What was committed may be hidden for a while by a broker that fails over, and is lost when it stays away.
+   * Checks the stream's last sequence (0 if there is no stream) against `committed`, the `committedSequence` at the time of the
+   * query. A broker fail-over can hide committed entries briefly, so they count as lost only after `lossPatienceMs`.
    */
   foundEnd(last: number, committed: number): void {
     if (this.#isBroken) return;
@@ -198,7 +199,7 @@ export class Replica {
     if (now - this.#short.since >= lossPatienceMs) this.#break(`the ledger ${what}`);
   }
 
-  /** Forgets everything and replays: what was applied may not be in the ledger. */
+  /** Discards the state and replays, because applied events may not be in the ledger. */
   restart(): void {
     this.pause();
     this.#state = emptyState();
@@ -206,7 +207,7 @@ export class Replica {
     this.follow();
   }
 
-  /** What lies between was purged, so a snapshot covers it. */
+  /** Handles a gap in the sequences. The missing entries were purged, so a snapshot must cover them. */
   #jumped(first: number, genesis: string): void {
     if (this.#isAdopting) return;
     this.#loadNewest(genesis, (loaded) => {
@@ -225,9 +226,9 @@ export class Replica {
     return Math.max(sequence, tasksCreated / LOOK_AHEAD_TASKS_PER_ENTRY) >= this.#options.snapshotEntries;
   }
 
-  /** A ledger is kept for a day: who begins at its first entry need not read it all. Without a snapshot ahead it does. */
+  /** Skips a long replay by loading the newest snapshot, if there is one: the ledger may hold a day of entries. */
   #lookAhead(genesis: string): void {
-    // What a candidate reads slot by slot is not followed.
+    // Not while a candidate is reading entries one by one instead of following.
     if (this.#following === null) return;
     this.#loadNewest(genesis, (loaded) => {
       if (loaded.kind === 'restored') this.#adopt(loaded.restored);
@@ -235,7 +236,7 @@ export class Replica {
     });
   }
 
-  /** Follows nothing meanwhile. `use` is called only if the replica is still to follow. */
+  /** Suspends following while it loads. `use` is called only if the replica should still be following. */
   #loadNewest(genesis: string, use: (loaded: Loaded) => void): void {
     this.#following?.close();
     this.#following = null;
@@ -243,14 +244,14 @@ export class Replica {
     const { ledger, log } = this.#options;
     loadNewest({ ledger, genesis, log }, (loaded) => {
       this.#isAdopting = false;
-      // While a claim is under way nothing may be applied past its slot.
+      // The replica is paused during a claim, when nothing may be applied past the claimed sequence.
       if (!this.#isBroken && this.#shouldFollow) use(loaded);
     });
   }
 
   #adoptLater(first: number): void {
     this.#adoptTries += 1;
-    // The stream is there: it is the snapshot that is awaited.
+    // Reset the backoff: the stream is reachable, and only the snapshot is missing.
     this.#restarts = 0;
     if (this.#adoptTries < ADOPT_TRIES_MAX) this.#followLater();
     else this.#break(`the ledger begins at ${first}, and no snapshot covers the entries before it`);
@@ -303,7 +304,7 @@ export class Replica {
     this.#options.log.warn({ committed: this.committedSequence }, 'the ledger is whole again');
   }
 
-  /** Not the ledger that was followed before. */
+  /** Why the entry is not from the ledger followed so far, or null. */
   #estrangement(entry: Entry, sequence: number, hash: string): string | null {
     const anchor = this.#anchor;
     if (anchor === null) return null;
@@ -314,7 +315,7 @@ export class Replica {
     return null;
   }
 
-  /** Why an entry of this ledger does not continue it; null: it does. */
+  /** Why the entry does not continue the chain, or null. */
   #mismatch(entry: Entry): string | null {
     const { state } = this;
     if (entry.previous !== this.#lastHash) return 'does not continue the chain of hashes';

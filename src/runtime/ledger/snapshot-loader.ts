@@ -1,6 +1,6 @@
 /**
- * Finds the newest snapshot that is whole, of a known version and of this ledger: one that was made anew may have
- * those of its predecessor beside it. Owns the connection that it is read over.
+ * Finds the newest snapshot that is intact, of a known version, and of this ledger (the store may still hold snapshots of a
+ * ledger that was recreated). Opens and closes its own connection.
  */
 import { fromFormat1Snapshot, isFormat1Snapshot } from '../../compat/format-1/snapshots.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
@@ -13,9 +13,9 @@ import type { Log } from '../messaging/log.ts';
 export type Loaded =
   /** `newerFormat`: a later snapshot was skipped because a newer release wrote it. */
   | { readonly kind: 'restored'; readonly restored: Restored; readonly newerFormat: NewerFormat | null }
-  /** All were looked at: none can be used. */
+  /** Every snapshot was checked, and none is usable. */
   | { readonly kind: 'none'; readonly newerFormat: NewerFormat | null }
-  /** Not to be known now. */
+  /** The store cannot be read now. */
   | Unavailable;
 
 interface Wanted {
@@ -58,7 +58,7 @@ export function* listOf(store: Snapshots): Steps<readonly StoredSnapshot[]> {
   return available(yield* answerTo(store.listSnapshots.bind(store))).snapshots;
 }
 
-/** Null: it is gone, corrupt, or cannot be restored. */
+/** Null if the snapshot is missing, corrupt or cannot be restored. */
 export function* readBack(store: Snapshots, stored: StoredSnapshot, log: Log): Steps<Restored | null> {
   const data = yield* bytesOf(store, stored);
   return data === null ? null : restoredFrom(data, stored, log);
@@ -71,13 +71,13 @@ function* bytesOf(store: Snapshots, { name }: StoredSnapshot): Steps<Uint8Array 
 
 type Named = Pick<StoredSnapshot, 'name' | 'sequence'>;
 
-/** Null: it is not what its name says, or of a version that is not known here. */
+/** Null if the snapshot is damaged, does not match its name, or has an unknown version. */
 export function restoredFrom(data: Uint8Array, stored: Named, log: Log): Restored | null {
   const read = readSnapshot(data, stored, log);
   return read instanceof NewerFormat ? null : read;
 }
 
-/** Like `restoredFrom`, but tells a snapshot of a newer release from a damaged one. */
+/** Like `restoredFrom`, but distinguishes a snapshot of a newer release from a damaged one. */
 export function readSnapshot(
   data: Uint8Array,
   { name, sequence }: Named,

@@ -1,14 +1,14 @@
 /**
- * Keeps the ledger from growing: DESIGN §3, rule 7. When enough was written since the last snapshot, one process of the
- * fleet saves its state, reads it back, and has what nobody needs any more purged: never beyond the older of the two
- * newest snapshots, and not what is kept for those who look at the past, unless the ledger is nearly full (ADR 0020).
+ * Bounds the ledger's size (ledger rule 7 in docs/internals/design.md). When a snapshot is due, one process saves its state,
+ * reads it back, and purges the ledger. The purge never passes the older of the two newest snapshots, and spares the entries
+ * retained for historical reads unless the ledger is nearly full.
  *
- * Whose turn it is needs no agreement, since two snapshots do no harm: each waits a little longer than those before
- * it by id, the leader longest. A snapshot is of a state that stands between two entries, all of them in the ledger.
+ * Duplicate snapshots are harmless, so turns need no agreement: each process waits a little longer than those with lower ids, and
+ * the leader waits longest. A snapshot is taken between two entries and contains only committed events.
  *
- * I13  Nothing is purged that two snapshots do not cover, each read back from the store by this process, also its own,
- *      and of which the older one is proven to be of this very stream. Nothing good is dropped unless two good ones
- *      stand before it, by entry and name: so the newest two are always there, whatever several processes drop at once.
+ * I13  An entry is purged only if two snapshots cover it, this process has read both back from the store (even its own), and the
+ *   older one is proven to belong to this stream. A valid snapshot is dropped only if two valid ones are newer, by sequence and
+ *   name, so the newest two survive concurrent drops by several processes.
  */
 import { snapshotOf } from '../../domain/snapshot/snapshot.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -36,26 +36,26 @@ export interface SnapshotterOptions {
   readonly roster: Pick<Roster, 'candidates'>;
   readonly id: AgentId;
   readonly log: Log;
-  /** The state holds nothing that is not in the ledger, and all that was in it when this process began. */
+  /** Whether the state holds only committed events, and everything that the ledger held when this process started. */
   readonly isSettled: () => boolean;
-  /** Runs when the state is likely to be settled; perhaps never. */
+  /** Calls `run` when the state is likely to be settled. May never call it. */
   readonly settle: (run: () => void) => void;
   readonly isLeader: () => boolean;
-  /** The replica is kept up to date. */
+  /** Whether the replica is being kept up to date. */
   readonly isFollowing: () => boolean;
-  /** Nobody leads, as far as is known. */
+  /** Whether no leader is known. */
   readonly isVacant: () => boolean;
 }
 
-/** A snapshot is also due after so many completed tasks for each of `snapshotEntries`: like tasks take hardly any bytes, but time to replay. */
+/** A snapshot is also due after this many completed tasks per `snapshotEntries`: similar tasks take few bytes, but time to replay. */
 const SNAPSHOT_TASKS_PER_ENTRY = 30;
-/** Nobody leads for so many looks: perhaps because the ledger is full. */
+/** After this many checks without a leader, test whether a full ledger is the cause. */
 const VACANT_LOOKS = 3;
-/** Each waits for so much more than the one before it. */
+/** Each process's threshold exceeds that of the one before it by this fraction of the snapshot interval. */
 const TURN_SHARE = 0.25;
-/** For whatever is under way to be stored. */
+/** How long to wait for pending entries to be committed. */
 const SETTLE_MS = 5_000;
-/** After a failure it waits twice as long as after the one before. */
+/** Upper limit of the exponential backoff after failures. */
 const PAUSE_MS_MAX = 300_000;
 
 export class Snapshotter {
@@ -72,7 +72,7 @@ export class Snapshotter {
   #isClosed = false;
   /** The last entry that the newest known snapshot covers. */
   #sequence = 0;
-  /** What the replica had read then. */
+  /** The replica's byte and completion counters when that snapshot was noted. */
   #bytes = 0;
   #completed = 0;
 
@@ -94,13 +94,13 @@ export class Snapshotter {
     this.look();
   }
 
-  /** The ledger is nearly full: as soon as it can be, whoever's turn it is. */
+  /** Requests a snapshot as soon as possible, out of turn. Call when the ledger is nearly full. */
   urge(): void {
     this.#isUrged = true;
     this.look();
   }
 
-  /** Begins, if it is time. */
+  /** Starts a pass if one is due. */
   look(): void {
     const { isVacant, isFollowing } = this.#options;
     if (!isFollowing()) return;
@@ -111,7 +111,7 @@ export class Snapshotter {
     this.#isBusy = true;
     this.#options.ledger.connect((outcome) => {
       if (outcome.kind !== 'opened') {
-        // Such as a limit on connections, under which everything else still works.
+        // Record the reason: with a connection limit, for example, nothing else would show a fault.
         this.#lastError = outcome.kind === 'broken' ? outcome.error.message : outcome.reason;
         this.#isBusy = false;
         return;
@@ -144,7 +144,7 @@ export class Snapshotter {
     );
   }
 
-  /** How many come before this one. */
+  /** Number of processes whose turn comes before this one's. */
   #turn(): number {
     const { roster, id, isLeader, replica } = this.#options;
     const leader = replica.state.leader?.id;
@@ -152,7 +152,7 @@ export class Snapshotter {
     return isLeader() ? others.length : others.filter((each) => each.id < id).length;
   }
 
-  /** One pass; what ends it early is thrown. */
+  /** One pass of snapshot and purge. Throws to give up early. */
   *#shorten(connection: LedgerConnection, isStuck: boolean): Steps<undefined> {
     if (isStuck && !(yield* this.#isFull(connection))) return;
     this.#isUrged ||= isStuck;
@@ -168,12 +168,12 @@ export class Snapshotter {
         yield* this.#purge(connection, older, held);
         return;
       }
-      // A ledger that is nearly full cannot wait for the next one.
+      // A purge needs two snapshots. If the ledger is nearly full, take the second one now.
       if (!this.#isUrged || taken >= KEPT) return;
     }
   }
 
-  /** Nobody leads: if it is because nothing fits into the ledger any more, whoever can makes room. */
+  /** Whether the ledger is nearly full, which can prevent a term-start. Any process that can then frees space. */
   *#isFull(connection: LedgerConnection): Steps<boolean> {
     const bounds = yield* answerTo(connection.readBounds.bind(connection));
     return (
@@ -181,9 +181,9 @@ export class Snapshotter {
     );
   }
 
-  /** Somebody else may have taken one since. */
+  /** Accounts for a snapshot that another process may have taken. */
   #noteNewest(snapshots: readonly StoredSnapshot[]): void {
-    // One that is far ahead is of another ledger, which this one replaced.
+    // A snapshot far ahead of the replica belongs to an earlier ledger that this one replaced.
     const { replica, settings } = this.#options;
     const aheadMax = replica.committedSequence + settings.snapshotEntries;
     const newest = snapshots.findLast(
@@ -192,14 +192,14 @@ export class Snapshotter {
     if (newest !== undefined && newest.sequence > this.#sequence) this.#note(newest.sequence);
   }
 
-  /** The last pass failed, perhaps because the store is full: nothing is held for the past before the next try. */
+  /** After a failed pass, drops the snapshots kept for historical reads, in case the store is full. */
   *#makeRoom(connection: LedgerConnection, snapshots: readonly StoredSnapshot[]): Steps<void> {
     const { genesis } = this.#options.replica.state;
     const { useless } = yield* this.#sort(connection, { genesis, snapshots, held: [] });
     yield* this.#stored.drop(connection.snapshots, useless);
   }
 
-  /** Saves a snapshot of this ledger, and gives the ledger's name; null: the state is not the ledger's now. */
+  /** Saves a snapshot and returns the ledger's genesis, or null if the state is not settled. */
   *#take(connection: LedgerConnection): Steps<string | null> {
     const { replica, isSettled, log } = this.#options;
     const isInTime = yield* answerTo(this.#settle.bind(this));
@@ -238,8 +238,8 @@ export class Snapshotter {
   }
 
   /**
-   * Goes on if this point is one of the stream's own: its last entry, or the one before an entry that names it. A
-   * stream that was made anew or written anew behind our back is not ours to shorten.
+   * Throws unless the point belongs to this stream: it must be the last entry, or the next entry must carry its hash. A stream
+   * that was recreated or rewritten must not be purged.
    */
   *#prove(connection: LedgerConnection, { genesis, sequence, lastHash }: Point): Steps<Bounds> {
     const bounds = available(yield* answerTo(connection.readBounds.bind(connection)));
@@ -248,7 +248,7 @@ export class Snapshotter {
       throw new GivenUp(`the ledger ends at ${last}, before ${sequence}: it is another one`);
     const isLast = sequence === last;
     const slot = yield* answerTo(connection.readSlot.bind(connection, isLast ? sequence : sequence + 1));
-    // Purged by somebody else meanwhile, or not to be read now.
+    // Another process purged the entry, or it cannot be read now.
     if (slot.kind !== 'entry') throw new GivenUp();
     const entry = decodeEntry(slot.data);
     const isOurs = entry?.genesis === genesis && (isLast ? hashOf(slot.data) : entry.previous) === lastHash;
@@ -256,7 +256,7 @@ export class Snapshotter {
     throw new GivenUp(`entry ${sequence} of the ledger is not the one that was read: it is another ledger`);
   }
 
-  /** Finds the two newest that are good, and drops what nobody needs. */
+  /** Finds the two newest valid snapshots, and drops those no longer needed. */
   *#tidy(
     connection: LedgerConnection,
     genesis: string,
@@ -277,19 +277,19 @@ export class Snapshotter {
     return this.#stored.sort(connection.snapshots, { ...of, isUrged: () => this.#isUrged });
   }
 
-  /** Those that stay for the past: none where the ledger is to be short. */
+  /** The snapshots to keep for historical reads. None if `ledgerKeptMs` is 0. */
   *#hold(
     connection: LedgerConnection,
     snapshots: readonly StoredSnapshot[],
   ): Steps<readonly StoredSnapshot[]> {
     const older = this.#options.settings.ledgerKeptMs === 0 ? [] : snapshots.slice(0, -KEPT);
-    // Who is in a hurry reads none of them back: the next pass finds them behind the purge.
+    // When urgent, keep them all to avoid reading them back. The next pass drops those that the purge made useless.
     if (older.length === 0 || this.#isUrged) return older;
     const bounds = available(yield* answerTo(connection.readBounds.bind(connection)));
     return heldForPast(older, { ...bounds, newestBytes: snapshots.at(-1)?.bytes ?? 0 });
   }
 
-  /** Never the last entry: a follower has to find where the ledger goes on. */
+  /** Never purges the last entry: followers need it to find where the ledger continues. */
   *#purge(connection: LedgerConnection, older: Point, held: readonly StoredSnapshot[]): Steps<void> {
     const bounds = yield* this.#prove(connection, older);
     const { first, last } = bounds;
@@ -304,7 +304,7 @@ export class Snapshotter {
     this.#isUrged = false;
   }
 
-  /** The entry up to which nobody needs the ledger; a ledger that is to be short, or has to be, nobody needs. */
+  /** The sequence up to which history is no longer needed. Unlimited if none is retained or the ledger is nearly full. */
   *#needless(connection: LedgerConnection, points: readonly number[], bounds: Bounds): Steps<number> {
     const { replica, settings } = this.#options;
     if (this.#isUrged || settings.ledgerKeptMs === 0) return Infinity;
@@ -318,7 +318,7 @@ export class Snapshotter {
     this.#completed = this.#options.replica.state.counts.outcomes.completed;
   }
 
-  /** Over, for now. `reason`: it did not work, and is tried again, later each time; null: it did, or need not. */
+  /** Ends a pass. A non-null `reason` means that it failed, and it is retried with backoff. */
   #end(reason: string | null): void {
     const { clock, log, settings } = this.#options;
     this.#lastError = this.#isUrged || this.#isDue() ? reason : null;

@@ -1,6 +1,6 @@
 /**
- * The snapshots in a fleet's store, as one process has judged them: those that it has read back and could restore are good.
- * Says which two are to be relied on, and which nobody needs.
+ * One process's view of the snapshot store. A snapshot is valid ("good") once this process has read it back and restored it.
+ * Decides which two snapshots to rely on and which to drop.
  */
 import type { Restored } from '../../domain/snapshot/snapshot.ts';
 import type { Snapshots, StoredSnapshot } from '../../ports.ts';
@@ -8,10 +8,10 @@ import type { Log } from '../messaging/log.ts';
 import { restoredFrom } from './snapshot-loader.ts';
 import { answerTo, available, GivenUp, type Steps } from '../../steps.ts';
 
-/** Good ones that are to be relied on. */
+/** Number of valid snapshots to rely on. */
 export const KEPT = 2;
 
-/** A place in a ledger: an entry, and what the next one must name as previous. */
+/** A position in a ledger: an entry's sequence and hash. */
 export interface Point {
   readonly genesis: string;
   readonly sequence: number;
@@ -23,40 +23,40 @@ export function pointOf({ state, lastHash }: Restored): Point {
 }
 
 export interface Sorted {
-  /** The newest good ones, newest first. */
+  /** The newest valid snapshots, newest first. */
   readonly kept: readonly Point[];
   readonly useless: readonly StoredSnapshot[];
 }
 
 export class StoredSnapshots {
   readonly #log: Log;
-  /** By name: what this process has read back. */
+  /** The snapshots that this process has read back, by name. */
   readonly #good = new Map<string, Point>();
 
   constructor(log: Log) {
     this.#log = log;
   }
 
-  /** Known to be of another ledger. */
+  /** Whether the snapshot is known to belong to another ledger. */
   isForeign(name: string, genesis: string): boolean {
     const known = this.#good.get(name);
     return known !== undefined && known.genesis !== genesis;
   }
 
-  /** These are all that there are. */
+  /** Forgets snapshots that are absent from this complete listing. */
   listed(snapshots: readonly StoredSnapshot[]): void {
     const names = new Set(snapshots.map(({ name }) => name));
     for (const name of this.#good.keys()) if (!names.has(name)) this.#good.delete(name);
   }
 
-  /** Saves it, and makes sure that the store gives back what it was given, and that this can be restored. If not, it is dropped. */
+  /** Saves a snapshot, then checks that it reads back unchanged and can be restored. Drops it otherwise. */
   *save(store: Snapshots, point: Point, data: Uint8Array): Steps<void> {
     const { sequence } = point;
     const saved = available(yield* answerTo(store.saveSnapshot.bind(store, { sequence, data })));
     if (saved.kind === 'tooLarge') throw new GivenUp(`it has ${data.length} bytes`);
     const { name } = saved;
     const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, name)));
-    // A former leader of the stream may not know it yet: it stays, and is judged in the next pass.
+    // A former stream leader may not have it yet. Keep it, and check it in the next pass.
     if (loaded.kind === 'missing') throw new GivenUp(`snapshot ${name} was saved, and is not found`);
     const isWhole = loaded.kind === 'snapshot' && Buffer.compare(loaded.data, data) === 0;
     if (!isWhole || restoredFrom(data, { name, sequence }, this.#log) === null) {
@@ -68,10 +68,11 @@ export class StoredSnapshots {
   }
 
   /**
-   * From the newest on. One that is corrupt is useless; so is what stands behind two good ones. One of a version that is
-   * not known here is somebody else's until then: it stays. One of another ledger stays for good: it may be all that is
-   * left of it, and proves that there was one. `held`: older ones that stay for the past; they are not read back, and nothing
-   * rests on them.
+   * Classifies the snapshots, newest first:
+   * - A corrupt one is useless, and so is one older than two valid ones.
+   * - One of an unknown version is kept until two valid ones are newer, since another process may be able to use it.
+   * - One of another ledger is always kept: it may be all that remains of that ledger, and proves that it existed.
+   * - Those in `held` are kept for historical reads. They are not read back, and no purge relies on them.
    */
   *sort(
     store: Snapshots,
@@ -79,18 +80,18 @@ export class StoredSnapshots {
       readonly genesis: string;
       readonly snapshots: readonly StoredSnapshot[];
       readonly held: readonly StoredSnapshot[];
-      /** There is no time to take another one. */
+      /** Whether there is no time to wait for another snapshot. */
       readonly isUrged: () => boolean;
     },
   ): Steps<Sorted> {
     const kept: Point[] = [];
     const useless: StoredSnapshot[] = [];
-    /** Another one of the newest entry, which stays and is not counted. */
+    /** Whether a second snapshot of the newest sequence was found. It is kept but not counted. */
     let hasTwin = false;
     for (const next of of.snapshots.toReversed()) {
       if (kept.length === KEPT && of.held.includes(next)) continue;
       const point = yield* this.#judge(store, next, of.genesis);
-      // Two of one entry are one, unless there is no time for another; the second stays, as who has no time counts on it.
+      // Two snapshots of one sequence count as one, except when urgent. Keep the second: an urgent process may rely on it.
       const isTwin = typeof point === 'object' && !of.isUrged() && kept.at(-1)?.sequence === point.sequence;
       const isSpare = kept.length === KEPT || (isTwin && hasTwin);
       if (point === 'useless' || (isSpare && point !== 'foreign')) useless.push(next);
@@ -104,7 +105,7 @@ export class StoredSnapshots {
     for (const { name } of snapshots) yield* answerTo(store.dropSnapshot.bind(store, name));
   }
 
-  /** Reads it back once; what this process has read before is not read again. */
+  /** Reads each valid snapshot back only once. */
   *#judge(
     store: Snapshots,
     stored: StoredSnapshot,

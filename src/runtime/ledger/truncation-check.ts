@@ -1,9 +1,9 @@
 /**
- * Whether the ledger is all that it once was: the snapshots beside it outlive it, and are witnesses. One that is beyond
- * the ledger's end was taken of entries that are no more. Asked once by a process that starts, before it may stand.
+ * Detects a truncated or deleted ledger. Snapshots outlive the ledger, so a snapshot beyond its last sequence proves that entries
+ * were lost. A starting process runs this check once, before it may campaign.
  *
- * It never removes a snapshot: that is for whoever knows what happened. A broker that fails over may hide the newest
- * entries for a while, so what is found has to last; and a store that says nothing for as long holds nobody up.
+ * The check never removes a snapshot; that is left to an operator. A broker fail-over can hide the newest entries briefly, so a
+ * finding must persist for `patienceMs`. If the snapshot store is unreadable for that long, the check passes.
  */
 import { ConclaveError } from '../../domain/model/errors.ts';
 import { found, type Streak } from '../../lib/streak.ts';
@@ -18,14 +18,14 @@ export interface TruncationCheckOptions {
   readonly clock: Clock;
   readonly subjects: Subjects;
   readonly log: Log;
-  /** Longer than a fail-over of the broker's. */
+  /** Must exceed a broker fail-over. */
   readonly patienceMs: number;
   readonly onBroken: (error: ConclaveError) => void;
 }
 
 type Done = (isClear: boolean) => void;
 
-/** `lost`: this snapshot is of entries beyond `last`. `unread`: the ledger itself did not answer. */
+/** `lost`: the snapshot covers entries beyond `last`. `unread`: the ledger did not answer. */
 type Verdict =
   | { readonly kind: 'clear' | 'unread' }
   | { readonly kind: 'lost'; readonly snapshot: StoredSnapshot; readonly last: number };
@@ -40,7 +40,7 @@ export class TruncationCheck {
     this.#options = options;
   }
 
-  /** `isClear`: nothing speaks against the ledger, now or earlier. If not, look again later. */
+  /** `isClear` is true once the check has passed. Otherwise call again later. */
   look(connection: LedgerConnection, done: Done): void {
     if (this.#isClear) {
       done(true);
@@ -54,26 +54,26 @@ export class TruncationCheck {
     });
   }
 
-  /** Looks at the snapshots that are beyond the ledger's end, newest first. */
+  /** Examines the snapshots beyond the ledger's end, newest first. */
   *#judge(connection: LedgerConnection): Steps<Verdict> {
     const { log } = this.#options;
-    // First the snapshots: what is taken meanwhile is of entries that are there.
+    // List snapshots before reading the last sequence, so a concurrent snapshot does not look like truncation.
     const snapshots = yield* listOf(connection.snapshots);
     const bounds = yield* answerTo(connection.readBounds.bind(connection));
     if (bounds.kind === 'unavailable') return { kind: 'unread' };
     const { last } = bounds;
     for (const snapshot of snapshots.filter(({ sequence }) => sequence > last).reverse()) {
       const restored = yield* readBack(connection.snapshots, snapshot, log);
-      // One that cannot be read proves nothing.
+      // An unreadable snapshot proves nothing.
       if (restored === null) continue;
       if (last === 0) return { kind: 'lost', snapshot, last };
       const { genesis } = restored.state;
       const slot = yield* answerTo(connection.readSlot.bind(connection, last));
       if (slot.kind === 'unavailable') return { kind: 'unread' };
-      // Nothing where the ledger says that it ends: its end is lost, too, or hidden for a while.
+      // A missing last entry also counts as loss, though it may only be hidden temporarily.
       if (slot.kind !== 'entry' || decodeEntry(slot.data)?.genesis === genesis)
         return { kind: 'lost', snapshot, last };
-      // There is nothing to go back to, and an operator has to look.
+      // The other ledger cannot be recovered from here, so only alert the operator.
       log.error(
         { snapshot: snapshot.name, genesis },
         'a snapshot of another ledger lies beside this one: was the ledger replaced?',
