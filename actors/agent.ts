@@ -1,22 +1,19 @@
-/**
- * The life of an agent in its fleet, SPEC A1–A4: connect, join, work, leave. What it runs is counted here; the
- * handlers themselves belong to the runtime.
- */
+/** An agent's lifecycle: connect, join, work, leave. The chart only counts running attempts; the runtime runs the handlers. */
 import { setup } from 'xstate';
 
 export type AgentEvent =
   | { readonly type: 'connection.up' }
   | { readonly type: 'connection.lost' }
   | { readonly type: 'join.accepted' }
-  /** Not now: nobody leads, or the holder of the id is silent. */
+  /** Temporary refusal: there is no leader, or the current holder of the id is not responding. */
   | { readonly type: 'join.postponed' }
-  /** Never: bad profile, or the id belongs to a living agent. */
+  /** Permanent refusal: the profile is invalid, or a live agent holds the id. */
   | { readonly type: 'join.refused' }
   /** The leader does not know this incarnation: join again. */
   | { readonly type: 'membership.unknown' }
-  /** No member any more, and not to be one again: another incarnation holds the id, or it was removed. */
+  /** Membership has ended permanently: another incarnation holds the id, or the agent was removed. */
   | { readonly type: 'expelled' }
-  /** How many attempts run, of how many slots. */
+  /** The number of running attempts or of slots changed. */
   | { readonly type: 'load.changed'; readonly running: number; readonly slots: number }
   | { readonly type: 'leave' }
   | { readonly type: 'leave.answered' };
@@ -30,11 +27,11 @@ export const agentMachine = setup({
   actions: {
     requestJoin: () => undefined,
     startWorking: () => undefined,
-    /** Abort what still runs, and say nothing more. */
+    /** Abort running attempts and stop sending messages. */
     stopWorking: () => undefined,
-    /** Tell the leader to assign nothing more. */
+    /** Ask the leader to stop assigning tasks to this agent. */
     announceDrain: () => undefined,
-    /** Abort what still runs; the leader gives it to others. */
+    /** Abort running attempts so that the leader can reassign their tasks. */
     handBack: () => undefined,
     requestLeave: () => undefined,
   },

@@ -1,7 +1,7 @@
 /**
- * The leader's life, DESIGN §3: from a claim to the last entry of a term. The ledger decides every step; this
- * chart only knows what the ledger has said. In whichever agent reaches `leading`, the tasks' and proposals'
- * lifecycles are decided; it is the only one that appends.
+ * A leader's lifecycle, from its claim to the last entry of its term (ledger rules 1, 4, 5 and 10 in docs/internals/design.md).
+ * The outcomes of ledger reads and appends drive the chart. Only the agent in `leading` makes decisions about tasks and proposals
+ * and appends them.
  */
 import { assign, setup } from 'xstate';
 import type { Candidate, ElectionCause, HandoverReason } from '../src/domain/model/events.ts';
@@ -9,24 +9,24 @@ import type { Candidate, ElectionCause, HandoverReason } from '../src/domain/mod
 export interface Claim {
   readonly cause: ElectionCause;
   readonly candidates: readonly Candidate[];
-  /** Monotonic time of the suspicion or request that the claim goes back to. */
+  /** Monotonic time of the suspicion or request that caused the claim. */
   readonly since: number;
-  /** Monotonic time at which a leader answered last that it leads; -Infinity: none did, that this process knows of. */
+  /** Monotonic time at which a leader last confirmed its leadership to this process; -Infinity if none has. */
   readonly ledAt: number;
-  /** Who asked for the election; null: nobody did, or nobody who is known. */
+  /** Who requested the election; null if it was not requested or the requester is unknown. */
   readonly by: string | null;
 }
 
 export type CoordinatorEvent =
   | { readonly type: 'claim'; readonly claim: Claim }
-  /** Everything that the stream held has been applied. */
+  /** Every entry in the stream has been applied. */
   | { readonly type: 'caughtUp' }
   | { readonly type: 'catchUp.failed' }
-  /** The slot holds our own term-start, or handover. */
+  /** Our term-start or handover was stored at the expected sequence. */
   | { readonly type: 'append.committed' }
-  /** The slot holds somebody else's entry: whoever wrote it leads now. */
+  /** Another process's entry is at the expected sequence, so that process leads. */
   | { readonly type: 'append.foreign' }
-  /** The slot's content could not be learned in time; our bytes may still land in it. */
+  /** The outcome of the append was not determined in time. The entry may still be stored. */
   | { readonly type: 'append.unresolved' }
   | { readonly type: 'resign'; readonly reason: HandoverReason };
 
@@ -35,14 +35,14 @@ export const coordinatorMachine = setup({
   actions: {
     /** Read the stream's last sequence from its leader and apply what is missing. */
     catchUp: () => undefined,
-    /** Compare-and-set the term-start into the next slot. */
+    /** Append the term-start at the next sequence, by compare-and-set. */
     appendTermStart: (_, _params: { claim: Claim | null }) => undefined,
     claimLost: () => undefined,
-    /** Answer requests, place tasks, watch members, send what the state asks for. */
+    /** Start serving requests, placing tasks, monitoring members and dispatching messages. */
     beginTerm: () => undefined,
     /** Append the handover as the last entry of this term. */
     appendHandover: (_, _params: { reason: HandoverReason }) => undefined,
-    /** Stop every effect, drop what was not acknowledged, follow the ledger again. */
+    /** Stop all effects, discard unacknowledged state and follow the ledger again. */
     endTerm: () => undefined,
   },
 }).createMachine({

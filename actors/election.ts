@@ -1,38 +1,38 @@
 /**
- * Who tries to lead: the bully algorithm over NATS (Garcia-Molina, "Elections in a Distributed Computing System",
- * 1982), SPEC E2. It decides nothing about safety: whoever claims still has to win the ledger's compare-and-set.
+ * Selects which agent tries to lead, using the bully algorithm (Garcia-Molina, "Elections in a Distributed Computing System",
+ * 1982). Safety does not depend on it: a claimant must still win the ledger's compare-and-set.
  *
- * A candidate that knows everybody's score and ranks first claims at once. Any other waits its rank's delay,
- * announces itself, and gives better ones a window to answer; a better one that answers stands itself.
+ * A candidate that knows every score and ranks first claims immediately. Any other candidate waits for a delay that depends on its
+ * rank, announces itself, and gives higher-ranked candidates time to answer. A candidate that answers also campaigns.
  */
 import { assign, setup } from 'xstate';
 import type { ElectionCause } from '../src/domain/model/events.ts';
 
 export type ElectionEvent =
-  /** The leader is gone, silent, has resigned or handed over; or somebody asks for an election. */
+  /** The leader is gone, is unresponsive, resigned or handed over; or an election was requested. */
   | { readonly type: 'vacancy'; readonly cause: ElectionCause; readonly now: number }
-  /** The leader answered a probe, or an entry of its term came. */
+  /** The leader answered a probe, or an entry of its term arrived. */
   | { readonly type: 'leader.alive' }
-  /** Another agent stands. */
+  /** Another agent announced its candidacy. */
   | { readonly type: 'candidacy'; readonly from: string; readonly isBetter: boolean; readonly now: number }
-  /** A better agent says that it stands too. */
+  /** A higher-ranked agent replied that it is campaigning too. */
   | { readonly type: 'answer'; readonly from: string }
-  /** A newer term-start is in the ledger, and it is not ours. */
+  /** Another agent appended a newer term-start. */
   | { readonly type: 'term.started' }
   | { readonly type: 'claim.won' }
   | { readonly type: 'claim.lost' }
   /** Our term is over. */
   | { readonly type: 'term.over' }
-  /** Others stand by. */
+  /** Enough other agents are standbys, so this one may go dormant. */
   | { readonly type: 'dismissed' }
-  /** It is to stand by; or nobody is heard any more who leads. */
+  /** This agent was named a standby, or it no longer hears from any leader. */
   | { readonly type: 'called' };
 
 export interface ElectionContext {
   cause: ElectionCause;
   /** Monotonic time at which the vacancy was noticed. */
   since: number;
-  /** Better agents that answered and then did not claim in time: ignored in this election. */
+  /** Higher-ranked agents that answered but did not claim in time. They are ignored for the rest of this election. */
   ignored: readonly string[];
   deferredTo: string | null;
 }
@@ -42,7 +42,7 @@ export const electionMachine = setup({
   guards: {
     /** Caught up, able to append, electable, not draining. */
     canLead: () => true,
-    /** Hears everybody who may stand, and outranks them. */
+    /** This agent receives heartbeats from every possible candidate and outranks them all. */
     isKnownBest: () => false,
     isIgnored: ({ context, event }) =>
       (event.type === 'candidacy' || event.type === 'answer') && context.ignored.includes(event.from),
@@ -51,14 +51,14 @@ export const electionMachine = setup({
   },
   actions: {
     announceCandidacy: () => undefined,
-    /** Tell a weaker candidate that we stand. */
+    /** Tell a lower-ranked candidate that this agent is campaigning. */
     answer: () => undefined,
     /** Hand the claim to the coordinator. */
     claim: (_, _params: { cause: ElectionCause; since: number }) => undefined,
     announceVictory: () => undefined,
-    /** Stop following the ledger and hearing heartbeats. */
+    /** Stop following the ledger and receiving heartbeats. */
     sleep: () => undefined,
-    /** Follow, hear and watch again. */
+    /** Resume following the ledger, receiving heartbeats and probing the leader. */
     wake: () => undefined,
     noteVacancy: assign(({ event }) =>
       event.type === 'vacancy' ? { cause: event.cause, since: event.now, ignored: [], deferredTo: null } : {},

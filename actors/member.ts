@@ -1,23 +1,23 @@
 /**
- * An agent as the leader sees it, SPEC A5. Joining, leaving, draining and death are ledger events and move every
- * replica; suspicion is the leader's own, from beats and probes, and moves only its live actors.
+ * The leader's view of an agent. Joining, leaving, draining and death are ledger events, applied by every replica. Suspicion comes
+ * from heartbeats and probes, and exists only in the leader's memory.
  */
 import { setup } from 'xstate';
 import type { MemberEvent } from '../src/domain/members/apply-member.ts';
 
 export type LivenessEvent =
-  /** A beat is late, or the broker says that nobody is there. */
+  /** A heartbeat is late, or the broker reported no responders. */
   | { readonly type: 'missed' }
   | { readonly type: 'answered' }
-  /** Silent until the timeout. */
+  /** No response within the failure timeout. */
   | { readonly type: 'silent' };
 
 export const memberMachine = setup({
   types: { events: {} as MemberEvent | LivenessEvent },
   actions: {
-    /** Ask it whether it is there, on the subject that carries assignments. */
+    /** Probe the agent on the subject that carries its assignments. */
     probe: () => undefined,
-    /** Put its death into the ledger. */
+    /** Record the agent's death in the ledger. */
     declareDead: () => undefined,
   },
 }).createMachine({

@@ -1,4 +1,4 @@
-/** The life of a proposal, SPEC V4. Every event is a ledger event. */
+/** A proposal's lifecycle. Every event is a ledger event. */
 import { setup } from 'xstate';
 import { proposalGuards, type ProposalEvent } from '../src/domain/votes/apply-proposal.ts';
 

@@ -34,24 +34,24 @@ function rowOf(leaf: AnyStateNode): Record<string, Edge[]> {
 }
 
 function initialLeaf(node: AnyStateNode): AnyStateNode {
-  // `target` of a state without children leads nowhere, whatever its type says.
+  // // Despite its type, `initial` may be undefined or have no target when the state has no children.
   const [first] = (node.initial as typeof node.initial | undefined)?.target ?? [];
   return first === undefined ? node : initialLeaf(first);
 }
 
-/** By the name of a leaf state: its keys from the root, joined by dots. */
+/** Maps the name of each leaf state to its dotted path from the root. */
 function pathsIn(machine: AnyStateMachine): Readonly<Record<string, string>> {
   return Object.fromEntries(leavesOf(machine.root).map(({ key, path }) => [key, path.join('.')]));
 }
 
-/** `waiting.pending` for `pending`: as the charts are drawn. */
+/** Full paths of leaf states, as shown in diagrams: `pending` maps to `waiting.pending`. */
 export const statePaths = {
   member: pathsIn(memberMachine),
   task: pathsIn(taskMachine),
   proposal: pathsIn(proposalMachine),
 };
 
-/** The tables of the charts as they stand in this folder. */
+/** Transition tables compiled from the charts in this folder. */
 export const charts: Charts = {
   member: compile(memberMachine),
   task: compile(taskMachine),

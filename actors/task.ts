@@ -1,6 +1,6 @@
 /**
- * The life of a task, SPEC T4. Every event is a ledger event: the chart moves when the ledger says so.
- * This is the one definition; the hot path uses the table compiled from it.
+ * A task's lifecycle. Every event is a ledger event. This chart is the only definition of the lifecycle; the hot path uses the
+ * table compiled from it.
  */
 import { setup } from 'xstate';
 import { taskGuards, type TaskEvent } from '../src/domain/tasks/apply-task.ts';
@@ -8,9 +8,9 @@ import { taskGuards, type TaskEvent } from '../src/domain/tasks/apply-task.ts';
 export const taskMachine = setup({
   types: { events: {} as TaskEvent },
   guards: {
-    /** It names a proposal that must approve it. */
+    /** The task needs approval by a proposal. */
     isGated: ({ event }) => event.type === 'task.submitted' && taskGuards.isGated(event),
-    /** It must not run before a time. */
+    /** The task has an earliest start time. */
     isLater: ({ event }) =>
       (event.type === 'task.submitted' || event.type === 'task.approved') && taskGuards.isLater(event),
   },
