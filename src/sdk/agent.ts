@@ -1,6 +1,6 @@
 /**
- * An agent as its author holds it: a member of a fleet, with everything a client can do. Runs on ports, so also
- * simulated; `joinFleet` puts it on NATS.
+ * The public handle of a fleet member. It depends only on ports, so it also runs in the simulation; `joinFleet` connects it to
+ * NATS.
  */
 import { DEFAULT_FLEET } from './defaults.ts';
 import { errorOf, problem as problemWith, type Problem } from '../domain/model/errors.ts';
@@ -20,15 +20,15 @@ import { traced } from './tracing.ts';
 import { VERSION } from './version.ts';
 import { simplyWait, type Wait } from './wait.ts';
 
-/** What an agent says of itself anew; what is not given stays as it is. */
+/** Properties that a running agent can change. Omitted ones keep their value. */
 export type AgentChanges = Pick<JoinOptions, 'capabilities' | 'priority' | 'slots' | 'labels'>;
 
 export class Agent {
-  /** Its name in the fleet. */
+  /** The agent's id in the fleet. */
   readonly id: string;
-  /** Everything a client can do, on this agent's connection. */
+  /** A fleet client that shares this agent's connection. */
   readonly fleet: Fleet;
-  /** Resolves when the agent has left. Rejects with `REPLACED`, `REMOVED` or another reason when it ended otherwise. */
+  /** Resolves when the agent has left. Rejects if it ended for another reason, such as `REPLACED` or `REMOVED`. */
   readonly ended: Promise<void>;
   readonly #node: FleetNode;
   readonly #log: Log;
@@ -53,15 +53,12 @@ export class Agent {
     this.#whyEnded = parts.whyEnded;
   }
 
-  /**
-   * Whether this agent leads, as far as it knows. Another one may lead already; then the ledger refuses what this one
-   * writes.
-   */
+  /** Whether this agent believes that it leads. The value can be stale; the ledger then rejects this agent's writes. */
   get isLeader(): boolean {
     return this.#node.isLeader;
   }
 
-  /** The latest term that this agent knows; 0: none yet. */
+  /** The latest term known to this agent, or 0 if none. */
   get term(): number {
     return this.#node.term;
   }
@@ -71,10 +68,7 @@ export class Agent {
     return this.#node.worker.state;
   }
 
-  /**
-   * How healthy the agent is, 0–1. Set it yourself: it counts in elections, in votes by health, and in the fleet's
-   * health.
-   */
+  /** The agent's health, 0–1, set by your program. It affects elections, votes weighted by health, and the fleet's health. */
   set health(value: number) {
     this.#node.condition.health = this.#shareFor('health', value);
     this.#node.worker.heartbeatTimer.soon();
@@ -84,7 +78,7 @@ export class Agent {
     return this.#node.condition.health;
   }
 
-  /** How loaded the agent is, 0–1. Null: the share of its slots that are in use. */
+  /** The agent's load, 0–1. Set it to null to report the fraction of slots in use, which is the default. */
   set load(value: number | null) {
     this.#node.condition.load = value === null ? null : this.#shareFor('load', value);
     this.#node.worker.heartbeatTimer.soon();
@@ -95,8 +89,8 @@ export class Agent {
   }
 
   /**
-   * Changes capabilities, slots and other properties while the agent runs. Throws `INVALID`, which lists every wrong
-   * field, or the reason why the agent has ended.
+   * Changes the capabilities, priority, slots or labels of a running agent. Throws `INVALID`, listing every invalid field. If the
+   * agent has ended, throws the reason.
    */
   update(changes: AgentChanges): void {
     const why = this.#whyEnded();
@@ -108,8 +102,8 @@ export class Agent {
   }
 
   /**
-   * Leaves the fleet. The agent takes no new task, finishes those that it can, and hands back the others. This takes at
-   * most `leaveGraceMs`. A handler that ignores its signal runs on, but its result is ignored.
+   * Leaves the fleet gracefully, within `leaveGraceMs`. The agent accepts no new tasks, finishes those it can and hands back the
+   * rest. A handler that ignores its abort signal keeps running, but its result is discarded.
    */
   async leave(): Promise<void> {
     this.#node.leave();
@@ -125,18 +119,18 @@ export class Agent {
 
 export interface AgentParts {
   readonly ports: Ports;
-  /** Checked before. */
+  /** Already validated. */
   readonly profile: Profile;
   readonly settings: Settings;
   readonly log: Log;
   readonly wait?: Wait;
-  /** It is there, and about to join. */
+  /** Called after the agent is constructed and before it joins. */
   readonly onMade?: (agent: Agent, node: FleetNode) => void;
-  /** Gives back what the agent ran on; called once, when it has ended. */
+  /** Releases the agent's resources. Called once, when the agent has ended. */
   readonly release: () => Promise<void>;
 }
 
-/** Starts an agent; resolves when the fleet has committed the membership. Throws what `joinFleet` throws for that. */
+/** Starts an agent and resolves when its membership is committed. Throws the join errors listed at `joinFleet`. */
 export async function startAgent(options: JoinOptions, parts: AgentParts): Promise<Agent> {
   const { ports, profile, settings, log, wait = simplyWait } = parts;
   const { arePrefixesPinned = false, openTelemetry, vote = null, joinTimeoutMs } = options;
@@ -148,7 +142,7 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
   const end = async (problem: Problem | null): Promise<void> => {
     why = problem ?? problemWith('CLOSED', `agent ${node.id} has left fleet ${subjects.fleet}`);
     joined.reject(errorOf(why));
-    // Whoever does not wait for `ended` would wonder why nothing happens any more.
+    // // Log the reason: a program that does not await `ended` would otherwise get no sign that its agent stopped.
     if (problem !== null && node.hasJoined) log.warn({ code: problem.code }, `ended: ${problem.message}`);
     await fleet.close();
     await inTime(ports.clock, node.leavesBy, parts.release());
@@ -199,12 +193,12 @@ function deferred(): Deferred {
     resolve = yes;
     reject = no;
   });
-  // Whoever does not wait for it must not be killed by it.
+  // // Avoid an unhandled rejection if nobody awaits the promise.
   promise.catch(() => undefined);
   return { promise, resolve, reject };
 }
 
-/** Waits for the work, but not beyond `by`. */
+/** Waits for `work`, at most until the monotonic time `by`. */
 async function inTime(clock: Clock, by: number | null, work: Promise<void>): Promise<void> {
   if (by === null) return work;
   const late = deferred();

@@ -1,7 +1,7 @@
 /**
- * Things that somebody waits for: tasks to be assigned or to end, proposals to be decided. What is newly waited for in
- * one turn is asked for together, again and again until it is there. A question that is refused for good ends the waits that
- * it was asked for, with the refusal; one that is not answered is asked again, for as long as it takes.
+ * Tracks pending waits by id: for a task to be assigned or to end, or for a proposal to be decided. Ids added in one turn of the
+ * event loop are batched into one query, which is repeated until they settle. A non-retryable error rejects the affected waits;
+ * any other failure is retried indefinitely.
  */
 import { ConclaveError, errorOf, type Problem } from '../domain/model/errors.ts';
 import type { Clock, Subscription, TimerHandle } from '../ports.ts';
@@ -15,30 +15,30 @@ interface Waiter<T> {
 export interface AwaitedOptions {
   readonly clock: Clock;
   readonly wait: Wait;
-  /** Begins to listen for events that say it sooner; each calls `settle`. */
+  /** Subscribes to events that call `settle` sooner than polling would. */
   readonly listen?: () => Subscription;
-  /** Asks how these stand and calls `settle` for those that are there. */
+  /** Queries these ids and calls `settle` for those that have a result. */
   readonly ask: (ids: readonly string[]) => Promise<void>;
-  /** From an answer to the next question about the rest; 0: the fleet answers when there is news. */
+  /** Delay between polls. Use 0 for long polling, where the leader holds the query until it has a result. */
   readonly pauseMs: number;
 }
 
-/** After a question that was not answered. */
+/** Delay after a failed query. */
 const RETRY_MS = 1_000;
-/** After an answer that told nothing: what is then waited for is asked for together. */
+/** Minimum delay after a reply that settled nothing, so that the remaining ids are batched. */
 const NO_NEWS_MS = 25;
-/** Asked for in one question. */
+/** Maximum number of ids per query. */
 const ASKED_MAX = 500;
 
 export class Awaited<T> {
   readonly #options: AwaitedOptions;
   readonly #waiters = new Map<string, Waiter<T>[]>();
   #fresh: string[] = [];
-  /** To be asked for again, all together. */
+  /** Ids to include in the next poll. */
   readonly #rest = new Set<string>();
   #pause: TimerHandle | null = null;
   #subscription: Subscription | null = null;
-  /** Why nothing is awaited any more; null: it is. */
+  /** The reason for closing, or null while open. */
   #end: Problem | null = null;
 
   constructor(options: AwaitedOptions) {
@@ -68,7 +68,7 @@ export class Awaited<T> {
     for (const { reject } of this.#take(id)) reject(error);
   }
 
-  /** Whoever waits, and whoever comes to wait, hears this problem. */
+  /** Rejects all current and future waits with this problem. */
   close(why: Problem): void {
     this.#end = why;
     this.#subscription?.close();
@@ -83,7 +83,7 @@ export class Awaited<T> {
     return waiters;
   }
 
-  /** At the end of this turn, together with what else is newly waited for. */
+  /** Queries the id at the end of this turn, batched with other new ids. */
   #askFor(id: string): void {
     this.#fresh.push(id);
     if (this.#fresh.length > 1) return;
@@ -94,7 +94,7 @@ export class Awaited<T> {
     }, 0);
   }
 
-  /** Later, together with what else is waited for still. */
+  /** Queries the ids after a delay, batched with other unsettled ids. */
   #askAgain(ids: readonly string[], afterMs: number): void {
     for (const id of ids) this.#rest.add(id);
     this.#pause ??= this.#options.clock.setTimeout(() => {
@@ -122,7 +122,7 @@ export class Awaited<T> {
       },
       (error: unknown) => {
         if (!isFinal(error)) this.#askAgain(ids, RETRY_MS);
-        // In halves, until the id that is invalid, or whose outcome is too large, is alone.
+        // // Bisect the batch to isolate the id that is invalid or whose outcome is too large.
         else if ((error.code === 'INVALID' || error.code === 'TOO_LARGE') && ids.length > 1)
           this.#askAll(ids, Math.ceil(ids.length / 2));
         else for (const id of ids) this.fail(id, error);
@@ -131,7 +131,7 @@ export class Awaited<T> {
   }
 }
 
-/** Asked again, it would be refused again. */
+/** Whether the error is not retryable. */
 export function isFinal(error: unknown): error is ConclaveError {
   return error instanceof ConclaveError && !error.isRetryable;
 }

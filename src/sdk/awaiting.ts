@@ -1,4 +1,4 @@
-/** What a client waits for: that its tasks are assigned, that they end, and that its proposals are decided. */
+/** A client's pending waits for task assignments, task outcomes and proposal decisions. */
 import { ConclaveError, type Problem } from '../domain/model/errors.ts';
 import { missingTaskText } from '../domain/tasks/missing-task.ts';
 import type { Clock, Subscription } from '../ports.ts';
@@ -13,14 +13,14 @@ export interface Assigned {
   readonly attempt: number;
 }
 
-/** An outcome as the fleet tells it: its task has ended. */
+/** The outcome of a task that has ended. */
 export type EndedView = OutcomeView & { readonly status: 'completed' | 'failed' | 'cancelled' };
 
 export interface Awaiting {
   readonly outcomes: Awaited<EndedView>;
   readonly assignments: Awaited<Assigned>;
   readonly decisions: Awaited<ProposalView>;
-  /** Whoever waits hears this problem. */
+  /** Rejects all waits with this problem. */
   close(why: Problem): void;
 }
 
@@ -31,15 +31,14 @@ export interface AwaitingOptions {
   readonly onItems: (kind: string, listen: (item: Item) => void) => Subscription;
 }
 
-/** A leader that has nothing to tell answers after so long: before a try is given up. */
+/** How long the leader holds a long poll. It must be shorter than the timeout of one try (`TRY_MS` in caller.ts). */
 const OUTCOMES_MS = 1_500;
-/** For questions behind what is waited for: nobody waits for them by themselves, and they have time, whatever other calls have. */
+/** Options for background polls, which nobody awaits directly and which ignore the client's `timeoutMs`. */
 const behind = { timeoutMs: 120_000, wait: simplyWait };
-/** Events say it sooner, but can be missed. */
+/** Polling interval. Events arrive sooner, but can be missed. */
 const LOOK_MS = 1_000;
 
 export function awaitingOn({ clock, wait, caller, onItems }: AwaitingOptions): Awaiting {
-  /** Asks for the outcomes of tasks. */
   const askFor = async <T>(
     of: Awaited<T>,
     question: { readonly ids: readonly string[]; readonly waitMs?: number },
@@ -47,7 +46,7 @@ export function awaitingOn({ clock, wait, caller, onItems }: AwaitingOptions): A
   ): Promise<void> => {
     const { outcomes, dropped } = await caller.call('outcomes', question, behind);
     outcomes.forEach((outcome, i) => {
-      // Where one is unknown, the answer speaks of each in turn.
+      // // A null outcome carries no id, but outcomes are then in the order of the requested ids.
       const id = question.ids[i] ?? '';
       if (outcome === null)
         of.fail(id, new ConclaveError('NOT_FOUND', missingTaskText(id, dropped?.includes(id))));

@@ -1,46 +1,43 @@
-/** Many tasks cancelled or retried by one call, SPEC T28: it asks the leader for step after step until nothing is left. */
+/** Bulk cancel and retry. One call sends requests to the leader, one batch at a time, until no selected task remains. */
 import { ConclaveError } from '../domain/model/errors.ts';
 import { plain } from '../wire/plain.ts';
 import type { BulkAnswer } from '../wire/verbs.ts';
 import type { TaskView } from '../wire/views.ts';
 import type { TaskChoice } from './task.ts';
 
-/**
- * Which tasks are changed: the `ids` of up to 1,000, or all that fit a filter, or with `all` every task that can be changed
- * so.
- */
+/** Selects tasks in one of three ways: by `ids`, by a filter, or with `all`. */
 export interface TaskSelection extends TaskChoice {
-  /** These, up to 1,000. No filter goes with them. */
+  /** Up to 1,000 task ids. Cannot be combined with a filter. */
   readonly ids?: readonly string[] | undefined;
   /** Status of the tasks. */
   readonly status?: TaskView['status'] | undefined;
-  /** Code of the error with which they failed, such as `TIMEOUT`. */
+  /** Error code with which the tasks failed, such as `TIMEOUT`. */
   readonly code?: string | undefined;
-  /** Every task that can be changed, instead of a filter. */
+  /** Selects every task that the operation applies to. Use it instead of a filter. */
   readonly all?: true | undefined;
 }
 
 export interface BulkOptions {
-  /** Changes nothing, and only counts the tasks. Default false. */
+  /** Counts the tasks without changing them. Default false. */
   readonly dryRun?: boolean | undefined;
-  /** The `before` of a dry run. Tasks that have changed since then are left alone. Default: now. */
+  /** The `before` returned by a dry run. Tasks that changed after that run are skipped. Default: now. */
   readonly before?: number | undefined;
 }
 
 export interface BulkResult {
-  /** How many tasks were changed, or would be. */
+  /** Number of tasks changed or, in a dry run, that would be changed. */
   readonly count: number;
-  /** The ledger's sequence at that moment. Give it as `before` to the real call. */
+  /** The ledger sequence at which the tasks were selected. Pass a dry run's value as `before` to the real call. */
   readonly before: number;
 }
 
-/** `ask`: one step, asked with the same key until it is answered. What it throws ends the call; done again, it goes on. */
+/** `ask` performs one batch, retrying with the same key. If it throws, so does this function; calling again continues the work. */
 export async function inSteps(
   ask: (body: object) => Promise<object>,
   selection: TaskSelection,
   options: BulkOptions,
 ): Promise<BulkResult> {
-  // The caller may change its objects between two steps.
+  // // Copy the arguments: the caller may mutate them between batches.
   const body = plain({ ...selection, ...options }) as object;
   let { before } = options;
   let count = 0;

@@ -1,8 +1,7 @@
 /**
- * Asks the leader, whoever it is: the same request again until it is answered, refused for good, or out of time.
- * A repeat is harmless: whatever changes something carries a key of its own. An answer of a lower term than that of
- * another answer comes from a leader that is none any more, and counts as no answer; so does one that is not of its
- * verb's shape, which is also counted.
+ * Sends a request to the current leader and retries until it is answered, permanently refused or timed out. Retries are safe
+ * because every write carries a key. Two kinds of reply are treated as no reply: one from a lower term than already seen, which
+ * comes from a deposed leader, and one that does not match the operation's schema, which is also counted as a rejection.
  */
 import { backoffMs } from '../lib/backoff.ts';
 import { troubleIn } from '../domain/health/health.ts';
@@ -25,30 +24,27 @@ export interface CallerOptions {
   readonly ports: Pick<Ports, 'bus' | 'clock' | 'random'>;
   readonly subjects: Subjects;
   readonly rejections: Rejections;
-  /** How long a call goes on trying. */
+  /** How long a call keeps retrying. */
   readonly timeoutMs: number;
-  /**
-   * How much longer a call that names no time of its own waits for a leader, while agents are there that could lead.
-   * Default 0.
-   */
+  /** Extra time to wait for a leader while electable agents exist, for calls without their own timeout. Default 0. */
   readonly electionPatienceMs?: number;
-  /** How long the fleet remembers the key of a call; the call is not retried after that. Default: the setting's. */
+  /** How long the fleet remembers a request key; a call is not retried after that. Defaults to the setting's default. */
   readonly requestWindowMs?: number | undefined;
   readonly wait?: Wait;
-  /** Why the ledger cannot be used, as far as this process can tell by itself; null: nothing is known against it. */
+  /** Returns a locally known reason why the ledger is unusable, or null. */
   readonly trouble?: () => string | null;
 }
 
 export interface AskOptions {
-  /** How long this call goes on trying. Default: the caller's. */
+  /** How long this call keeps retrying. Default: `CallerOptions.timeoutMs`. */
   readonly timeoutMs?: number | undefined;
-  /** How to wait for the answer. Default: the caller's way. */
+  /** Default: `CallerOptions.wait`. */
   readonly wait?: Wait;
   /** Sent along with the request. */
   readonly headers?: Headers;
-  /** After some refusals it ends, also if the same may be taken later, unless an earlier try may have been taken. Default false. */
+  /** Give up after `REFUSALS_MAX` tries even on a retryable refusal, unless an earlier try may have succeeded. Default false. */
   readonly isRefusedSoon?: boolean;
-  /** For `vote` only: the person who votes, on the subject that is theirs. Throws `INVALID` when it is not a name. */
+  /** For `vote` only: sends the ballot on this person's own subject. An invalid name throws `INVALID`. */
   readonly person?: string;
 }
 
@@ -56,45 +52,45 @@ export interface Answer {
   readonly value: unknown;
   /** Term of the leader that answered. */
   readonly term: number;
-  /** What the answer says is in the ledger up to here: who has read that far sees it. */
+  /** The reply reflects the ledger up to this sequence. A replica that has applied it sees the same effect. */
   readonly sequence: number;
 }
 
-/** How long one try waits on a fast network: a leader that dies with our request must not cost the whole time. */
+/** Timeout of one try on a fast network, so that a leader that dies holding the request does not use up the whole deadline. */
 const TRY_MS = 2_000;
-/** Refusals of a call that ends soon. */
+/** Number of tries after which a call with `isRefusedSoon` accepts a refusal. */
 const REFUSALS_MAX = 3;
-/** With less time left nothing is asked anew: the answer would come too late, and leave the caller in doubt. */
+/** Do not retry with less time left than this: the reply would arrive too late and leave the outcome unknown. */
 const LAST_TRY_MS = 100;
-/** The last try is sent so much before its key may be forgotten: what is sent is not taken at once. */
+/** Stop retrying this long before the request key may expire, to allow for delivery and queueing delays. */
 const KEY_MARGIN_MS = 5_000;
-/** A ledger that was made anew begins with term 1: after so long without the old one, that is believed. */
+/** A recreated ledger restarts at term 1. Accept lower terms once the highest one has not been seen for this long. */
 const TERM_REMEMBERED_MS = 30_000;
-/** For the question why nobody leads, when the time for the call itself is over. */
+/** Timeout of the status query that diagnoses a missing leader after the call's own deadline has passed. */
 const WHY_MS = 250;
 const largeReads: ReadonlySet<ApiVerb> = new Set(['task', 'tasks', 'outcomes', 'proposal', 'proposals']);
 const contentType = { 'Content-Type': contentTypes.columns };
-/** For the end of the sentence that says why. */
+/** Suffix for error messages about a write that certainly had no effect. */
 export const NOT_DONE = '; it was not done';
 
 type Unanswered = Exclude<Answered<Answer>, { readonly kind: 'answer' }>;
 
-/** A call that was not answered yet, through all its tries. */
+/** The state of an unanswered call, across all of its tries. */
 interface Call {
   readonly verb: ApiVerb;
   readonly message: Outgoing;
-  /** The fleet is sure to know the key still, if it was sent before. */
+  /** Whether the fleet is certain to still remember the request key, so that a retry is deduplicated. */
   readonly isKnown: () => boolean;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: ConclaveError) => void;
   readonly isRefusedSoon: boolean;
-  /** Tries that somebody may have taken without saying so, the one under way among them. */
+  /** Number of tries that may have taken effect without a reply, including the one in flight. */
   triesInDoubt: number;
-  /** Monotonic time at which it gives up. */
+  /** Monotonic time at which the call gives up. */
   deadline: number;
-  /** It gives up at this time, whoever is about to lead. */
+  /** The limit up to which `deadline` may be extended while an election is expected. */
   readonly lastDeadline: number;
-  /** Forgets the try that is under way. */
+  /** Abandons the try in flight. */
   forget: () => void;
 }
 
@@ -102,24 +98,24 @@ export class Caller {
   readonly #options: CallerOptions;
   readonly #elections: Subscription;
   readonly #calls = new Set<Call>();
-  /** Tries under way that a new leader should be asked instead. */
+  /** Callbacks that resend the tries in flight when a new leader is elected. */
   readonly #tries = new Set<() => void>();
-  /** Why nothing is asked any more; null: it is. */
+  /** The reason for closing, or null while open. */
   #end: Problem | null = null;
-  /** Highest term that an answer told of, and when one of it was heard last. */
+  /** The highest term seen in a reply, and when it was last seen. */
   #term = 0;
   #termAt = 0;
 
   constructor(options: CallerOptions) {
     this.#options = options;
     const { ports, subjects, rejections } = options;
-    // Only a reason to ask anew: anybody can say it.
+    // // Anyone can publish this event, so use it only as a hint to resend.
     this.#elections = hearEvents({ bus: ports.bus, subjects, rejections }, 'leader.elected', () => {
       for (const again of [...this.#tries]) again();
     });
   }
 
-  /** Calls that are under way, and all that come, throw this problem. */
+  /** Rejects all pending and future calls with this problem. */
   close(why: Problem = problem('CLOSED', 'the connection to the fleet was closed')): void {
     if (this.#end !== null) return;
     this.#end = why;
@@ -137,11 +133,14 @@ export class Caller {
   }
 
   /**
-   * The leader's answer. Throws `NO_LEADER` when nobody led in time, `TIMEOUT` when somebody did but did not
-   * answer, `NOBODY_ELECTABLE` when nobody is there whom a `trigger` could call to stand, `NO_NATS` while the
-   * connection is down, `INVALID` and `TOO_LARGE` before sending, what `close` was told, or the leader's own refusal. A
-   * call with a key of its own ends with `TIMEOUT`, however patient it is, before the fleet may have forgotten the key: a
-   * repeat would be done twice.
+   * Returns the leader's reply. Throws:
+   * - `NO_LEADER` if there was no leader before the deadline, or `TIMEOUT` if there was one but it did not reply;
+   * - `NOBODY_ELECTABLE` if no electable agent received a `trigger`;
+   * - `NO_NATS` if the connection is down;
+   * - `INVALID` or `TOO_LARGE`, before sending;
+   * - the problem passed to `close`, or the leader's refusal.
+   *
+   * Whatever its timeout, a call with a key fails with `TIMEOUT` before the key can expire, since a later retry could run twice.
    */
   async ask(verb: ApiVerb, body: object, options: AskOptions = {}): Promise<Answer> {
     if (this.#end !== null) throw errorOf(this.#end);
@@ -174,7 +173,7 @@ export class Caller {
     }
   }
 
-  /** Asks, and asks again until the call has an answer, a refusal that is for good, or no more time. */
+  /** Sends the request, and retries until a reply, a permanent refusal or the deadline. */
   #try(call: Call, failures: number): void {
     if (this.#end !== null || !this.#calls.has(call)) return;
     const { bus, clock, random } = this.#options.ports;
@@ -184,7 +183,7 @@ export class Caller {
       return;
     }
     const timeoutMsMax = Math.max(1, call.deadline - clock.now());
-    // Each retry of a read makes the leader send its answer again, which may be large and still on its way.
+    // // Back off on large reads: each retry makes the leader resend a reply that may still be in transit.
     const timeoutMs = Math.min(
       TRY_MS * (largeReads.has(verb) ? 2 ** Math.min(call.triesInDoubt, 2) : 1),
       timeoutMsMax,
@@ -218,11 +217,11 @@ export class Caller {
       this.#try(call, failures);
     };
     call.forget = forget;
-    // The wish for an election is granted by the very event.
+    // // Do not resend `trigger` on `leader.elected`: that event is its result.
     if (verb !== 'trigger') this.#tries.add(again);
   }
 
-  /** Whether a key that is sent for the first time now is sure to be known still; wall time goes on in a suspended machine. */
+  /** Returns a check that a key first sent now has not expired. It also uses wall time, which advances during a suspend. */
   #keyWindow(): () => boolean {
     const { ports, requestWindowMs = defaultSettings.requestWindowMs } = this.#options;
     const { clock } = ports;
@@ -232,8 +231,8 @@ export class Caller {
   }
 
   /**
-   * Standbys know whether it is for the ledger that nobody leads: then no agent is to blame. If it is not, one of them is about
-   * to lead, which is worth some more patience.
+   * Before failing, asks the standbys for the status. If they report a ledger fault, the error names it. If they report none, an
+   * election is likely to finish soon, so the deadline is extended up to `lastDeadline`.
    */
   #giveUp(call: Call, outcome: Unanswered, failures: number): void {
     const { ports, subjects, timeoutMs } = this.#options;
@@ -277,7 +276,7 @@ export class Caller {
     return { kind: 'answer', value: { value: heard.value, term, sequence } };
   }
 
-  /** From a leader of the past. */
+  /** Whether a reply with this term is from a deposed leader. Otherwise records the term. */
   #isLate(term: number): boolean {
     const now = this.#options.ports.clock.now();
     if (term < this.#term && now - this.#termAt < TERM_REMEMBERED_MS) return true;
@@ -291,13 +290,13 @@ function messageIn(outcome: Unanswered): string | null {
   return outcome.kind === 'refused' ? outcome.problem.message : null;
 }
 
-/** What is known of a change that was not answered, for the end of a sentence. */
+/** Suffix for an error message that says whether an unanswered write may have taken effect. */
 function fateOf({ verb, triesInDoubt }: Call): string {
   if (isRead(verb)) return '';
   return triesInDoubt > 0 ? '; it may or may not have been done' : NOT_DONE;
 }
 
-/** 0 when it is not there, or is no number. */
+/** Returns 0 if the header is missing or is not a positive integer. */
 function numberIn(headers: Headers, name: string): number {
   const value = Number(headers[name] ?? 0);
   return Number.isSafeInteger(value) && value > 0 ? value : 0;
@@ -308,13 +307,13 @@ function failure(outcome: Unanswered, call: Call, fleet: string, trouble: string
   switch (outcome.kind) {
     case 'refused': {
       const { code, message } = outcome.problem;
-      // Refused now for what may pass: whether an earlier try was taken is not said.
+      // // A retryable refusal does not reveal whether an earlier try took effect, so a write in doubt reports `TIMEOUT`.
       if (call.triesInDoubt === 0 || isRead(verb) || !errorKinds[code].isRetryable)
         return errorOf(outcome.problem);
       return new ConclaveError('TIMEOUT', message + fateOf(call));
     }
     case 'noResponders': {
-      // Standbys answer this one too.
+      // // Standbys also answer `trigger`, so no responders means no electable agent.
       if (verb === 'trigger') {
         const message = `fleet ${fleet} has no agent that could lead: ${trouble ?? 'start one'}`;
         return new ConclaveError('NOBODY_ELECTABLE', message);

@@ -1,8 +1,8 @@
-/** What calls of a fleet take and give beside tasks and proposals. */
+/** Argument and result types of the `Fleet` methods that concern neither tasks nor proposals. */
 import type { TermView } from '../wire/history.ts';
 import type { AgentView, StatusView } from '../wire/views.ts';
 
-/** Which agents are listed; all, if it says nothing. */
+/** Selects agents to list. An empty filter selects all. */
 export interface AgentFilter {
   /** State of the agent, as the leader sees it. */
   readonly state?: AgentView['state'] | undefined;
@@ -10,19 +10,19 @@ export interface AgentFilter {
   readonly capability?: string | undefined;
 }
 
-/** Who leads, how the latest election went, and who led when. */
+/** The current leader, the latest election and the history of terms. */
 export interface ElectionReport
   extends Pick<StatusView, 'hasLeader' | 'leader' | 'term' | 'sinceMs'>, Readonly<StatusView['election']> {
-  /** The latest 100, oldest first. */
+  /** The latest 100 terms, oldest first. */
   readonly terms: readonly TermView[];
 }
 
 export interface OrderOptions {
-  /** Why: it stands in the ledger, and `status` and events show it. At most 1,024 characters. */
+  /** Recorded in the ledger and shown by `status` and in events. At most 1,024 characters. */
   readonly reason?: string | undefined;
 }
 
 export interface CallOptions {
-  /** How long this call goes on trying. Default: as the fleet's `timeoutMs`. */
+  /** How long this call keeps retrying. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
 }

@@ -31,7 +31,7 @@ export async function connectFleet(options: ConnectOptions = {}): Promise<Fleet>
   });
 }
 
-/** The part of the options that says where NATS is and who we are. */
+/** Extracts the NATS address and credentials from the options. */
 export function addressOf(
   options: ConnectOptions,
   who: { readonly role: string; readonly id: string; readonly log: Log },
@@ -39,7 +39,7 @@ export function addressOf(
   const { authenticator, token, user, pass, creds, nkey, jwt, tls } = options;
   const { inboxPrefix, jetstreamDomain, connection, connect, fsync, fsyncSource = 'asserted' } = options;
   return {
-    // Whoever opens connections by themselves knows where to.
+    // // A custom `connect` function supplies its own address.
     servers: options.servers ?? (connect === undefined ? DEFAULT_SERVERS : []),
     fleet: options.fleet ?? DEFAULT_FLEET,
     ...who,

@@ -1,4 +1,4 @@
-/** Hears what the leader tells everybody. What is no event of its subject is counted and skipped. */
+/** Subscribes to the events that the leader publishes. Malformed events, and those on the wrong subject, are counted and skipped. */
 import { problem } from '../domain/model/errors.ts';
 import type { Subscription } from '../ports.ts';
 import { DEPTH_FORWARDED_MAX } from '../wire/codec.ts';
@@ -6,10 +6,10 @@ import { doorFor } from '../wire/door.ts';
 import { EventMessageSchema, type EventMessage } from '../wire/messages.ts';
 import type { Surroundings } from '../runtime/messaging/surroundings.ts';
 
-/** What an event tells, as docs/reference/wire.md lists it for each kind. */
+/** An event's data. docs/reference/wire.md lists the fields of each kind. */
 export type Item = Record<string, unknown>;
 
-/** The entry of the ledger that an event is from. */
+/** The ledger entry that produced an event. */
 export interface EventPlace {
   readonly sequence: number;
   readonly term: number;

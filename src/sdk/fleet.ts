@@ -1,4 +1,4 @@
-/** A client of a fleet: submit tasks, open proposals, vote, trigger elections, look. Runs on ports, so also simulated. */
+/** The fleet client. It depends only on ports, so it also runs in the simulation. */
 import { warnOfApprovalVoters } from '../compat/approval-voters.ts';
 import type { CheckedPattern } from '../compat/types.ts';
 import type { BulkChange } from '../domain/tasks/decide-bulk.ts';
@@ -63,17 +63,17 @@ import { activeTrace, type OpenTelemetryApi } from './tracing.ts';
 import { simplyWait, type Wait } from './wait.ts';
 
 export interface FleetOptions {
-  /** How long a call goes on trying without an answer. Default 15 s, and 45 s more while an agent is there that could lead. */
+  /** How long a call keeps retrying. Default 15 s, extended by up to 45 s while an electable agent is present. */
   readonly timeoutMs?: number;
-  /** What requests carry that do not say; the rest is the leader's to fill in. */
+  /** Defaults for fields that a request omits. The leader fills in the rest. */
   readonly defaults?: RequestDefaults;
   readonly wait?: Wait;
-  /** Why the ledger cannot be used, as far as this process can tell by itself. */
+  /** Returns a locally known reason why the ledger is unusable, or null. */
   readonly trouble?: () => string | null;
   readonly openTelemetry?: OpenTelemetryApi;
   readonly log?: Log;
   readonly onClose?: () => Promise<void>;
-  /** Why its owner closes it; null: because it was told to. */
+  /** Returns the owner's reason for closing the client, or null for an ordinary `close()`. */
   readonly whyClosed?: () => Problem | null;
 }
 
@@ -81,11 +81,10 @@ const DEFAULT_TIMEOUT_MS = 15_000;
 const ELECTION_PATIENCE_MS = 45_000;
 
 /**
- * A client of a fleet. Each call asks the leader. While there is no leader or no answer, the call repeats itself until
- * `timeoutMs` is over, and then throws `NO_LEADER`, `NO_NATS`, `TIMEOUT` or `LIMIT_REACHED`. A wrong argument throws
- * `INVALID`, which lists every wrong field. Errors are `ConclaveError`s. A repeat by the call itself is never carried
- * out twice, but if you call a method twice, it is carried out twice. After the connection has ended, every call throws
- * `CLOSED`, or the reason why the agent has ended, like `REMOVED`.
+ * A client of a fleet. Calls go to the leader. Without a leader or a reply, a call retries until `timeoutMs` has passed and then
+ * throws `NO_LEADER`, `NO_NATS`, `TIMEOUT` or `LIMIT_REACHED`. These automatic retries are deduplicated; calling a method twice
+ * performs it twice. Errors are instances of `ConclaveError`. Invalid arguments throw `INVALID`, listing every invalid field. Once
+ * the client is closed, every call throws `CLOSED` or the reason why its agent ended, such as `REMOVED`.
  */
 export class Fleet {
   /** The fleet's name. */
@@ -93,12 +92,12 @@ export class Fleet {
   readonly #ports: Pick<Ports, 'bus' | 'clock' | 'random'>;
   readonly #subjects: Subjects;
   readonly #caller: Caller;
-  /** Answers and events that were none. */
+  /** Counts malformed replies and events. */
   readonly #rejections: Rejections;
   readonly #awaiting: Awaiting;
   readonly #submits: Submits;
   readonly #options: FleetOptions;
-  /** Why every call throws; null: it does not. */
+  /** The reason for closing, or null while open. */
   #end: Problem | null = null;
   readonly #defaults: RequestDefaults;
   readonly #wait: Wait;
@@ -124,7 +123,7 @@ export class Fleet {
       wait: this.#wait,
       ...(options.trouble === undefined ? {} : { trouble: options.trouble }),
     });
-    // For good: whoever owns the connection has closed it.
+    // // `closed` is permanent: the connection's owner closed it.
     ports.bus.onStatus((status) => {
       if (status === 'closed') this.#endWith(problem('CLOSED', 'the connection to NATS was closed'));
     });
@@ -139,10 +138,10 @@ export class Fleet {
   }
 
   /**
-   * Submits a task. Resolves when the task is stored. Throws `INVALID` when the payload does not fit the schema,
-   * `TOO_LARGE` when it is larger than `payloadBytesMax` (256 KiB), `CONFLICT` when the `idempotencyKey` belongs to
-   * another task, and `LIMIT_REACHED` when the fleet has too many tasks. `type`: a task type of `defineTask`.
-   * Calls that are under way together may be stored in any order. Where the order matters, await each, or use `submitMany`.
+   * Submits a task and resolves when it is stored. Pass a task type from `defineTask` and a payload, or a task object. Throws
+   * `INVALID` if the payload does not match the schema, `TOO_LARGE` if it exceeds `payloadBytesMax` (256 KiB), `CONFLICT` if the
+   * `idempotencyKey` belongs to a different task, and `LIMIT_REACHED` if the fleet has too many tasks. Concurrent calls may be
+   * stored in any order; if order matters, await each call or use `submitMany`.
    */
   submit<Input, Result>(
     type: TaskType<Input, unknown, unknown, Result>,
@@ -165,10 +164,9 @@ export class Fleet {
   }
 
   /**
-   * Submits several tasks: all of them, or none if it throws. Throws `TOO_LARGE` above 1,000 tasks, above 450,000 bytes
-   * (`entryBytesMax`), or when they may not fit into one message of NATS together with their approvals, and otherwise the
-   * same as `submit`. For tasks of one type, give their payloads; for tasks of several types, give
-   * `type.task(payload)` for each.
+   * Submits several tasks atomically: all are stored, or none. Pass a task type and a list of payloads or, to mix types, a list of
+   * `type.task(payload)`. Throws the same errors as `submit`. Also throws `TOO_LARGE` above 1,000 tasks, above 450,000 bytes
+   * (`entryBytesMax`), or if the tasks and their approvals may not fit in one NATS message.
    */
   submitMany<Input, Result>(
     type: TaskType<Input, unknown, unknown, Result>,
@@ -190,8 +188,8 @@ export class Fleet {
   }
 
   /**
-   * Returns a handle for a task whose id you know. With the `type`, its result is typed. The method does not check that
-   * the task exists: the first call on the handle does.
+   * Returns a handle for an existing task id. Pass the task's `type` to get a typed result. The id is not checked until the first
+   * call on the handle.
    */
   handle<Result = unknown>(
     id: string,
@@ -219,48 +217,45 @@ export class Fleet {
     };
   }
 
-  /**
-   * The task with its latest attempts. Throws `NOT_FOUND` when there is no such task, or it has been dropped since it
-   * ended.
-   */
+  /** Returns the task with its latest attempts. Throws `NOT_FOUND` if it does not exist or retention has dropped it. */
   async task(id: string): Promise<TaskView> {
     return await this.#caller.call('task', { id });
   }
 
-  /** Why the task waits, and for each agent why it does not take the task. Throws `NOT_FOUND`. */
+  /** Explains why the task is waiting, and why each agent is not taking it. Throws `NOT_FOUND`. */
   async explain(id: string): Promise<ExplanationView> {
     return await this.#caller.call('explain', { id });
   }
 
-  /** A page, oldest first if not asked otherwise; `next` is the `cursor` of the page behind it. */
+  /** Returns a page of tasks, oldest first by default. Pass its `next` as `cursor` to get the following page. */
   async tasks(filter: TaskFilter = {}): Promise<TaskPage> {
     checkObject(filter, 'filter');
     return await this.#caller.call('tasks', filter);
   }
 
   /**
-   * Cancels a task. Returns `cancelled` when no agent had it. Returns `cancelling` when a handler is running: the
-   * handler is told to stop, and may still complete the task. Throws `NOT_FOUND` or `ALREADY_ENDED`.
+   * Cancels a task. Returns `cancelled` if no agent had it. Otherwise returns `cancelling`: the handler is signalled to stop, but
+   * its work may still finish. Throws `NOT_FOUND` or `ALREADY_ENDED`.
    */
   async cancel(id: string): Promise<'cancelled' | 'cancelling'> {
     const answer = await this.#caller.call('cancel', { id, key: this.#ports.random.id() });
     return 'status' in answer ? answer.status : 'cancelling';
   }
 
-  /** Cancels many tasks, in steps of 1,000. If it throws, call it again to continue. */
+  /** Cancels the selected tasks in batches of 1,000. If it throws, call it again to continue. */
   async cancelMany(tasks: TaskSelection, options: BulkOptions = {}): Promise<BulkResult> {
     return this.#changeMany('cancel', tasks, options);
   }
 
   /**
-   * Runs a failed task again, with all its retries. Throws `NOT_FOUND`, or `CONFLICT` when the task has not failed or
-   * was not approved.
+   * Runs a failed task again with a fresh retry budget. Throws `NOT_FOUND`, or `CONFLICT` if the task has not failed or was not
+   * approved.
    */
   async retry(id: string): Promise<void> {
     await this.#caller.call('retry', { id, key: this.#ports.random.id() });
   }
 
-  /** Runs many failed tasks again, in steps like `cancelMany`. Leaves out tasks that were not approved. */
+  /** Runs the selected failed tasks again, in batches like `cancelMany`. Skips tasks that were not approved. */
   async retryMany(tasks: TaskSelection, options: BulkOptions = {}): Promise<BulkResult> {
     return this.#changeMany('retry', tasks, options);
   }
@@ -271,19 +266,16 @@ export class Fleet {
   }
 
   /**
-   * Opens a proposal and returns its id without waiting. Who may vote is fixed at this moment: all living agents that
-   * do not drain, and the `voters` of the proposal. Throws `TOO_LARGE` above 256 KiB (`payloadBytesMax`) or
-   * 10,000 voters, `LIMIT_REACHED` when too many proposals are open, and `CONFLICT` when no voter has any weight.
+   * Opens a proposal and returns its id without waiting for the decision. The electorate is fixed at this point: by default all
+   * live agents that are not draining, plus the proposal's `voters`. Throws `TOO_LARGE` above 256 KiB (`payloadBytesMax`) or
+   * 10,000 voters, `LIMIT_REACHED` if too many proposals are open, and `CONFLICT` if no voter has any weight.
    */
   async openProposal(proposal: ProposalInput): Promise<string> {
     const body = { key: this.#ports.random.id(), ...proposalWith(this.#defaults, proposal) };
     return (await this.#caller.call('propose', body)).id;
   }
 
-  /**
-   * Waits until the proposal is decided. The `timeoutMs` of the proposal limits how long that takes. Throws `NOT_FOUND`
-   * or `CLOSED`.
-   */
+  /** Waits for the proposal's decision, which its own `timeoutMs` bounds. Throws `NOT_FOUND` or `CLOSED`. */
   async decision(id: string): Promise<ProposalResult> {
     try {
       return resultFrom(await this.#awaiting.decisions.wait(id));
@@ -293,23 +285,23 @@ export class Fleet {
   }
 
   /**
-   * The proposal with its ballots. Throws `NOT_FOUND` when there is no such proposal, or it has been dropped since its
-   * decision. One that is too long for a message of NATS comes with `isShortened`; HTTP gives all of it.
+   * Returns the proposal with its ballots. Throws `NOT_FOUND` if it does not exist or retention has dropped it. A proposal too
+   * large for one NATS message is truncated and has `isShortened` set; the HTTP API returns it in full.
    */
   async proposal(id: string): Promise<ProposalView> {
     return await this.#caller.call('proposal', { id });
   }
 
-  /** A page, oldest first if not asked otherwise; `next` is the `cursor` of the page behind it. */
+  /** Returns a page of proposals, oldest first by default. Pass its `next` as `cursor` to get the following page. */
   async proposals(filter: ProposalFilter = {}): Promise<ProposalPage> {
     checkObject(filter, 'filter');
     return await this.#caller.call('proposals', filter);
   }
 
   /**
-   * Votes as a `person` whom the proposal asks, or as one of its `voters`. Agents vote with their `vote` function
-   * instead. The same ballot again changes nothing. Throws `NOT_FOUND`, `NOT_A_VOTER`, `ALREADY_VOTED` when the
-   * decision differs from the first one, `PROPOSAL_CLOSED`, or `FORBIDDEN` when a person votes as `voter`.
+   * Casts a ballot as one of the proposal's `people` (`person`) or `voters` (`voter`). Agents vote through their `vote` function
+   * instead. Repeating a ballot has no effect. Throws `NOT_FOUND`, `NOT_A_VOTER`, `PROPOSAL_CLOSED`, `ALREADY_VOTED` if the
+   * decision differs from the first one, or `FORBIDDEN` if a person votes as `voter`.
    */
   async vote(ballot: BallotInput): Promise<void> {
     checkObject(ballot, 'ballot');
@@ -321,12 +313,12 @@ export class Fleet {
     await this.#caller.call('vote', body, { person });
   }
 
-  /** An agent, as the leader sees it. Throws `NOT_FOUND` when it was never there, or was forgotten since it left or died. */
+  /** Returns the leader's view of an agent. Throws `NOT_FOUND` if it never joined, or left or died and has been forgotten. */
   async agent(id: string): Promise<AgentView> {
     return await this.#caller.call('agent', { id });
   }
 
-  /** Agents that fit the filter, sorted by id. Dead agents and those that left are included until they are forgotten. */
+  /** Returns the matching agents, sorted by id. Agents that died or left are included until they are forgotten. */
   async agents(filter: AgentFilter = {}): Promise<readonly AgentView[]> {
     checkObject(filter, 'filter');
     const found: AgentView[] = [];
@@ -341,40 +333,40 @@ export class Fleet {
     return found;
   }
 
-  /** Gives the agent no new tasks. It finishes those that it runs, and others lead before it. Throws `NOT_FOUND`. */
+  /** Stops assigning tasks to the agent, which finishes its running ones. Elections prefer other agents. Throws `NOT_FOUND`. */
   async drain(id: string, options: OrderOptions = {}): Promise<void> {
     await this.#order('drain', id, options);
   }
 
   /**
-   * Starts nothing new of `type:NAME`, of what needs `capability:NAME`, or of anything (`*`). What runs goes on, and tasks can
-   * be submitted. Paused already: nothing happens.
+   * Pauses tasks of a type (`type:NAME`), tasks that require a capability (`capability:NAME`), or all tasks (`*`). Running tasks
+   * continue and submissions are still accepted. Repeating a pause has no effect.
    */
   async pause(name: string, options: OrderOptions = {}): Promise<void> {
     await this.#order('pause', name, options);
   }
 
-  /** Ends `pause`, or `drain`: the agent gets tasks again. Throws `NOT_FOUND`. */
+  /** Undoes `pause` for a pause name, or `drain` for an agent id. Throws `NOT_FOUND`. */
   async resume(name: string, options: OrderOptions = {}): Promise<void> {
     await this.#order('resume', name, options);
   }
 
   /**
-   * Removes the agent. Its tasks go to others, and its process ends with `REMOVED`. A new process with the same id can
-   * join. Throws `NOT_FOUND`.
+   * Removes the agent from the fleet and reassigns its tasks. Its `agent.ended` rejects with `REMOVED`. A new process can join
+   * with the same id. Throws `NOT_FOUND`.
    */
   async remove(id: string, options: OrderOptions = {}): Promise<void> {
     await this.#order('remove', id, options);
   }
 
-  /** Health with its reasons, leader, agents, tasks, proposals and ledger. `timeoutMs`: default the fleet's. */
+  /** Returns the fleet's health, leader, agents, tasks, proposals and ledger. `timeoutMs` defaults to the client's. */
   async status(options: CallOptions = {}): Promise<StatusView> {
     checkNames(options, { timeoutMs: duration });
     this.#seen = await this.#caller.call('status', {}, options);
     return this.#seen;
   }
 
-  /** Who leads since when, how the last election went, and who led in the last 100 terms, oldest first. */
+  /** Returns the current leader, the result of the last election, and the last 100 terms, oldest first. */
   async election(): Promise<ElectionReport> {
     const { terms = [], ...status } = await this.#caller.call('status', { terms: true });
     this.#seen = status;
@@ -383,8 +375,8 @@ export class Fleet {
   }
 
   /**
-   * Starts an election and returns its outcome: a new term, perhaps with the same leader. Throws `NOBODY_ELECTABLE`
-   * when no agent can lead, and `TIMEOUT` when nobody leads within `timeoutMs`.
+   * Triggers an election and returns the new term and its leader, which may be the same agent. Throws `NOBODY_ELECTABLE` if no
+   * agent can lead, and `TIMEOUT` if none leads within `timeoutMs`.
    */
   async elect(options: CallOptions = {}): Promise<{ leader: string | null; term: number }> {
     checkNames(options, { timeoutMs: duration });
@@ -399,15 +391,16 @@ export class Fleet {
     }
   }
 
-  /** Figures of the fleet, by subject. Cheap to ask. */
+  /** Returns the fleet's metrics, grouped by topic. Costs one `status` request. */
   async metrics(): Promise<FleetMetrics> {
     return metricsFrom(await this.status());
   }
 
   /**
-   * Calls back for every event of a kind (`task.completed`), of a family (`task.*`) or of all (`>`). You miss events
-   * while this connection is down, and events that are too large for one message. If you must not miss any, read the
-   * event stream of an HTTP server. Throws `INVALID` for an unknown kind. Ends with `close()`, or with the connection.
+   * Calls the listener for each event of one kind (`task.completed`), of a family (`task.*`) or of any kind (`>`). Delivery is
+   * best effort: events are lost while the connection is down, and if they exceed one NATS message. For gapless delivery, use an
+   * HTTP server's event stream. Throws `INVALID` for an unknown kind. The subscription lasts until its `close()` is called or the
+   * connection ends.
    */
   onEvent<Kind extends string>(
     kind: CheckedPattern<Kind>,
@@ -419,14 +412,14 @@ export class Fleet {
   }
 
   /**
-   * One line: `Fleet(default: 5 agents, 4 alive, leader agent_001, term 3, 12 tasks)`. It shows what this object saw
-   * last with `status`, `metrics`, `election` or `elect`.
+   * Returns a one-line summary: `Fleet(default: 5 agents, 4 alive, leader agent_001, term 3, 12 tasks)`. It uses the status last
+   * fetched by `status`, `metrics`, `election` or `elect`.
    */
   toString(): string {
     return summaryOf(this.name, this.#seen);
   }
 
-  /** Ends the connection, if `connectFleet` opened it. Calls that are under way throw `CLOSED`. Submitted tasks go on. */
+  /** Closes the client, and its connection if `connectFleet` opened it. Pending calls throw `CLOSED`. Submitted tasks continue. */
   async close(): Promise<void> {
     this.#endWith(this.#options.whyClosed?.() ?? problem('CLOSED', 'the connection to the fleet was closed'));
     await this.#options.onClose?.();
@@ -449,7 +442,7 @@ export class Fleet {
     return (await this.#submits.many(sent)).map((id, i) => this.handle(id, types[i]));
   }
 
-  /** With this client's defaults, and in the trace that is active. */
+  /** Adds this client's defaults and the active trace context. */
   #asSent(given: TaskInput): TaskInput {
     const task = taskWith(this.#defaults, untyped(given));
     warnOfApprovalVoters(this.#options.log ?? silentLog, task);

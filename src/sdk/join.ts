@@ -17,11 +17,12 @@ import { endOfProcess, isEnding, leaveOnSignals } from './signals.ts';
 import { Takeover } from './takeover.ts';
 
 /**
- * Makes this process an agent. The first agent creates the fleet. Resolves when the agent has joined. While the fleet
- * has no leader it waits, and says so in the log; with `joinTimeoutMs` it gives up and throws `NO_LEADER`, `TIMEOUT`,
- * `HOLDER_SILENT`, `LIMIT_REACHED` or `NO_NATS`, which are all retryable. Throws `INVALID`, which lists every wrong
- * option, `NO_NATS`, or `ID_TAKEN` when another living process has this id. If this same process already has an agent
- * with this id (hot reload), the old agent leaves first and ends with `REPLACED`.
+ * Joins a fleet as an agent, and resolves once the agent is a member. The first agent creates the fleet. While there is no leader,
+ * the call waits and logs warnings. With `joinTimeoutMs` it gives up and throws a retryable error: `NO_LEADER`, `TIMEOUT`,
+ * `HOLDER_SILENT`, `LIMIT_REACHED` or `NO_NATS`.
+ *
+ * Also throws `INVALID`, listing every invalid option; `NO_NATS` if it cannot connect; and `ID_TAKEN` if another live process has
+ * this id. If this process already has an agent with the id (hot reload), the old agent leaves first and ends with `REPLACED`.
  */
 export async function joinFleet(options: JoinOptions): Promise<Agent> {
   const takeover = new Takeover();
@@ -72,13 +73,13 @@ async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
       },
     });
   } catch (error) {
-    // A signal ends this process in a moment: that it has not joined is no failure to be told.
+    // // A signal is about to end the process, so do not report the interrupted join as a failure.
     if (isEnding()) await endOfProcess();
     throw error;
   }
 }
 
-/** Throws `INVALID`. Half of what the broker takes: a message may come on top of an entry that is nearly full. */
+/** Throws `INVALID` if `entryBytesMax` exceeds half the broker's message limit: a nearly full entry may take one more request. */
 function checkBroker(
   { bus, serverInfo }: NatsPorts,
   { entryBytesMax, payloadBytesMax }: Settings,

@@ -1,7 +1,4 @@
-/**
- * A fleet's ledger as those read it who look back: its ends, its snapshots, its entries up to one. It never writes,
- * creates nothing, and appends nowhere.
- */
+/** Read-only access to a ledger's bounds, snapshots and entries, for replay and verification. Creates no stream. */
 import { ConclaveError } from '../domain/model/errors.ts';
 import { NewerFormat } from '../domain/formats/format.ts';
 import type { HistoryRecord } from '../domain/checks/history.ts';
@@ -16,7 +13,7 @@ import { addressOf } from './connect.ts';
 import { defaultLog } from './log.ts';
 import { checkLedgerWay, type ConnectOptions } from './options.ts';
 
-/** The ledger was shortened while it was read. */
+/** The ledger was compacted during the read. */
 export class ArchiveShortened extends Error {}
 
 export interface EntryRange {
@@ -26,17 +23,20 @@ export interface EntryRange {
 
 export interface Archive {
   bounds(): Promise<{ readonly first: number; readonly last: number }>;
-  /** All that are complete, whatever ledger they are of; by sequence. */
+  /** All complete snapshots in sequence order, including those of other ledgers. */
   snapshots(): Promise<readonly StoredSnapshot[]>;
-  /** Those that the ledger, beginning at `first`, goes on from, and of that ledger; by sequence. Throws `NewerFormat` if there are only such. */
+  /**
+   * This ledger's snapshots from which replay can continue, given that its first entry is `first`, in sequence order. Throws
+   * `NewerFormat` if a snapshot is needed and only ones in a newer format exist.
+   */
   usableSnapshots(first: number): AsyncIterable<Restored>;
-  /** The same up to an entry, the newest first. */
+  /** Like `usableSnapshots`, but only up to the sequence `upTo`, newest first. */
   usableSnapshotsBefore(range: { readonly first: number; readonly upTo: number }): AsyncIterable<Restored>;
-  /** Each entry in order; ends behind `last`, or when the reader has enough. Throws `ArchiveShortened`. */
+  /** Reads entries in order through `last`, or until `take` returns `enough`. Throws `ArchiveShortened`. */
   read(range: EntryRange, take: (record: HistoryRecord) => 'more' | 'enough'): Promise<void>;
 }
 
-/** Null, handed to `use`: there is no ledger, since nobody has led this fleet. */
+/** Opens the archive for the duration of `use`, which receives null if the fleet has no ledger yet. */
 export async function withArchive<T>(
   options: Omit<ConnectOptions, 'settings'>,
   use: (archive: Archive | null) => Promise<T>,
@@ -61,10 +61,10 @@ export async function withArchive<T>(
   }
 }
 
-/** Each needs a purge at the very moment. */
+/** A try fails only if a purge coincides with it, so a few are enough. */
 const TRIES_MAX = 5;
 
-/** Begins again when the ledger is shortened meanwhile. */
+/** Runs `attempt` again if the ledger is compacted during it. */
 export async function unshortened<T>(attempt: () => Promise<T>, tries = 1): Promise<T> {
   try {
     return await attempt();
@@ -82,7 +82,7 @@ export async function unshortened<T>(attempt: () => Promise<T>, tries = 1): Prom
 }
 
 function archiveOf(ledger: Ledger, connection: LedgerConnection, log: Log): Archive {
-  /** `wanted`: of those that the ledger goes on from, which and in which order. */
+  /** `wanted` filters and orders the snapshots from which replay can continue. */
   async function* usable(first: number, wanted = (all: StoredSnapshot[]) => all): AsyncIterable<Restored> {
     const stored = wanted((await snapshotsOf(connection)).filter(({ sequence }) => sequence + 1 >= first));
     if (stored.length === 0) return;
@@ -109,7 +109,7 @@ function archiveOf(ledger: Ledger, connection: LedgerConnection, log: Log): Arch
   };
 }
 
-/** Null: nobody has led this fleet. */
+/** Resolves to null if the fleet has no ledger yet. */
 export function connectLedger(ledger: Ledger): Promise<LedgerConnection | null> {
   return new Promise((resolve, reject) => {
     ledger.connect((outcome) => {
@@ -170,7 +170,7 @@ function restoredOf(
   });
 }
 
-/** As `Archive.read`, the entries as they are stored. */
+/** Like `Archive.read`, but passes the stored bytes. */
 export function readBytes(
   ledger: Ledger,
   { from, last }: EntryRange,

@@ -1,4 +1,4 @@
-/** The logger of who brings none: warnings and errors as JSON lines on standard error. */
+/** The default logger: warnings and errors as JSON lines on standard error. */
 import pino from 'pino';
 import type { Log } from '../runtime/messaging/log.ts';
 

@@ -1,21 +1,21 @@
-/** A fleet's figures as code reads them: the status, by subject. All are kept as things happen, so asking is cheap. */
+/** A fleet's metrics: its status, grouped by topic. The counts are maintained incrementally, so reading them is cheap. */
 import type { StatusView } from '../wire/views.ts';
 
 type ProposalCounts = StatusView['proposals']['byStatus'];
 
-/** SPEC §6. Counts of tasks and proposals are of those that are kept; all others are of the fleet's whole life. */
+/** Task and proposal counts cover those still retained. Election and recovery counts cover the fleet's lifetime. */
 export interface FleetMetrics {
   readonly agents: StatusView['agents'];
   readonly leadership: {
-    /** Null: nobody leads. */
+    /** Null if there is no leader. */
     readonly leader: string | null;
     readonly term: number;
-    /** Elections that ended, and those that ended with another leader. */
+    /** Completed elections. `leaderChanges` counts those that changed the leader. */
     readonly elections: number;
     readonly leaderChanges: number;
   };
   readonly tasks: StatusView['tasks'];
-  /** Proposals by how they stand; `expired`: no quorum by the deadline. */
+  /** Proposals by status. `expired` means no quorum by the deadline. */
   readonly consensus: { readonly total: number } & ProposalCounts;
   readonly recovery: StatusView['recovery'];
 }
@@ -32,7 +32,7 @@ export function metricsFrom(status: StatusView): FleetMetrics {
   };
 }
 
-/** `Fleet(default: 5 agents, 4 alive, leader agent_001, term 3, 12 tasks)`; null: nothing was seen of it yet. */
+/** `Fleet(default: 5 agents, 4 alive, leader agent_001, term 3, 12 tasks)`, or only the name if no status was fetched yet. */
 export function summaryOf(fleet: string, status: StatusView | null): string {
   if (status === null) return `Fleet(${fleet})`;
   const { agents, leader, term, tasks } = status;

@@ -1,4 +1,4 @@
-/** What the values of options may be, for programs without types. Each function says what is wrong with a value, or null. */
+/** Runtime validators for option values, for callers without types. Each returns an error message, or null if the value is valid. */
 import { isRecord } from '../domain/model/fields.ts';
 import { LEDGER_BYTES_MIN, mebibytes } from '../domain/retention/ledger-size.ts';
 
@@ -32,7 +32,7 @@ export function texts(value: unknown): string | null {
     : 'must be a list of texts';
 }
 
-/** Whether they are right as addresses, the library says that dials them. */
+/** Checks only for non-empty strings. The NATS client validates the addresses. */
 export function addresses(value: unknown): string | null {
   const all: readonly unknown[] = Array.isArray(value) ? value : [value];
   const isText = (each: unknown): boolean => typeof each === 'string' && each.trim() !== '';

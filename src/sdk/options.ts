@@ -1,4 +1,4 @@
-/** What users may pass, checked at once: every bad field is named, with what is allowed. */
+/** Options of `connectFleet` and `joinFleet`, and their validation. An error names every invalid field and its allowed values. */
 import { inheritedMembers, warnOfInheritedHandlers } from '../compat/handler-objects.ts';
 import {
   effectiveSettings,
@@ -32,16 +32,16 @@ import type { TaskHandler } from './task-type.ts';
 
 export interface ConnectOptions extends NatsAuth, BroughtConnections {
   /**
-   * Addresses of NATS servers. Default `nats://127.0.0.1:4222`. A login in the address (`nats://ada:secret@host`)
-   * counts if you give no other.
+   * Addresses of NATS servers. Default `nats://127.0.0.1:4222`. Credentials in an address (`nats://user:secret@host`) are used if
+   * no others are given.
    */
   readonly servers?: string | readonly string[] | undefined;
   /** Name of the fleet: 1–63 of `A-Za-z0-9_-`. Default `default`. */
   readonly fleet?: string | undefined;
   /**
-   * How long a call tries while the fleet has no leader or no answer comes. Default 15 s. A call that changes something
-   * tries for at most two minutes and then throws `TIMEOUT`. It may have been carried out or not.
-   * If your tasks have an `idempotencyKey`, submit them again.
+   * How long a call retries without a leader or a reply. Default 15 s, extended by up to 45 s while an electable agent is present.
+   * A write retries for at most two minutes (`requestWindowMs`) and then throws `TIMEOUT`; it may or may not have taken effect.
+   * Tasks with an `idempotencyKey` are safe to submit again.
    */
   readonly timeoutMs?: number | undefined;
   /** Prefix of reply subjects, if your permissions require one. Default `_INBOX`. */
@@ -49,30 +49,27 @@ export interface ConnectOptions extends NatsAuth, BroughtConnections {
   /** JetStream domain of the ledger, if it is not the server's own. */
   readonly jetstreamDomain?: string | undefined;
   /**
-   * `always` if your NATS servers have `sync_interval: always`, else `lazy`. The servers do not tell it; without this
-   * option, the status says that it is unknown.
+   * `always` if your NATS servers have `sync_interval: always`, otherwise `lazy`. Servers do not report this setting, so without
+   * the option the status shows it as unknown.
    */
   readonly fsync?: Fsync['policy'] | undefined;
-  /**
-   * Where `fsync` comes from: `started` if this program has written the server's configuration, else `asserted`, the
-   * default. The status shows it.
-   */
+  /** The source of `fsync`, shown in the status: `started` if this program wrote the server's configuration. Default `asserted`. */
   readonly fsyncSource?: Fsync['source'] | undefined;
   /**
-   * The fleet's settings. The leader's times and sizes apply, so give every agent the same ones. A client's `maxRetries`,
-   * `quorum` and `proposalTimeoutMs` apply to each of its requests that does not name its own.
+   * The fleet's settings. The leader's timeouts and limits apply, so give every agent the same values. A client's `maxRetries`,
+   * `quorum` and `proposalTimeoutMs` are the defaults for its own requests.
    */
   readonly settings?: GivenPublicSettings | undefined;
   /**
-   * The module `@opentelemetry/api`. Tasks then belong to the trace in which they are submitted, and their handlers run in
-   * it. Default: no traces.
+   * The `@opentelemetry/api` module. Each task then joins the trace in which it is submitted, and its handler runs in that trace.
+   * Default: no tracing.
    */
   readonly openTelemetry?: OpenTelemetryApi | undefined;
   /** A logger like pino. Default: errors and warnings go to standard error as JSON lines. */
   readonly log?: Log | undefined;
 }
 
-/** An agent's reply subjects have a prefix of their own: `_INBOX_agent.<fleet>.<id>`. */
+/** `inboxPrefix` is omitted because an agent's reply prefix is fixed: `_INBOX_agent.<fleet>.<id>`. */
 export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   /** Id of the agent: 1–63 of `A-Za-z0-9_-`, unique in the fleet. */
   readonly id: string;
@@ -84,7 +81,7 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   readonly slots?: number | undefined;
   /** Whether the agent may lead. Default true. */
   readonly electable?: boolean | undefined;
-  /** Free texts that are shown with the agent: names like ids, texts of up to 255 characters. Default none. */
+  /** Labels shown with the agent. Keys follow the rules for ids; values have up to 255 characters. Default none. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /**
    * The handlers: a list like `[scan.handle(…)]` (see `defineTask`), or an object with a function for each task type,
@@ -94,16 +91,16 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
   /** Votes on proposals. Without this function the agent abstains. */
   readonly vote?: VoteHandler | undefined;
   /**
-   * How long to wait for the fleet to let the agent in, while there is no leader or another process with this id does
-   * not answer. Default: for ever, with a warning in the log after 5 s and then every 30 s.
+   * How long to wait for admission while there is no leader, or while another process with this id is unresponsive. Default: no
+   * limit, with a logged warning after 5 s and then every 30 s.
    */
   readonly joinTimeoutMs?: number | undefined;
   /**
-   * Whether this agent creates the ledger if the fleet has none. With `false` it waits for the ledger instead. Set that on
-   * leaf nodes, where a link that is down would hide the existing ledger. Default true.
+   * Whether this agent creates the ledger if the fleet has none. With `false` it waits for the ledger instead. Use `false` on leaf
+   * nodes, where a broken link would hide the existing ledger. Default true.
    */
   readonly createLedger?: boolean | undefined;
-  /** Copies of the ledger, if this agent creates it. Default 1, or 3 if the account allows only that. */
+  /** Number of ledger replicas, if this agent creates the ledger. Default 1, or 3 if the account requires it. */
   readonly replicas?: 1 | 3 | undefined;
   /**
    * Byte limit of the ledger, if this agent creates it: at least 16 MiB. JetStream reserves it twice, for the ledger and
@@ -111,26 +108,26 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    */
   readonly ledgerBytesMax?: number | undefined;
   /**
-   * Which servers hold the ledger, if this agent creates it: those of a cluster, or with all of these tags. Default:
+   * Where to place the ledger, if this agent creates it: in a named cluster, or on servers with all of the given tags. Default:
    * the cluster that this process is connected to.
    */
   readonly ledgerPlacement?:
     | { readonly cluster?: string | undefined; readonly tags?: readonly string[] | undefined }
     | undefined;
   /**
-   * Set it if your NATS server has the permissions of `infra/nats/permissions`. While this agent leads, it then answers
-   * other agents only below their own reply prefix. Default false.
+   * Set this if your NATS server uses the permissions in `infra/nats/permissions`. As leader, this agent then replies to each
+   * agent only under that agent's own reply prefix. Default false.
    */
   readonly arePrefixesPinned?: boolean | undefined;
   /**
-   * The agent leaves at SIGTERM, SIGINT and SIGHUP. When its last agent has left, the program has 3 s to finish; then the signal
-   * ends the process. A second signal ends it at once. If your program listens to a signal itself, wait for `agent.ended` there and then end the process.
-   * Default true; false: the agent ignores signals.
+   * Whether the agent leaves on SIGTERM, SIGINT and SIGHUP. After the last agent has left, the program has 3 s to finish before
+   * the signal ends the process. A second signal ends it immediately. If your program handles the signal itself, await
+   * `agent.ended` in that handler and then exit. Default true.
    */
   readonly handleSignals?: boolean | undefined;
 }
 
-/** The names of all options: a misspelt one is refused with the right one. The compiler holds them to the types. */
+/** Option names, checked against the types by the compiler. A misspelt option is rejected with a suggestion. */
 const address = {
   servers: addresses,
   fleet: true,
@@ -190,7 +187,7 @@ export function profileFrom(options: JoinOptions): Profile {
   }
   const capabilities = options.capabilities ?? [];
   const profile = plain({
-    // A text is left as it is, to be refused: spread, it would become a list of letters.
+    // // Leave a string as it is so that validation rejects it. Spreading would turn it into a list of characters.
     capabilities: typeof capabilities === 'string' ? capabilities : [...capabilities],
     priority: options.priority ?? 0,
     slots: options.slots ?? 1,
@@ -210,7 +207,7 @@ export function profileFrom(options: JoinOptions): Profile {
   return { ...profile, capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
 }
 
-/** By type. Throws `INVALID`. */
+/** Returns the handlers by task type. Throws `INVALID`. */
 export function handlersOf(tasks: JoinOptions['tasks']): Readonly<Record<string, Handler>> {
   const fields: FieldProblem[] = [];
   const handlers = handlersIn(tasks, fields);
@@ -257,7 +254,7 @@ export function checkJoin(options: JoinOptions): void {
     checkNames(options.ledgerPlacement, { cluster: true, tags: true }, 'ledgerPlacement');
 }
 
-/** `names`: of all options that there are, where there are more than to connect. Throws `INVALID`. */
+/** `names` lists every accepted option, including any beyond the connection options. Throws `INVALID`. */
 export function checkConnect<T extends Omit<ConnectOptions, 'inboxPrefix'> = ConnectOptions>(
   options: T & Pick<ConnectOptions, 'inboxPrefix'>,
   names: NamesOf<T>,
@@ -285,10 +282,7 @@ function warningLogOf({ log }: Pick<ConnectOptions, 'log'>): Pick<Log, 'warn'> {
   return log ?? { warn: (fields, message) => defaultLog('client').warn(fields, message) };
 }
 
-/**
- * A fleet's settings, with defaults for those that are not given. Throws `INVALID`, which names every unknown, wrong or
- * contradictory one.
- */
+/** Returns the settings with defaults filled in. Throws `INVALID`, naming every unknown, invalid or contradictory setting. */
 export function settingsOf(given: GivenPublicSettings = {}): Settings {
   checkNames(given, publicDefaults, 'settings');
   return effectiveSettings(given);
@@ -300,8 +294,8 @@ function checkWord(field: string, given: string | undefined, words: readonly str
 }
 
 /**
- * Throws `INVALID`. The ledger has connections of its own: who brings one that is open must say how to get another, or
- * the ledger would be looked for on this machine.
+ * Throws `INVALID` if `connection` is given without `connect` or `servers`. The ledger needs its own connections, which would
+ * otherwise go to the default address on localhost.
  */
 export function checkLedgerWay({ connection, connect, servers }: ConnectOptions): void {
   if (connection === undefined || connect !== undefined) return;
@@ -315,7 +309,7 @@ export function checkLedgerWay({ connection, connect, servers }: ConnectOptions)
   );
 }
 
-/** How a client asks, of the options of whoever holds it. */
+/** Extracts the options that `Fleet` needs. */
 export function fleetOptionsOf({ timeoutMs, settings = {}, openTelemetry }: ConnectOptions): FleetOptions {
   return { ...given({ timeoutMs, openTelemetry }), defaults: settings };
 }

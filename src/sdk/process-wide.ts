@@ -1,7 +1,6 @@
 /**
- * What all copies of this package in one process share. A program that is loaded anew without ending (hot reload), or whose parts
- * bring their own copy, has several, each with its own variables; `globalThis` they have together. The copies may be of
- * different versions: what is shared keeps its shape, or takes another name.
+ * Returns state shared, through `globalThis`, by all copies of this package in the process. Hot reload and duplicate dependencies
+ * both load several copies. Their versions may differ, so a shared value whose shape changes needs a new name.
  */
 export function processWide<T extends object>(name: string, make: () => T): T {
   const all = globalThis as unknown as Record<symbol, T | undefined>;

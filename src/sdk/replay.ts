@@ -1,6 +1,6 @@
 /**
- * The fleet as it was: the state after any entry that the ledger still reaches, made from the nearest snapshot before
- * it and the entries since; and the entries themselves. Reads only.
+ * Read-only replay: reconstructs the state at any retained entry from the nearest earlier snapshot and the entries after it. Also
+ * reads raw entries.
  */
 import { DEFAULT_FLEET } from './defaults.ts';
 import { charts } from '../../actors/table.ts';
@@ -18,13 +18,13 @@ import { connectNames, checkConnect, type ConnectOptions } from './options.ts';
 import { uncovered } from './verify.ts';
 
 export interface ReplayOptions extends ConnectOptions {
-  /** Up to this entry, with it. Default: the last one that there is. */
+  /** The last sequence to apply. Default: the end of the ledger. */
   readonly at?: number | undefined;
-  /** No entry that was written later than this, in milliseconds since 1970 by the ledger's own time. */
+  /** Stops before the first entry later than this ledger time, in Unix milliseconds. */
   readonly untilMs?: number | undefined;
   /** Stops before the first entry that does not continue the hash chain, such as one of another ledger. Default false. */
   readonly stopAtDamage?: boolean | undefined;
-  /** After each entry: how many were read, of how many. */
+  /** Called after each entry with the number read and the total. */
   readonly onProgress?: ((read: number, total: number) => void) | undefined;
 }
 
@@ -32,13 +32,13 @@ export interface Replayed {
   /** Sequence of the last entry that was applied. */
   readonly sequence: number;
   readonly term: number;
-  /** Ledger time of that entry, milliseconds since 1970. */
+  /** Ledger time of that entry, in Unix milliseconds. */
   readonly at: number;
-  /** What is wrong with the entries that were read, in plain words; empty if nothing is. */
+  /** Descriptions of any inconsistencies found in the entries that were read. */
   readonly problems: readonly string[];
-  /** As it was then; health and load, which only heartbeats say, are not known. */
+  /** The status at that entry. Health and load are unknown, because heartbeats are not stored. */
   readonly status: StatusView;
-  /** Null: it was not known then, or not kept any more. So with the others. */
+  /** `task`, `proposal` and `agent` return null for an id that did not exist yet or had been dropped. */
   task(id: string): TaskView | null;
   proposal(id: string): ProposalView | null;
   agent(id: string): AgentView | null;
@@ -47,8 +47,9 @@ export interface Replayed {
 }
 
 /**
- * Throws `NOT_FOUND` for an entry that was purged (naming the oldest state that can be shown), is not there yet, or when
- * there is no ledger; `NO_NATS` when it cannot be read; `LEDGER_BROKEN` when an entry on the way cannot be applied.
+ * Reconstructs the fleet's state at a past entry or time. Throws `NOT_FOUND` if there is no ledger, if the entry does not exist
+ * yet, or if it was purged; the message then names the oldest available state. Throws `NO_NATS` if the ledger cannot be read, and
+ * `LEDGER_BROKEN` if an entry cannot be applied.
  */
 export async function replayLedger(options: ReplayOptions = {}): Promise<Replayed> {
   checkConnect(options, {
@@ -65,9 +66,9 @@ export async function replayLedger(options: ReplayOptions = {}): Promise<Replaye
 }
 
 export interface EntriesOptions extends ConnectOptions {
-  /** Default: the first one that is kept. */
+  /** Default: the first retained entry. */
   readonly from?: number | undefined;
-  /** Default: the last one there is now. */
+  /** Default: the current last entry. */
   readonly to?: number | undefined;
   readonly onEntry: (entry: Entry, sequence: number) => void;
 }
@@ -129,7 +130,7 @@ interface Wanted {
   readonly untilMs: number;
 }
 
-/** The newest snapshot that does not reach beyond what is asked for. Null: it is to be read from the first entry on. */
+/** The newest snapshot at or before the requested point, or null if replay must start at the first entry. */
 async function latestBefore(archive: Archive, { first, at, untilMs }: Wanted): Promise<Restored | null> {
   for await (const restored of archive.usableSnapshotsBefore({ first, upTo: at }))
     if (restored.state.at <= untilMs) return restored;

@@ -8,9 +8,9 @@ import { packed } from '../wire/packed.ts';
 import { plain } from '../wire/plain.ts';
 import type { ApiVerb } from '../wire/verbs.ts';
 
-/** What the body says, as it will arrive. Throws `INVALID` with every field that would not, or `TOO_LARGE`. */
+/** Throws `INVALID`, listing every field that cannot be serialized, or `TOO_LARGE`. */
 export function messageOf(verb: ApiVerb, body: object, bytesMax: number): Uint8Array {
-  // Texts and numbers may take less than they seem to: how much it is in the end, the bytes say.
+  // // The size check in `plain` is an estimate, so it gets slack. The encoded length is checked exactly below.
   const sent = plain(body, { depthMax: DEPTH_MAX, bytesMax: 4 * bytesMax });
   if (verb === 'submit') packPayloads(sent);
   if (isRecord(sent)) guardAgainstFormat1Leader(sent);
@@ -22,7 +22,7 @@ export function messageOf(verb: ApiVerb, body: object, bytesMax: number): Uint8A
   );
 }
 
-/** In the copy of one task, or of a list of them. What is no task is refused by the leader. */
+/** Packs the payloads of a copied task, or list of tasks, in place. Malformed tasks are left for the leader to reject. */
 function packPayloads(copy: unknown): void {
   if (!isRecord(copy)) return;
   const sent: { payload?: unknown; tasks?: unknown } = copy;

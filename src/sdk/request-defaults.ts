@@ -1,6 +1,6 @@
 /**
- * Settings that travel with a request: what a submit or a proposal does not say is taken from the settings that its
- * caller was given, so that they hold whoever leads. Those that were not given are left to the leader.
+ * Client settings that fill in fields omitted from a submission or proposal. They travel with the request, so they apply whichever
+ * agent leads. Fields that remain unset take the leader's defaults.
  */
 import { given, isRecord } from '../domain/model/fields.ts';
 import type { GivenSettings } from '../domain/settings/settings.ts';
@@ -14,7 +14,7 @@ export type RequestDefaults = Pick<
 >;
 
 export function taskWith(defaults: RequestDefaults, task: TaskInput): TaskInput {
-  // A program without types can give anything: it is refused by its place in the list.
+  // // An untyped caller can pass anything. Validation rejects it later and reports its index.
   if (!isRecord(task)) return task;
   const { maxRetries } = defaults;
   const { approval } = task;
@@ -32,7 +32,7 @@ export function proposalWith(defaults: RequestDefaults, proposal: ProposalInput)
   return { ...votingOf(defaults, proposal), ...given(proposal), type: proposal.type };
 }
 
-/** These are of the fleet's votes: people alone have no quorum, and they have a day, not what agents need. */
+/** `quorum` applies only if agents vote. `proposalTimeoutMs` does not apply if people vote: their default is one day. */
 function votingOf(
   { quorum, proposalTimeoutMs }: RequestDefaults,
   { people, agents }: PeopleInput = {},

@@ -1,9 +1,9 @@
 /**
- * What a signal does to the agents of this process. They leave, and the program has `FINISH_MS` to end by itself. If the
- * process is still there then, the signal is raised again and ends it. A second signal ends the process at once.
+ * Signal handling for the agents of this process. On a signal they leave, and the program has `FINISH_MS` to exit by itself. After
+ * that the signal is raised again and ends the process. A second signal ends it immediately.
  *
- * A program that listens to the signal itself ends in its own way: then the agents leave, and no more is done. It
- * is asked before any listener has run, since one that listens once is not listed afterwards.
+ * If the program has its own listener, the agents leave and exiting is up to the program. Our listener is prepended so that it
+ * sees the others before they run: a `once` listener is no longer registered afterwards.
  */
 import { constants } from 'node:os';
 import { processWide } from './process-wide.ts';
@@ -19,25 +19,25 @@ export const endingSignals = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 export const SAME_PRESS_MS = 50;
 /** Time for the code after `await agent.ended`, counted from when the last agent has left. */
 const FINISH_MS = 3_000;
-/** Node's exit code for a program that waits at its top level for what never comes. Such a one relies on the signal to end it. */
+/** Node's exit code for an unsettled top-level await. Such a program relies on the signal to end it. */
 const UNSETTLED_AWAIT = 13;
-/** A raised signal ends a process before this is over, unless the process is the first of a container. */
+/** A raised signal ends the process within this time, unless the process is PID 1 of a container. */
 const RAISED_MS = 100;
 
 interface Told {
   readonly signal: NodeJS.Signals;
   readonly at: number;
-  /** Nobody else listened to it. */
+  /** The program had no listener of its own for the signal. */
   readonly isOurs: boolean;
 }
 
 /** One listener, from whichever copy of this module came first, serves the agents of all copies. */
 const shared = processWide('signals', () => ({ agents: new Set<Leaver>(), told: null as Told | null, hear }));
 const { agents } = shared;
-/** The program waits for a join that the signal has cut short, so it cannot finish. */
+/** The program is awaiting a join that the signal interrupted, so it cannot finish by itself. */
 let isStuck = false;
 
-/** For as long as the agent has not ended. */
+/** Makes the agent leave on a signal. The registration lasts until the agent ends. */
 export function leaveOnSignals(agent: Leaver): void {
   if (agents.size === 0 && !isEnding())
     for (const signal of endingSignals) process.prependListener(signal, shared.hear);
@@ -50,31 +50,31 @@ export function leaveOnSignals(agent: Leaver): void {
   if (isEnding()) leave(agent);
 }
 
-/** A signal ends this process once its agents have left. */
+/** Whether a signal will end this process once its agents have left. */
 export function isEnding(): boolean {
   return shared.told?.isOurs === true;
 }
 
-/** For a join that the signal has cut short. Never settles: the process ends as soon as its agents have left. */
+/** For a join that a signal interrupted. Never settles: the process ends as soon as its agents have left. */
 export function endOfProcess(): Promise<never> {
   isStuck = true;
   if (agents.size === 0) allGone();
   return new Promise(() => undefined);
 }
 
-/** Whether a signal is the one before it once more, and not a second one. */
+/** Whether a signal is a duplicate delivery of the previous one. */
 export function isSamePress(before: number, now: number): boolean {
   return now - before < SAME_PRESS_MS;
 }
 
-/** As a shell says that a signal has ended a process. */
+/** The shell convention for the exit code of a process ended by a signal. */
 export function exitCodeOfSignal(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
 
 function hear(signal: NodeJS.Signals): void {
   const isOurs = othersOn(signal) === 0;
-  // To programs that listen to it, it says to read their configuration again.
+  // // A program that handles SIGHUP conventionally reloads its configuration and keeps running.
   if (signal === 'SIGHUP' && !isOurs) return;
   const before = shared.told;
   const now = performance.now();
@@ -82,13 +82,13 @@ function hear(signal: NodeJS.Signals): void {
     shared.told = { signal, at: now, isOurs };
     for (const agent of agents) leave(agent);
   } else if (isOurs && !before.isOurs) {
-    // Who listened has done its part, and has raised the signal again. Ours is not done.
+    // // The program's listener has finished and re-raised the signal. Our agents are still leaving.
     shared.told = { signal, at: now, isOurs };
   } else if (isOurs && !isSamePress(before.at, now)) raise(signal);
 }
 
 function leave(agent: Leaver): void {
-  // Whoever waits for `ended` hears what went wrong.
+  // // Errors are reported through `ended`.
   agent.leave().catch(() => undefined);
 }
 
@@ -121,8 +121,8 @@ function raise(signal: NodeJS.Signals): void {
 }
 
 /**
- * Listeners beside ours that end the process, or keep it from ending. The package `signal-exit`, which many others use,
- * listens only to tidy up, and waits for whoever else listens to end the process.
+ * Counts the other listeners that decide whether the process exits. Those of the widely used `signal-exit` package are excluded:
+ * they only clean up, and leave exiting to any other listener.
  */
 function othersOn(signal: NodeJS.Signals): number {
   const others = process.listeners(signal).filter((listener) => listener !== shared.hear).length;
@@ -133,7 +133,7 @@ interface Emitter {
   readonly count?: number;
 }
 
-/** How many copies of `signal-exit` listen; it leaves their number there for the others of its kind. */
+/** The number of listening copies of `signal-exit`, which its versions 3 and 4 each publish in a global. */
 function tidiers(): number {
   const { __signal_exit_emitter__: third } = process as { readonly __signal_exit_emitter__?: Emitter };
   const fourth = (globalThis as Record<symbol, Emitter | undefined>)[Symbol.for('signal-exit emitter')];

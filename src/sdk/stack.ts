@@ -1,10 +1,7 @@
-/** Stacks of errors that arrive with an answer. */
+/** Stack traces for errors that arrive in replies. */
 import { ConclaveError } from '../domain/model/errors.ts';
 
-/**
- * The error with the stack of whoever awaits the call, up to the line of the user's program. It was made where the answer was
- * read, which nobody looks for.
- */
+/** Recaptures the error's stack so that it leads to the user's call, not to the code that decoded the reply. */
 export function atCall(error: unknown): unknown {
   if (error instanceof ConclaveError) Error.captureStackTrace(error, atCall);
   return error;

@@ -1,11 +1,11 @@
 /**
- * Schemas of any library that follows Standard Schema (https://standardschema.dev): zod, valibot, arktype and others.
- * The interface is written here from its specification, so that nobody needs a package for its types.
+ * Support for any library that implements Standard Schema (https://standardschema.dev), such as zod, valibot and arktype. The
+ * interface is declared here from the specification to avoid a dependency.
  */
 import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/model/errors.ts';
 import { plain, VALUE_DEPTH_MAX } from '../wire/plain.ts';
 
-/** A schema that takes an `Input` and gives an `Output`: the same, unless it converts or fills in defaults. */
+/** `Input` and `Output` differ only if the schema converts values or fills in defaults. */
 export interface StandardSchema<Input = unknown, Output = Input> {
   readonly '~standard': {
     readonly version: 1;
@@ -24,7 +24,7 @@ interface SchemaIssue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-/** No message that NATS takes is larger. */
+/** The upper bound of a NATS message's size. */
 const BYTES_MAX = 64 * 1024 ** 2;
 
 /** The schema itself may be a function, as those of arktype are. */
@@ -34,7 +34,7 @@ export function isStandardSchema(value: unknown): value is StandardSchema {
   );
 }
 
-/** What the schema makes of a value that has arrived. Throws `INVALID` with every field that it refuses. */
+/** Validates a received value and returns the schema's output. Throws `INVALID`, listing the rejected fields. */
 export async function received<Output>(
   schema: StandardSchema<unknown, Output> | null,
   value: unknown,
@@ -47,7 +47,7 @@ export async function received<Output>(
   throw invalidFields(result.issues.slice(0, PROBLEMS_MAX).map((issue) => problemIn(issue, field)));
 }
 
-/** What arrives when this is sent: that is what a schema has to judge. Throws `INVALID` or `TOO_LARGE` for what cannot be. */
+/** Returns the value as the receiver will see it, for schema validation. Throws `INVALID` or `TOO_LARGE` if it cannot be sent. */
 export function asSent(value: unknown, field: string, depthMax = VALUE_DEPTH_MAX): unknown {
   return plain(value ?? null, { field, depthMax, bytesMax: BYTES_MAX });
 }

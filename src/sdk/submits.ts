@@ -1,7 +1,7 @@
 /**
- * Sends tasks in the order in which it is given them. Single ones of one turn travel in one message and are stored together, which
- * costs each a third of what it would cost alone. Each has a verdict of its own all the same: if the fleet refuses them together,
- * it has stored none, and each asks alone.
+ * Sends tasks in submission order. Single submissions made in one turn of the event loop are batched into one request, which cuts
+ * the cost of each to a third. Each still succeeds or fails independently: a refused batch stores nothing, and its tasks are then
+ * resent one by one.
  */
 import { valueBytes } from '../domain/model/bytes.ts';
 import { ConclaveError, errorOf, problemOf, type ErrorCode, type Problem } from '../domain/model/errors.ts';
@@ -19,31 +19,31 @@ export interface SubmitsOptions {
 }
 
 interface Single {
-  /** As it was when it was submitted. */
+  /** A copy taken at submission. */
   readonly task: unknown;
   readonly resolve: (id: string) => void;
   readonly reject: (error: Error) => void;
 }
 
-/** Tasks in one message. */
+/** Maximum number of tasks per batch. */
 const TOGETHER_MAX = 200;
-/** What they take together: no fleet has a lower limit. */
+/** Maximum size of a batch. No fleet has a lower limit. */
 const TOGETHER_BYTES_MAX = 200_000;
-/** What may be wrong with one of them, or be too much for all of them. */
+/** Refusals that may be caused by a single task or by the size of the batch. */
 const refusals: ReadonlySet<ErrorCode> = new Set(['INVALID', 'TOO_LARGE', 'CONFLICT', 'LIMIT_REACHED']);
 
 export class Submits {
   readonly #options: SubmitsOptions;
   readonly #waiting: Single[] = [];
   #waitingBytes = 0;
-  /** Why nothing is submitted any more; null: it is. */
+  /** The reason for closing, or null while open. */
   #end: Problem | null = null;
 
   constructor(options: SubmitsOptions) {
     this.#options = options;
   }
 
-  /** The id of the task, once it is stored. Throws what `many` throws for this task alone. */
+  /** Resolves to the task's id once it is stored. Throws what `many` would throw for this task alone. */
   one(task: TaskInput): Promise<string> {
     if (this.#end !== null) return Promise.reject(errorOf(this.#end));
     return new Promise((resolve, reject) => {
@@ -56,13 +56,13 @@ export class Submits {
     });
   }
 
-  /** Their ids, once all are stored. Throws what `Caller.ask` throws. */
+  /** Resolves to the tasks' ids once all are stored. Throws what `Caller.ask` throws. */
   many(tasks: readonly TaskInput[]): Promise<readonly string[]> {
     this.#flush();
     return this.#send(tasks, {});
   }
 
-  /** What has not been sent, and all that comes, throws this problem. */
+  /** Rejects unsent and future single submissions with this problem. */
   close(why: Problem): void {
     this.#end = why;
     for (const { reject } of this.#waiting.splice(0))
@@ -98,7 +98,7 @@ export class Submits {
   }
 }
 
-/** What cannot be sent, or is large, counts as endless, so that it goes at once and alone. */
+/** An unserializable or oversized task counts as infinitely large, so it is sent immediately and alone. */
 function copyOf(task: TaskInput): { readonly copy: unknown; readonly bytes: number } {
   try {
     const copy = plain(task, { depthMax: DEPTH_MAX, bytesMax: TOGETHER_BYTES_MAX });

@@ -1,14 +1,14 @@
 /**
- * Hot reload: a program whose module is evaluated a second time joins again, and its agent from before still runs in the same
- * process. The later agent takes the earlier one's place, with its own handlers: the earlier one leaves in order, so its tasks are
- * finished or handed over, and ends with `REPLACED`. An agent of another process is never touched.
+ * Hot reload: when a module is evaluated again, it joins while its previous agent still runs in the same process. The new agent
+ * replaces the old one, which leaves gracefully (finishing or handing back its tasks) and ends with `REPLACED`. Agents of other
+ * processes are never affected.
  */
 import { ConclaveError, problem, type Problem } from '../domain/model/errors.ts';
 import { processWide } from './process-wide.ts';
 
 interface LocalAgent {
   readonly incarnation: string;
-  /** Which call of `joinFleet` in this process made it: the first is 1. */
+  /** The ordinal of the `joinFleet` call that created the agent, starting at 1. */
   readonly turn: number;
   readonly ended: Promise<void>;
   readonly leave: (why: Problem) => void;
@@ -19,7 +19,7 @@ interface LocalAgents {
   readonly running: Set<LocalAgent>;
 }
 
-/** One call of `joinFleet`, among all of this process. */
+/** The takeover state of one `joinFleet` call. */
 export class Takeover {
   readonly #locals = processWide<LocalAgents>('agents', () => ({ turns: 0, running: new Set() }));
   readonly #turn: number;
@@ -29,7 +29,7 @@ export class Takeover {
     this.#turn = this.#locals.turns;
   }
 
-  /** From now on a later agent of this process can take its place. */
+  /** Registers the agent so that a later one in this process can replace it. */
   offer(agent: Omit<LocalAgent, 'turn'>): void {
     const local = { ...agent, turn: this.#turn };
     const { running } = this.#locals;
@@ -39,8 +39,8 @@ export class Takeover {
   }
 
   /**
-   * Whether it is worth joining again after this error: the id was held by an earlier agent of this process, which has ended
-   * now. Throws `REPLACED` if a later one holds it.
+   * If the error says that an earlier agent of this process holds the id, makes that agent leave and returns true: the join should
+   * be retried. Throws `REPLACED` if a later agent holds the id.
    */
   async makesRoom(error: unknown): Promise<boolean> {
     if (!(error instanceof ConclaveError) || error.code !== 'ID_TAKEN') return false;

@@ -1,6 +1,6 @@
 /**
- * Task types that sender and handler share: one definition says what a task is given and what comes back, for the
- * compiler and, by its schemas, for what really arrives.
+ * Task types shared by submitter and handler. One definition gives the payload and the result both static types and runtime
+ * validation.
  */
 import {
   ConclaveError,
@@ -21,35 +21,35 @@ import type { TaskInput, TaskOptions, TaskOutcome } from './task.ts';
 
 export interface TaskTypeOptions<PayloadInput, Payload, ResultInput, Result> {
   /**
-   * What a task is given. Senders give the schema's input, which is sent as it is; handlers get its output. Default:
-   * anything, and handlers get `unknown`.
+   * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
+   * value, typed `unknown`.
    */
   readonly payload?: StandardSchema<PayloadInput, Payload> | undefined;
-  /** What comes back. Handlers return the schema's input; `result()` gives its output. Default: anything, as `unknown`. */
+  /** Schema of the result. Handlers return its input; `result()` returns its output. Default: any value, typed `unknown`. */
   readonly result?: StandardSchema<ResultInput, Result> | undefined;
   /**
-   * What its tasks say unless their sender does: `{ maxRetries: 5, priority: 8 }`, or a function that makes it from the
-   * payload. Default: nothing.
+   * Default options for tasks of this type, such as `{ maxRetries: 5, priority: 8 }`, or a function that computes them from the
+   * payload. Options given at submission take precedence. Default none.
    */
   readonly defaults?: TaskOptions | ((payload: PayloadInput) => TaskOptions) | undefined;
 }
 
-/** A handler with the type that it is for: an item of `tasks` of `joinFleet`. */
+/** A handler and its task type, for the `tasks` list of `joinFleet`. */
 export interface TaskHandler {
-  /** As in `defineTask`. */
+  /** The name given to `defineTask`. */
   readonly type: string;
   readonly handler: Handler;
 }
 
-/** Where a task says of which definition it is; the same in every copy of this package. */
+/** The key under which a task refers to its definition. It is the same symbol in every copy of this package. */
 const taskType: unique symbol = Symbol.for('conclave.taskType');
 
-/** A task as `TaskType.task` makes it: `submit` checks its payload, and its result has a type. */
+/** A task made by `TaskType.task`. `submit` validates its payload, and its result is typed. */
 export interface TypedTask<Result = unknown> extends TaskInput {
   readonly [taskType]: TaskType<unknown, unknown, unknown, Result>;
 }
 
-/** A type of task, as `defineTask` makes it. */
+/** A task type, as returned by `defineTask`. */
 export interface TaskType<
   PayloadInput = unknown,
   Payload = PayloadInput,
@@ -58,15 +58,16 @@ export interface TaskType<
 > {
   /** Name of the type. */
   readonly type: string;
-  /** Null: anything. */
+  /** Schema of the payload, or null to accept any value. */
   readonly payload: StandardSchema<PayloadInput, Payload> | null;
-  /** Null: anything. */
+  /** Schema of the result, or null to accept any value. */
   readonly result: StandardSchema<ResultInput, Result> | null;
-  /** A task to submit, alone or in a list with others. It is checked when it is submitted. */
+  /** Builds a task for `submit` or `submitMany`. The payload is validated on submission. */
   task(payload: PayloadInput, options?: TaskOptions): TypedTask<Result>;
   /**
-   * A handler for `tasks` of `joinFleet`. The attempt fails with `INVALID`, and is retried as after any failure, when the
-   * payload does not fit the schema (a sender without it, or with another version) or when the result does not.
+   * Builds a handler for the `tasks` option of `joinFleet`. If the payload or the result does not match its schema, the attempt
+   * fails with `INVALID` and is retried like any other failure. A payload can mismatch if its submitter used no schema or another
+   * version.
    */
   handle(
     run: (task: RunningTask<Payload>, context: HandlerContext) => ResultInput | Promise<ResultInput>,
@@ -74,8 +75,8 @@ export interface TaskType<
 }
 
 /**
- * Defines a type of task once, for those who submit it and those who handle it. `type`: 1–63 of `A-Za-z0-9_-`. Schemas
- * may be of any library that follows Standard Schema, and may be asynchronous. Throws `INVALID`.
+ * Defines a task type that submitters and handlers share. `type` is 1–63 of `A-Za-z0-9_-`. Schemas may come from any Standard
+ * Schema library, and may be asynchronous. Throws `INVALID`.
  *
  * ```ts
  * const scan = defineTask('scan', { payload: z.object({ path: z.string() }), result: z.object({ found: z.number() }) });
@@ -141,7 +142,7 @@ async function checkResult(schema: StandardSchema, returned: unknown): Promise<v
   if (arriving !== null) await received(schema, arriving.value, 'result');
 }
 
-/** Null: it cannot be sent, which whoever reports it finds out and says. */
+/** Returns null if the result cannot be serialized. The code that reports the result raises that error. */
 function arrivingAs(returned: unknown): { readonly value: unknown } | null {
   try {
     return { value: asSent(returned, 'result') };
@@ -150,7 +151,7 @@ function arrivingAs(returned: unknown): { readonly value: unknown } | null {
   }
 }
 
-/** What `submit` takes behind a type: a payload, unless anything will do. */
+/** The arguments of `submit` after the task type. The payload is optional only if the type accepts any value. */
 export type PayloadOf<Input> = unknown extends Input
   ? [payload?: Input, options?: TaskOptions]
   : [payload: Input, options?: TaskOptions];
@@ -159,12 +160,12 @@ export function isTaskType(value: unknown): value is TaskType {
   return isRecord(value) && typeof value['task'] === 'function' && typeof value['handle'] === 'function';
 }
 
-/** Null: a plain task, of which nothing is known but its name. */
+/** Returns the task's definition, or null for a plain task object. */
 export function typeOf(task: TaskInput | undefined): TaskType | null {
   return isRecord(task) ? ((task as Partial<TypedTask>)[taskType] ?? null) : null;
 }
 
-/** As it is sent. */
+/** Strips the reference to the definition before the task is sent. */
 export function untyped(task: TaskInput): TaskInput {
   if (typeOf(task) === null) return task;
   const { [taskType]: _, ...sent } = task as TypedTask;
@@ -176,8 +177,8 @@ export function hasSchema(task: TaskInput): boolean {
 }
 
 /**
- * The tasks as they are now: their sender may change them while schemas take their time. Throws `INVALID` with every field that
- * cannot be sent, or else with those that a schema refuses.
+ * Copies the tasks and validates their payloads. The copy is needed because the caller may mutate them during asynchronous
+ * validation. Throws `INVALID`, listing the fields that cannot be serialized or, if there are none, those that a schema rejects.
  */
 export async function checkedCopies(
   tasks: readonly TaskInput[],
@@ -201,13 +202,13 @@ export async function checkedCopies(
   return copies;
 }
 
-/** `ended`: as it was heard, with the result as it is stored. */
+/** Converts a received outcome to its public form, unpacking the stored result. */
 export function outcomeOf({ id, agent, attempt, status, result, error }: EndedView): TaskOutcome {
   if (status === 'completed') return { id, agent, attempt, status, result: unpacked(result) };
   return { id, agent, attempt, status, ...(error === undefined ? {} : { error }) };
 }
 
-/** With its result as the schema gives it. Throws `INVALID`. */
+/** Like `outcomeOf`, with the result passed through the schema. Throws `INVALID`. */
 export async function checkedOutcomeOf<Result>(
   ended: EndedView,
   schema: StandardSchema<unknown, Result>,

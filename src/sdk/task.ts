@@ -1,4 +1,4 @@
-/** Tasks as a client holds them: what is submitted, and the handle on what became of it. */
+/** Client-side task types: the input of a submission and the handle that it returns. */
 import { errorText } from '../domain/model/error-text.ts';
 import { ConclaveError, renamed } from '../domain/model/errors.ts';
 import type { OutcomeView, TasksPage, TaskView } from '../wire/views.ts';
@@ -6,7 +6,7 @@ import type { PageFilter } from './page.ts';
 import type { PeopleInput } from './proposal.ts';
 
 export interface TaskInput {
-  /** Type of the task. Agents have handlers by type. 1–63 of `A-Za-z0-9_-`. */
+  /** Type of the task, which selects the handler: 1–63 of `A-Za-z0-9_-`. */
   readonly type: string;
   /** What the handler gets: anything that can be sent as JSON, up to `payloadBytesMax` (256 KiB). Default null. */
   readonly payload?: unknown;
@@ -14,42 +14,39 @@ export interface TaskInput {
   readonly priority?: number | undefined;
   /** Only agents with all of these capabilities get the task. Default none. */
   readonly requiredCapabilities?: readonly string[] | undefined;
-  /** Free text, like the address that the task is about. Lists can search for it. Default none. */
+  /** Free text, such as the address that the task concerns. The `text` filter searches it. Default none. */
   readonly target?: string | undefined;
-  /** How often a failed task is tried again. Default: this client's `settings.maxRetries`, else the leader's (3). */
+  /** Maximum number of retries after failed attempts. Default: this client's `settings.maxRetries`, else the leader's (3). */
   readonly maxRetries?: number | undefined;
   /** An attempt that runs longer is aborted and counts as failed. Default: no limit. */
   readonly runTimeoutMs?: number | undefined;
-  /** The task waits for this long before it runs. Default 0. */
+  /** Delay before the task may run. Default 0. */
   readonly delayMs?: number | undefined;
   /**
-   * Your own name for this task. If you submit the same key again while the task is open, or within an hour after it has
-   * ended (`idempotencyWindowMs`), you get the first task. `delayMs` may differ.
+   * A deduplication key. Submitting the same task with the same key returns the first task while it is open, and for an hour after
+   * it ends (`idempotencyWindowMs`). `delayMs` may differ between the submissions.
    */
   readonly idempotencyKey?: string | undefined;
-  /**
-   * The trace that the task belongs to, as W3C Trace Context writes it. Default: the one that is active, if this client
-   * has `openTelemetry`.
-   */
+  /** The task's trace, as a W3C Trace Context `traceparent`. Default: the active trace, if this client has `openTelemetry`. */
   readonly traceparent?: string | undefined;
   /**
-   * Who must approve the task before it runs: the fleet, or people. A task that is not approved fails with
-   * `NOT_APPROVED`. Default: nobody.
+   * Who must approve the task before it runs: the fleet, or people. A task that is not approved fails with `NOT_APPROVED`.
+   * Default: no approval.
    */
   readonly approval?: TaskApproval | undefined;
 }
 
-/** Who must approve a task before it runs: `{}` is the fleet, by half of its votes. */
+/** Who must approve a task before it runs. `{}` requests a vote of the agents with the default quorum. */
 export interface TaskApproval extends PeopleInput {
   /** Type of the proposal, which voters see with the task as its data. Default `task_approval`. */
   readonly type?: string | undefined;
-  /** What voters read. Default: `may a task of type … run?`. */
+  /** The description shown to voters. Default: `may a task of type … run?`. */
   readonly description?: string | undefined;
-  /** Share of the votes that must take part. Default: `settings.quorum`, this client's or the leader's (0.5). */
+  /** Fraction of the voting weight that must take part. Default: this client's `settings.quorum`, else the leader's (0.5). */
   readonly quorum?: number | undefined;
   /**
-   * How long the vote may take. Default: `settings.proposalTimeoutMs`, this client's or the leader's (30 s); a day if
-   * people are asked.
+   * How long the vote stays open. Default: this client's `settings.proposalTimeoutMs`, else the leader's (30 s); one day if
+   * `people` are named.
    */
   readonly timeoutMs?: number | undefined;
   /**
@@ -59,27 +56,27 @@ export interface TaskApproval extends PeopleInput {
   readonly voters?: readonly string[] | undefined;
 }
 
-/** What can be said of a task beside its type and payload. */
+/** A task's fields other than its type and payload. */
 export type TaskOptions = Omit<TaskInput, 'type' | 'payload'>;
 
-/** Which tasks are meant: those that fit all that it says. */
+/** Selects the tasks that match every given field. */
 export interface TaskChoice {
-  /** What is to be done. */
+  /** Type of the task. */
   readonly type?: string | undefined;
   /** Id of the agent that has, or had, the latest attempt. */
   readonly agent?: string | undefined;
   /** A capability that the task requires. */
   readonly capability?: string | undefined;
-  /** A text in `target`. Capital letters do not matter. */
+  /** A case-insensitive substring of `target`. */
   readonly text?: string | undefined;
 }
 
-/** Which tasks are listed, which part of them, and in which order; the oldest 50 of all, if it says nothing. */
+/** Filter and pagination for tasks. The default is the oldest 50. */
 export interface TaskFilter extends TaskChoice, PageFilter {
-  /** Status of the task. `open`: all that have not ended. */
+  /** Status of the task. `open` matches every task that has not ended. */
   readonly status?: TaskView['status'] | 'open' | undefined;
 }
-/** A page of tasks, with the counts of all. */
+/** A page of tasks, with overall counts. */
 export type TaskPage = TasksPage;
 
 /** How a task ended: with a result, or without one. */
@@ -87,9 +84,9 @@ export type TaskOutcome<Result = unknown> = CompletedTask<Result> | UnfinishedTa
 
 interface EndedTask {
   readonly id: string;
-  /** Who had its latest attempt; null: nobody ever. */
+  /** The agent of the latest attempt, or null if there was none. */
   readonly agent: string | null;
-  /** Number of its latest attempt; the first is 1, 0: there was none. */
+  /** Number of the latest attempt, starting at 1; 0 if there was none. */
   readonly attempt: number;
 }
 
@@ -101,37 +98,36 @@ export interface CompletedTask<Result = unknown> extends EndedTask {
 
 export interface UnfinishedTask extends EndedTask {
   readonly status: 'failed' | 'cancelled';
-  /** Why it failed: of its last attempt, or `NOT_APPROVED`. */
+  /** The error of the last attempt, or `NOT_APPROVED`. */
   readonly error?: NonNullable<OutcomeView['error']>;
   readonly result?: never;
 }
 
 /**
- * A submitted task. `assigned`, `outcome` and `result` wait as long as it takes, also through elections and lost
- * connections. They throw `NOT_FOUND` when the task does not exist or was dropped, `FORBIDDEN`, and `CLOSED` when the
- * fleet is closed.
+ * A handle for a submitted task. `assigned`, `outcome` and `result` wait indefinitely, across elections and reconnects. They throw
+ * `NOT_FOUND` if the task does not exist or was dropped, `FORBIDDEN` if access is denied, and `CLOSED` if the client is closed.
  */
 export interface TaskHandle<Result = unknown> {
-  /** Id of the task. `fleet.handle` makes a handle from it again, in any process. */
+  /** Id of the task. Any process can pass it to `fleet.handle` to get a new handle. */
   readonly id: string;
-  /** The task's status. Throws `NOT_FOUND`. */
+  /** Returns the task's status. Throws `NOT_FOUND`. */
   status(): Promise<TaskView['status']>;
-  /** Resolves when an agent has the task. Throws `ALREADY_ENDED` when the task ended without one. */
+  /** Resolves when the task is assigned to an agent. Throws `ALREADY_ENDED` if it ended without being assigned. */
   assigned(): Promise<{ readonly agent: string; readonly attempt: number }>;
-  /** Resolves when the task has ended, however it ended. Throws `INVALID` for a result that its schema refuses here. */
+  /** Resolves when the task has completed, failed or been cancelled. Throws `INVALID` if the result does not match its schema. */
   outcome(): Promise<TaskOutcome<Result>>;
-  /** The handler's result. Throws `CONFLICT`, with the reason, when the task failed or was cancelled; else as `outcome`. */
+  /** Like `outcome`, but returns the handler's result. Throws `CONFLICT`, with the reason, if the task failed or was cancelled. */
   result(): Promise<Result>;
   /** Cancels the task, like `fleet.cancel`. */
   cancel(): Promise<'cancelled' | 'cancelling'>;
 }
 
-/** A single task's fields are not in a list for who submitted it. */
+/** Strips the `tasks.0` prefix from the error's field paths, since the caller submitted a single task. */
 export function asOfOne(error: unknown): unknown {
   return renamed(error, (field) => field.replace(/^tasks\.0\.?/, '') || 'task');
 }
 
-/** The result, or the reason why there is none as an error. */
+/** Returns the result. Throws `CONFLICT` if the task failed or was cancelled. */
 export function resultOf<Result>(outcome: TaskOutcome<Result>): Result {
   if (outcome.status === 'completed') return outcome.result;
   const { id, status, error } = outcome;

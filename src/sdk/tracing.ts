@@ -1,12 +1,12 @@
 /**
- * Traces that go on from whoever submits a task to whoever handles it. OpenTelemetry's API is given by the program, so that there is one
- * copy of it, and none where nobody uses it.
+ * Propagates trace context from a task's submitter to its handler. The program supplies the OpenTelemetry API, so there is only
+ * one copy of it, and no dependency for programs that do not trace.
  */
 import type { Handler } from '../runtime/agent/attempts.ts';
 
 type Carrier = Record<string, string>;
 
-/** What Conclave uses of `@opentelemetry/api`. Give it the whole module. */
+/** The part of `@opentelemetry/api` that Conclave uses. Pass the whole module. */
 export interface OpenTelemetryApi {
   readonly context: {
     active(): unknown;
@@ -18,14 +18,14 @@ export interface OpenTelemetryApi {
   };
 }
 
-/** The trace that this code runs in; undefined: in none, or in one that is not told on. */
+/** The active `traceparent`, or undefined if there is no trace or it is not propagated. */
 export function activeTrace({ context, propagation }: OpenTelemetryApi): string | undefined {
   const carrier: Carrier = {};
   propagation.inject(context.active(), carrier);
   return carrier['traceparent'];
 }
 
-/** Each handler runs in the trace of its task. */
+/** Wraps each handler to run in its task's trace. */
 export function traced(
   handlers: Readonly<Record<string, Handler>>,
   { context, propagation }: OpenTelemetryApi,

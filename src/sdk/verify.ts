@@ -9,15 +9,15 @@ import { callback } from './option-values.ts';
 import { connectNames, checkConnect, type ConnectOptions } from './options.ts';
 
 export interface VerifyOptions extends Omit<ConnectOptions, 'settings'> {
-  /** Each entry as it is read, in order; from the beginning again when the ledger was shortened meanwhile. */
+  /** Called for each entry in order. Starts over if the ledger is compacted during verification. */
   readonly onEntry?: ((entry: Entry, sequence: number) => void) | undefined;
-  /** After each entry: how many were read, of how many. */
+  /** Called after each entry with the number read and the total. */
   readonly onProgress?: ((read: number, total: number) => void) | undefined;
 }
 
 /**
- * Checks what the ledger holds now, from its first entry to its last; one that was shortened, from its oldest snapshot
- * on. Throws `NO_NATS` when it cannot be read, `LEDGER_BROKEN` when no snapshot covers what is gone.
+ * Verifies the ledger from its first entry to its last or, if it was compacted, from its oldest usable snapshot. Throws `NO_NATS`
+ * if it cannot be read, and `LEDGER_BROKEN` if no snapshot covers the purged entries.
  */
 export async function verifyLedger(options: VerifyOptions = {}): Promise<HistoryReport> {
   checkConnect(options, { ...connectNames, onEntry: callback, onProgress: callback });
@@ -41,12 +41,12 @@ async function check(archive: Archive, { onEntry, onProgress }: VerifyOptions): 
   return checker.report();
 }
 
-/** Payloads and results are stored as text. */
+/** Decodes payloads and results, which are stored as text. */
 function withAllValues(entry: Entry): Entry {
   return { ...entry, events: entry.events.map(withValues) as LedgerEvent[] };
 }
 
-/** From the oldest snapshot that the ledger goes on from: as much as there is is checked. */
+/** Starts from the oldest usable snapshot, to verify as many entries as possible. */
 async function begin(checker: HistoryChecker, archive: Archive, first: number): Promise<void> {
   for await (const restored of archive.usableSnapshots(first)) {
     checker.begin(restored);
@@ -55,7 +55,7 @@ async function begin(checker: HistoryChecker, archive: Archive, first: number): 
   throw uncovered(first);
 }
 
-/** What is gone from the front of the ledger is nowhere else. */
+/** The error for purged entries that no snapshot covers. */
 export function uncovered(first: number): ConclaveError {
   const message =
     `the ledger begins at entry ${first}, and no snapshot covers the entries before it: they were removed by somebody else; ` +

@@ -1,2 +1,2 @@
-/** The version of this package, as the micro service and the command show it. A test holds it to package.json. */
+/** The package version, shown by the micro service and the command. A test checks it against package.json. */
 export const VERSION = '0.3.0';

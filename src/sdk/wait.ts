@@ -1,7 +1,4 @@
-/**
- * How a call waits for what the fleet does. On NATS there is nothing to do but wait; a simulated world stands still
- * unless somebody moves it, so there the wait moves it.
- */
+/** How a call awaits the fleet. On NATS this is a plain await. In the simulation, waiting also advances the simulated world. */
 export type Wait = <T>(promise: Promise<T>) => Promise<T>;
 
 export const simplyWait: Wait = (promise) => promise;
