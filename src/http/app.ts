@@ -1,6 +1,6 @@
 /**
- * The Fastify application: which plugins, checks and routes there are, and in which order. Owns nothing but that
- * order. A request passes: id and log line, origin, CORS, token, shutdown, rate, scope, body, schema, route.
+ * Assembles the Fastify application's plugins, checks and routes. A request passes through, in order: id and log line, origin,
+ * CORS, token, shutdown, rate limit, scope, body, schema, route.
  */
 import cors from '@fastify/cors';
 import helmet from '@fastify/helmet';
@@ -49,7 +49,7 @@ import { addSocketRoutes } from './sockets/sockets.ts';
 import { refuseUnknownRoutes } from './requests/unknown-route.ts';
 import { compileCheck, readJsonOnly } from './schemas/validation.ts';
 
-/** For answers that no hook sees. */
+/** Security headers for responses that bypass the hooks. */
 const bare = {
   'X-Content-Type-Options': 'nosniff',
   'Content-Security-Policy': "default-src 'self'",
@@ -70,11 +70,11 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
     bodyLimit: BODY_BYTES_MAX,
     http: {
       maxHeaderSize: HEADER_BYTES_MAX,
-      // Node exchanges the two if this one is the longer, as its default is.
+      // Node swaps this and `requestTimeout` if this one is longer, as its default is.
       headersTimeout: REQUEST_RECEIVED_MS,
       connectionsCheckingInterval: SLOW_REQUEST_LOOK_MS,
     },
-    // How long an id may be, its schema says.
+    // The length of ids is limited by their schemas instead.
     routerOptions: { maxParamLength: URL_LENGTH_MAX },
     requestTimeout: REQUEST_RECEIVED_MS,
     keepAliveTimeout: KEEP_ALIVE_MS,
@@ -85,7 +85,7 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
     requestIdHeader: false,
     clientErrorHandler: refuseGarbled,
     frameworkErrors: (error, request, reply) => {
-      // No hook runs for these.
+      // Hooks do not run for framework errors.
       void sendProblem(reply.headers({ ...bare, [REQUEST_ID_HEADER]: request.id }), request, error);
     },
   });
@@ -105,7 +105,7 @@ export async function buildApp(options: AppOptions): Promise<FastifyInstance> {
   refuseUnknownRoutes(app);
   await describeApi(app, { hasTokens: options.tokens !== null, path: publicUrl?.path ?? '' });
   if (publicUrl !== null && publicUrl.path !== '') publishBelow(app, publicUrl.path);
-  // First: an upgrade to a socket is refused only where the routes came after it.
+  // Register these first: the WebSocket plugin rejects upgrades only on routes that are added after it.
   await addSocketRoutes(app, options.clock, liveRoutes(options));
   addRoutes(app, options);
   addProbes(app, options);
@@ -120,10 +120,10 @@ async function guard(app: FastifyInstance, options: AppOptions): Promise<void> {
   guardOrigin(app, options);
   await app.register(helmet, {
     contentSecurityPolicy: {
-      // Without TLS of our own, an upgrade would lead nowhere.
+      // This server has no TLS, so upgrading requests to HTTPS would break them.
       directives: { upgradeInsecureRequests: null },
     },
-    // For whoever ends TLS in front of us to say, of their own domain.
+    // HSTS is left to the proxy that terminates TLS.
     strictTransportSecurity: false,
   });
   if (options.origins.length > 0) {
@@ -158,7 +158,7 @@ function addRoutes(app: FastifyInstance, { backend, tokens }: AppOptions): void 
   addMcpRoute(app, backend);
 }
 
-/** What is no request at all; there is no reply object for it. */
+/** Answers input that cannot be parsed as HTTP. There is no reply object, so it writes to the socket. */
 function refuseGarbled(error: Error & { readonly code?: string }, socket: Socket): void {
   if (error.code === 'ECONNRESET' || !socket.writable) {
     socket.destroy();

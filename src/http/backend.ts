@@ -1,4 +1,4 @@
-/** What the routes work with: a copy to read, a leader to ask, and a way to wait for what the ledger will say. */
+/** The dependencies of the routes: a read replica, writes through the leader, and a way to wait for ledger state. */
 import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../ports.ts';
 import type { ReadReplica } from '../runtime/reads/read-replica.ts';
@@ -15,13 +15,13 @@ export interface Backend {
   readonly writes: Writes;
   readonly past: PastThread;
   readonly machines: MachineViews;
-  /** Whether callers have names of their own. */
+  /** Whether callers are identified by tokens. */
   readonly hasTokens: boolean;
-  /** Random. */
+  /** Returns a random request key. */
   readonly freshKey: () => string;
   /**
-   * Looks now and after each entry of the ledger until there is something to see. Undefined: it took too long,
-   * whoever asked has hung up, or the server must close.
+   * Calls `look` now and after each ledger entry until it returns a value. Resolves with undefined on timeout, when the client
+   * disconnects, or at the shutdown deadline.
    */
   readonly until: <T>(
     request: FastifyRequest,

@@ -1,7 +1,7 @@
 /**
- * The console: the web page that `make build` leaves in `dist/console`. Owns how its files are served: to everybody, since
- * they hold nothing of the fleet, under a policy that lets them load nothing from elsewhere, and compressed as they were built.
- * Names in `assets/` have a hash of their content, so those files are kept for ever; all others are asked for each time.
+ * Serves the console that `make build` leaves in `dist/console`. The files hold no fleet data, so they need no token. They are
+ * served precompressed, under a content security policy that forbids loading from other origins. Files in `assets/` have
+ * content hashes in their names and are cached indefinitely; the others are fetched every time.
  */
 import serveFiles from '@fastify/static';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
@@ -24,17 +24,17 @@ const headers = {
   Vary: 'Accept-Encoding',
 };
 
-/** Beside the folder of the built code; seen from the sources, in what was built. */
+/** The built console, relative to the built code and relative to the sources. */
 const folders = ['../console', '../../dist/console'].map((each) =>
   fileURLToPath(new URL(each, import.meta.url)),
 );
 
-/** Adds a route for each file of the page, if it was built, and `/` for its `index.html`. `opened`: somebody opens the page. */
+/** Adds a route for each console file, if it was built, and `/` for `index.html`. Calls `opened` for each request to `/`. */
 export async function serveConsole(
   app: FastifyInstance,
   opened: (request: FastifyRequest) => void,
 ): Promise<void> {
-  // Its sources, which lie beside these, have no assets.
+  // The first candidate may be the console's source folder, which has no `assets`.
   const root = folders.find((each) => existsSync(`${each}/assets`));
   if (root === undefined) return;
   await app.register(async (files) => {
@@ -56,7 +56,7 @@ export async function serveConsole(
       preCompressed: true,
       globIgnore: ['**/*.{br,gz}'],
       cacheControl: false,
-      // They would be made from size and time, which are the same for every release that npm has packed.
+      // Both would derive from size and modification time, and npm gives the files of every release the same time.
       etag: false,
       lastModified: false,
     });

@@ -1,4 +1,4 @@
-/** What whoever starts an HTTP server says, checked at once, and what they get. */
+/** Options of the HTTP server, their validation, and the handle to a running server. */
 import type { GivenPublicSettings } from '../compat/settings.ts';
 import { invalidField } from '../domain/model/errors.ts';
 import {
@@ -16,36 +16,36 @@ import { publicUrlOf } from './access/public-url.ts';
 import { checkTokens, type TokenEntry } from './access/tokens.ts';
 
 export interface HttpOptions extends Omit<ConnectOptions, 'settings'> {
-  /** How long a write goes on trying while nobody leads or answers; then 503. Default 3 s. */
+  /** How long a write is retried while no leader answers, before it fails with 503. Default 3 s. */
   readonly timeoutMs?: number | undefined;
-  /** Default 8200; 0: a free one. */
+  /** Default 8200. 0 picks a free port. */
   readonly port?: number | undefined;
   /** Address to listen on. Default 127.0.0.1. Anything that is not loopback needs `tokens`. */
   readonly host?: string | undefined;
-  /** Who may call, as `conclave token` prints them. Default: nobody is asked for a token. */
+  /** Accepted tokens, as `conclave token` prints their entries. Default: no authentication. */
   readonly tokens?: readonly TokenEntry[] | undefined;
-  /** Origins of web pages that may call, like `https://ops.example.org`. Default none but the server's own. */
+  /** Origins of web pages that may call, such as `https://ops.example.org`. Default: only the server's own. */
   readonly origins?: readonly string[] | undefined;
-  /** Where browsers find this server, if a proxy stands before it: like `https://ops.example.org/conclave`. */
+  /** This server's public address behind a reverse proxy, such as `https://ops.example.org/conclave`. */
   readonly publicUrl?: string | undefined;
   /**
    * States that the proxy in front of this server authenticates every caller. Without it, a server that has no `tokens`
    * refuses forwarded requests, and all requests if `publicUrl` is not local. No effect with `tokens`. Default false.
    */
   readonly proxyAuthenticates?: boolean | undefined;
-  /** Taken per second of one client. Default 1,000. */
+  /** Rate limit per client. Default 1,000. */
   readonly requestsPerSecond?: number | undefined;
-  /** Those that the fleet's agents have: what is shown of silent agents and of limits depends on them. */
+  /** Should match the settings of the fleet's agents: they determine how silent agents and limits are reported. */
   readonly settings?: GivenPublicSettings | undefined;
 }
 
 export interface HttpServer {
-  /** Without a slash at the end. */
+  /** Has no trailing slash. */
   readonly url: string;
   readonly port: number;
   /**
-   * Takes these tokens for those that it has, from the next request on. WebSockets end whose token is not among them as it
-   * was. Throws `INVALID`, also where the server was started without `tokens`.
+   * Replaces the accepted tokens from the next request on, and closes WebSockets whose token was removed or changed. Throws
+   * `INVALID` for an invalid list, or if the server was started without `tokens`.
    */
   setTokens(tokens: readonly TokenEntry[]): void;
   /**

@@ -1,7 +1,4 @@
-/**
- * One server of HTTP: a connection to NATS, a copy of the ledger, a caller for writes, and the application over them.
- * The only place of this folder that puts the parts together, and takes them apart again.
- */
+/** Starts and stops one HTTP server: its NATS connection, read replica, client for writes, and the Fastify application. */
 import type { FastifyInstance } from 'fastify';
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
 import { effectiveSettings } from '../compat/settings.ts';
@@ -78,7 +75,7 @@ function proxyOptionsOf({ publicUrl, proxyAuthenticates = false }: HttpOptions):
   return { publicUrl: publicUrl === undefined ? null : publicUrlOf(publicUrl), proxyAuthenticates };
 }
 
-/** All that hears the ledger does so from its first entry: nothing is started here. */
+/** Builds the parts without starting the replica, so that every subscriber sees the ledger from its first entry. */
 function partsOn(ports: NatsPorts, options: HttpOptions, log: Log) {
   const { bus, clock, ledger, random } = ports;
   const subjects = subjectsOf(options.fleet ?? DEFAULT_FLEET);
@@ -126,7 +123,7 @@ function setterOf(known: KnownTokens | null): HttpServer['setTokens'] {
   };
 }
 
-/** Waits, for a bounded time: most ledgers are read in less, and whoever starts a server asks it at once. */
+/** Waits a bounded time for the replica to catch up, because callers usually query a server right after starting it. */
 async function caughtUp(readReplica: ReadReplica, clock: Clock): Promise<void> {
   const deadline = clock.now() + CATCH_UP_WAIT_MS;
   while (!readReplica.isCaughtUp && readReplica.brokenBy === null && clock.now() < deadline) {

@@ -1,14 +1,11 @@
-/**
- * Starts the HTTP server. What it needs is loaded then, and not before: an agent that imports this package has
- * nothing of it in its memory.
- */
+/** Starts the HTTP server. Its dependencies are loaded lazily, so that agents which import this package do not pay for them. */
 import type { HttpOptions, HttpServer } from './options.ts';
 
 /**
- * Serves a fleet over HTTP: routes under `/coordination`, the OpenAPI document at `/openapi.json`, a page that shows
- * it at `/docs`, and `/healthz`, `/readyz`, `/metrics`. Resolves when it listens and has read the ledger, or after 5 s
- * of reading; until it has read it all it refuses reads with 503. Throws `INVALID` naming the bad option,
- * `CONFLICT` when the port is in use, `NO_NATS` or `FORBIDDEN`.
+ * Serves a fleet over HTTP: the API under `/coordination`, the OpenAPI document at `/openapi.json` with its page at `/docs`,
+ * and `/healthz`, `/readyz` and `/metrics`. Resolves once it is listening and has caught up with the ledger, or after waiting
+ * 5 s for that; until it has caught up, reads fail with 503. Throws `INVALID` naming the bad option, `CONFLICT` if the port is
+ * in use, `NO_NATS` or `FORBIDDEN`.
  */
 export async function startHttpServer(options: HttpOptions = {}): Promise<HttpServer> {
   const { serve } = await import('./server.ts');

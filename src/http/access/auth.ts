@@ -1,6 +1,6 @@
 /**
- * Who may do what: the checks that every request passes before anything is read of it. Without tokens everybody on
- * this machine may do everything, and nobody else; with tokens each has scopes. What is open to all says so itself.
+ * Authentication and authorization, applied before a request's body is read. Without tokens, local callers may do everything
+ * and all others nothing. With tokens, each token has scopes. Public routes declare the scope `open`.
  */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Socket } from 'node:net';
@@ -16,26 +16,26 @@ import { identify, type Identity, type Scope, type TokenEntry } from './tokens.t
 
 declare module 'fastify' {
   interface FastifyContextConfig {
-    /** What a token needs. Not said: `read` to look, `admin` for anything else. */
+    /** The required scope. Default: `read` for GET and HEAD, `admin` for other methods. */
     readonly scope?: Scope | 'open';
   }
   interface FastifyRequest {
-    /** Who calls; null where there are no tokens, or none was sent that is known. */
+    /** The caller, or null if the server has no tokens or the request has no valid one. */
     identity: Identity | null;
   }
 }
 
 export interface Access extends ProxyOptions {
-  /** Null: there are none, and only this machine is served. */
+  /** Null if the server has no tokens, in which case it serves only local requests. */
   readonly tokens: KnownTokens | null;
-  /** Origins of foreign pages that may call, with a token of their own. */
+  /** Other origins whose pages may call the API with their own token. */
   readonly origins: readonly string[];
 }
 
-/** Pages that come from plugins, which cannot say it themselves. */
+/** Public routes that are registered by plugins, and so cannot declare their scope. */
 const openPaths = /^\/docs(\/|$)/;
 
-/** Refuses what comes from elsewhere than it may. Before CORS, whose answers are for those who may. */
+/** Rejects requests from a disallowed origin or host. Register before CORS, so that only allowed origins get CORS headers. */
 export function guardOrigin(app: FastifyInstance, access: Access): void {
   const { tokens, origins, publicUrl } = access;
   const allowed = publicUrl === null ? origins : [publicUrl.origin, ...origins];
@@ -45,7 +45,7 @@ export function guardOrigin(app: FastifyInstance, access: Access): void {
     if (request.url.length > URL_LENGTH_MAX) {
       done(new HttpError('URL_TOO_LONG', `a URL has at most ${URL_LENGTH_MAX} characters`));
     } else if (!request.url.startsWith('/')) {
-      // As to a proxy; the host in it would be another than the one that is looked at.
+      // An absolute URL, as sent to a proxy, could name a different host than the Host header that is checked.
       done(invalidField('url', 'must be a path'));
     } else if (refusal !== null) {
       done(new ConclaveError('FORBIDDEN', refusal));
@@ -55,7 +55,7 @@ export function guardOrigin(app: FastifyInstance, access: Access): void {
   });
 }
 
-/** Finds out who calls, then refuses who may not. Rates are limited between the two: guessing is counted too. */
+/** Identifies the caller, then checks the scope. Rate limiting runs between the two, so token guessing is limited too. */
 export function guardScopes(app: FastifyInstance, { tokens, publicUrl }: Access): void {
   app.decorateRequest('identity', null);
   if (tokens === null) return;
@@ -94,8 +94,8 @@ export function guardScopes(app: FastifyInstance, { tokens, publicUrl }: Access)
 }
 
 /**
- * The name to act under, for a body that may say one: a token acts under its own, unless it is an admin's. Throws
- * `FORBIDDEN`, or `INVALID` when there is no name at all.
+ * The name that a request acts under. A token acts under its own name; only an admin token may give another in the body.
+ * Throws `FORBIDDEN`, or `INVALID` if there is no name at all.
  */
 export function actorOf(
   { identity }: FastifyRequest,
@@ -116,10 +116,7 @@ export function actorOf(
   return name;
 }
 
-/**
- * Whether this is a person's own word: their token calls, or, where there are no tokens, somebody on this machine, who is
- * believed.
- */
+/** Whether the caller is the named person: the token has that name, or the server has no tokens and trusts local callers. */
 export function isOwnWord({ identity }: FastifyRequest, name: string): boolean {
   const caller = identity?.name ?? name;
   return caller === name;
@@ -132,7 +129,7 @@ function scopeOf(request: FastifyRequest): Scope | 'open' {
   return request.method === 'GET' || request.method === 'HEAD' ? 'read' : 'admin';
 }
 
-/** A WebSocket is asked for its session once, and would outlive it. */
+/** Closes a WebSocket when its session expires, because the session is checked only at the upgrade. */
 function endWith({ endsAt }: Session, socket: Socket): void {
   const timer = setTimeout(() => {
     socket.destroy();

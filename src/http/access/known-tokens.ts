@@ -1,11 +1,11 @@
-/** The tokens that a server takes now, and the WebSockets that were opened with them: these end with their token. */
+/** The tokens that a server currently accepts. Removing or changing a token closes the WebSockets opened with it. */
 import type { Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { checkTokens, type TokenEntry } from './tokens.ts';
 
 export class KnownTokens {
   #entries: readonly TokenEntry[];
-  /** Each with the entry that let it in. */
+  /** Each socket with the token that authenticated it. */
   readonly #sockets = new Map<Socket, TokenEntry>();
 
   constructor(entries: readonly TokenEntry[]) {
@@ -16,14 +16,14 @@ export class KnownTokens {
     return this.#entries;
   }
 
-  /** Counts from the next request on. Throws `INVALID`, and changes nothing then. */
+  /** Applies from the next request. Throws `INVALID` without changing anything. */
   replace(entries: readonly TokenEntry[]): void {
     this.#entries = checkTokens(entries);
     for (const [socket, opener] of this.#sockets)
       if (!entries.some((entry) => isDeepStrictEqual(entry, opener))) socket.destroy();
   }
 
-  /** A WebSocket is asked for its token once, and would outlive it. */
+  /** Ties a WebSocket to its token, which is otherwise checked only at the upgrade. */
   endWith(opener: TokenEntry, socket: Socket): void {
     this.#sockets.set(socket, opener);
     socket.once('close', () => {

@@ -7,7 +7,7 @@ import { isLoopback } from './origin.ts';
 import type { PublicUrl } from './public-url.ts';
 
 export interface ProxyOptions {
-  /** The address of this server as browsers see it; null: the host that they name. */
+  /** This server's address as browsers see it. If null, the Host header is used. */
   readonly publicUrl: PublicUrl | null;
   /** The proxy in front of this server authenticates every caller. */
   readonly proxyAuthenticates: boolean;
@@ -20,13 +20,13 @@ const proxyHeader =
 const REMEDY =
   'give it tokens (--tokens), or set proxyAuthenticates (--proxy-authenticates) if the proxy authenticates every caller';
 
-/** Why a server without tokens refuses every request; null: it serves local ones. */
+/** The reason that a server without tokens rejects every request, or null if it serves local ones. */
 export function publicUrlRefusal({ publicUrl, proxyAuthenticates }: ProxyOptions): string | null {
   if (proxyAuthenticates || publicUrl === null || isLoopback(new URL(publicUrl.origin).host)) return null;
   return `a server without tokens serves nothing while its publicUrl is not local: ${REMEDY}`;
 }
 
-/** Why a server without tokens refuses this request; null: it is served. */
+/** The reason that a server without tokens rejects this request, or null. */
 export function nonLocalRefusal(headers: IncomingHttpHeaders, options: ProxyOptions): string | null {
   const { host } = headers;
   if (options.proxyAuthenticates) {

@@ -1,11 +1,11 @@
 /**
- * Who may call from a browser. A browser says in `Origin` which page a request comes from; whoever is no browser
- * sends none. Without tokens a page that lures a browser to this machine (DNS rebinding) is known by its Host.
+ * Origin and host checks for browsers. Browsers name the calling page in `Origin`; other clients send none. On a server
+ * without tokens, DNS rebinding is detected through the Host header.
  */
 
 /**
- * Whether a request may come from there: it says nothing of a page (`origin` undefined), the page is of this very
- * host, or its origin is in the list, letter by letter. The origin `null` (a file, a sandbox) never may.
+ * Allows a request that has no origin, comes from this host, or whose origin exactly matches an entry of `allowed`. The origin
+ * `null` (a file or a sandbox) is never allowed.
  */
 export function isAllowedOrigin(
   origin: string | undefined,
@@ -16,7 +16,7 @@ export function isAllowedOrigin(
   return host !== undefined && (origin === `http://${host}` || origin === `https://${host}`);
 }
 
-/** Whether a Host header, or an address to listen on, means this machine alone. */
+/** Whether a Host header or listen address is a loopback address. */
 export function isLoopback(host: string | undefined): boolean {
   if (host === undefined) return false;
   const name = host
@@ -27,7 +27,7 @@ export function isLoopback(host: string | undefined): boolean {
   return name === 'localhost' || name === '::1' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(name);
 }
 
-/** A web origin: scheme, host, and a port that is not the scheme's own. */
+/** Whether the text is a normalised web origin: scheme, host, and a port only if it is not the default. */
 export function isOrigin(text: string): boolean {
   return /^https?:\/\//.test(text) && URL.canParse(text) && new URL(text).origin === text;
 }

@@ -1,13 +1,13 @@
 /**
- * Where browsers find this server when a proxy stands before it: another origin, perhaps with a path below which it is
- * published. The proxy may take that path away or leave it; requests are understood either way.
+ * This server's address behind a reverse proxy: an origin and an optional path prefix. Requests work whether or not the proxy
+ * strips the prefix.
  */
 import type { FastifyInstance } from 'fastify';
 import { invalidField } from '../../domain/model/errors.ts';
 
 export interface PublicUrl {
   readonly origin: string;
-  /** Like `/conclave`; empty: there is none. */
+  /** Such as `/conclave`, or empty. */
   readonly path: string;
 }
 
@@ -20,7 +20,7 @@ export function publicUrlOf(text: string): PublicUrl {
   return { origin, path: pathname.replace(/\/+$/, '') };
 }
 
-/** The API has its own path, and could not be told from a proxy's. */
+/** A prefix ending in `/coordination` is rejected, because it could not be distinguished from the API's own path. */
 export function isPublicUrl(text: string): boolean {
   return (
     /^https?:\/\/[^/@?#]+(\/[\w.~-]+)*\/?$/.test(text) &&
@@ -29,12 +29,12 @@ export function isPublicUrl(text: string): boolean {
   );
 }
 
-/** The address of a request without the path that a proxy has left in it. */
+/** Strips the path prefix from a request URL, if the proxy has not. */
 export function withoutPublicPath(url: string, { path }: PublicUrl): string {
   return path !== '' && url.startsWith(`${path}/`) ? url.slice(path.length) : url;
 }
 
-/** Addresses that are told begin with the path, and without its last slash the page is sent on to it. */
+/** Adds the path prefix to `Location` headers, and redirects the bare prefix to its form with a trailing slash. */
 export function publishBelow(app: FastifyInstance, path: string): void {
   app.addHook('onSend', (_request, reply, _payload, done) => {
     const location = reply.getHeader('Location');

@@ -1,10 +1,10 @@
-/** How many requests a client may send: per second, by the name of its token, or by its address where it has none. */
+/** Limits requests per second for each client, identified by token name or else by IP address. */
 import rateLimit from '@fastify/rate-limit';
 import type { FastifyInstance } from 'fastify';
 import { ConclaveError } from '../../domain/model/errors.ts';
 import { RATED_CLIENTS_MAX } from '../requests/limits.ts';
 
-/** Before the routes. */
+/** Call before adding routes. */
 export async function limitRate(app: FastifyInstance, perSecond: number): Promise<void> {
   await app.register(rateLimit, {
     max: perSecond,

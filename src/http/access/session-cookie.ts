@@ -1,9 +1,8 @@
 /**
- * The cookie that holds a session. Scripts cannot read it, and no page of another site can make a browser send it. A page
- * of a sibling domain can, so a cookie counts only where the request comes from this server's own page.
+ * The session cookie: HttpOnly and SameSite=Strict. A page on a sibling domain can still make a browser send it, so it is
+ * accepted only on requests from this server's own origin.
  *
- * It names no path: a browser then sends it with everything below the folder of the login, `…/coordination`, whatever a
- * proxy has put before that.
+ * It sets no Path, so browsers scope it to the login URL's folder, `…/coordination`, including any proxy prefix.
  */
 import { parseCookie, stringifySetCookie } from 'cookie';
 import type { FastifyReply, FastifyRequest } from 'fastify';
@@ -13,7 +12,7 @@ import type { TokenEntry } from './tokens.ts';
 
 type Headers = FastifyRequest['headers'];
 
-/** Null: there is none, it has ended, or it does not count here. */
+/** Returns null if the cookie is missing, invalid or expired, or the request comes from another origin. */
 export function sessionOf(
   headers: Headers,
   of: {
@@ -27,7 +26,7 @@ export function sessionOf(
   return unseal(sealed, { tokens: of.tokens, now: Date.now() });
 }
 
-/** Without `maxAgeMs` it goes with the browser's own session. */
+/** Without `maxAgeMs`, the cookie lasts until the browser closes. */
 export function setSession(
   reply: FastifyReply,
   of: { readonly headers: Headers; readonly sealed: string; readonly maxAgeMs?: number },
@@ -38,20 +37,20 @@ export function setSession(
     value: sealed,
     httpOnly: true,
     sameSite: 'strict',
-    // What the browser speaks, a proxy's TLS too, stands in the origin that it names.
+    // The origin shows the browser's scheme, even if a proxy terminates TLS.
     secure: headers.origin?.startsWith('https:') === true,
     ...(maxAgeMs === undefined ? {} : { maxAge: Math.floor(maxAgeMs / 1_000) }),
   });
   void reply.header('Set-Cookie', cookie);
 }
 
-/** Cookies do not heed ports, and several servers may be on one machine. */
+/** The name includes the port, because cookies ignore ports and several servers may share a machine. */
 function nameFor({ host }: Headers): string {
   const port = /:(\d+)$/.exec(host ?? '')?.[1];
   return port === undefined ? 'conclave_session' : `conclave_session_${port}`;
 }
 
-/** Browsers say where a request comes from in one header or the other; programs in none. */
+/** Browsers identify the calling page in `Sec-Fetch-Site` or `Origin`. Other clients send neither. */
 function isOwnPage(headers: Headers, ownOrigin: string | undefined): boolean {
   const { 'sec-fetch-site': site = 'none', origin, host } = headers;
   const isOwnSite = site === 'same-origin' || site === 'none';

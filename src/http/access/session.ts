@@ -1,8 +1,7 @@
 /**
- * Sessions: a token as a browser keeps it once its owner has typed it in. A cookie holds the token and the end of the
- * session, sealed with a key that is made from the token's digest. So each server with the same file of tokens can open
- * it and none has to remember it; who reads the file can make none; and without its line in the file it opens nothing.
- * See docs/internals/design.md.
+ * Stateless browser sessions. The cookie holds the token and an expiry time, encrypted with a key derived from the token's
+ * digest. Any server with the same token file can therefore open it without storing sessions. Reading the token file is not
+ * enough to forge a session, and removing a token from the file invalidates its sessions.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { identify, type TokenEntry } from './tokens.ts';
@@ -18,7 +17,7 @@ const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
-/** Made of `A-Za-z0-9_-.`. The entry is that of the token. */
+/** `entry` must be the token's own entry. The result contains only `A-Za-z0-9_-.`. */
 export function seal(token: string, of: { readonly entry: TokenEntry; readonly endsAt: number }): string {
   const { entry, endsAt } = of;
   const nonce = randomBytes(NONCE_BYTES);
@@ -27,7 +26,7 @@ export function seal(token: string, of: { readonly entry: TokenEntry; readonly e
   return `${entry.name}.${Buffer.concat([nonce, cipher.getAuthTag(), text]).toString('base64url')}`;
 }
 
-/** Null: it has ended, was changed, or its token is not among these. */
+/** Returns null if the session has expired, was tampered with, or belongs to none of these tokens. */
 export function unseal(
   sealed: string,
   of: { readonly tokens: readonly TokenEntry[]; readonly now: number },
@@ -37,7 +36,7 @@ export function unseal(
     const [, end, token = ''] =
       /^(\d+) (.*)$/s.exec(opened(entry, Buffer.from(bytes, 'base64url')) ?? '') ?? [];
     const endsAt = Number(end);
-    // The key could be made from the file; the token cannot.
+    // The key can be derived from the token file, but the token cannot, so verify the token too.
     const identity = identify([entry], token);
     if (identity !== null && endsAt > of.now) return { identity, endsAt };
   }
@@ -53,7 +52,7 @@ function opened(entry: TokenEntry, bytes: Buffer): string | null {
     const text = decipher.setAuthTag(tag).update(bytes.subarray(NONCE_BYTES + TAG_BYTES));
     return Buffer.concat([text, decipher.final()]).toString();
   } catch {
-    // Another token of this name has sealed it, or somebody has changed it.
+    // Sealed by another token of the same name, or tampered with.
     return null;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Bearer tokens: what the file of them looks like, and how one is told. The file holds digests, so reading it gives
- * nobody a token. A token is 256 random bits, which is why one round of SHA-256 is enough.
+ * Bearer tokens: the token file format, and token lookup. The file holds only digests, so reading it reveals no token. A token
+ * is 256 random bits, so a single round of SHA-256 is enough.
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { isRecord } from '../../domain/model/fields.ts';
@@ -8,26 +8,26 @@ import { invalidField, invalidFields, type FieldProblem } from '../../domain/mod
 import { isName } from '../../domain/model/ids.ts';
 import { unknownText } from '../../wire/unknown-name.ts';
 
-/** read: look. operate: tasks, proposals, ballots. admin: elections and agents. None includes another. */
+/** `read`: queries. `operate`: tasks, proposals and ballots. `admin`: elections and agents. No scope implies another. */
 export const scopes = ['read', 'operate', 'admin'] as const;
 export type Scope = (typeof scopes)[number];
 
-/** One token, as the file holds it. Several may have one name: while one replaces another. */
+/** One entry of the token file. Several entries may share a name, which allows rotation. */
 export interface TokenEntry {
-  /** Who uses it, in the log and as voter and proposer: 1–63 of `A-Za-z0-9_-`. */
+  /** The holder's name, used in logs and as voter and proposer: 1–63 of `A-Za-z0-9_-`. */
   readonly name: string;
   /** SHA-256 of the token's text, 64 hexadecimal digits. */
   readonly sha256: string;
   readonly scopes: readonly Scope[];
 }
 
-/** Who calls. */
+/** An authenticated caller. */
 export type Identity = Pick<TokenEntry, 'name' | 'scopes'>;
 
 const TOKEN_BYTES = 32;
 const tokenFields = ['name', 'sha256', 'scopes'] as const;
 
-/** A fresh token, to be shown once, and what the file keeps of it. */
+/** Creates a token, to be shown once, and its entry for the token file. */
 export function makeToken(
   name: string,
   granted: readonly Scope[],
@@ -42,7 +42,7 @@ export function tokensFrom(text: string): TokenEntry[] {
   return checkTokens(isRecord(given) ? given['tokens'] : undefined);
 }
 
-/** Throws `INVALID` naming every bad field, below `tokens`. An empty list is one: nobody gets in. */
+/** Throws `INVALID` naming every bad field under `tokens`. An empty list is valid and admits nobody. */
 export function checkTokens(list: unknown): TokenEntry[] {
   if (!Array.isArray(list)) throw invalidField('tokens', 'must be a list under the key `tokens`');
   const problems = list.flatMap((entry: unknown, i) => problemsOf(entry, `tokens.${i}`));
@@ -50,7 +50,7 @@ export function checkTokens(list: unknown): TokenEntry[] {
   return list as TokenEntry[];
 }
 
-/** Finds who has the token, or null. Takes as long whether it is known or not. */
+/** Finds the token's entry, or null. Runs in constant time, whether or not the token is known. */
 export function identify(tokens: readonly TokenEntry[], token: string): TokenEntry | null {
   const digest = digestOf(token);
   let found: TokenEntry | null = null;

@@ -1,13 +1,13 @@
 /**
- * Events as JSON text: one envelope, keys in snake_case. What users gave (payload, result, data, labels) stays as it
- * is, whatever its keys look like.
+ * Serialises events as JSON, in one envelope format with snake_case keys. Keys inside user data (payload, result, data,
+ * labels) are left unchanged.
  */
 import type { Told } from '../../runtime/reads/public-events.ts';
 import { snakeCase } from '../../wire/naming.ts';
 
-/** Fields whose content is the users' own. */
+/** Fields that hold user data. */
 const opaque = new Set(['payload', 'result', 'data', 'labels']);
-/** Keys are our own words, so there are few. */
+/** Cache of converted keys. It stays small because user data is not converted. */
 const renamed = new Map<string, string>();
 
 /** `{"id":"12.3","sequence":12,"kind":…,"term":…,"at":…,"committed":true,"item":{…}}`; `at` is ledger time. */
@@ -20,7 +20,7 @@ export function committedJson(
   return JSON.stringify({ id, sequence, kind, term, at, committed: true, item: snakeKeys(item) });
 }
 
-/** Heard, and not in the ledger: it has no id, and is not told again. */
+/** Serialises an event that is not in the ledger. It has no id and cannot be replayed. */
 export function hearsayJson(
   kind: string,
   item: Readonly<Record<string, unknown>>,

@@ -1,9 +1,8 @@
 /**
- * The latest events of the ledger. Each becomes text when somebody reads it for the first time, since most are never read.
- * Readers have a cursor into it and no buffer of their own: what is kept is bounded here, by count and by bytes, and
- * nowhere else.
+ * A buffer of the latest ledger events, bounded by count and by bytes. Readers hold only a cursor into it. Events are
+ * serialised on first read, since most are never read.
  *
- * Whole entries are dropped, the oldest first: while anything is kept, everything after it is.
+ * Whole entries are evicted, oldest first, so the retained events are always contiguous.
  */
 import { valueBytes } from '../../domain/model/bytes.ts';
 import type { Entry } from '../../domain/model/events.ts';
@@ -14,7 +13,7 @@ import { committedJson } from './event-json.ts';
 
 export interface LoggedEvent {
   readonly sequence: number;
-  /** Place among the events of its entry. */
+  /** Position among the events of its entry. */
   readonly index: number;
   readonly kind: string;
   readonly type: string | null;
@@ -23,7 +22,7 @@ export interface LoggedEvent {
   readonly text: string;
 }
 
-/** Everything up to here is behind. `index` Infinity: the whole entry. */
+/** A cursor: everything up to and including this event has been read. An `index` of Infinity covers the whole entry. */
 export interface Position {
   readonly sequence: number;
   readonly index: number;
@@ -33,15 +32,15 @@ export interface EventLogOptions {
   readonly readReplica: Pick<ReadReplica, 'state' | 'startedBehind' | 'onEntry' | 'onGap'>;
   /** Default 50,000. */
   readonly eventsMax?: number;
-  /** Most bytes of text that are kept. Default 32 MiB. */
+  /** Limit on the size of the retained events as text. Default 32 MiB. */
   readonly bytesMax?: number;
 }
 
 const EVENTS_KEPT_MAX = 50_000;
 const EVENT_BYTES_KEPT_MAX = 32 * 1024 * 1024;
-/** What an event takes besides its item. */
+/** Estimated size of an event without its item. */
 const ENVELOPE_BYTES = 120;
-/** Dropped slots before the list is copied. */
+/** Number of evicted elements tolerated before the array is compacted. */
 const SLACK_MAX = 4_096;
 
 export class EventLog {
@@ -51,13 +50,13 @@ export class EventLog {
   #publicEvents: PublicEvents;
   readonly #listeners = new Set<() => void>();
   readonly #subscriptions: readonly Subscription[];
-  /** The first `#head` are dropped, and empty. */
+  /** The first `#head` elements have been evicted and are undefined. */
   #events: (KeptEvent | undefined)[] = [];
   #head = 0;
   /** Ordinal of `#events[0]`. */
   #base = 0;
   #bytes = 0;
-  /** The last event that is not kept. */
+  /** Position of the latest evicted event. */
   #dropped: Position;
 
   constructor({
@@ -81,7 +80,7 @@ export class EventLog {
     ];
   }
 
-  /** Ordinal of the oldest event that is kept. Ordinals count up by one, and mean nothing to another process. */
+  /** Ordinal of the oldest retained event. Ordinals are consecutive, and local to this process. */
   get first(): number {
     return this.#base + this.#head;
   }
@@ -91,12 +90,12 @@ export class EventLog {
     return this.#base + this.#events.length;
   }
 
-  /** About what the text of all that is kept takes. */
+  /** Approximate size of the retained events as text. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Id of the oldest event that is kept, or of the first that can come. */
+  /** Id of the oldest retained event or, if there is none, of the next possible one. */
   get oldest(): string {
     const event = this.at(this.first);
     return event === undefined ? `${this.#dropped.sequence + 1}.0` : `${event.sequence}.${event.index}`;
@@ -106,7 +105,7 @@ export class EventLog {
     return ordinal < this.first ? undefined : this.#events[ordinal - this.#base];
   }
 
-  /** Ordinal of the first event after a position; null: some of what is after it is not kept any more. */
+  /** Ordinal of the first event after a position, or null if some later event has been evicted. */
   after(position: Position): number | null {
     if (compare(position, this.#dropped) < 0) return null;
     let [low, high] = [this.#head, this.#events.length];
@@ -119,7 +118,7 @@ export class EventLog {
     return this.#base + low;
   }
 
-  /** After each entry that added events. */
+  /** Calls `listen` after each entry that adds events, and after a gap. */
   onGrown(listen: () => void): Subscription {
     this.#listeners.add(listen);
     return { close: () => this.#listeners.delete(listen) };
@@ -130,10 +129,10 @@ export class EventLog {
     this.#listeners.clear();
   }
 
-  /** Nothing that is kept is followed by what comes next. */
+  /** Discards all events after a gap in the ledger, since they are no longer contiguous with what follows. */
   #restart(): void {
     const { state } = this.#readReplica;
-    // One ordinal is left out: who had read everything before the gap is behind it too.
+    // Skip one ordinal, so that even a reader that was up to date detects the gap.
     this.#base += this.#events.length + 1;
     this.#events = [];
     this.#head = 0;
@@ -159,7 +158,7 @@ export class EventLog {
     for (const listen of this.#listeners) listen();
   }
 
-  /** It would be dropped again before anybody may read it: nearly every entry has an event. */
+  /** Whether an entry's events would be evicted before the initial catch-up ends. Nearly every entry has at least one event. */
   #isFarBehind(sequence: number): boolean {
     const { startedBehind } = this.#readReplica;
     return startedBehind !== null && sequence + this.#eventsMax <= startedBehind;
@@ -194,9 +193,9 @@ class KeptEvent implements LoggedEvent {
   readonly kind: string;
   readonly type: string | null;
   readonly agent: string | null;
-  /** About what its text takes. */
+  /** Approximate size as text. */
   readonly bytes: number;
-  /** A text, once somebody has read it. */
+  /** A serialiser, replaced by its result on first read. */
   #content: string | (() => string);
 
   constructor(told: Told, where: Parameters<typeof committedJson>[1]) {
@@ -215,7 +214,7 @@ class KeptEvent implements LoggedEvent {
   }
 }
 
-/** Negative: `a` is before `b`. */
+/** Negative if `a` is before `b`. */
 export function compare(a: Position, b: Position): number {
   if (a.sequence !== b.sequence) return a.sequence - b.sequence;
   return a.index === b.index ? 0 : a.index - b.index;

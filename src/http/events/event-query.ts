@@ -1,4 +1,4 @@
-/** What a listener asks for in the URL: from where on, and which events. Checked at once; every bad field is named. */
+/** Parses the event stream's query string: start position and filters. The error names every invalid field. */
 import { invalidFields, type FieldProblem } from '../../domain/model/errors.ts';
 import { isName } from '../../domain/model/ids.ts';
 import { eventKinds, unknownKind } from '../../wire/event-kinds.ts';
@@ -6,7 +6,7 @@ import { unknownText } from '../../wire/unknown-name.ts';
 import type { Position } from './event-log.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
 
-/** What a filter looks at. */
+/** The event fields that filters match on. */
 export interface Filtered {
   readonly kind: string;
   readonly type: string | null;
@@ -14,14 +14,14 @@ export interface Filtered {
 }
 
 export interface EventQuery {
-  /** Null: from now on. */
+  /** Null starts at the current end of the ledger. */
   readonly since: Position | null;
   readonly matches: (event: Filtered) => boolean;
 }
 
-/** Values of one parameter, however they are separated. */
+/** Limit on the values of one parameter, whether repeated or comma-separated. */
 const VALUES_MAX = 64;
-/** Those of the ledger, and what is about to be: docs/reference/events.md. */
+/** Committed event kinds plus the uncommitted election events: see docs/reference/events.md. */
 const toldKinds = [...eventKinds, 'election.started', 'election.failed'];
 const parameters = ['since', 'kind', 'type', 'agent'] as const;
 
@@ -45,9 +45,9 @@ export const eventQuerySchema: JsonSchema = {
 };
 
 /**
- * `since` is a sequence (everything after that entry) or an id `sequence.index`; `kind` is exact, or `task.*`; `type`
- * holds back tasks of other types, and nothing that is no task event; `agent` lets through what is about one agent.
- * Each may be repeated, or hold commas: any of them will do. Throws `INVALID`.
+ * `since` is a sequence (start after that entry) or an event id, `sequence.index`. `kind` is an exact kind or a family such as
+ * `task.*`. `type` filters task events only, and lets all other events through. `agent` selects events about an agent. A
+ * filter may be repeated or comma-separated, and then matches any of its values. Throws `INVALID`.
  */
 export function eventQueryOf(query: Readonly<Record<string, unknown>>): EventQuery {
   const fields: FieldProblem[] = [];

@@ -1,9 +1,8 @@
 /**
- * `GET /coordination/events`, a WebSocket: what the fleet commits, from any position that is still kept, and what it
- * is about to do. Owns the sockets: how many there are, whether they are alive, and their end. What one of them is
- * sent is `event-stream.ts`.
+ * The WebSocket `GET /coordination/events`: committed events from any retained position, plus uncommitted election events.
+ * This file limits, pings and closes the sockets; `event-stream.ts` decides what each one is sent.
  *
- * Who may not listen is refused before the upgrade, with a problem document: a foreign page (403, by `auth.ts`), a bad query (400).
+ * A disallowed origin (403, from `auth.ts`) or an invalid query (400) is rejected with a problem document before the upgrade.
  */
 import type { FastifyRequest } from 'fastify';
 import type { Clock, Subscription, TimerHandle } from '../../ports.ts';
@@ -17,21 +16,21 @@ import { closeCodes, type Socket, type SocketRoute } from '../sockets/sockets.ts
 
 export const EVENTS_PATH = '/coordination/events';
 
-/** For `/metrics`; one for the whole server. */
+/** Server-wide counters for `/metrics`. */
 export interface SocketCounts {
   open: number;
-  /** Events sent, to all of them together. */
+  /** Events sent, over all sockets. */
   sent: number;
-  /** Let go because they did not read. */
+  /** Sockets closed for reading too slowly. */
   slow: number;
-  /** Turned away because there are too many, or the ledger is not read yet. */
+  /** Sockets rejected because there are too many, or because the replica is not caught up or is broken. */
   refused: number;
 }
 
 export interface EventLimits extends StreamLimits {
   readonly socketsMax: number;
   readonly pingIntervalMs: number;
-  /** How long a listener waits for a server that is still reading the ledger. */
+  /** How long a new socket waits for the server to catch up with the ledger. */
   readonly catchUpWaitMs: number;
 }
 
@@ -39,13 +38,13 @@ export interface EventsOptions {
   readonly readReplica: Pick<ReadReplica, 'asOf' | 'isCaughtUp' | 'brokenBy' | 'ledgerNow'>;
   readonly log: EventLog;
   readonly clock: Clock;
-  /** News that are not in the ledger, as an `ElectionWatch` hears them. Called once. */
+  /** Subscribes to uncommitted election events from an `ElectionWatch`. Called once. */
   readonly onNews: (listen: (news: ElectionNews) => void) => Subscription;
   readonly counts: SocketCounts;
   readonly limits?: Partial<EventLimits>;
 }
 
-/** Bytes that wait in one socket. */
+/** Limit on the send buffer of one socket. */
 const BUFFERED_BYTES_MAX = 1_048_576;
 const SLOW_READER_MS = 5_000;
 const SOCKETS_MAX = 1_000;
@@ -75,7 +74,7 @@ export function eventsRoute(options: EventsOptions): SocketRoute {
       description: 'An upgrade to a WebSocket.',
       querystring: eventQuerySchema,
     },
-    // `preValidation` has done it.
+    // Already validated by `preValidation`.
     validatorCompiler: () => () => true,
     preValidation: (request, _reply, done) => {
       queryOf(request);
@@ -91,7 +90,7 @@ function queryOf(request: FastifyRequest): EventQuery {
   return eventQueryOf(request.query as Readonly<Record<string, unknown>>);
 }
 
-/** All listeners of one server. */
+/** All event sockets of one server. */
 class EventSockets {
   readonly #options: EventsOptions;
   readonly #limits: EventLimits;
@@ -180,7 +179,7 @@ class EventSockets {
     for (const stream of this.#streams) stream.tell(text, about);
   }
 
-  /** Also where a ledger that broke is noticed: nothing more will come. */
+  /** Pings every socket periodically, or closes them all if the replica has broken. */
   #schedulePing(): void {
     const { clock, readReplica } = this.#options;
     this.#pingTimer = clock.setTimeout(() => {

@@ -1,6 +1,6 @@
 /**
- * What one listener is sent: a cursor into the event log, and no buffer. It reads on while the socket takes it, and
- * waits while it does not. A listener that stays behind is told where it may go on, and let go.
+ * Sends events to one subscriber from a cursor into the event log, with no buffer of its own. Sending pauses while the socket
+ * is full. A subscriber that stays behind is sent a position to resume from, and disconnected.
  */
 import type { Clock, TimerHandle } from '../../ports.ts';
 import type { AsOf } from '../../wire/views.ts';
@@ -9,9 +9,9 @@ import type { EventQuery, Filtered } from './event-query.ts';
 import { closeCodes, Peer, type Socket } from '../sockets/sockets.ts';
 
 export interface StreamLimits {
-  /** Bytes that wait in one socket; above, it is fed no more. */
+  /** Sending pauses while the socket's buffer exceeds this size. */
   readonly bufferedBytesMax: number;
-  /** Without having drained for this long, it is let go. */
+  /** A socket that does not drain within this time is closed. */
   readonly slowReaderMs: number;
 }
 
@@ -26,7 +26,7 @@ export interface StreamOptions {
   readonly onSlow: () => void;
 }
 
-/** Events that are looked at in one turn of the loop. */
+/** Limit on the events examined per event loop turn. */
 const TURN_EVENTS_MAX = 1_000;
 
 export class EventStream {
@@ -48,7 +48,7 @@ export class EventStream {
     });
   }
 
-  /** Says hello, and begins. The process has read the ledger. */
+  /** Sends `hello` and starts streaming. Call once the replica has caught up. */
   begin(): void {
     const { log, query, asOf } = this.#options;
     if (this.#state !== 'opening') return;
@@ -66,7 +66,7 @@ export class EventStream {
     this.read();
   }
 
-  /** Sends what there is, if it is not at it. */
+  /** Sends the available events, unless the stream is paused or closed. */
   read(): void {
     if (this.#state !== 'reading') return;
     const { log } = this.#options;
@@ -87,7 +87,7 @@ export class EventStream {
     this.#rest();
   }
 
-  /** Something that is not in the ledger: for who listens now, and takes it now. */
+  /** Sends an uncommitted event, or drops it if the stream is blocked or not open. */
   tell(text: string, about: Filtered): void {
     if (this.#state !== 'reading' && this.#state !== 'resting') return;
     if (!this.#options.query.matches(about)) return;
@@ -95,7 +95,6 @@ export class EventStream {
     if (this.#isFull()) this.#block();
   }
 
-  /** Asks whether the listener is still there. */
   ping(): void {
     this.#peer.ping();
   }
@@ -107,7 +106,7 @@ export class EventStream {
   }
 
   #pass(event: LoggedEvent): void {
-    // A position ahead of the ledger: nothing up to it is sent.
+    // `since` may be ahead of this replica: skip events up to it.
     if (compare(event, this.#position) <= 0) return;
     this.#position = event;
     if (!this.#options.query.matches(event)) return;
@@ -119,7 +118,7 @@ export class EventStream {
     this.#options.socket.send(text, this.#written);
   }
 
-  /** After each message that was handed to the system, or could not be. */
+  /** Called when a send completes or fails. Resumes once the buffer is half empty. */
   readonly #written = (): void => {
     const { socket, limits } = this.#options;
     if (this.#state !== 'blocked' || socket.bufferedAmount > limits.bufferedBytesMax / 2) return;
@@ -141,7 +140,7 @@ export class EventStream {
     }, this.#options.limits.slowReaderMs);
   }
 
-  /** Others have their turn before it goes on. */
+  /** Yields to the event loop before continuing. */
   #rest(): void {
     this.#state = 'resting';
     this.#timer = this.#options.clock.setTimeout(() => {

@@ -1,7 +1,6 @@
 /**
- * Something that changes all the time, shown to everybody who looks at it: made once for all of them, a few times a
- * second. While nobody looks there is no timer, and nothing is made. Whoever reads slowly misses some, and has the newest
- * one next: none is ever queued.
+ * Broadcasts a frequently changing view, computed once for all viewers a few times a second. Nothing runs while there are no
+ * viewers. Updates are never queued: a slow viewer skips to the newest one.
  */
 import type { Clock, TimerHandle } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
@@ -10,14 +9,14 @@ import { closeCodes, Peer, type Socket } from '../sockets/sockets.ts';
 export interface DigestOptions {
   readonly clock: Clock;
   readonly log: Log;
-  /** The message to send, JSON. The same text as before: nothing has changed. Null: there is nothing to show yet. */
+  /** Returns the JSON message to send: the same text if nothing has changed, or null if there is nothing to show yet. */
   readonly make: () => string | null;
 }
 
 const DIGEST_INTERVAL_MS = 250;
-/** One that is slow to make is made less often: it may take a tenth of the time. */
+/** Pause nine times as long as `make` took, so that it uses about a tenth of the time at most. */
 const DIGEST_PAUSES = 9;
-/** Each viewer hears something at least once a second, or takes the server for gone. */
+/** Heartbeat interval. Viewers expect a message at least once a second, and otherwise consider the server gone. */
 const DIGEST_BEAT_MS = 700;
 const DIGEST_PING_INTERVAL_MS = 15_000;
 const VIEWERS_MAX = 1_000;
@@ -43,7 +42,7 @@ export class Digest {
     this.#options = options;
   }
 
-  /** It is sent the latest at once. */
+  /** Adds a viewer and sends it the latest digest at once. */
   add(socket: Socket): void {
     const { clock } = this.#options;
     const peer = new Peer(socket, clock);
@@ -97,7 +96,7 @@ export class Digest {
       viewer.pingedAt = now;
       peer.ping();
     }
-    // It has not taken the last one yet.
+    // The previous message is still buffered.
     if (socket.bufferedAmount > 0) return;
     const isNew = this.#latest !== null && this.#latest !== viewer.seen;
     if (!isNew && now - viewer.toldAt < DIGEST_BEAT_MS) return;

@@ -1,4 +1,4 @@
-/** What one server tells while it happens: the fleet as it is, what happens in words, events, and news that are heard. */
+/** Assembles the server's WebSocket routes: the overview, recent activity, and events. */
 import type { Bus } from '../../ports.ts';
 import { ElectionWatch } from '../../runtime/reads/election-watch.ts';
 import type { Subjects } from '../../wire/subjects.ts';

@@ -1,6 +1,6 @@
 /**
- * Where any statechart stands. Those of tasks, proposals and members are moved by the ledger, which this server follows;
- * those of a process are known to it alone, so it is asked.
+ * Shows the current state of a statechart. Task, proposal and member charts are derived from the ledger. The charts of a
+ * process are known only to that process, so it is queried.
  */
 import { statePaths } from '../../../actors/table.ts';
 import { ConclaveError } from '../../domain/model/errors.ts';
@@ -27,7 +27,7 @@ export class MachineViews {
   readonly #options: MachinesOptions;
   readonly #moves = new LedgerMoves();
 
-  /** Before the read replica starts, so that nothing is missed. */
+  /** Construct before the read replica starts, so that no entry is missed. */
   constructor(options: MachinesOptions) {
     this.#options = options;
     const { readReplica } = options;
@@ -39,7 +39,7 @@ export class MachineViews {
     });
   }
 
-  /** Throws `NOT_FOUND`; `TIMEOUT` when the agent does not say how its own charts stand. */
+  /** Throws `NOT_FOUND`, or `TIMEOUT` if the agent does not answer a query for its own charts. */
   async look(kind: MachineView['kind'], id: string): Promise<MachineView> {
     switch (kind) {
       case 'agent':
@@ -109,7 +109,7 @@ export class MachineViews {
   }
 }
 
-/** As it was after an entry, as far as its latest moves go back. Throws `NOT_FOUND` when they do not. */
+/** The chart's state after a past entry. Throws `NOT_FOUND` if its retained transitions do not reach back that far. */
 export function machineThen(
   machine: MachineView,
   last: { readonly sequence: number; readonly at: number },

@@ -1,6 +1,6 @@
 /**
- * `GET /coordination/live`, a WebSocket: the fleet on one page, whenever it has changed. Made from this server's own copy
- * of the ledger and the heartbeats that it hears, so no agent notices how many look.
+ * The WebSocket `GET /coordination/live`: sends the fleet overview whenever it changes. It is computed from this server's
+ * replica and the heartbeats it receives, so viewers put no load on agents.
  */
 import type { Clock } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
@@ -31,7 +31,7 @@ export function overviewRoute(options: LiveOptions): SocketRoute {
   };
 }
 
-/** Gives the same text until something but ages has changed. */
+/** The returned function gives the same text until something other than an age changes. */
 function overviewMaker(readReplica: ReadReplica): () => string | null {
   let shown = '';
   let text: string | null = null;

@@ -1,6 +1,6 @@
 /**
- * `GET /coordination/recent`, a WebSocket: what happens, in words, for people who watch. Made once for all of them, and
- * not at all while nobody does. Programs that must miss nothing follow `/coordination/events`.
+ * The WebSocket `GET /coordination/recent`: recent activity as human-readable lines, computed once for all viewers and only
+ * while there are any. Programs that must not miss an event use `/coordination/events`.
  */
 import type { Subscription } from '../../ports.ts';
 import { RecentLines } from '../../runtime/reads/recent-lines.ts';
@@ -9,7 +9,7 @@ import type { LiveOptions } from './overview-socket.ts';
 import { shapes } from '../schemas/schemas.ts';
 import type { SocketRoute } from '../sockets/sockets.ts';
 
-/** Nobody has asked for so long: nobody looks any more. */
+/** Stop collecting lines when no viewer has polled for this long. */
 const UNSEEN_MS = 5_000;
 
 export function recentRoute(options: LiveOptions): SocketRoute {
@@ -35,7 +35,7 @@ export function recentRoute(options: LiveOptions): SocketRoute {
   };
 }
 
-/** Listens to the ledger from the first question on, until there has been none for a while. */
+/** Follows the ledger from the first call of `text` until there has been no call for `UNSEEN_MS`. */
 class Watch {
   readonly #options: LiveOptions;
   #lines: RecentLines | null = null;
@@ -48,7 +48,7 @@ class Watch {
     this.#options = options;
   }
 
-  /** The same text until there is something new. */
+  /** Returns the same text until there is new activity. */
   text(): string | null {
     const { readReplica, clock } = this.#options;
     if (!readReplica.isCaughtUp) return null;
@@ -75,7 +75,7 @@ class Watch {
         if (clock.now() - this.#askedAt > UNSEEN_MS) this.rest();
         else lines.add(entry, sequence);
       }),
-      // What lies in the gap was never seen here: it begins anew behind it.
+      // The entries in the gap were never seen, so start again after it.
       readReplica.onGap(() => {
         this.rest();
       }),

@@ -1,6 +1,6 @@
 /**
- * Where the figures of `/metrics` come from: the state for what it counts, each entry for what it does not, the status
- * for what is judged, and the process for its own.
+ * Collects the values for `/metrics` from the fleet state, from individual ledger entries, from the status view, and from this
+ * process.
  */
 import type { IntervalHistogram } from 'node:perf_hooks';
 import type { Entry, LedgerEvent } from '../../domain/model/events.ts';
@@ -14,32 +14,32 @@ import type { MetricNamesOf } from './metric-list.ts';
 
 export interface FigureSources {
   readonly readReplica: Pick<ReadReplica, 'state' | 'isCaughtUp' | 'cutOffBy' | 'rejections' | 'queries'>;
-  /** As `readReplica.queries.status` gives it. Asked once for each scrape. */
+  /** Returns `readReplica.queries.status()`. Called once per scrape. */
   readonly status: () => StatusView;
   readonly log: Pick<EventLog, 'first' | 'end' | 'bytes'>;
   readonly counts: SocketCounts;
 }
 
-/** Where figures go, by name. */
+/** Records metric values by name. */
 export interface Meter {
-  /** Replaces every series of it. */
+  /** Replaces all series of a gauge. */
   set(name: MetricNamesOf<'gauge'>, label: string, values: readonly (readonly [string, number])[]): void;
-  /** Null: it has no value now. */
+  /** Null removes the value. */
   setOne(name: MetricNamesOf<'gauge'>, value: number | null): void;
-  /** Counted elsewhere. */
+  /** Sets a counter whose total is maintained elsewhere. */
   setTotal(name: MetricNamesOf<'counter'>, value: number): void;
   add(name: MetricNamesOf<'counter'>, labels?: Readonly<Record<string, string>>): void;
   observe(name: MetricNamesOf<'histogram'>, labels: Readonly<Record<string, string>>, value: number): void;
 }
 
-/** Task types that have a series of their own. */
+/** Limit on task types with a series of their own. */
 const TYPES_MAX = 100;
-/** Resolution of the event loop's histogram: what it measures while nothing is late. */
+/** Sampling interval of the event loop histogram, and therefore its reading when there is no lag. */
 export const LAG_RESOLUTION_MS = 10;
-/** Stands for all that have no series of their own. */
+/** Label value for everything without a series of its own. */
 export const OTHER = 'other';
 
-/** What the state does not count, and what each event took. */
+/** Records the durations and counts that the fleet state does not keep. */
 export function countEvent(
   fleet: Meter,
   { readReplica }: FigureSources,
@@ -140,10 +140,7 @@ export function fillServer(server: Meter, options: FigureSources, lag: IntervalH
   server.setTotal('conclave_process_cpu_seconds_total', (user + system) / 1_000_000);
 }
 
-/**
- * How late the event loop was. The histogram measures the time between two looks, which is its resolution when nothing
- * is late.
- */
+/** Converts a histogram reading, the time between two samples, to lag by subtracting the sampling interval. */
 function lateSeconds(nanoseconds: number): number {
   return Math.max(0, nanoseconds / 1e9 - LAG_RESOLUTION_MS / 1_000);
 }

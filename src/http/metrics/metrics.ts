@@ -1,7 +1,7 @@
 /**
- * `/metrics`, for Prometheus: what `metric-list.ts` names, in two registries of our own. The fleet's figures are those
- * of the ledger, so they grow from its first entry on whichever server counts them, and are shown once it was read:
- * nobody takes a replay for a busy minute. The only file that knows prom-client.
+ * `/metrics` for Prometheus: the metrics of `metric-list.ts`, in two private registries. Fleet metrics derive from the ledger,
+ * so they do not depend on when a server started. They are withheld until the replica has caught up, so that replay does not
+ * look like a burst of activity. No other file imports prom-client.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
@@ -25,10 +25,10 @@ export interface MetricsOptions extends FigureSources {
 }
 
 export interface Metrics {
-  /** Content type of the answer to a scrape. */
+  /** Content type of the scrape response. */
   readonly contentType: string;
   text(): Promise<string>;
-  /** `route` as it was declared, so that there are few; null: there is none. */
+  /** `route` is the route pattern, which keeps label cardinality low, or null if no route matched. */
   observeRequest(request: {
     readonly method: string;
     readonly route: string | null;
@@ -66,7 +66,7 @@ export function createMetrics(options: MetricsOptions): Metrics {
       return `${await fleet.text()}\n${await server.text()}`;
     },
     observeRequest: ({ method, route, status, durationMs }) => {
-      // A socket that was opened is no request that took hours.
+      // The lifetime of a WebSocket is not a request duration.
       if (route === EVENTS_PATH && status < 400) return;
       const statusClass = `${Math.floor(status / 100)}xx`;
       const labels = {
@@ -91,7 +91,7 @@ interface AppendSeries {
   readonly count: number;
 }
 
-/** What the leader says of itself; nobody else says anything. */
+/** The append latency histogram from the current leader's heartbeat, if any. */
 function appendsOf({ readReplica }: MetricsOptions): AppendSeries[] {
   const { leader } = readReplica.state;
   if (leader === null) return [];
@@ -159,7 +159,7 @@ class Instruments implements Meter {
 
 const appendsName: MetricName = 'conclave_ledger_append_seconds';
 
-/** A histogram that somebody else keeps. `getForPromString` is what prom-client 15 asks for when it writes text. */
+/** A histogram whose data is maintained by another process. prom-client 15 calls `getForPromString` to render it. */
 class ToldHistogram extends Histogram {
   readonly #name: string;
   readonly #help: string;

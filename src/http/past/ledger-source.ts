@@ -1,4 +1,7 @@
-/** Reads the ledger for the thread that makes the past, which has no connection of its own: logins may be functions. */
+/**
+ * Reads the ledger on behalf of the history worker. The worker cannot connect itself, because credentials may be functions,
+ * which cannot cross threads.
+ */
 import { ConclaveError } from '../../domain/model/errors.ts';
 import type { Ledger, LedgerConnection, StoredSnapshot } from '../../ports.ts';
 import type { Ends, PastSource } from '../../runtime/reads/past/source.ts';
@@ -11,14 +14,14 @@ import {
 } from '../../sdk/ledger-archive.ts';
 
 /**
- * What is read at once. The broker has sent some times as much before it hears that it is enough, and ends a connection on
- * which too much waits.
+ * Bytes per read. The broker sends several times this much before the read is stopped, and closes a connection that has too
+ * much pending.
  */
 const RUN_BYTES = 2_097_152;
-/** What is given on at once, or one entry: the thread is busy with it for a moment only. */
+/** Bytes per batch passed to the worker (at least one entry), so that no batch occupies it for long. */
 const PIECE_BYTES = 262_144;
 const PIECE_ENTRIES = 1_000;
-/** Who looks at a moment, and who sums up the ledger. */
+/** One read-ahead buffer for a point-in-time query and one for the history summary. */
 const RUNS_MAX = 2;
 
 interface Range {
@@ -26,9 +29,9 @@ interface Range {
   readonly to: number;
 }
 
-/** Entries that were read and not asked for yet. */
+/** Entries that were read ahead and not yet requested. */
 interface Run {
-  /** Sequence of the first. */
+  /** Sequence of the first entry. */
   from: number;
   readonly entries: Uint8Array[];
 }
@@ -68,7 +71,7 @@ export class LedgerSource implements PastSource {
     });
   }
 
-  /** A piece of what was read lately, or of what is read now: the broker sends far more at once than one asks for. */
+  /** Returns one batch, from the read-ahead buffer if possible: the broker sends far more than one batch at a time. */
   async entries({ from, to }: Range): Promise<readonly Uint8Array[] | null> {
     const run = this.#runs.find((each) => each.from === from) ?? (await this.#readRun({ from, to }));
     if (run === null) return null;
@@ -87,13 +90,13 @@ export class LedgerSource implements PastSource {
     );
   }
 
-  /** Null: its first entry was purged. */
+  /** Returns null if the first entry has been purged. */
   async #readRun({ from, to }: Range): Promise<Run | null> {
     const entries: Uint8Array[] = [];
     let bytes = 0;
     try {
       await readBytes(this.#ledger, { from, last: to }, (_sequence, data) => {
-        // A copy: what is read shares its memory with what else came over the connection, and all of it would be sent.
+        // Copy the entry: it is a view into a larger network buffer, all of which would be cloned to the worker.
         entries.push(new Uint8Array(data));
         bytes += data.length;
         return bytes < RUN_BYTES ? 'more' : 'enough';
@@ -105,7 +108,7 @@ export class LedgerSource implements PastSource {
     return { from, entries };
   }
 
-  /** One for all questions. It never reconnects: after an outage it is another one. */
+  /** One connection serves all queries. It never reconnects; after an outage a new one is opened. */
   #open(): Promise<LedgerConnection | null> {
     this.#connection ??= this.#opened();
     return this.#connection;
@@ -128,7 +131,7 @@ export class LedgerSource implements PastSource {
   }
 }
 
-/** How many of the first entries are given on. */
+/** The number of entries in the next batch. */
 function pieceOf(entries: readonly Uint8Array[], wanted: number): number {
   let bytes = 0;
   const end = entries.findIndex((data, i) => {

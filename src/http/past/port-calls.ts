@@ -1,4 +1,4 @@
-/** Calls of methods between two threads, in both directions over one port. */
+/** Bidirectional method calls between two threads over one message port. */
 import { errorOf, problemOf, type Problem } from '../../domain/model/errors.ts';
 
 type Message =
@@ -6,7 +6,7 @@ type Message =
   | { readonly kind: 'answer'; readonly id: number; readonly answer: unknown }
   | { readonly kind: 'problem'; readonly id: number; readonly problem: Problem };
 
-/** One end of the connection between a thread and whoever started it. */
+/** One end of the channel between a worker and its parent. */
 interface Port {
   postMessage(message: Message): void;
   on(event: 'message', listen: (message: Message) => void): unknown;
@@ -19,14 +19,14 @@ interface Waiting {
 
 type Method = (...args: unknown[]) => Promise<unknown>;
 
-/** `Remote`: the object that answers on the other side. All of its methods return promises. */
+/** `Remote` is the type of the object on the other side. All of its methods return promises. */
 export class PortCalls<Remote> {
   readonly #port: Port;
   readonly #local: object;
   readonly #waiting = new Map<number, Waiting>();
   #asked = 0;
 
-  /** `local` answers what the other side asks. */
+  /** `local` serves the other side's calls. */
   constructor(port: Port, local: object) {
     this.#port = port;
     this.#local = local;
@@ -35,12 +35,12 @@ export class PortCalls<Remote> {
     });
   }
 
-  /** Questions without an answer. */
+  /** Number of pending calls. */
   get waiting(): number {
     return this.#waiting.size;
   }
 
-  /** Plain data, and bytes; the same comes back. Throws what was thrown there, as a `ConclaveError`. */
+  /** Arguments and results must be plain data or bytes. A remote exception is rethrown as a `ConclaveError`. */
   ask(method: keyof Remote & string, args: unknown[]): Promise<unknown> {
     this.#asked += 1;
     const id = this.#asked;
@@ -50,7 +50,7 @@ export class PortCalls<Remote> {
     });
   }
 
-  /** The other side is gone: nothing is answered any more. */
+  /** Rejects all pending calls. Call when the other side has ended. */
   end(error: Error): void {
     for (const { reject } of this.#waiting.values()) reject(error);
     this.#waiting.clear();

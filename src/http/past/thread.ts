@@ -1,7 +1,6 @@
 /**
- * The past is made in a thread of its own, which starts with the first question or shortly before it: the server goes on
- * answering meanwhile.
- * This file is both sides: who asks, and what runs there. The thread asks back for what the ledger holds.
+ * Computes historical state in a worker thread, so that the server stays responsive. The worker starts on demand. This file is
+ * both the client and the worker's entry point. The worker calls back to the main thread to read the ledger.
  */
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import { ConclaveError } from '../../domain/model/errors.ts';
@@ -11,7 +10,7 @@ import type { PastSource } from '../../runtime/reads/past/source.ts';
 import { PAST_IDLE_MS, PAST_QUESTIONS_MAX } from '../requests/limits.ts';
 import { PortCalls } from './port-calls.ts';
 
-/** What a thread of ours is started with. */
+/** The `workerData` that identifies this file's worker. */
 interface Role {
   readonly role: typeof ROLE;
   readonly fleet: string;
@@ -43,17 +42,17 @@ export class PastThread {
   }
 
   /**
-   * Somebody will ask soon: starts the thread, which takes about as long as a short answer. `at`: the entry that they will ask
-   * for, if that is known; the fleet after it is made meanwhile, and kept.
+   * Starts the worker ahead of an expected query, since starting takes about as long as a short query. If `at` is given, the
+   * state after that entry is also computed and cached.
    */
   prepare(at: number | null): void {
     this.#running ??= this.#start();
     this.#endWhenIdle();
-    // Whoever asks will hear what is wrong with it.
+    // Ignore errors here: the real query will report them.
     if (at !== null) this.look({ at }, 'status', null).catch(() => undefined);
   }
 
-  /** What there was to see. Throws `LIMIT_REACHED`, `LEDGER_BROKEN`, `NO_NATS`, as all of these do. */
+  /** Queries historical state. This and the next two methods throw `LIMIT_REACHED`, `LEDGER_BROKEN` or `NO_NATS`. */
   readonly look = this.#remote('look');
   readonly history = this.#remote('history');
   readonly entries = this.#remote('entries');
@@ -78,7 +77,7 @@ export class PastThread {
     }
   }
 
-  /** Unless somebody asks again. */
+  /** Restarts the idle timer that ends the worker. */
   #endWhenIdle(): void {
     if (this.#idle !== null) this.#clock.clearTimeout(this.#idle);
     this.#idle = null;

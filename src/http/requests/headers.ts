@@ -1,11 +1,11 @@
-/** Headers that mean something here. Names as they are documented; Node gives those of a request in lower case. */
+/** The API's headers, spelled as documented. Node lowercases the names of request headers. */
 import { answerHeaders } from '../../wire/messages.ts';
 
-/** On every answer: a sequence of the ledger; for a write the one from which on it can be seen. */
+/** On every response: a ledger sequence. For a write, the sequence from which the write is visible. */
 export const SEQUENCE_HEADER = answerHeaders.sequence;
-/** On a request: what is read takes at least this sequence into account. */
+/** On a request: the read must reflect at least this sequence. */
 export const MIN_SEQUENCE_HEADER = 'Min-Sequence';
-/** On a POST that creates: repeated with the same key, it is answered like the first time. */
+/** On a POST that creates something: a retry with the same key gets the original response. */
 export const IDEMPOTENCY_HEADER = 'Idempotency-Key';
-/** On both: a name for the request, in the logs of this server and of the leader. */
+/** On requests and responses: identifies the request in the logs of this server and of the leader. */
 export const REQUEST_ID_HEADER = 'X-Request-Id';

@@ -1,27 +1,27 @@
 /**
- * Every limit of requests over HTTP, and every time that one waits for. Those of sockets and of kept events stand with
- * them (`event-*.ts`, `upgrades.ts`); what a fleet takes is in its settings.
+ * Limits and timeouts of HTTP requests. Those for sockets and retained events are in `event-*.ts` and `upgrades.ts`, and the
+ * fleet's own limits are in its settings.
  */
 
-/** Largest body, as it is sent. What one submit may hold is the leader's setting `entryBytesMax`. */
+/** Maximum request body. The leader's `entryBytesMax` setting separately limits one submit. */
 export const BODY_BYTES_MAX = 1_048_576;
 /** Headers and URL of a request together. */
 export const HEADER_BYTES_MAX = 16_384;
-/** Longest token with which a browser can log in: sealed, it has to fit into a cookie. */
+/** Longest token that a browser can log in with, since the encrypted token must fit in a cookie. */
 export const TOKEN_LENGTH_MAX = 1_024;
 /** Path and query of a request. */
 export const URL_LENGTH_MAX = 4_096;
-/** Open at once; beyond it the system refuses. */
+/** Concurrent connections. Further ones are dropped. */
 export const CONNECTIONS_MAX = 10_000;
-/** A request that has not come in whole by then is ended: who sends a byte a second holds nothing up. */
+/** Deadline for receiving a whole request, which keeps slow senders from holding connections. */
 export const REQUEST_RECEIVED_MS = 10_000;
-/** How often it looks for those. */
+/** Interval for checking that deadline. */
 export const SLOW_REQUEST_LOOK_MS = 2_000;
-/** A connection without a request is kept this long: longer than proxies keep theirs. */
+/** Idle connection timeout, longer than the usual timeouts of proxies. */
 export const KEEP_ALIVE_MS = 72_000;
-/** Requests per second and client, if not said otherwise. */
+/** Default rate limit per client. */
 export const REQUESTS_PER_SECOND = 1_000;
-/** Clients whose rate is remembered. */
+/** Number of clients that the rate limiter tracks. */
 export const RATED_CLIENTS_MAX = 10_000;
 
 /** How long requests in flight may take once a shutdown has begun. Docker kills a container after 10 s. */
@@ -32,23 +32,23 @@ export const SHUTDOWN_FLUSH_MS = 2_000;
 /** How long a browser stays logged in. */
 export const SESSION_MS = 43_200_000;
 
-/** How long a server that starts waits for its copy to be complete; it listens, and says that it is not, meanwhile. */
+/** How long start-up waits for the replica to catch up. The server already listens, and reports not ready, meanwhile. */
 export const CATCH_UP_WAIT_MS = 5_000;
-/** How often it looks. */
+/** Polling interval for that wait. */
 export const CATCH_UP_LOOK_MS = 10;
-/** How long a write goes on trying: a fail-over takes a tenth of it. */
+/** How long a write is retried: long enough to ride out a fail-over. */
 export const WRITE_PATIENCE_MS = 3_000;
-/** How long an answer waits for this server to have read the entry that it tells of. */
+/** How long the response to a write waits for this server's replica to apply that write. */
 export const OWN_WRITE_WAIT_MS = 2_000;
 /** How long a read waits for the entry that `Min-Sequence`, or `consistent`, asks for. */
 export const MIN_SEQUENCE_WAIT_MS = 2_000;
 /** How long a trigger waits for the election's outcome. */
 export const ELECTION_WAIT_MS = 10_000;
-/** How long a decision is waited for, at the most. */
+/** Maximum wait for a proposal's decision. */
 export const DECISION_WAIT_MS = 60_000;
-/** How long after its deadline a decision is waited for. */
+/** How long to wait for a decision beyond the proposal's deadline. */
 export const DECISION_GRACE_MS = 5_000;
-/** Questions about the past that wait at once; more are refused. */
+/** Limit on pending historical queries. Further ones are rejected. */
 export const PAST_QUESTIONS_MAX = 200;
-/** The thread that makes the past ends when nobody has asked for so long, and its memory is free again. */
+/** The history worker ends after this long without a query, which frees its memory. */
 export const PAST_IDLE_MS = 600_000;

@@ -1,29 +1,29 @@
 /**
- * Errors as HTTP says them: RFC 9457 problem documents. Owns the table from codes to statuses and titles; the codes
- * are those of `src/domain/model/errors.ts`, and a few that only HTTP has. Nothing of the inside is told: what should not
- * happen is in the log, under the request's id.
+ * Converts errors to RFC 9457 problem documents, mapping codes to statuses and titles. The codes are those of
+ * `src/domain/model/errors.ts` plus a few specific to HTTP. Internal errors reveal no details; they are logged under the
+ * request id.
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from '../../domain/model/errors.ts';
 import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
 import { BODY_BYTES_MAX } from './limits.ts';
 
-/** What only a server of HTTP has to refuse. */
+/** Error codes specific to HTTP. */
 export const httpKinds = {
   UNAUTHENTICATED: { status: 401 },
   METHOD_NOT_ALLOWED: { status: 405 },
-  /** The entry is not kept any more, nor a snapshot before it. */
+  /** Neither the entry nor a snapshot before it is retained. */
   PURGED: { status: 410 },
   URL_TOO_LONG: { status: 414 },
   UNSUPPORTED_MEDIA_TYPE: { status: 415 },
   HEADERS_TOO_LARGE: { status: 431 },
-  /** This server has not read the ledger as far as it was asked to. */
+  /** This server's replica has not reached the requested sequence. */
   BEHIND: { status: 503 },
 } as const satisfies Record<string, { readonly status: number }>;
 
 export type HttpCode = ErrorCode | keyof typeof httpKinds;
 
-/** Codes whose status on HTTP is another than their own: a gateway is not what timed out, and a broken ledger is no bug of ours. */
+/** Codes that are sent as 503 instead of their usual status: they are neither gateway timeouts nor server bugs. */
 const statuses: Partial<Record<ErrorCode, number>> = { TIMEOUT: 503, LEDGER_BROKEN: 503, CLOSED: 503 };
 
 const titles: Readonly<Record<number, string>> = {
@@ -43,12 +43,12 @@ const titles: Readonly<Record<number, string>> = {
   503: 'Not now',
 };
 
-/** Sent with every 503 and 429 that names no other time. */
+/** Default `Retry-After` for 503 and 429. */
 const RETRY_AFTER_SECONDS = 1;
 
 export const PROBLEM_TYPE = 'application/problem+json';
 
-/** As it stands in the body. */
+/** The response body. */
 export interface ProblemDocument {
   readonly type: string;
   readonly title: string;
@@ -59,7 +59,7 @@ export interface ProblemDocument {
   readonly request_id: string;
 }
 
-/** An error with a code that only HTTP has. */
+/** An error with an HTTP-specific code. */
 export class HttpError extends Error {
   override readonly name = 'HttpError';
   readonly code: keyof typeof httpKinds;
@@ -89,7 +89,7 @@ export function documentOf(error: unknown, requestId: string): ProblemDocument {
   };
 }
 
-/** Answers with the problem; sets `Retry-After` where another try may help. */
+/** Sends the problem document, with `Retry-After` if a retry may help. */
 export function sendProblem(reply: FastifyReply, request: FastifyRequest, error: unknown): FastifyReply {
   const document = documentOf(error, request.id);
   const { status } = document;
@@ -113,7 +113,7 @@ function toldOf(error: unknown): Told {
   return ofFramework(error) ?? { code: 'INTERNAL', detail: 'the log has it, under the id of this request' };
 }
 
-/** What Fastify refuses by itself; undefined: not of that kind. */
+/** Translates Fastify's own client errors. Returns undefined for any other error. */
 function ofFramework(error: unknown): Told | undefined {
   if (!(error instanceof Error) || error instanceof ConclaveError) return undefined;
   const { code, statusCode } = error as { readonly code?: unknown; readonly statusCode?: unknown };

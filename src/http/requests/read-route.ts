@@ -1,4 +1,4 @@
-/** What all routes that read share: they wait until this server is as recent as it was asked to be, and can show the past. */
+/** Shared by all read routes: waiting for the requested freshness, and serving historical state. */
 import type { FastifyInstance, FastifyRequest, FastifySchema } from 'fastify';
 import { ConclaveError } from '../../domain/model/errors.ts';
 import type { LookName, Looks } from '../../runtime/reads/past/looks.ts';
@@ -9,22 +9,22 @@ import type { Reads } from './reads.ts';
 import { shapes } from '../schemas/schemas.ts';
 
 interface ReadSchema extends FastifySchema {
-  /** The answer with status 200. */
+  /** Schema of the 200 response. */
   readonly gives: object;
-  /** Statuses of its own problems. Default: those for a thing, or a moment, that is not there. */
+  /** The route's own error statuses. Default 404 and 410, for a missing item or a purged entry. */
   readonly refusals?: readonly number[];
 }
 
 type ItemLook = 'task' | 'explanation' | 'proposal' | 'agent';
 
-/** Options of a route that reads. */
+/** Route options for a read. */
 export function reading(reads: Reads, { gives, refusals = [404, 410], ...own }: ReadSchema) {
   const response = { 200: gives, ...problems(...refusals) };
   const schema: FastifySchema = { headers: readHeaders, querystring: queries.one, response, ...own };
   return { schema, preHandler: (request: FastifyRequest) => reads.prepare(request) };
 }
 
-/** Shows a view of the whole fleet, or a list: that has a `querystring`, which says what is listed. */
+/** Adds a route for a fleet-wide view or a list. A list has a `querystring` schema for its filters. */
 export function addView<L extends Exclude<LookName, ItemLook>>(
   app: FastifyInstance,
   reads: Reads,
@@ -38,7 +38,7 @@ export function addView<L extends Exclude<LookName, ItemLook>>(
   });
 }
 
-/** Shows the thing whose id is the parameter of `url`. `missing` says that there is none. */
+/** Adds a route for one item, identified by the parameter in `url`. `missing` gives the message of the 404. */
 export function addItem(
   app: FastifyInstance,
   reads: Reads,

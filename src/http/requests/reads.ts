@@ -1,7 +1,6 @@
 /**
- * Reading from this server's copy: how recent it has to be, and how recent it is. A read that cannot be as recent as
- * it was asked to be is refused, never answered with something older. One that names an entry of the past is answered as
- * the fleet was after it.
+ * Reads from this server's replica. A read whose freshness requirement cannot be met is rejected, never served stale. A read
+ * that names a past entry returns the fleet's state after that entry.
  */
 import type { FastifyRequest } from 'fastify';
 import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
@@ -17,16 +16,16 @@ import { HttpError } from './problem.ts';
 import type { Exchange, Writes } from './writes.ts';
 
 export interface Reads {
-  /** How recent this server's copy is now. */
+  /** The replica's current position. */
   readonly asOf: AsOf;
-  /** Before a read: throws `BEHIND`, `LEDGER_BROKEN`, `INVALID`, or what asking the leader throws. */
+  /** Waits for the requested freshness. Throws `BEHIND`, `LEDGER_BROKEN`, `INVALID`, or an error from the leader's barrier. */
   prepare(request: FastifyRequest): Promise<void>;
   /**
-   * Answers with what there is to see: now, or after the entry that the request names. Throws `PURGED` for one that is not
-   * kept any more, `NOT_FOUND` for one that is not there yet, and what `bodyOf` throws.
+   * Answers from the current state, or from the state after the entry that the request names. Throws `PURGED` if that entry is
+   * no longer retained, `NOT_FOUND` if it does not exist yet, and whatever `bodyOf` throws.
    */
   show<L extends LookName>(exchange: Exchange, wanted: Wanted<L>): Promise<object>;
-  /** The body of an answer, with `as_of`; sets the header that says the same. */
+  /** Adds `as_of` to a response body, and sets the sequence header to match. */
   answer<T extends object>(reply: Exchange['reply'], body: T, asOf?: AsOf): T & { readonly as_of: AsOf };
 }
 
@@ -43,7 +42,7 @@ export function readsOf(parts: {
 }): Reads {
   const { readReplica, writes, past } = parts;
   const answer: Reads['answer'] = (reply, body, asOf = readReplica.asOf) => {
-    // A write has set its own.
+    // A write has already set the header.
     if (!reply.hasHeader(SEQUENCE_HEADER)) void reply.header(SEQUENCE_HEADER, String(asOf.sequence));
     return { ...body, as_of: asOf };
   };

@@ -1,6 +1,6 @@
 /**
- * What every request has: an id, a place in the ledger in its answer, and one line in the log. Tokens, bodies and
- * query strings are not logged.
+ * Gives every request an id, a ledger sequence in its response, and one log line. Tokens, bodies and query strings are not
+ * logged.
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -10,13 +10,13 @@ import type { ReadReplica } from '../../runtime/reads/read-replica.ts';
 import { REQUEST_ID_HEADER, SEQUENCE_HEADER } from './headers.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 
-/** The caller's id for it, if it is a sane one, else a random one. */
+/** The caller's `X-Request-Id` if it is valid, otherwise a random id. */
 export function requestIdOf(request: Pick<IncomingMessage, 'headers'>): string {
   const given = request.headers['x-request-id'];
   return typeof given === 'string' && /^[A-Za-z0-9_-]{1,64}$/.test(given) ? given : randomUUID();
 }
 
-/** Before all other hooks. */
+/** Call before adding any other hook. */
 export function lineUp(
   app: FastifyInstance,
   of: { readonly log: Log; readonly readReplica: ReadReplica; readonly metrics: Metrics },
@@ -36,7 +36,7 @@ export function lineUp(
     const { statusCode: status, elapsedTime: durationMs } = reply;
     metrics.observeRequest({ method: request.method, route, status, durationMs });
     const line = lineOf(request, reply);
-    // A 503 says "not now" to whoever asks, a probe perhaps, every second.
+    // 503 is expected while the server is not ready, and a probe may receive one every second.
     if (status >= 500 && status !== 503) log.warn(line, 'request failed');
     else log.debug(line, 'request');
     done();

@@ -1,9 +1,9 @@
-/** Requests that no route takes: 404, or 405 with the methods that the address does take. */
+/** Answers requests that match no route: 404, or 405 with the methods that the path allows. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { ConclaveError } from '../../domain/model/errors.ts';
 import { HttpError } from './problem.ts';
 
-/** Call it after the checks of who may call, and before the routes are added. */
+/** Call after the access checks and before adding routes. */
 export function refuseUnknownRoutes(app: FastifyInstance): void {
   const methods = new Map<string, Set<string>>();
   app.addHook('onRoute', ({ url, method }) => {
@@ -11,7 +11,7 @@ export function refuseUnknownRoutes(app: FastifyInstance): void {
     for (const each of [method].flat()) known.add(each);
     methods.set(url, known);
   });
-  // Before the body is looked at: what is wrong with that does not matter where nobody takes it.
+  // Runs before body parsing, so that an invalid body does not mask the 404 or 405.
   app.addHook('preParsing', (request, reply, _body, done) => {
     if (!request.is404) {
       done();
@@ -33,7 +33,7 @@ function pathOf(request: FastifyRequest): string {
   return request.url.split('?', 1)[0] ?? '';
 }
 
-/** `/a/:b` as a regular expression; addresses with wildcards are no API of ours. */
+/** Converts `/a/:b` to a regular expression. Wildcards are not supported: the API has none. */
 function patternOf(url: string): RegExp {
   return new RegExp(`^${url.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll(/:\w+/g, '[^/]+')}$`);
 }

@@ -1,6 +1,6 @@
 /**
- * Writing: every change is asked of the leader over NATS, whoever it is, and ridden over a fail-over with the same
- * key. An answer means that the ledger has it; where in the ledger, the answer's header says.
+ * Sends every write to the current leader over NATS, retrying across a fail-over with the same key. A successful response
+ * means that the write is committed, at the sequence in the response header.
  */
 import { createHash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
@@ -14,28 +14,28 @@ import type { ApiVerb } from '../../wire/verbs.ts';
 import { IDEMPOTENCY_HEADER, SEQUENCE_HEADER } from './headers.ts';
 import { OWN_WRITE_WAIT_MS } from './limits.ts';
 
-/** Longest idempotency key that the fleet takes. */
+/** Longest idempotency key that the fleet accepts. */
 const KEY_LENGTH_MAX = 255;
 
 export interface Exchange {
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
-  /** Whose own word it is, of a vote: the server vouches for who calls. */
+  /** For a ballot: the person who casts it, as authenticated by this server. */
   readonly person?: string;
 }
 
-/** From a field as the wire names it to the one that the caller sent. */
+/** Maps a wire field name to the name that the HTTP caller used. */
 export type FieldOf = (field: string) => string;
 
 export interface Writes {
   /**
-   * The leader's answer. Afterwards, within a bounded time, this server has read what was written, so that it can
-   * be shown. Throws what the leader refuses with, `NO_LEADER`, `TIMEOUT` or `NO_NATS`.
+   * Returns the leader's answer, after a bounded wait for this server's replica to apply the write. Throws the leader's error,
+   * `NO_LEADER`, `TIMEOUT` or `NO_NATS`.
    */
   write<T>(exchange: Exchange, verb: ApiVerb, body: object, fieldOf?: FieldOf): Promise<T>;
-  /** The leader's answer to whoever sent the request, as it is on the wire. Throws as `write` does. */
+  /** Asks the leader on behalf of the HTTP caller, and returns the answer in wire form. Throws as `write` does. */
   ask(request: FastifyRequest, verb: ApiVerb, body: object, as?: AskOptions): Promise<Answer>;
-  /** A sequence from which on everything is visible that was committed before the request came. */
+  /** A sequence that covers everything committed before the request arrived. */
   barrier(request: FastifyRequest): Promise<number>;
 }
 
@@ -65,12 +65,12 @@ export function writesOf(parts: { readonly caller: Caller; readonly readReplica:
   };
 }
 
-/** Which request it is, and who has sent it. */
+/** Forwards the request id and the caller's name. */
 function headersOf({ id, identity }: FastifyRequest): Headers {
   return { [WIRE_REQUEST_ID_HEADER]: id, ...(identity === null ? {} : { [callerHeader]: identity.name }) };
 }
 
-/** The caller's own key, or the server's for the repeats of this one call. */
+/** The caller's idempotency key, or else a random key that deduplicates this server's own retries. */
 export function keysOf(
   request: FastifyRequest,
   freshKey: () => string,
@@ -83,7 +83,7 @@ export function keysOf(
   return { idempotencyKey: ownKey(request, given) };
 }
 
-/** The key as the fleet knows it: nobody is answered by what another token has done with the same one. */
+/** Scopes an idempotency key to the token's name, so that callers cannot receive each other's results. */
 export function ownKey({ identity }: FastifyRequest, given: string): string {
   if (identity === null) return given;
   const own = `${identity.name}:${given}`;

@@ -1,4 +1,4 @@
-/** Many tasks cancelled or retried by one request: the leader is asked for step after step, so the caller need not. */
+/** Routes to cancel or retry many tasks in one request. The server sends the leader one batch after another. */
 import type { FastifyInstance } from 'fastify';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { given } from '../../domain/model/fields.ts';

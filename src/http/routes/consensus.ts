@@ -1,4 +1,4 @@
-/** Votes: propose, list, look at, and cast the ballot of an outside voter. */
+/** Routes to open, list and get proposals, and to cast the ballot of an external voter. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { castOwnBallot } from '../../compat/ballots.ts';
 import { noProposal } from '../../domain/votes/decide-proposals.ts';
@@ -68,7 +68,7 @@ function addPropose(app: FastifyInstance, backend: Backend): void {
   );
 }
 
-/** Waits until the own copy says so, for a bounded time. */
+/** Waits, for a bounded time, until this server's replica shows the proposal as decided. */
 async function decided({ queries, until }: Backend, request: FastifyRequest, id: string): Promise<void> {
   const view = queries.proposal(id);
   if (view === null) return;

@@ -1,4 +1,4 @@
-/** Leadership: who leads, how the last election went, and a new one on request. */
+/** Routes to get the leader and the last election, and to trigger a new election. */
 import type { FastifyInstance } from 'fastify';
 import { ConclaveError } from '../../domain/model/errors.ts';
 import { TERMS_MAX } from '../../domain/model/state.ts';

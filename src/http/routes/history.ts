@@ -1,4 +1,4 @@
-/** The ledger's past: a span of it summed up, and its entries in words. How the fleet was, every other read says. */
+/** Routes for a summary of a time span and for ledger entries as text. The other read routes serve historical state. */
 import type { FastifyInstance } from 'fastify';
 import { STEPS, STEPS_MAX } from '../../runtime/reads/past/chronicle.ts';
 import type { Backend } from '../backend.ts';

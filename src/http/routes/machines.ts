@@ -1,4 +1,4 @@
-/** Statecharts as they stand: asked for again and again by whoever looks at one. */
+/** The route for a statechart's current state, which viewers poll. */
 import type { FastifyInstance } from 'fastify';
 import { ledgerCharts, processCharts, type MachineView } from '../../wire/machines.ts';
 import type { OverviewView } from '../../wire/overview.ts';
@@ -34,7 +34,7 @@ export function addMachineRoutes(app: FastifyInstance, { reads, machines }: Back
       const machine = await machines.look(kind, id);
       const { outward } = shapes.machine;
       if (whenOf(request.query) === null) return reads.answer(reply, outward(machine));
-      // The overview says which entry was the last one then, and when it was written.
+      // The historical overview supplies the sequence and time of the last entry at that moment.
       const bodyOf = (then: OverviewView): object => outward(machineThen(machine, then));
       return reads.show({ request, reply }, { look: 'overview', asked: null, bodyOf });
     },

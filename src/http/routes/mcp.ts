@@ -1,4 +1,4 @@
-/** The fleet as tools for language models: the Model Context Protocol, for clients that speak it over HTTP. */
+/** The Model Context Protocol endpoint, which exposes the fleet as tools for language models. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { readOnly, type Grants } from '../../mcp/grants.ts';
 import type { Desk } from '../../mcp/tool.ts';
@@ -15,7 +15,7 @@ export function addMcpRoute(app: FastifyInstance, { writes }: Backend): void {
     config: { scope: 'read' },
     schema: { hide: true },
     handler: async (request, reply) => {
-      // Read when it is first needed: most servers never are asked.
+      // Loaded lazily, because most servers never receive an MCP request.
       const { answerMcp } = await import('../../mcp/http.ts');
       const desk: Desk = {
         ask: async <V extends ApiVerb>(verb: V, body: object, as?: AskOptions) =>
@@ -29,13 +29,13 @@ export function addMcpRoute(app: FastifyInstance, { writes }: Backend): void {
   });
 }
 
-/** Without a token nobody has said that a model may change anything. */
+/** Write tools require a token with the scope `operate`. A server without tokens is read-only over MCP. */
 function grantsOf(identity: Identity | null): Grants {
   if (identity?.scopes.includes('operate') !== true) return readOnly;
   return { submit: '*', hasApproval: false, propose: true, cancel: true, voter: identity.name };
 }
 
-/** Without its body. It is aborted when the client hangs up. */
+/** Converts to a Fetch API request without a body, aborted when the client disconnects. */
 function webRequestOf({ method, url, headers }: FastifyRequest, { raw }: FastifyReply): Request {
   const hungUp = new AbortController();
   raw.once('close', () => {

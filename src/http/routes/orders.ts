@@ -1,4 +1,4 @@
-/** Orders of operators: a route for each that `src/wire/orders.ts` lists. */
+/** A route for each admin command listed in `src/wire/orders.ts`. */
 import type { FastifyInstance } from 'fastify';
 import { orders, orderVerbs, type Order, type OrderRoute, type OrderVerb } from '../../wire/orders.ts';
 import { WORK_PATTERN } from '../../domain/pauses/pauses.ts';

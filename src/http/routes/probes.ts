@@ -1,6 +1,6 @@
 /**
- * For whoever runs the server: whether the process lives, and whether it is of use, open to all and not rated; and its
- * figures for Prometheus, which need `read` and are rated like any request.
+ * Liveness and readiness probes, which need no token and are not rate-limited, and `/metrics`, which needs the scope `read`
+ * and is rate-limited.
  */
 import type { FastifyInstance } from 'fastify';
 import type { ReadReplica } from '../../runtime/reads/read-replica.ts';
@@ -86,14 +86,14 @@ function addMetrics(app: FastifyInstance, { metrics }: ProbeSources): void {
           ...onlyProblems(400, 401, 403, 414, 429),
         },
       },
-      // A refusal is no text.
+      // Problem documents are still sent as JSON.
       serializerCompiler: () => (body) => (typeof body === 'string' ? body : JSON.stringify(body)),
     },
     async (_request, reply) => reply.type(metrics.contentType).send(await metrics.text()),
   );
 }
 
-/** The cause first. */
+/** Reasons for not being ready, root cause first. */
 function reasonsOf({ readReplica, shutdown }: ProbeSources): string[] {
   const { cutOffBy, isCaughtUp } = readReplica;
   return [

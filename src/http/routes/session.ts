@@ -1,6 +1,6 @@
 /**
- * Who calls, and how a browser becomes somebody: it gives a token once, and has a cookie from then on. Without tokens
- * there is nobody to be, and everybody may do everything.
+ * Routes to identify the caller, and to log a browser in (exchanging a token for a cookie) and out. Without tokens, callers
+ * are anonymous and have all scopes.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { SESSION_MS, TOKEN_LENGTH_MAX } from '../requests/limits.ts';
@@ -48,7 +48,7 @@ interface Credentials {
   readonly keep?: boolean;
 }
 
-/** `tokens`: null where there are none. */
+/** `tokens` is null if the server has none. */
 export function addSessionRoutes(app: FastifyInstance, tokens: KnownTokens | null): void {
   const told = (identity: Identity | null): object => ({
     name: identity?.name ?? null,

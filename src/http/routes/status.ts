@@ -1,4 +1,4 @@
-/** How the fleet stands: in figures, and on one page as an operator looks at it. */
+/** Routes for the fleet's status and its one-page overview. */
 import type { FastifyInstance } from 'fastify';
 import type { Backend } from '../backend.ts';
 import { answers, ref } from '../schemas/openapi.ts';

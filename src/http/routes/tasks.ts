@@ -1,4 +1,4 @@
-/** Tasks: submit one or many, list, look at, cancel, retry. */
+/** Routes to submit, list, get, explain, cancel and retry tasks. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { TaskInput } from '../../sdk/task.ts';
 import { isTraceparent } from '../../wire/messages.ts';
@@ -86,7 +86,7 @@ function addSubmit(app: FastifyInstance, { writes, reads, queries, freshKey }: B
   );
 }
 
-/** A header that is none says nothing, as the standard has it. */
+/** Defaults a task's `traceparent` to the header's. An invalid header is ignored, as W3C Trace Context requires. */
 function inTraceOf({ headers: { traceparent } }: FastifyRequest, task: TaskInput): TaskInput {
   const isOne = typeof traceparent === 'string' && isTraceparent(traceparent);
   return task.traceparent === undefined && isOne ? { ...task, traceparent } : task;
@@ -97,7 +97,7 @@ function withOwnKey(request: FastifyRequest, task: TaskInput): TaskInput {
   return key === undefined ? task : { ...task, idempotencyKey: ownKey(request, key) };
 }
 
-/** The wire has a list, also of one. */
+/** Maps a wire field path to the request's. The wire always has a list of tasks, even for a single one. */
 function fieldOf(field: string, isMany: boolean): string {
   const [, index = '', ...rest] = field.split('.');
   const name = fieldPath(shapes.taskInput, rest.join('.'));

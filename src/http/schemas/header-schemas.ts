@@ -1,4 +1,4 @@
-/** Headers of requests, as they are documented. What they hold is checked where they are read. */
+/** Request header schemas, for documentation only. Values are validated where they are read. */
 import { IDEMPOTENCY_HEADER, MIN_SEQUENCE_HEADER, REQUEST_ID_HEADER } from '../requests/headers.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
 

@@ -1,4 +1,4 @@
-/** How a request names a moment of the past: by an entry of the ledger, or by a time. */
+/** The query parameters that select a past moment, by ledger entry or by time. */
 import { invalidField } from '../../domain/model/errors.ts';
 import type { When } from '../../runtime/reads/past/past.ts';
 import type { JsonSchema } from '../../wire/naming.ts';
@@ -16,7 +16,7 @@ export function timeParameter(description: string): JsonSchema {
   return { type: 'string', maxLength: 40, description: `${description}: ${timeText}` };
 }
 
-/** Null: the present. Throws `INVALID`. */
+/** Returns null for the present. Throws `INVALID`. */
 export function whenOf(query: unknown): When | null {
   const { at, time } = query as { readonly at?: number; readonly time?: string };
   if (at !== undefined && time !== undefined)
@@ -25,7 +25,7 @@ export function whenOf(query: unknown): When | null {
   return time === undefined ? null : { time: timeOf('time', time) };
 }
 
-/** The entry in the address of a page, which nobody has checked; null: it shows the present. */
+/** The `at` entry in the console's unvalidated query string, or null if it is missing or invalid. */
 export function entryIn(query: unknown): number | null {
   const { at } = query as { readonly at?: unknown };
   return typeof at === 'string' && /^[1-9]\d{0,14}$/.test(at) ? Number(at) : null;

@@ -1,6 +1,6 @@
 /**
- * The OpenAPI 3.1 document, made from what the routes are checked with, and the page that shows it. Owns the parts
- * that all routes share: names of schemas, the problems that each may answer with, the security scheme.
+ * The OpenAPI 3.1 document, generated from the routes' validation schemas, and its documentation page. Defines what all routes
+ * share: named schemas, error responses and the security scheme.
  */
 import swagger from '@fastify/swagger';
 import swaggerUi from '@fastify/swagger-ui';
@@ -34,7 +34,7 @@ const problemSchema: JsonSchema = {
   additionalProperties: false,
 };
 
-/** One thing, also as an item of a page: there the page alone says how recent it is. */
+/** Adds `as_of` as an optional field: items within a page omit it, since the page has its own. */
 function dated(schema: JsonSchema): JsonSchema {
   return {
     ...schema,
@@ -59,8 +59,8 @@ export function ref(name: keyof typeof components): JsonSchema {
 }
 
 /**
- * What a write answers with: all of the thing, or its id alone if this server could not read so far in time. One object, not one
- * of two, so that programs made from the document can read a field of it without asking which it is.
+ * The response to a write: the whole item, or only its id if this server's replica did not catch up in time. It is one object
+ * type rather than a union, so that generated clients can read fields without narrowing.
  */
 export function written(name: 'Task' | 'Proposal', id: string): JsonSchema & { readonly properties: object } {
   return {
@@ -85,30 +85,30 @@ const meanings: Readonly<Record<number, string>> = {
   503: 'not now: nobody leads, no answer in time, or this server is behind; see Retry-After',
 };
 
-/** What any route may answer with; a route adds its own. */
+/** Error statuses that any route may return. */
 const always = [400, 401, 403, 414, 429, 503];
 
 export type Responses = Readonly<Record<number, object>>;
 
-/** Problem documents of any route and these, by status. */
+/** Error responses for the common statuses plus `own`. */
 export function problems(...own: readonly number[]): Responses {
   return onlyProblems(...new Set([...always, ...own]));
 }
 
-/** Problem documents of these statuses. */
+/** Error responses for exactly these statuses. */
 export function onlyProblems(...own: readonly number[]): Responses {
   const content = { [PROBLEM_TYPE]: { schema: ref('Problem') } };
   const all = [...own].sort((a, b) => a - b);
   return Object.fromEntries(all.map((status) => [status, { description: meanings[status] ?? '', content }]));
 }
 
-/** What a WebSocket may answer with before it is one. */
+/** Possible responses to a WebSocket upgrade request. */
 export const upgradeAnswers: Responses = {
   101: { description: 'a WebSocket from here on' },
   ...onlyProblems(400, 401, 403, 414, 429),
 };
 
-/** An answer in JSON. */
+/** A JSON response. */
 export function answers(
   description: string,
   schema: JsonSchema,
@@ -135,7 +135,7 @@ interface Described {
   readonly paths?: object;
 }
 
-/** The plugin says of every body that it is required, also where the route takes none as well. */
+/** The plugin marks every body as required, even where the route also accepts none. */
 function withOptionalBodies<T extends Described>(document: T): T {
   for (const operations of Object.values(document.paths ?? {}) as Record<string, DescribedOperation>[])
     for (const { requestBody } of Object.values(operations)) {
@@ -153,12 +153,12 @@ interface DescribedOperation {
   };
 }
 
-/** Before the routes. */
+/** Call before adding routes. */
 export async function describeApi(
   app: FastifyInstance,
   of: {
     readonly hasTokens: boolean;
-    /** Path below which a proxy publishes all of it; empty: none. */
+    /** The reverse proxy's path prefix, or empty. */
     readonly path: string;
   },
 ): Promise<void> {
@@ -195,7 +195,7 @@ export async function describeApi(
         },
       },
       servers: [{ url: of.path === '' ? '/' : of.path }],
-      // Empty: none is needed, and one that is sent does no harm.
+      // The empty requirement makes the token optional.
       security: of.hasTokens ? [{ token: [] }] : [{}, { token: [] }],
     },
     transformObject: (document) =>

@@ -1,4 +1,4 @@
-/** Lists on HTTP: the queries that they take and the pages that they answer with, made from the wire's. */
+/** Query and page schemas of the list routes, derived from the wire's schemas. */
 import { AgentsSchema, ProposalsSchema, TasksSchema } from '../../wire/messages.ts';
 import { AgentsPageSchema, ProposalsPageSchema, TasksPageSchema } from '../../wire/views.ts';
 import { atParameter, timeParameter } from './moment-query.ts';
@@ -25,7 +25,7 @@ const paging = {
 };
 
 export const queries = {
-  /** The query of a request for one thing. */
+  /** The query of a request for a single item. */
   one: queryOf(someOf({}), {}),
   tasks: queryOf(TasksSchema, {
     type: says('tasks of this type'),
@@ -60,7 +60,7 @@ export const pages = {
 
 export const idParameter: JsonSchema = { type: 'string', minLength: 1, maxLength: 63, description: 'its id' };
 
-/** The path parameters of a request for one thing. */
+/** The path parameters of a request for a single item. */
 export function byId(field: string): JsonSchema {
   return exactly({ [field]: idParameter });
 }
@@ -70,7 +70,7 @@ function queryOf(schema: object, descriptions: Readonly<Record<string, Differenc
   return { ...query, properties: { ...query.properties, consistent, ...moment } };
 }
 
-/** `statistics` are of everything that is kept, not of the page. */
+/** `statistics` cover all retained items, not only the page. */
 function pageOf(
   item: JsonSchema,
   of: { readonly total: object; readonly next: object },

@@ -1,6 +1,6 @@
 /**
- * What HTTP takes and gives, derived from the wire's schemas: the names of fields that differ, what the fields of a
- * request mean, and examples that work when pasted. Nothing here says again what the wire's schemas say.
+ * HTTP request and response shapes, derived from the wire's schemas. This file adds only renamed fields, descriptions and
+ * working examples.
  */
 import { ExplanationViewSchema } from '../../wire/explanation.ts';
 import { EntryViewSchema, HistoryViewSchema, RecentViewSchema, TermViewSchema } from '../../wire/history.ts';
@@ -25,7 +25,7 @@ import {
 
 export const says = (description: string): Difference => ({ description });
 
-/** Seconds where people count in seconds; the wire has milliseconds. */
+/** HTTP uses seconds for this field; the wire uses milliseconds. */
 const timeoutSeconds: Difference = {
   name: 'timeout_seconds',
   schema: { type: 'number', minimum: 0.001, maximum: 31_536_000 },
@@ -117,7 +117,7 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
   [ElectionViewSchema.properties.candidates.items, { id: { name: 'agent_id' } }],
 ]);
 
-/** All of them are objects. */
+/** Narrows `outward` to objects, which all of these schemas are. */
 const shape = (schema: object) =>
   shapeOf(schema, differences) as { readonly outward: (value: object) => object } & Shape;
 

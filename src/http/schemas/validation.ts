@@ -1,7 +1,6 @@
 /**
- * Checking what comes in, with the doors that check the wire: bodies as they are, query strings after turning text
- * into the numbers and booleans that the schema wants. Bodies are read by the wire's decoder: JSON alone, of bounded
- * depth, without prototype keys.
+ * Validates requests with the wire's validators. Query strings are first coerced to the numbers and booleans that the schema
+ * expects. Bodies are parsed by the wire's decoder: JSON only, with bounded depth and no prototype keys.
  */
 import type { FastifyInstance, FastifySchema, FastifySchemaCompiler } from 'fastify';
 import { isRecord } from '../../domain/model/fields.ts';
@@ -33,14 +32,14 @@ export function readJsonOnly(app: FastifyInstance): void {
 export const compileCheck: FastifySchemaCompiler<FastifySchema> = ({ schema, httpPart }) => {
   const check = checkOf(schema as JsonSchema);
   if (httpPart === 'querystring') return (query) => check(coerced(schema as JsonSchema, query));
-  // Checked where they are read.
+  // Headers are validated where they are read.
   if (httpPart === 'headers') return (headers: unknown) => ({ value: headers });
-  // A request without a body is one that says nothing.
+  // Treat a missing body as an empty object.
   if (httpPart === 'body') return (body) => check(body ?? {});
   return check;
 };
 
-/** A body that is one of two things, told apart by a field that only the second one has. */
+/** Validates a body against one of two schemas, chosen by a field that only the second has. */
 export function compileEither(of: {
   readonly field: string;
   readonly without: JsonSchema;
@@ -64,14 +63,14 @@ function checkOf(schema: JsonSchema): Check {
   };
 }
 
-/** What the wire calls the message. */
+/** The wire calls the root `message`; HTTP calls it `body`. */
 function ofBody({ field, message }: FieldProblem): FieldProblem {
   return { field: field === 'message' ? 'body' : field, message };
 }
 
 function coerced(schema: JsonSchema, query: unknown): unknown {
   if (!isRecord(query)) return query;
-  // By definition, not by assignment: `__proto__` is a name like any other, and refused as unknown.
+  // `fromEntries` defines properties instead of assigning them, so `__proto__` is rejected like any unknown name.
   return Object.fromEntries(
     Object.entries(query).map(([name, given]) => [
       name,
@@ -80,7 +79,7 @@ function coerced(schema: JsonSchema, query: unknown): unknown {
   );
 }
 
-/** Text that is none of the kind stays text, and is refused as such. */
+/** Text that cannot be coerced stays a string and fails validation. */
 function fromText(type: string | undefined, text: string): unknown {
   if ((type === 'integer' || type === 'number') && /^-?\d{1,16}(\.\d{1,16})?$/.test(text))
     return Number(text);

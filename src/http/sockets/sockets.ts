@@ -1,7 +1,4 @@
-/**
- * What every WebSocket of this server has: the way from a request to a socket, and an end when its other side has gone
- * without a word. What is sent over one is for its route to say.
- */
+/** Shared by all WebSocket routes: the upgrade, and closing sockets whose peer has vanished. Each route decides what it sends. */
 import websocket from '@fastify/websocket';
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify';
 import { invalidField } from '../../domain/model/errors.ts';
@@ -10,7 +7,7 @@ import { upgradeAnswers } from '../schemas/openapi.ts';
 import { sendProblem } from '../requests/problem.ts';
 import { Upgrades } from './upgrades.ts';
 
-/** Close codes that are ours; 4400–4499 as HTTP has them. */
+/** WebSocket close codes. Those from 4400 to 4499 mirror HTTP statuses. */
 export const closeCodes = {
   goingAway: 1001,
   internal: 1011,
@@ -19,11 +16,11 @@ export const closeCodes = {
   gone: 4410,
 } as const;
 
-/** What is used of a WebSocket of `ws`. */
+/** The part of a `ws` WebSocket that is used here. */
 export interface Socket {
   readonly readyState: number;
   readonly OPEN: number;
-  /** Bytes that were sent and not taken yet. */
+  /** Bytes queued for sending. */
   readonly bufferedAmount: number;
   send(text: string, done?: () => void): void;
   ping(): void;
@@ -33,22 +30,22 @@ export interface Socket {
   once(event: 'close', listen: () => void): unknown;
 }
 
-/** Longest message that a listener may send. Such messages are ignored. */
+/** Longest message that a client may send. Inbound messages are ignored. */
 const INBOUND_BYTES_MAX = 1_024;
-/** Pings without an answer, after which a socket is ended. */
+/** A socket is terminated after this many unanswered pings. */
 const UNANSWERED_MAX = 2;
-/** A socket that was told to close is ended when its other side has not answered for this long. */
+/** A socket is terminated if its peer does not complete the close handshake within this time. */
 const CLOSE_PATIENCE_MS = 5_000;
 
 export interface SocketRoute extends RouteShorthandOptions {
   readonly url: string;
-  /** Said to whoever asks without an upgrade. */
+  /** Included in the error for a request without an upgrade. */
   readonly advice: string;
-  /** Takes each new socket, and is closed with the server. */
+  /** Receives each new socket, and is closed with the server. */
   readonly sockets: { add(socket: Socket, request: FastifyRequest): void; close(): void };
 }
 
-/** Before all other routes. Hooks that were added earlier run before an upgrade. */
+/** Call before adding other routes. Hooks that were added earlier run before an upgrade. */
 export async function addSocketRoutes(
   app: FastifyInstance,
   clock: Clock,
@@ -57,7 +54,7 @@ export async function addSocketRoutes(
   const upgrades = new Upgrades(app, clock);
   await app.register(websocket, {
     options: { maxPayload: INBOUND_BYTES_MAX, perMessageDeflate: false },
-    // What a listener did wrong has closed its socket already; for anything else this does.
+    // A client's protocol error has already closed its socket; this covers all other errors.
     errorHandler: (_error, socket) => {
       socket.close(closeCodes.internal);
     },
@@ -82,11 +79,11 @@ export async function addSocketRoutes(
   }
 }
 
-/** The other side of a socket. */
+/** Liveness checks and graceful close for one socket. */
 export class Peer {
   readonly #socket: Socket;
   readonly #clock: Clock;
-  /** Pings since its last answer. */
+  /** Pings sent since the last pong. */
   #unanswered = 0;
 
   constructor(socket: Socket, clock: Clock) {
@@ -97,7 +94,7 @@ export class Peer {
     });
   }
 
-  /** Asks whether it is there; ends the socket when the last ones were not answered. */
+  /** Sends a ping, or terminates the socket if too many are unanswered. */
   ping(): void {
     const socket = this.#socket;
     if (this.#unanswered >= UNANSWERED_MAX) {

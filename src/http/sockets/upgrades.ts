@@ -1,13 +1,13 @@
 /**
- * Connections that ask for an upgrade. Node hands them over and forgets them: neither its timeouts nor the closing of
- * the server reaches one that was answered with a refusal, or that was upgraded where there is no stream. This ends
- * those, soon, and all of them with the server.
+ * Cleans up connections that request an upgrade. Node stops tracking them, so neither its timeouts nor closing the server
+ * would end one that was rejected, or upgraded on a route without a WebSocket. This class ends them after a short timeout and
+ * on shutdown.
  */
 import type { Duplex } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import type { Clock, TimerHandle } from '../../ports.ts';
 
-/** A connection that did not become an event stream by then is ended. */
+/** A connection that no WebSocket route has accepted by then is destroyed. */
 const UPGRADE_PATIENCE_MS = 2_000;
 
 export class Upgrades {
@@ -21,7 +21,7 @@ export class Upgrades {
     });
   }
 
-  /** It is an event stream now, which has its own end. */
+  /** Stops tracking a connection that a WebSocket route now owns. */
   accept(socket: Duplex): void {
     const timer = this.#waiting.get(socket);
     if (timer !== undefined) this.#clock.clearTimeout(timer);
