@@ -1,14 +1,14 @@
-/** What a model may do beside looking. Whoever starts the server says it; the model has no say in it. */
+/** The write permissions of a model. They are set by whoever starts the server, never by the model. */
 
 export interface Grants {
-  /** Types of tasks that it may submit; `*`: any. */
+  /** Task types that the model may submit; `*` allows any. */
   readonly submit: readonly string[] | '*';
-  /** Each task that it submits waits until the fleet has approved it. */
+  /** Every task that the model submits needs the fleet's approval. */
   readonly hasApproval: boolean;
   readonly propose: boolean;
-  /** It may ask a person to cancel a task. */
+  /** The model may cancel a task, after a person confirms. */
   readonly cancel: boolean;
-  /** Whose ballot it casts; null: it does not vote. */
+  /** The name that the model votes under, or null if it may not vote. */
   readonly voter: string | null;
 }
 

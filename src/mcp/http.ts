@@ -1,10 +1,10 @@
-/** One request of the Model Context Protocol over HTTP. Nothing is kept between two of them. */
+/** Handles one Model Context Protocol request over HTTP. No state is kept between requests. */
 import { createMcpHandler } from '@modelcontextprotocol/server';
 import type { Grants } from './grants.ts';
 import { serverOf } from './server.ts';
 import type { Desk } from './tool.ts';
 
-/** Who may send it has been checked before. `parsedBody`: its body, which has been read. */
+/** The caller has already authorised the request and parsed its body into `parsedBody`. */
 export function answerMcp(
   request: Request,
   of: { readonly desk: Desk; readonly grants: Grants; readonly parsedBody: unknown },

@@ -1,4 +1,4 @@
-/** The tools that only look. */
+/** The read-only tools. */
 import { missingTaskText } from '../domain/tasks/missing-task.ts';
 import { ConclaveError } from '../domain/model/errors.ts';
 import { AgentsSchema, ByIdSchema, NothingSchema, ProposalsSchema, TasksSchema } from '../wire/messages.ts';
@@ -8,13 +8,13 @@ import { closed, type OutcomeView } from '../wire/views.ts';
 import { pick, toolOf, type Desk, type Tool } from './tool.ts';
 import { shapes } from './views.ts';
 
-/** Clients give a tool a minute. */
+/** Below the one-minute timeout that clients apply to a tool call. */
 const WAIT_MS = 50_000;
-/** A leader that has nothing to tell answers after so long: another one may lead by then. */
+/** Duration of one long poll. Kept short because the leader may change. */
 const ASK_MS = 1_500;
-/** Agents that an explanation names: those nearest to taking the task. */
+/** Limit on the agents in an explanation. Those closest to being able to take the task come first. */
 const AGENTS_MAX = 10;
-/** Items of a page: a model pays for each. */
+/** Default page size, small because every item costs the model tokens. */
 const PAGE_ITEMS = 20;
 
 const hints = { readOnlyHint: true };
@@ -101,7 +101,7 @@ export const readingTools: readonly Tool[] = [
   }),
 ];
 
-/** How the task ended, or where it stands when nobody waits any more. */
+/** The task's outcome, or its current status if the wait times out or is aborted. */
 async function outcomeOf({ ask }: Desk, id: string, signal: AbortSignal): Promise<OutcomeView> {
   const deadline = performance.now() + WAIT_MS;
   for (;;) {
@@ -109,7 +109,7 @@ async function outcomeOf({ ask }: Desk, id: string, signal: AbortSignal): Promis
     const { outcomes, dropped } = await ask('outcomes', { ids: [id], ...(isOver ? {} : { waitMs: ASK_MS }) });
     const [outcome] = outcomes;
     if (outcome === null) throw new ConclaveError('NOT_FOUND', missingTaskText(id, dropped?.includes(id)));
-    // Our own processes get results as they are stored.
+    // The leader sends results to Conclave's own processes in their stored, packed form.
     if (outcome !== undefined)
       return 'result' in outcome ? { ...outcome, result: unpacked(outcome.result) } : outcome;
   }

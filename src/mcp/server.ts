@@ -1,6 +1,6 @@
 /**
- * A fleet as a server of the Model Context Protocol: its tools, and who has to agree before one of them runs. The package
- * speaks the revision of 2026-07-28 and the older ones alike.
+ * The Model Context Protocol server: registers the tools, and asks a person for confirmation where a tool requires it. The MCP
+ * package supports revision 2026-07-28 and the older ones.
  */
 import {
   CLIENT_CAPABILITIES_META_KEY,
@@ -30,7 +30,7 @@ export function serverOf(desk: Desk, grants: Grants): McpServer {
   return server;
 }
 
-/** What `fleet_status` answers, for people who attach it to a conversation. */
+/** Exposes the result of `fleet_status` as a resource that users can attach to a conversation. */
 function addStatus(server: McpServer, desk: Desk): void {
   const [uri, mimeType] = ['conclave://status', 'application/json'];
   const about = { description: 'Health of the fleet, who leads, tasks by status.', mimeType };
@@ -44,7 +44,7 @@ function addStatus(server: McpServer, desk: Desk): void {
   });
 }
 
-/** The package keeps each schema that it has compiled, for good: so those who may do the same share theirs. */
+/** Tools are cached per set of grants, because the MCP package never releases a schema that it has compiled. */
 const known = new Map<string, readonly Tool[]>();
 
 function toolsFor(grants: Grants): readonly Tool[] {
@@ -54,7 +54,7 @@ function toolsFor(grants: Grants): readonly Tool[] {
   return tools;
 }
 
-/** What a newer client says with each request. */
+/** Metadata that newer clients send with each request. */
 interface Envelope {
   readonly [CLIENT_CAPABILITIES_META_KEY]?: ClientCapabilities;
 }
@@ -83,7 +83,7 @@ function add(server: McpServer, tool: Tool, desk: Desk): void {
   });
 }
 
-/** Null: a person has agreed. `canAsk`: the client can put a question to one. */
+/** Returns null once a person has confirmed. `canAsk`: the client supports elicitation. */
 function objectionTo(
   question: Question,
   { inputResponses }: ServerContext['mcpReq'],
@@ -98,7 +98,7 @@ function objectionTo(
 
 function wordsFor(error: unknown): string {
   const { code, message } = problemOf(error);
-  // Why nobody leads may be in the words of any agent.
+  // The message of NO_LEADER may contain untrusted text from an agent, so it is replaced.
   return code === 'NO_LEADER' ? `${code}: nobody leads the fleet now` : `${code}: ${message}`;
 }
 
@@ -118,7 +118,7 @@ function refusal(text: string): CallToolResult {
   return { content: [{ type: 'text', text }], isError: true };
 }
 
-/** Clients that name no kind of question mean forms. */
+/** A client that declares elicitation without a mode supports forms. */
 function hasForms({ elicitation }: ClientCapabilities = {}): boolean {
   return elicitation !== undefined && (elicitation.form !== undefined || elicitation.url === undefined);
 }

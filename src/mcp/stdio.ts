@@ -1,4 +1,4 @@
-/** The server that an AI assistant starts as a process of its own, and talks to over standard input and output. */
+/** The MCP server over standard input and output, which an AI assistant starts as a child process. */
 import { serveStdio as serve } from '@modelcontextprotocol/server/stdio';
 import { openNatsPorts } from '../nats/ports.ts';
 import { realRandom } from '../nats/random.ts';
@@ -14,12 +14,12 @@ import { serverOf } from './server.ts';
 import type { Desk } from './tool.ts';
 
 export interface StdioServer {
-  /** The client has closed its side. */
+  /** Resolves when the client closes standard input. */
   readonly ended: Promise<void>;
   close(): Promise<void>;
 }
 
-/** How long a call goes on trying: a model that waits for a minute is given up by its client. */
+/** How long a call is retried. Well below the one-minute timeout that clients apply to a tool call. */
 const PATIENCE_MS = 15_000;
 
 export async function serveStdio(

@@ -1,28 +1,28 @@
-/** What a tool is: what a model reads of it, what it may be given, and what it does. */
+/** The definition of a tool: its description, input and output schemas, and implementation. */
 import type { ToolAnnotations } from '@modelcontextprotocol/server';
 import { shapeOf, type JsonSchema, type Shape } from '../wire/naming.ts';
 import type { Static, TSchema } from '../wire/schema.ts';
 import type { AnswerTo, ApiVerb } from '../wire/verbs.ts';
 
-/** Asks the leader in the name of whom the server serves. `person`: who votes. Throws what `Caller.ask` throws. */
+/** Sends a request to the leader on behalf of the server's caller. `person` is the voter. Throws as `Caller.ask` does. */
 export type Ask = <V extends ApiVerb>(
   verb: V,
   body: object,
   options?: { readonly person?: string },
 ) => Promise<AnswerTo<V>>;
 
-/** Where the tools of one server work. */
+/** The context in which one server's tools run. */
 export interface Desk {
   readonly ask: Ask;
-  /** Who proposes. */
+  /** The name under which proposals are opened. */
   readonly proposer: string;
-  /** The fleet's idempotency key for one that the model has chosen. */
+  /** Maps a key chosen by the model to the fleet's idempotency key. */
   readonly keyOf: (key: string) => string;
 }
 
-/** What only a person can agree to. */
+/** A confirmation that a person must give before a tool runs. */
 export interface Question {
-  /** Their answer counts for this alone. */
+  /** Identifies the action, so that a confirmation cannot be reused for another. */
   readonly about: string;
   readonly text: string;
 }
@@ -31,11 +31,11 @@ interface Row<Given> {
   readonly name: string;
   readonly description: string;
   readonly hints: ToolAnnotations;
-  /** `signal`: nobody waits for the answer any more. */
+  /** `signal` aborts when the client stops waiting. */
   readonly run: (desk: Desk, given: Given, signal: AbortSignal) => Promise<object>;
 }
 
-/** Null: no person needs to agree. */
+/** Resolves with null if no confirmation is needed. */
 type Questioning<Given> = (desk: Desk, given: Given) => Promise<Question | null>;
 
 export interface Tool extends Row<unknown> {
@@ -44,7 +44,7 @@ export interface Tool extends Row<unknown> {
   readonly gives: JsonSchema;
 }
 
-/** `says`: what its fields mean, for the model. Both sides of the tool have their names in snake_case. */
+/** `says` describes the input fields to the model. Input and output field names are converted to snake_case. */
 export function toolOf<Takes extends TSchema>({
   takes,
   says,
@@ -70,7 +70,7 @@ export function toolOf<Takes extends TSchema>({
   };
 }
 
-/** Some fields of a schema, in this order. Unlike `Type.Pick` it makes no copies: differences find a schema by its identity. */
+/** Picks schema fields in the given order. Unlike `Type.Pick` it does not copy them, since `Differences` is keyed by identity. */
 export function pick<T, Name extends keyof T>(fields: T, ...names: readonly Name[]): Pick<T, Name> {
   return Object.fromEntries(names.map((name) => [name, fields[name]])) as Pick<T, Name>;
 }

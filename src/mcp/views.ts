@@ -1,4 +1,4 @@
-/** What a model is shown of a fleet: the parts of the wire's views that help it to decide, without those that cost it room. */
+/** The views shown to a model: subsets of the wire's views, without fields that would only waste its context. */
 import { shapeOf, type Difference, type Differences, type Shape } from '../wire/naming.ts';
 import { ExplanationViewSchema } from '../wire/explanation.ts';
 import { Type } from '../wire/schema.ts';

@@ -1,4 +1,4 @@
-/** The tools that change something: those that a model was granted. */
+/** The tools that change the fleet. A model gets only those that its grants allow. */
 import { randomUUID } from 'node:crypto';
 import { truncated } from '../lib/cut-text.ts';
 import { given } from '../domain/model/fields.ts';
@@ -15,7 +15,7 @@ const changed = shapeOf(
   Type.Object({ id: Id, status: Type.Optional(TaskViewSchema.properties.status) }, closed),
   new Map(),
 );
-/** Longest text of others in a question to a person. */
+/** Longest untrusted text that a confirmation prompt quotes. */
 const QUOTE_MAX = 200;
 
 export function writingTools({ submit, hasApproval, propose, cancel, voter }: Grants): readonly Tool[] {
@@ -102,7 +102,7 @@ function voteTool(voter: string): Tool {
       if (people?.names.includes(voter) !== true) return null;
       const because = ballot.reason === undefined ? '' : `, with the reason ${JSON.stringify(ballot.reason)}`;
       const text = `Vote "${ballot.decision}" as ${voter} on proposal ${id} (${type}: ${quoted(description)})${because}?`;
-      // Whoever agrees agrees to these words.
+      // The confirmation covers this exact decision and reason.
       return { about: `${id} ${ballot.decision}${because}`, text };
     },
     run: async ({ ask }, ballot) => {
