@@ -1,6 +1,6 @@
 /**
- * What every request to a leader passes before it is looked at: its answer must go where answers belong, and its sender
- * must not have asked too much already. Who is turned away is counted, and told so unless there are too many to tell.
+ * Admission control for every request to a leader: the reply subject must be permitted, and the sender must be within its rate
+ * limit. A request over the limit is counted and refused, or dropped silently if the sender is far over it.
  */
 import { problem } from '../../domain/model/errors.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -9,7 +9,7 @@ import { RateLimiter, type RateLimits } from '../messaging/rate-limiter.ts';
 import type { Leader } from './leader.ts';
 import { mayAnswer } from '../messaging/respond.ts';
 
-/** `from`: the agent that asks; null: a client, or nobody. */
+/** `from` is the requesting agent, or null for a client or an unknown sender. */
 export type Admission = (message: Incoming, from: AgentId | null, look: () => void) => void;
 
 export function openAdmission(leader: Leader, limits: RateLimits): Admission {
@@ -26,7 +26,7 @@ export function openAdmission(leader: Leader, limits: RateLimits): Admission {
   };
 }
 
-/** A client's answers come to subjects below one of its own: `_INBOX.x.1`, `_INBOX.x.2`. */
+/** Identifies a client by the prefix that its reply subjects share: `_INBOX.x` for `_INBOX.x.1` and `_INBOX.x.2`. */
 function askerOf({ replyTo }: Incoming): string | null {
   return replyTo === null ? null : replyTo.slice(0, replyTo.lastIndexOf('.'));
 }

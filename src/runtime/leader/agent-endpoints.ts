@@ -1,6 +1,6 @@
 /**
- * What agents ask of the leader: join, drain, leave, report, vote. The sender is the subject's; every answer waits
- * for its entry.
+ * The leader's endpoints for agents: join, drain, leave, report and ballot. The sender is taken from the subject, and every reply
+ * waits until its entry is committed.
  */
 import { accepted, refused, type Verdict } from '../../domain/model/decision.ts';
 import { decideBallot } from '../../domain/votes/decide-proposals.ts';
@@ -69,7 +69,7 @@ export function openAgentEndpoints(leader: Leader): Subscription[] {
   ];
 }
 
-/** What is decided together must fit into one entry. */
+/** Limits the message size, because everything decided for one request must fit into one entry. */
 function admit<T>(door: Door<T>, { data, headers }: Incoming, bytesMax: number): Admitted<T> {
   if (data.length <= bytesMax) return door.admit(data, headers);
   return {
@@ -83,7 +83,7 @@ function admit<T>(door: Door<T>, { data, headers }: Incoming, bytesMax: number):
 
 function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming): void {
   const incarnation = body.incarnation as Incarnation;
-  // An agent acts on these answers: only a leader that still leads may give them.
+  // The agent acts on these replies, so `isRefusal` makes the leader confirm that it still leads before sending them.
   const answer = (decide: Request<unknown>['decide']): void => {
     const bytes = message.data.length + bytesOfSurvivors(leader.state.members.get(id));
     leader.requestQueue.decide(message, { bytes, decide, view: () => joined(leader), isRefusal: () => true });
@@ -114,7 +114,7 @@ function joined(leader: Leader): JoinReply {
   return { term: author.term, heartbeatIntervalMs, ledgerAt: ledgerNow() };
 }
 
-/** A2: is the process that holds the id alive? */
+/** Checks whether the process that currently holds the id is alive. */
 function probeHolder(
   leader: Leader,
   request: JoinRequest,
@@ -130,20 +130,20 @@ function probeHolder(
     found({ incarnation, verdict });
   };
   leader.dispatch.probe(request.id, leader.options.settings.probeIntervalMs, (outcome) => {
-    // Who was let in a moment ago may not have opened its inbox yet.
+    // An agent that has just joined may not have opened its inbox yet.
     const isNew = leader.context().at - joinedAt < leader.options.settings.unreachableMs;
     if (outcome.kind === 'noResponders') done(isNew ? 'silent' : 'gone');
     else if (outcome.kind !== 'reply') done('silent');
     else if (outcome.reply.incarnation === incarnation) done('alive');
     else if (outcome.reply.incarnation !== request.incarnation) done('gone');
-    // It answered its own probe, which says nothing of the holder: the watch on members will find out.
+    // The joining process answered the probe, which says nothing about the holder. The failure detector will decide.
     else if (request.incarnation !== leader.options.author.incarnation) done('silent');
-    // It leads: what is known of the holder is what was heard of it.
+    // The joining process is this leader, so judge the holder by its heartbeats.
     else done(hearsayOf(leader, request.id, incarnation));
   });
 }
 
-/** Two intervals are enough to hear whoever is there. */
+/** Judges the holder by its heartbeats: a live agent sends at least one in two intervals. */
 function hearsayOf(leader: Leader, id: AgentId, incarnation: Incarnation): HolderVerdict {
   const { roster, clock } = leader.options;
   const beat = roster.get(id);
@@ -152,7 +152,7 @@ function hearsayOf(leader: Leader, id: AgentId, incarnation: Incarnation): Holde
   return roster.listeningMs < lately ? 'silent' : 'gone';
 }
 
-/** Lists sorted and without repeats, so that equal sets are equal. */
+/** Sorts and deduplicates the lists, so that equal profiles compare equal. */
 function normal(profile: Profile): Profile {
   const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
   const { priority, slots, electable, labels, encoding } = profile;
@@ -170,7 +170,7 @@ function report(leader: Leader, agent: AgentId, body: ReportMessage, message: In
     leader.options.log.debug({ task: id, attempt, agent, err: error }, 'an attempt failed');
   }
   const format = formatOf(message.data, message.headers);
-  // As text, a result can be six times as long as in MessagePack.
+  // Measure the stored size: as JSON, a result can be six times as long as in MessagePack.
   let bytes = 0;
   const reports = (body.reports as readonly Report[]).map((each) => {
     if (each.kind !== 'completed') return each;
@@ -193,7 +193,7 @@ function report(leader: Leader, agent: AgentId, body: ReportMessage, message: In
         if (excessBytes > 0) context.mayBreak?.(encode(each, 'msgpack').length);
       };
       if (presentMember(leader.state, { ...from, id: agent }) === undefined) {
-        // Its results count at once: by the time it has joined again, their tasks may have other attempts.
+        // Record the results now: by the time the agent has rejoined, their tasks may have other attempts.
         for (const each of reports) {
           if (each.kind !== 'completed') continue;
           makeRoomFor(each);
@@ -216,7 +216,7 @@ function ballot(leader: Leader, voter: AgentId, body: BallotMessage, message: In
   const { decision, reason = null } = body;
   leader.requestQueue.decide(message, {
     decide: (context) => {
-      // Somebody who was removed, or forgotten: nobody waits for it any more.
+      // The voter was removed or forgotten, so no proposal is waiting for its ballot.
       if (!context.state.members.has(voter)) return refused('NOT_A_MEMBER', 'join first');
       const proposal = body.proposal as ProposalId;
       return decideBallot(context, { proposal, voter, by: 'agent', decision, reason });

@@ -1,7 +1,4 @@
-/**
- * A leader's alarm clock: sleeps until the next timer of the state is due by ledger time, and takes what is due. What
- * became of a timer is decided elsewhere.
- */
+/** Wakes the leader when the state's next timer is due in ledger time. `decideTimer` decides what a due timer does. */
 import type { FleetState } from '../../domain/model/state.ts';
 import { Timers, type Timer } from '../../domain/timers.ts';
 import type { LedgerEvent } from '../../domain/model/events.ts';
@@ -11,10 +8,10 @@ import { Timeout } from '../messaging/timeout.ts';
 
 export interface AlarmOptions extends Pick<LeaderOptions, 'clock' | 'settings' | 'ledgerNow'> {
   readonly state: FleetState;
-  /** Time of the entry that is open: what is due by it can be decided in it. */
+  /** Ledger time of the open entry. Timers due by then can be decided in that entry. */
   readonly openAt: () => number;
   readonly isAwaited: (id: TaskId) => boolean;
-  /** Something may be due. */
+  /** Called when a timer may be due. */
   readonly onRing: () => void;
 }
 
@@ -34,17 +31,17 @@ export class Alarm {
     this.#timers.observe(event);
   }
 
-  /** What is due when the open entry says it is, one at a time. */
+  /** Removes and returns one timer that is due at the open entry's time. */
   takeDue(): Timer | null {
     return this.#timers.takeDue(this.#options.openAt());
   }
 
-  /** Sleeps until the next timer of the state. */
+  /** Arms the alarm for the state's next timer. */
   set(): void {
     const { ledgerNow, openAt, onRing } = this.#options;
     const at = this.#timers.nextAt();
     if (at === null || (this.#timer.isSet && this.#ringsAt <= at)) return;
-    // Due, and the open entry is older: it is looked at again when that entry is committed.
+    // The timer is due, but the open entry predates it. `set` is called again when that entry is committed.
     if (at <= ledgerNow() && at > openAt()) return;
     this.#ringsAt = at;
     this.#timer.set(Math.max(1, at - ledgerNow()), onRing);

@@ -1,4 +1,4 @@
-/** The leader's side of a change of many tasks: it counts them, or changes the next of them and says whether there are more. */
+/** The leader's side of a bulk change: counts the matching tasks, or changes the next batch and reports whether more remain. */
 import { BULK_STEP_MAX, decideBulk, type BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import type { Incoming } from '../../ports.ts';
 import type { BulkAnswer } from '../../wire/verbs.ts';
@@ -7,7 +7,7 @@ import type { Leader } from './leader.ts';
 import { wrongSelection } from '../reads/selection.ts';
 import { nameOf } from './submission.ts';
 
-/** What one task may take in an entry: its id twice, and the events' names. */
+/** Upper bound of one task's size in an entry: its id twice, plus the event names. */
 const TASK_BYTES = 250;
 
 export function changeMany(leader: Leader, body: BulkMessage, message: Incoming, change: BulkChange): void {

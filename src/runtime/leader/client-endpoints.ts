@@ -1,6 +1,6 @@
 /**
- * What clients ask of the leader: the endpoints of the micro service `conclave-api-<fleet>`. A process that does not lead
- * answers nothing, so that a frozen old leader swallows nothing; only `trigger` is also for a fleet without one.
+ * The leader's endpoints for clients, served as the micro service `conclave-api-<fleet>`. Only the leader answers, and clients
+ * retry until it does. While there is no leader, standbys answer `status` and `trigger` (`leaderless-endpoints.ts`).
  */
 import { warnOfApprovalVoters } from '../../compat/approval-voters.ts';
 import { withFormat1ProposalKey, withFormat1SubmitKeys } from '../../compat/format-1/keys.ts';
@@ -46,7 +46,7 @@ type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
 const nobody = problem('INVALID', 'the subject names no person: a name is 1–63 of A-Z a-z 0-9 _ -');
 
-/** Time that the leader spends on all clients together in a second: agents have to be heard, too. */
+/** Milliseconds per second that the leader may spend on all clients together, which leaves time for agents. */
 const CLIENTS_MS_MAX = 800;
 const tooManyWait = problem('LIMIT_REACHED', 'too many tasks are waited for; ask again shortly');
 
@@ -81,7 +81,7 @@ const handlers: { readonly [V in Exclude<ApiVerb, OrderVerb>]: Handler<RequestOf
   status: (leader, { terms = false }, message) => {
     const { queries, committer, requestQueue } = leader;
     const view = (): object => (terms ? { ...queries.status(), terms: queries.terms() } : queries.status());
-    // Whatever rests on an entry that is under way would wait for as long as the trouble lasts.
+    // A read waits for uncommitted entries, so it would hang for as long as the ledger fault lasts.
     const why = ledgerTrouble(leader.stoppedBy);
     if (why === null || committer.isSettled) requestQueue.read(message, view, false);
     else requestQueue.refuse(message, problem('NO_LEADER', why));
@@ -101,7 +101,7 @@ const handlers: { readonly [V in Exclude<ApiVerb, OrderVerb>]: Handler<RequestOf
 const requestDoors = new Map(apiVerbs.map((verb) => [verb, requestDoor(verb)]));
 const ballotDoor = doorFor(BallotSchema);
 
-/** One endpoint for each verb, and one where people vote, each on a subject of their own. */
+/** One endpoint per operation, plus one for people's ballots, on which each person has their own subject. */
 export function clientEndpoints(leader: Leader): Endpoint[] {
   const { subjects, settings } = leader.options;
   const enter = openAdmission(leader, {
@@ -147,7 +147,7 @@ function order(leader: Leader, verb: OrderVerb, body: OrderMessage, message: Inc
   const why = body.reason === undefined ? {} : { reason: body.reason };
   const decide = (context: DecisionContext): Verdict<null> =>
     orders[verb].decide({ ...context, asked: { ...context.asked, ...why } }, id as AgentId);
-  // Without a key it may be decided again: most orders change nothing the second time.
+  // Without a key a retry is decided again. Most admin commands are idempotent.
   if (body.key === undefined) leader.requestQueue.decide(message, { decide, view: () => ({ id }) });
   else change(leader, message, body, { tasks: [], decide, again: () => null });
 }
@@ -172,7 +172,7 @@ function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): voi
   } else changeMany(leader, body, message, 'retry');
 }
 
-/** Answers with the id, and with what the decision says. */
+/** Decides a change once per request key, and replies with the id and the decision's result. */
 function change<T extends object | null>(
   leader: Leader,
   message: Incoming,
@@ -211,7 +211,7 @@ function submit(leader: Leader, _: unknown, message: Incoming): void {
 
 function propose(leader: Leader, body: ProposeMessage, message: Incoming): void {
   const { payloadBytesMax } = leader.options.settings;
-  // Some voters are sent JSON, which can be six times as long.
+  // Some voters receive JSON, which can be six times as long as MessagePack.
   const bytes = Math.max(message.data.length, storedBytes(packed(body.data)));
   if (bytes > payloadBytesMax) {
     leader.requestQueue.refuse(
@@ -238,7 +238,7 @@ function propose(leader: Leader, body: ProposeMessage, message: Incoming): void 
   });
 }
 
-/** For an outside voter, as a client says, or a person's own, as the subject says. */
+/** Casts a ballot for an outside voter named in a client's request, or for the person named by the subject. */
 function vote(
   leader: Leader,
   ballot: BallotMessage & Pick<BallotRequest, 'voter' | 'by'>,
@@ -251,14 +251,14 @@ function vote(
   });
 }
 
-/** `waitMs`: how long to wait until one of them has ended; without it: shows how they stand. */
+/** With `waitMs`, waits up to that long for one of the tasks to end. Without it, returns their current status. */
 function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming): void {
   const ids = body.ids as TaskId[];
   const { waitMs = null } = body;
   const { state, waits, requestQueue, retention } = leader;
   if (waitMs !== null) retention.awaited.add(message, ids, waitMs);
   const tasks = ids.map((id) => state.tasks.get(id));
-  // That a task is unknown may only be said by a leader that still leads.
+  // Reporting a task as unknown requires a consistent read, which confirms that this leader still leads.
   const areAllShown = waitMs === null || tasks.includes(undefined);
   const shown = areAllShown ? tasks : tasks.filter((task) => task !== undefined && isEnded(task));
   if (waitMs === null || shown.length > 0 || ids.length === 0) {
@@ -278,7 +278,7 @@ function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming
   else waits.add(message, [...new Set(ids)], waitMs);
 }
 
-/** One thing by its id, or `NOT_FOUND`. */
+/** A handler that looks up one item by id, or replies `NOT_FOUND`. */
 function one(
   find: (leader: Leader, id: string, limit: Limit) => object | null,
   missing: (id: string, state: FleetState) => string,
@@ -291,7 +291,7 @@ function one(
   };
 }
 
-/** A page, or what is wrong with its cursor. */
+/** A handler that replies with a page, or with an error for an invalid cursor. */
 function list<Filter>(page: (leader: Leader, filter: Filter, limit: Limit) => object): Handler<Filter> {
   return (leader, filter, message) => {
     try {

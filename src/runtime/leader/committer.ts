@@ -1,7 +1,7 @@
 /**
- * Group commit for one term: events are applied at once to the speculative state and collect into entries; one
- * append is in flight at a time; answers and effects wait until the entry that holds the last event applied when
- * they were computed is acknowledged (DESIGN §3).
+ * Group commit for one term. Events are applied at once to the speculative state and collected into entries, with one append in
+ * flight at a time (ledger rule 3 in docs/internals/design.md). A reply or effect waits until every event applied before it was
+ * computed has been acknowledged.
  */
 import { apply, beginEntry } from '../../domain/apply.ts';
 import { assert } from '../../lib/assert.ts';
@@ -22,33 +22,33 @@ interface OpenEntry {
 type Shared = 'clock' | 'replica' | 'appender' | 'charts' | 'settings' | 'author' | 'log' | 'ledgerNow';
 
 export interface CommitterOptions extends Pick<LeaderOptions, Shared> {
-  /** Each event, right after it was applied. */
+  /** Called for each event, right after it is applied. */
   readonly onApplied: (event: LedgerEvent) => void;
-  /** An entry is about to be sent: the last chance to add to it. */
+  /** Called before an entry is sent: the last chance to add events to it. */
   readonly onSeal: () => void;
-  /** An entry is in the ledger. Runs before what waited for it. */
+  /** Called when an entry is committed, before its waiters run. */
   readonly onCommitted: (entry: Entry, sequence: number) => void;
   readonly onOutcome: (outcome: Exclude<WriteOutcome, 'committed'>) => void;
 }
 
-/** What an event without a body takes in an entry, at the most. */
+/** Upper bound of an event's size in an entry, excluding its body. */
 export const EVENT_BYTES = 200;
-/** Entries that wait behind the one in flight. */
+/** Queue length at which `isFull` holds. */
 const QUEUED_ENTRIES_MAX = 64;
 
 export class Committer {
-  /** How long this term's appends took, without the term-start. */
+  /** Append latency in this term, excluding the term-start. */
   readonly appendTimes = new AppendTimes();
   readonly #options: CommitterOptions;
-  /** First: in flight if `#isInFlight`. Last: open, unless it is the one in flight. */
+  /** The first entry is in flight if `#isInFlight`. The last is open, unless it is the one in flight. */
   readonly #queue: OpenEntry[] = [];
   #isInFlight = false;
   readonly #next: Timeout;
   #isStopped = false;
   #isFinished = false;
-  /** Bytes of the message that the next event comes from. */
+  /** Input size given to `admit`, charged to the entry that receives the next event. */
   #admittedBytes = 0;
-  /** Slot of the first entry in the queue. */
+  /** Ledger sequence of the first entry in the queue. */
   #slot: number;
 
   constructor(options: CommitterOptions) {
@@ -57,7 +57,7 @@ export class Committer {
     this.#slot = options.replica.state.sequence + 1;
   }
 
-  /** Events that the entry which is open can still take. */
+  /** Number of events that still fit into the open entry. */
   get room(): number {
     const { inputBytes = 0, events = [] } = this.#openEntry() ?? {};
     const { entryBytesMax, entryEventsMax } = this.#options.settings;
@@ -65,12 +65,12 @@ export class Committer {
     return Math.max(0, eventsMax - events.length);
   }
 
-  /** Too much waits for the ledger: refuse what can be refused. */
+  /** Too many entries are queued, so new requests should be refused. */
   get isFull(): boolean {
     return this.#queue.length >= QUEUED_ENTRIES_MAX;
   }
 
-  /** Ledger time of the entry that the next event will stand in. */
+  /** Ledger time of the entry that will hold the next event. */
   get at(): number {
     return this.#openEntry()?.at ?? this.#options.ledgerNow();
   }
@@ -87,30 +87,30 @@ export class Committer {
     onApplied(event);
   }
 
-  /** Runs when everything applied so far is in the ledger. */
+  /** Calls `run` when everything applied so far is committed. */
   afterCommit(run: () => void): void {
     const last = this.#queue.at(-1);
     if (last === undefined) run();
     else last.waiters.push(run);
   }
 
-  /** Runs after an append that begins from now on is acknowledged; an empty one if need be. */
+  /** Calls `run` once an append that starts after this call is acknowledged. Appends an empty entry if necessary. */
   afterFreshCommit(run: () => void): void {
     if (this.#isFinished) this.afterCommit(run);
     else (this.#openEntry() ?? this.#open()).waiters.push(run);
   }
 
-  /** The entry that is open now is the last one of this term (rule 10). */
+  /** Makes the open entry the last of this term (ledger rule 10). */
   finish(): void {
     this.#isFinished = true;
   }
 
-  /** Everything applied is in the ledger. Never said of one that was stopped: its state may be broken (I12). */
+  /** Whether everything applied is committed. Always false after `stop`, since the state may be corrupt (I12). */
   get isSettled(): boolean {
     return this.#queue.length === 0 && !this.#isStopped;
   }
 
-  /** So many events are about to be decided, with bodies of this size: seals the open entry if they would not fit. */
+  /** Call before a decision with its size and event count. Opens a new entry if it would not fit into the current one. */
   admit(bytes: number, events = 0): void {
     this.#admittedBytes = bytes;
     const entry = this.#openEntry();
@@ -121,8 +121,8 @@ export class Committer {
   }
 
   /**
-   * Looks again after the input that is already waiting, so that one append carries it all. Also for when something may have
-   * become possible without an event.
+   * Schedules a send after the input that is already waiting, so that one append carries it all. Also call this when a placement
+   * may have become possible without an event.
    */
   poke(): void {
     if (this.#next.isSet || this.#isInFlight) return;
@@ -195,7 +195,7 @@ export class Committer {
     }
   }
 
-  /** Something that waited for a commit may fail; the others go on. */
+  /** A failing waiter must not prevent the others from running. */
   #safely(run: () => void): void {
     try {
       run();

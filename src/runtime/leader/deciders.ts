@@ -1,6 +1,6 @@
 /**
- * Who is to decide on a proposal, or on a task's approval, as the message says it: which fields go together. Each
- * field alone was checked by its schema. SPEC V9 and V10.
+ * Validates the combination of fields that says who decides a proposal or a task's approval. The schema has already checked each
+ * field on its own.
  */
 import type { FieldProblem } from '../../domain/model/errors.ts';
 import type { ProposalRequest } from '../../domain/votes/decide-proposals.ts';
@@ -8,10 +8,10 @@ import type { ProposeMessage } from '../../wire/messages.ts';
 
 type Given = Pick<ProposeMessage, 'people' | 'approvals' | 'agents' | 'quorum' | 'weighting' | 'voters'>;
 
-/** Fields that say how the fleet votes, and mean nothing where it does not. */
+/** Fields that configure the agents' vote, and are meaningless if only people decide. */
 const ofFleet = ['quorum', 'weighting', 'voters'] as const;
 
-/** `at`: what stands before the field's name. */
+/** `at` is the prefix for field names in the result. */
 export function wrongDeciders(given: Given, at = ''): FieldProblem[] {
   const { people, approvals, agents, voters = [] } = given;
   const rules: (readonly [isWrong: boolean, field: string, message: string])[] =
@@ -45,7 +45,7 @@ export function wrongDeciders(given: Given, at = ''): FieldProblem[] {
     .map(([, field, message]) => ({ field: `${at}${field}`, message }));
 }
 
-/** Who decides a proposal. The message must have been checked before. */
+/** Who decides a proposal. The message must have passed `wrongDeciders`. */
 export function decidersOf({
   people,
   approvals,

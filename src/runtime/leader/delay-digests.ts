@@ -1,6 +1,6 @@
 /**
- * From format 3 on, the delay is not part of the digest of an idempotency key: a client that plans a task for a fixed time computes
- * another delay on each submit. Keys that were stored in format 2 include the delay, and still match their repeats.
+ * From format 3 on, the delay is not part of an idempotency key's digest, because a client that schedules a task for a fixed time
+ * computes a different delay on each submit. Keys stored in format 2 include the delay, and still match their retries.
  */
 import type { SubmitRequest, TaskRequest } from '../../domain/tasks/decide-tasks.ts';
 import type { DecisionContext } from '../../domain/model/decision.ts';
@@ -9,7 +9,7 @@ import { liveKey } from '../../domain/keys/key-lifetimes.ts';
 import type { FleetState, Remembered } from '../../domain/model/state.ts';
 import { digestOfBatch, digestOfTask } from './submission.ts';
 
-/** `request` has the digests of format 2. Returns it with those under which it is to be compared and stored. */
+/** Replaces the format 2 digests of `request` with the digests to compare and store. */
 export function withoutDelayDigests(context: DecisionContext, request: SubmitRequest): SubmitRequest {
   if (context.state.format < 3) return request;
   const hasKeys = request.tasks.some(({ idempotencyKey }) => idempotencyKey !== null);
@@ -43,7 +43,7 @@ function digestFor(
   return withDelays(storedDelays(state, known));
 }
 
-/** The delays with which the tasks of a key were submitted, as far as they are still kept. */
+/** The delays with which a key's tasks were submitted; null for a task that had none or is no longer retained. */
 function storedDelays(state: FleetState, { tasks }: Remembered): (number | null)[] {
   return idsIn(tasks).map((id) => {
     const task = state.tasks.get(id);

@@ -1,7 +1,7 @@
 /**
- * What the leader sends to agents: assignments, aborts, vote requests, probes. Derived from committed state and
- * sent again until answered, so that a new leader only has to derive it again; twice is harmless, because every
- * item names its attempt and the incarnation that is meant.
+ * Sends the leader's messages to agents: assignments, aborts, vote requests and probes. Work is derived from committed state and
+ * resent until acknowledged, so a new leader only has to derive it again. Duplicates are harmless, because every item names its
+ * attempt and every message its target incarnation.
  */
 import type { AttemptEnd, LedgerEvent } from '../../domain/model/events.ts';
 import { isElector } from '../../domain/votes/decide-proposals.ts';
@@ -31,17 +31,17 @@ export interface DispatchOptions extends InboxCaller {
   readonly term: number;
   /** Default: every agent can receive every message. */
   readonly maxPayloadOf?: MaxPayloadOf;
-  /** Hears how each inbox answers. */
+  /** Notified of how each inbox responds. */
   readonly liveness: Pick<Liveness, 'answered' | 'unanswered' | 'unreachable'>;
-  /** Somebody answered with a higher term: ours may be over. */
+  /** An agent replied with a higher term, so ours may be over. */
   readonly onHigherTerm: () => void;
 }
 
 /** What one agent has yet to acknowledge. */
 interface Outbox {
-  /** Task → the committed attempt: the state may be ahead with one that is not. */
+  /** The committed attempt number by task. The speculative state may already hold a later one. */
   readonly assign: Map<TaskId, number>;
-  /** `task/attempt` → why. */
+  /** Abort reason by `task/attempt`. */
   readonly abort: Map<string, string>;
   readonly vote: Map<ProposalId, null>;
   isBusy: boolean;
@@ -51,7 +51,7 @@ interface Composed extends Encoded {
   readonly message: WorkMessage;
 }
 
-/** Items in one message. */
+/** Maximum items per message. */
 const ITEMS_MAX = 256;
 const headers = { 'Content-Type': contentTypes.json };
 
@@ -59,7 +59,7 @@ export class Dispatch {
   readonly #options: DispatchOptions;
   readonly #boxes = new Map<AgentId, Outbox>();
   readonly #ready = new Set<AgentId>();
-  /** Agents that run empty for a task: it is sent when nothing else is at work there. */
+  /** Agents being emptied for a task that must run alone. It is sent once nothing else runs there. */
   readonly #emptied = new Set<AgentId>();
   readonly #expected = new Map<TaskId, number>();
   readonly #maxPayloadOf: MaxPayloadOf;
@@ -107,12 +107,12 @@ export class Dispatch {
     }
   }
 
-  /** The handler of this attempt must stop: it is not the agent's any more. */
+  /** Tells the agent to stop this attempt's handler. */
   abort(agent: AgentId, attempt: { readonly id: string; readonly attempt: number }, reason: string): void {
     this.#box(agent).abort.set(attemptKey(attempt.id, attempt.attempt), reason);
   }
 
-  /** The incarnation is not a member: it must join again. Said once; its next beat is the reminder. */
+  /** Tells an incarnation that it is not a member and must rejoin. Not retried: its next heartbeat triggers this again. */
   tellUnknown(agent: AgentId, incarnation: string): void {
     const { bus, subjects, term } = this.#options;
     const none = { assign: [], abort: [], vote: [] };
@@ -120,22 +120,22 @@ export class Dispatch {
     bus.publish({ subject: subjects.inbox(agent), data: encode(message, 'json'), headers });
   }
 
-  /** An assignment that is decided and not yet committed. */
+  /** Notes an assignment that is decided but not yet committed. */
   expect(task: TaskId, attempt: number): void {
     this.#expected.set(task, attempt);
   }
 
-  /** The agent has acknowledged its assignment. */
+  /** Whether the agent has acknowledged the assignment. */
   isDelivered(agent: AgentId, task: TaskId): boolean {
     return !this.#expected.has(task) && this.#boxes.get(agent)?.assign.has(task) !== true;
   }
 
-  /** It is committed, and the agent has not acknowledged it. */
+  /** Whether the assignment is committed but not yet acknowledged. */
   isUndelivered(agent: AgentId, task: TaskId): boolean {
     return this.#boxes.get(agent)?.assign.has(task) === true;
   }
 
-  /** The agent has said what it can receive. What was held back until then goes with the next `flush`. */
+  /** Call when the agent has announced its maximum payload. Items held back until then go out with the next `flush`. */
   release(id: AgentId): void {
     if (this.#boxes.has(id)) this.#ready.add(id);
   }
@@ -147,7 +147,7 @@ export class Dispatch {
     this.#ready.clear();
   }
 
-  /** Asks an agent whether it is there, and as which incarnation. */
+  /** Asks an agent whether it is alive, and as which incarnation. */
   probe(id: AgentId, timeoutMs: number, done: (outcome: InboxOutcome) => void): void {
     const message: InboxMessage = { kind: 'probe', term: this.#options.term };
     const format = this.#formatOf(id);
@@ -172,7 +172,7 @@ export class Dispatch {
     for (const key of member.lingering) this.#box(member.id).abort.set(key, 'its attempt is over');
   }
 
-  /** Handlers that a member still runs which was taken for dead. */
+  /** Aborts the handlers still running on a member that was declared dead and has rejoined. */
   #abortSurvivors(id: AgentId): void {
     for (const key of this.#options.state.members.get(id)?.lingering ?? [])
       this.#box(id).abort.set(key, 'not assigned to this agent any more');
@@ -184,7 +184,7 @@ export class Dispatch {
     if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, reason);
   }
 
-  /** The attempt that the event ended; the state may be in a later one already, or have dropped the task. */
+  /** Aborts the attempt that the event ended. The state may already hold a later attempt, or have dropped the task. */
   #abortEnded(id: TaskId, end: AttemptEnd | null): void {
     const task = this.#options.state.tasks.get(id);
     if (task === undefined) this.#abortLingering(id);
@@ -203,7 +203,7 @@ export class Dispatch {
     }
   }
 
-  /** Whoever still has a handler of a task that is not kept any more. */
+  /** Aborts any remaining handlers of a task that has been dropped. */
   #abortLingering(id: TaskId): void {
     for (const member of this.#options.state.members.values()) {
       for (const key of member.lingering) {
@@ -212,7 +212,7 @@ export class Dispatch {
     }
   }
 
-  /** Who comes back is asked again: its box went with it. */
+  /** A rejoining agent is asked again, because its outbox was deleted when it left or died. */
   #askForVotesOf(id: AgentId): void {
     for (const { status, spec, ballots } of this.#options.state.proposals.values()) {
       if (status !== 'open' || ballots.has(id) || !isElector(spec, id)) continue;
@@ -256,7 +256,7 @@ export class Dispatch {
     });
   }
 
-  /** As much of the box as one message can carry. */
+  /** Composes as much of the outbox as fits into one message. */
   #composeFitting(id: AgentId, box: Outbox): Composed | null {
     const { bus, settings, state } = this.#options;
     const member = state.members.get(id);
@@ -273,12 +273,12 @@ export class Dispatch {
     }
   }
 
-  /** As the agent asked for when it joined. */
+  /** The encoding that the agent requested when it joined. */
   #formatOf(id: AgentId): Format {
     return this.#options.state.members.get(id)?.profile.encoding ?? 'json';
   }
 
-  /** What still holds of the box, as one message; null when nothing does. */
+  /** Composes one message from the outbox items that are still valid, or returns null if there are none. */
   #compose(id: AgentId, box: Outbox, itemsMax: number): WorkMessage | null {
     const { state, term } = this.#options;
     const member = state.members.get(id);
@@ -321,7 +321,7 @@ export class Dispatch {
     return traceparent === undefined ? timed : { ...timed, traceparent };
   }
 
-  /** True when the agent has it. */
+  /** Processes the outcome of a send. Returns true if the agent acknowledged the message. */
   #settled(id: AgentId, box: Outbox, message: WorkMessage, outcome: InboxOutcome): boolean {
     if (outcome.kind === 'noResponders') this.#options.liveness.unreachable(id);
     if (outcome.kind !== 'reply') return false;

@@ -1,6 +1,6 @@
 /**
- * Tells the fleet what was committed: `conclave.<fleet>.event.<kind>`, JSON, one message per kind and entry. Sent
- * at most once: who must not miss anything reads the ledger or asks. What there is to tell, `public-events.ts` says.
+ * Publishes committed events as JSON on `conclave.<fleet>.event.<kind>`, batched by kind and entry. Delivery is at most once: a
+ * consumer that must not miss anything reads the ledger or queries the leader. `public-events.ts` defines the content.
  */
 import type { Entry } from '../../domain/model/events.ts';
 import type { FleetState } from '../../domain/model/state.ts';
@@ -10,17 +10,17 @@ import { HEADER_BYTES } from '../messaging/respond.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { PublicEvents } from '../reads/public-events.ts';
 
-/** Items in one message. */
+/** Maximum items per message. */
 const ITEMS_MAX = 500;
-/** An entry with more events than this is told only to those who listen. */
+/** In an entry with more events than this, kinds known to have no subscriber are skipped. */
 const TOLD_TO_NOBODY_MAX = 20;
-/** For so long after the broker said that nobody listens. Who begins to then has missed that much. */
+/** How long a kind is skipped after a no-responders reply. A new subscriber can miss events for this long. */
 const SILENCE_MS = 250;
 const headers = { 'Content-Type': contentTypes.json };
 
 interface Group {
   readonly items: unknown[];
-  /** Place of each among all events of the entry: with the sequence, its name everywhere. */
+  /** Each item's index among the entry's events. The sequence and the index together identify an event. */
   readonly indexes: number[];
 }
 
@@ -29,10 +29,10 @@ export class Feed {
   readonly #subjects: Subjects;
   readonly #clock: Clock;
   readonly #publicEvents: PublicEvents;
-  /** Kind → when to ask again whether somebody listens. */
+  /** By kind: when to check again for subscribers. */
   readonly #silentUntil = new Map<string, number>();
 
-  /** The state stands at the term-start, which is the first entry to publish. */
+  /** `state` must be at the term-start, which is the first entry to publish. */
   constructor(options: { bus: Bus; clock: Clock; subjects: Subjects; state: FleetState }) {
     this.#clock = options.clock;
     this.#bus = options.bus;
@@ -69,7 +69,7 @@ export class Feed {
         headers,
       };
       if (items.length <= TOLD_TO_NOBODY_MAX) this.#bus.publish(message);
-      // Nobody answers an event; but that nobody hears it, the broker says at once.
+      // Sent as a request only so that the broker reports when there is no subscriber. No reply is expected.
       else
         this.#bus.request(
           { ...message, timeoutMs: SILENCE_MS, timeoutMsMax: SILENCE_MS },

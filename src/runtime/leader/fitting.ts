@@ -1,4 +1,4 @@
-/** How much one answer can carry. It is measured as JSON, in which every answer can be given. */
+/** Shortens replies to fit into one message. Sizes are measured as JSON, since any reply may be requested in JSON. */
 import { truncated } from '../../lib/cut-text.ts';
 import { valueBytes } from '../../domain/model/bytes.ts';
 import { encode } from '../../wire/codec.ts';
@@ -8,18 +8,18 @@ import type { RequestQueue } from './request-queue.ts';
 
 export type Limit = ReturnType<RequestQueue['limitFor']>;
 
-/** Longest list in an answer. */
+/** Maximum size of a list in a reply. */
 const ANSWER_BYTES_MAX = 524_288;
-/** How much longer JSON can be than what `valueBytes` says: a control character takes six. */
+/** Worst-case ratio of JSON size to `valueBytes`: a control character takes six bytes. */
 const JSON_GROWTH_MAX = 6;
-/** An outcome without its result and its error, as JSON, at the most. */
+/** Upper bound of an outcome's JSON size, excluding its result and error. */
 const OUTCOME_BYTES = 200;
-/** What a page has beside its items. */
+/** Size of a page excluding its items. */
 const PAGE_BYTES = 1_000;
-/** A reason or an error in a shortened answer: a hundred characters and "…". */
+/** Length of a reason or error in a shortened reply: 100 characters and "…". */
 const SHORT_LENGTH_MAX = 101;
 
-/** Keeps the first items that one message can carry; who asks for more goes on from there. */
+/** Keeps the leading items that fit into one message, and at least one. The caller requests the rest. */
 export function fitting(limit: Limit): Cut {
   const bytesMax = listBytesMax(limit);
   return (items) => {
@@ -33,7 +33,7 @@ export function fitting(limit: Limit): Cut {
   };
 }
 
-/** As `fitting`, without measuring what every outcome has. */
+/** Like `fitting`, with a cheaper size estimate for outcomes. */
 export function fittingOutcomes<Outcome extends Readonly<Record<string, unknown>>>(
   outcomes: Outcome[],
   limit: Limit,
@@ -44,7 +44,7 @@ export function fittingOutcomes<Outcome extends Readonly<Record<string, unknown>
   return bytes < listBytesMax(limit) ? outcomes : fitting(limit)(outcomes);
 }
 
-/** A decision must reach whoever waits for it, however many have voted: first the reasons are cut, then the lists of voters go. */
+/** A decision must be deliverable however many voted, so this truncates the reasons, then drops the voter lists if needed. */
 export function fittingProposal(whole: ProposalView, limit: Limit): ProposalView {
   if (fits(whole, limit)) return whole;
   const short = {
@@ -55,7 +55,7 @@ export function fittingProposal(whole: ProposalView, limit: Limit): ProposalView
   return fits(short, limit) ? short : { ...short, ballots: [], electorate: [] };
 }
 
-/** One task must not end a list: the errors of its attempts are cut. The error that it ended with stays whole. */
+/** Truncates attempt errors so that one large task cannot break a listing. The task's final error is kept in full. */
 export function fittingTask(whole: TaskView, limit: Limit): TaskView {
   if (whole.attempt < 2 || fits(whole, limit)) return whole;
   const attempts = whole.attempts.map((each) => ({

@@ -14,7 +14,7 @@ export interface RaisingLeader {
 export class FormatWatch {
   readonly #leader: RaisingLeader;
   readonly #timer: Timeout;
-  /** The highest format that all members allow, and the monotonic time since when they have. A new leader starts again. */
+  /** The highest format that all members allow, and the monotonic time since which they have. Resets with each leader. */
   #agreed = { format: 0, since: 0 };
 
   constructor(leader: RaisingLeader) {

@@ -1,8 +1,8 @@
 /**
- * What a leading coordinator does between its term-start and its last entry: it answers requests, places tasks,
- * watches members, lets ledger time pass, and sends what the committed state asks for.
+ * The leader for one term, from its term-start to its last entry. It answers requests, places tasks, monitors members, fires
+ * timers, and sends the messages that the committed state calls for.
  *
- * I11  Nothing leaves the leader before the entry that it rests on is acknowledged.
+ * I11  No reply or effect leaves the leader before the entry that it depends on is acknowledged.
  * I12  A broken invariant ends the term: the speculative state is dropped and the node replays.
  */
 import type { MemberEvent } from '../../domain/members/apply-member.ts';
@@ -49,7 +49,7 @@ export class Leader {
   readonly retention: LeaderRetention;
   readonly waits: Waits;
   readonly workHealth: WorkHealth;
-  /** What is shown of the fleet, as it will be when the open entry is stored. */
+  /** Queries over the speculative state, including uncommitted entries. */
   readonly queries: Queries;
   readonly #members: MemberWatch;
   readonly #alarm: Alarm;
@@ -57,7 +57,7 @@ export class Leader {
   readonly #feed: Feed;
   readonly #formatWatch: FormatWatch;
   #phase: Phase = 'leading';
-  /** By whom an election was asked for. */
+  /** Who requested an election. */
   #electionAsked: Pick<Asked, 'by'> = {};
   readonly #afterHandover: (() => void)[] = [];
 
@@ -120,7 +120,7 @@ export class Leader {
     this.committer.poke();
   }
 
-  /** The term has begun: tells the world, and asks every member whether it is there. */
+  /** Starts the term: publishes the term-start and probes every member. */
   begin(entry: Entry, sequence: number): void {
     this.#feed.publish(entry, sequence);
     this.#members.askAll();
@@ -132,30 +132,30 @@ export class Leader {
     return this.options.replica.state;
   }
 
-  /** Why the ledger takes no entry now; null: it does, as far as is known. */
+  /** Why the ledger accepts no entries now, or null if no fault is known. */
   get stoppedBy(): string | null {
     const { replica, appender } = this.options;
     return replica.shortage ?? appender.trouble;
   }
 
-  /** The same, or why it takes nothing new. */
+  /** `stoppedBy`, or else why new work is being refused. */
   get trouble(): string | null {
     const { fullness } = this.#ledgerWatch;
     return this.stoppedBy ?? (fullness === null ? null : `it ${fullness}`);
   }
 
-  /** Whether it decides on requests, only answers them, or neither. */
+  /** Whether the leader decides requests, only answers them, or does neither. */
   get phase(): Phase {
     return this.#phase;
   }
 
-  /** What its answers say of it. */
+  /** The term and committed sequence that its replies carry. */
   get voice(): Voice {
     const { author, replica } = this.options;
     return { term: author.term, sequence: replica.committedSequence };
   }
 
-  /** `message`: the request that is decided on, if there is one. */
+  /** `message` is the request being decided, if any. */
   context(message?: Incoming, excessBytes = 0): DecisionContext {
     const { random, roster, settings } = this.options;
     return {
@@ -182,12 +182,12 @@ export class Leader {
     };
   }
 
-  /** Somebody may lead after us: an append will tell. */
+  /** Checks with an append whether this is still the leader. */
   verify(): void {
     if (this.#phase !== 'over') this.committer.afterFreshCommit(() => undefined);
   }
 
-  /** `message`: the request for an election. */
+  /** `message` is the request for an election, if any. */
   resign(reason: HandoverReason, message: Incoming | null = null): void {
     if (this.#phase !== 'leading') return;
     if (message !== null) this.#electionAsked = this.#askedBy(message);
@@ -212,17 +212,17 @@ export class Leader {
     });
   }
 
-  /** Runs when the handover is in the ledger. */
+  /** Calls `run` when the handover is committed. */
   afterHandover(run: () => void): void {
     this.#afterHandover.push(run);
   }
 
-  /** Runs it if this leader still decides; what it throws ends the term. */
+  /** Calls `run` only in the `leading` phase. An exception ends the term. */
   whileLeading(what: string, run: () => void): void {
     if (this.#phase === 'leading') this.guard(what, run);
   }
 
-  /** I12. */
+  /** Calls `run`, and ends the term if it throws (I12). */
   guard(what: string, run: () => void): void {
     try {
       run();
@@ -309,7 +309,7 @@ export class Leader {
     if (this.state.removed.has(this.options.author.incarnation)) this.#leaveIfRemoved(entry);
   }
 
-  /** The state may be ahead of the ledger: what counts is what this entry says. */
+  /** Acts only on a removal in this committed entry, because the state may be ahead of the ledger. */
   #leaveIfRemoved({ events }: Entry): void {
     const { author, onRemoved } = this.options;
     const isRemoval = (event: LedgerEvent): boolean =>

@@ -1,7 +1,7 @@
 /**
- * How the ledger does, as its broker says now and then to whoever leads: a fleet that has nothing to write would not notice that
- * it could not. Beyond `ledgerFullShare`, what would make the ledger grow for good is refused, so that what is
- * under way can still be recorded (rule 7).
+ * Polls the broker for the ledger's size and health, since an idle leader would not otherwise notice that it cannot write. Above
+ * `ledgerFullShare`, new work is refused so that work in progress can still be recorded (ledger rule 7 in
+ * docs/internals/design.md).
  */
 import { burstBytes } from '../../domain/retention/ledger-size.ts';
 import type { BoundsOutcome, LedgerConnection } from '../../ports.ts';
@@ -10,16 +10,16 @@ import { Timeout } from '../messaging/timeout.ts';
 
 type LedgerWatchOptions = Pick<LeaderOptions, 'clock' | 'appender' | 'replica' | 'settings' | 'onFull'>;
 
-/** A ledger in trouble is looked at more often. */
+/** Polling interval while the ledger has a fault. */
 const TROUBLE_LOOK_MS = 1_000;
 
 export class LedgerWatch {
   readonly #options: LedgerWatchOptions;
   readonly #timer: Timeout;
-  /** As the broker said last. */
+  /** As last reported by the broker. */
   #bytes = 0;
   #bytesMax = Infinity;
-  /** What the replica had seen written then. */
+  /** `replica.bytes` at that time. */
   #seen = 0;
   /** The count of written bytes at which the next burst is noticed. */
   #burstAt = Infinity;
@@ -31,10 +31,10 @@ export class LedgerWatch {
     this.#look();
   }
 
-  /** Why nothing new is taken, with the ledger as its subject; null: it is. */
+  /** Why new work is refused, as a phrase that follows "the ledger", or null. */
   get fullness(): string | null {
     const { replica, settings } = this.#options;
-    // What was written since the broker was asked counts too.
+    // Include what was written since the last poll.
     const share = (this.#bytes + replica.bytes - this.#seen) / this.#bytesMax;
     if (share <= settings.ledgerFullShare) return null;
     const percent = Math.floor(share * 100);
@@ -84,11 +84,11 @@ export class LedgerWatch {
     if (this.fullness !== null) onFull();
   }
 
-  /** A stream that can be read may take nothing: from us, or at all. One that is gone is the replica's to tell of. */
+  /** Tests write access, because a readable stream may still refuse appends. The replica reports a missing stream. */
   #rehearse(connection: LedgerConnection, bounds: BoundsOutcome): void {
     const judge = (trouble: string | null): void => {
       if (this.#isClosed) return;
-      // What a connection that is gone did not answer says nothing.
+      // A failure on a closed connection says nothing about the ledger.
       if (!connection.isClosed) this.#options.appender.looked(trouble);
       this.#lookLater();
     };

@@ -1,6 +1,6 @@
 /**
- * Which members are there, as the leader sees it: a live `member` actor moves by beats, probes and the clock (DESIGN §6).
- * Suspicion stays here; only a death is decided, through `onDead`. What is known of each is a `Presence`.
+ * The leader's failure detector. Heartbeats, probes and the clock drive one `member` chart per agent, with its data in a
+ * `Presence`. Suspicion is soft state; only a death reaches the ledger, through `onDead`.
  */
 import type { MemberEvent } from '../../domain/members/apply-member.ts';
 import { duration } from '../../lib/duration.ts';
@@ -16,32 +16,32 @@ import { Timeout } from '../messaging/timeout.ts';
 
 export interface LivenessOptions extends PresenceOptions {
   readonly settings: Settings;
-  /** How often agents are to beat now. */
+  /** The heartbeat interval that the leader currently prescribes. */
   readonly intervalMs: () => number;
-  /** What the member's last beat announced; null: none of this incarnation was heard. */
+  /** The interval announced in the member's last heartbeat, or null if this incarnation has sent none. */
   readonly announced: (member: Member) => number | null;
   readonly self: AgentId;
-  /** How long ago this process found the broker again when the term begins; Infinity: it has never lost it. */
+  /** Time since this process reconnected to the broker, at the start of the term. Infinity if it never disconnected. */
   readonly reconnectedMs: number;
-  /** The previous term ended because too many were silent at once: those still silent now are dead. */
+  /** The previous term ended because too many members were silent at once. Those still silent now are declared dead. */
   readonly isAfterCutOff: boolean;
-  /** Before each look: whether we could hear anybody now. */
+  /** Whether this process can receive heartbeats now. Called before each check. */
   readonly canHear: () => boolean;
   readonly probe: (id: AgentId) => void;
   readonly onDead: (member: Member, reason: string) => void;
-  /** It beats, and has not answered its inbox for too long: what it was not given yet is for others. */
+  /** The member sends heartbeats but its inbox has been unresponsive too long, so its undelivered tasks should be reassigned. */
   readonly onDeaf: (member: Member) => void;
   /** Its eligibility for work may have changed. */
   readonly onChanged: (id: AgentId) => void;
-  /** Over half of the members would be lost at once: it is probably us who are cut off. */
+  /** More than half of the members would die at once, so this leader is probably the one cut off. */
   readonly onCutOff: () => void;
 }
 
-/** Looks per heartbeat interval. */
+/** Checks per heartbeat interval. */
 const LOOKS = 4;
-/** When a broker is back, so many agents a second find it again at least. */
+/** Assumed minimum rate at which agents reconnect after a broker outage. */
 const RETURNS_PER_SECOND = 100;
-/** On a busy machine they need longer: as long as one comes back within this time of another, more may follow. */
+/** Reconnecting is slower on a busy machine, so each returning agent extends the grace period to at least this long. */
 const RETURN_GAP_MS = 1_000;
 
 export class Liveness {
@@ -52,7 +52,7 @@ export class Liveness {
   readonly #watchers: Subscription;
   readonly #timer: Timeout;
   #lastLookAt: number;
-  /** Until then the others may be on their way back to the broker, as we were: their silence says nothing yet. */
+  /** Until this time other agents may still be reconnecting to the broker, so their silence is ignored. */
   #returningUntil: number;
   #isCutOff = false;
 
@@ -61,7 +61,7 @@ export class Liveness {
     this.#lastLookAt = options.clock.now();
     this.#timer = new Timeout(options.clock);
     this.#returningUntil = this.#lastLookAt + this.#returnMs() - options.reconnectedMs;
-    // Once for all: to provide a chart with its actions costs a hundred times what an actor of it does.
+    // Shared by all members: `provide` costs a hundred times as much as creating an actor.
     const machine = options.machine.provide({
       actions: {
         probe: ({ self }) => {
@@ -106,17 +106,17 @@ export class Liveness {
     if (watched === undefined || member?.incarnation !== beat.incarnation) return;
     watched.intervalMs = beat.intervalMs;
     this.#hear(watched);
-    // It lives, but whether work reaches it only its inbox can tell.
+    // A heartbeat does not clear an unresponsive inbox: it does not show that work can reach the agent.
     if (watched.unansweredSince === null) this.#send(beat.id, watched, 'answered');
   }
 
-  /** It asks to be let in, and is in: the answer has not reached it yet, which takes a busy process seconds. */
+  /** Counts a member's repeated join request as a sign of life. A busy process can take seconds to read the first reply. */
   asksAgain(id: AgentId): void {
     const watched = this.#watched.get(id);
     if (watched !== undefined) watched.lastHeardAt = this.#options.clock.now();
   }
 
-  /** A sign of life on the path that assignments take. */
+  /** The member answered on its inbox, the path that assignments take. */
   answered(id: AgentId): void {
     const watched = this.#watched.get(id);
     if (watched === undefined) return;
@@ -126,21 +126,21 @@ export class Liveness {
     this.#send(id, watched, 'answered');
   }
 
-  /** What was sent to its inbox then was not answered; if something that was sent later was, it says nothing. */
+  /** A message sent to the inbox at `sentAt` timed out. Ignored if the inbox has answered since then. */
   unanswered(id: AgentId, sentAt: number): void {
     const watched = this.#watched.get(id);
     if (watched === undefined || (watched.answeredAt !== null && watched.answeredAt > sentAt)) return;
     watched.unansweredSince ??= this.#options.clock.now();
   }
 
-  /** Why it is suspect: its beats are late, or it beats and its inbox is silent. Null: it is not. */
+  /** Why the member is suspect (late heartbeats, or heartbeats with an unresponsive inbox), or null if it is not. */
   suspicionOf(id: AgentId): Suspicion | null {
     const watched = this.#watched.get(id);
     if (watched === undefined || this.stateOf(id) !== 'suspect') return null;
     return watched.beatsOn ? 'inbox' : 'beats';
   }
 
-  /** Members that beat and do not answer their inbox, so many at the most. */
+  /** Up to `max` members that send heartbeats but do not answer on their inbox. */
   deaf(max: number): AgentId[] {
     const found: AgentId[] = [];
     for (const id of this.#watched.keys()) {
@@ -150,7 +150,7 @@ export class Liveness {
     return found;
   }
 
-  /** The broker says that nobody is there. */
+  /** The broker reported no responders for the member's inbox. */
   unreachable(id: AgentId): void {
     const watched = this.#watched.get(id);
     if (watched === undefined || watched.isArriving) return;
@@ -159,18 +159,18 @@ export class Liveness {
       if (this.stateOf(id) === 'alive') this.#send(id, watched, 'missed');
       return;
     }
-    // Said again, the next look probes again: a probe of its own for each answer would breed probes without end.
+    // Only the first report triggers a probe at once; later ones wait for the next check. Otherwise probes would loop.
     const isNews = watched.unreachableSince === null;
     watched.unreachableSince ??= this.#options.clock.now();
     if (isNews) this.#send(id, watched, 'missed');
   }
 
-  /** Everybody gets a full timeout: after a gap of our own, silence says nothing about them. */
+  /** Restarts every member's timeout: silence during our own outage or stall says nothing about them. */
   graceForAll(): void {
     for (const watched of this.#watched.values()) watched.grace(this.#options.clock.now());
   }
 
-  /** The broker is back, or we are. */
+  /** Call when this process has reconnected to the broker. */
   reconnected(): void {
     this.#returningUntil = this.#options.clock.now() + this.#returnMs();
     for (const watched of this.#watched.values()) watched.isAway = true;
@@ -201,7 +201,7 @@ export class Liveness {
     return presence;
   }
 
-  /** Perhaps another process, which has announced nothing yet. */
+  /** A rejoined member may be a new process that has not announced its interval yet. */
   #rejoined(watched: Presence, id: AgentId): void {
     const member = this.#options.state.members.get(id);
     if (member !== undefined) watched.intervalMs = this.#intervalOf(member);
@@ -254,7 +254,7 @@ export class Liveness {
     }
   }
 
-  /** A suspect whose inbox is silent is asked until it answers: its beats do not clear it. */
+  /** A suspect with an unresponsive inbox is probed until it answers; heartbeats do not clear it. */
   #isToBeAsked(id: AgentId, watched: Presence): boolean {
     const isSuspect = this.stateOf(id) === 'suspect';
     return isSuspect ? watched.unansweredSince !== null : this.#isDeaf(watched);
@@ -266,8 +266,8 @@ export class Liveness {
 
   #send(id: AgentId, watched: Presence, type: 'missed' | 'answered' | 'silent'): void {
     const before = this.stateOf(id);
-    // Nothing to the chart, and most of what a leader hears. `unknown`: what was found out about one member may have ended
-    // the leader, and the look at all of them goes on.
+    // Skip the most common event, which does not change the chart. The state is `unknown` after `stop`, which an earlier member
+    // in the same check may have caused.
     if (before === 'unknown' || (type === 'answered' && before === 'alive')) return;
     watched.chart().send({ type });
     const after = this.stateOf(id);
@@ -299,7 +299,7 @@ export class Liveness {
     );
   }
 
-  /** Would this death, with those of the last timeout and those that are about to follow, take over half? */
+  /** Whether this death, with those in the last timeout and those about to follow, would exceed half of the members. */
   #isMassDeath(now: number): boolean {
     const { state, settings, self } = this.#options;
     let others = 0;
@@ -308,7 +308,7 @@ export class Liveness {
       const member = state.members.get(id);
       if (member === undefined || !isPresent(member) || id === self) continue;
       others += 1;
-      // Beats are not in step: who fell silent at the same moment is found so within one interval.
+      // Look one interval ahead: heartbeats are staggered, so simultaneous failures are detected up to an interval apart.
       if (judge(watched, now + watched.intervalMs, settings) === 'silent') silent += 1;
     }
     const lost = silent + this.#deaths.length;

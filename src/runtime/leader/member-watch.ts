@@ -1,6 +1,6 @@
 /**
- * What a leader does about its members: it hears their beats, asks them whether they are there, compares what they run
- * with the ledger, and decides their deaths. Who is there, suspect or silent is worked out in `liveness.ts`.
+ * The leader's monitoring of its members: receives heartbeats, sends probes, reconciles running attempts with the ledger, and
+ * records deaths. `liveness.ts` determines who is alive, suspect or dead.
  */
 import { decideDeath } from '../../domain/members/decide-members.ts';
 import type { HandoverReason } from '../../domain/model/events.ts';
@@ -16,20 +16,20 @@ import type { Phase } from './request-queue.ts';
 import { reconcile, takeBackUndelivered, type Reconciler } from './reconcile.ts';
 import type { LeaderOptions } from './options.ts';
 
-/** What it needs of the leader. */
+/** What the watch needs from the leader. */
 export interface WatchingLeader extends Reconciler {
   readonly options: LeaderOptions;
   readonly orders: Orders;
   readonly placement: Placement;
   readonly phase: Phase;
-  /** Runs it if this leader still decides; what it throws ends the term. */
+  /** Calls `run` only in the `leading` phase. An exception ends the term. */
   whileLeading(what: string, run: () => void): void;
-  /** Somebody may lead after us: an append will tell. */
+  /** Checks with an append whether this is still the leader. */
   verify(): void;
   resign(reason: HandoverReason): void;
 }
 
-/** Members that a new leader asks at once whether they are there, and the pause until it asks as many again. */
+/** A new leader probes its members in batches of this size, with a pause between batches. */
 const ASKED_AT_ONCE = 100;
 const ASK_PAUSE_MS = 25;
 
@@ -37,9 +37,9 @@ export class MemberWatch {
   readonly liveness: Liveness;
   readonly #leader: WatchingLeader;
   readonly #subscriptions: readonly Subscription[];
-  /** Attempt → beats without it. */
+  /** By attempt: the number of consecutive heartbeats that omitted it. */
   readonly #missed = new Map<string, number>();
-  /** Agents whose author set their load. */
+  /** Agents whose load is set by the application. */
   readonly #loadSetBy = new Set<AgentId>();
   readonly #maxPayloads = new Map<AgentId, { readonly incarnation: string; readonly maxPayload: number }>();
 
@@ -59,12 +59,12 @@ export class MemberWatch {
     ];
   }
 
-  /** Asks every member, which shows at once who is there. */
+  /** Probes every member, to learn at once which are alive. */
   askAll(): void {
     this.#ask([...this.#leader.state.members.values()].filter(isPresent).map(({ id }) => id));
   }
 
-  /** It is in the ledger that this agent is a member no more, and not remembered as one. */
+  /** Call when the member's removal or expiry is committed. */
   forget(id: AgentId): void {
     this.#leader.options.roster.forget(id);
     this.#loadSetBy.delete(id);
@@ -121,19 +121,19 @@ export class MemberWatch {
 
   #heard(beat: Beat): void {
     const { options, placement, committer, state } = this.#leader;
-    // An old leader that has nothing to append would otherwise never learn that it is one.
+    // Otherwise a deposed leader with nothing to append would never find out.
     if (beat.term > options.author.term) this.#leader.verify();
     this.liveness.heard(beat);
     this.#leader.orders.heard(beat.id);
     if (this.#isLoadNews(beat)) placement.touch(beat.id);
     this.#noteMaxPayload(beat);
-    // This leader beats before it is a member, and asks to be one by itself.
+    // The leader sends heartbeats before it has joined, and needs no reminder to join.
     if (beat.incarnation === options.author.incarnation && !state.members.has(beat.id)) return;
     reconcile(this.#leader, beat, this.#missed);
     committer.poke();
   }
 
-  /** It changes when an agent reconnects to another server. Tasks that it can no longer receive are placed again. */
+  /** The maximum payload can change when an agent reconnects to another server. Tasks that no longer fit are placed again. */
   #noteMaxPayload(beat: Beat): void {
     const { id, incarnation, maxPayload = Infinity } = beat;
     const known = this.#maxPayloads.get(id);
@@ -146,21 +146,21 @@ export class MemberWatch {
       takeBackUndelivered(this.#leader, member, ({ spec }) => maxPayloadFor(spec) > maxPayload);
   }
 
-  /** Most agents leave their load to be counted, and nothing changes with their beats. */
+  /** A heartbeat affects placement only if the application sets the load, or has just stopped setting it. */
   #isLoadNews({ id, isLoadSet }: Beat): boolean {
     const wasSet = this.#loadSetBy.delete(id);
     if (isLoadSet) this.#loadSetBy.add(id);
     return isLoadSet || wasSet;
   }
 
-  /** Rule 8: who cannot append for too long leads no longer, also when there is nothing to append. */
+  /** Ends the term after too long without an append connection, even when idle (ledger rule 8 in docs/internals/design.md). */
   #checkConnection(): void {
     const { appender, onOver } = this.#leader.options;
     if (this.#leader.phase !== 'over' && appender.disconnectedMs() > appender.patienceMs)
       onOver('unresolved');
   }
 
-  /** Some at a time: a leader that asks a thousand at once is not heard itself until it has read their answers. */
+  /** Probes in batches: reading a thousand replies at once would delay the leader's own heartbeats and replies. */
   #ask(ids: readonly AgentId[]): void {
     if (this.#leader.phase === 'over' || ids.length === 0) return;
     for (const id of ids.slice(0, ASKED_AT_ONCE)) this.#probe(id);

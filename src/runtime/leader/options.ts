@@ -1,4 +1,4 @@
-/** What a leader and its parts are given: by the process, and for one term. */
+/** Dependencies of a leader and its parts: those of the process, and those of one term. */
 import type { memberMachine } from '../../../actors/member.ts';
 import type { Author } from '../../domain/apply.ts';
 import type { HandoverReason } from '../../domain/model/events.ts';
@@ -11,18 +11,18 @@ import type { Replica } from '../ledger/replica.ts';
 import type { Inspector } from '../messaging/inspector.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
-/** What whoever may lead brings along: the process, its fleet, and what it knows of the others. */
+/** Dependencies that outlive a term. */
 export interface LeaderParts extends AgentSurroundings, Ports {
   readonly settings: Settings;
   readonly charts: Charts;
   readonly machines: { readonly member: typeof memberMachine };
   readonly roster: Roster;
   readonly inspector: Inspector;
-  /** The package's. */
+  /** Package version. */
   readonly version: string;
-  /** This agent's own score now. */
+  /** This agent's current score. */
   readonly score: () => number;
-  /** How often agents beat, by what was last ordered. */
+  /** The heartbeat interval in the latest leader orders. */
   readonly toldIntervalMs: () => number;
   /** The ledger says that this process was removed. */
   readonly onRemoved: () => void;
@@ -33,10 +33,10 @@ export interface LeaderOptions extends LeaderParts {
   readonly appender: Appender;
   readonly author: Author;
   readonly ledgerNow: () => number;
-  /** Each time that the ledger is found nearly full, or filling fast: somebody should shorten it. */
+  /** Called each time the ledger is found nearly full or filling fast, to request a snapshot and purge. */
   readonly onFull: () => void;
-  /** The leader itself thinks that another should lead. */
+  /** The leader has decided to hand over. */
   readonly onResign: (reason: HandoverReason) => void;
-  /** The term is over, or must end: what the ledger said, or what broke. */
+  /** The term must end: another process's entry took the sequence, an append is unresolved, or an invariant broke. */
   readonly onOver: (outcome: 'foreign' | 'unresolved') => void;
 }

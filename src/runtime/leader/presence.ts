@@ -1,8 +1,8 @@
 /**
- * What a leader knows of one member: when it was heard, whether its inbox answers, and where its `member` chart stands.
+ * What a leader knows about one member: when it was last heard, whether its inbox answers, and its `member` chart's state.
  *
- * The chart has an actor from when the member is first missed: until then it is as the ledger says. To make one for each costs
- * a leader that takes over a thousand agents a quarter of a second on an idle core, in which nobody hears it.
+ * The chart's actor is created only when the member is first missed; until then its state is the ledger's. Creating actors for a
+ * thousand agents would block a new leader for a quarter of a second on an idle core.
  */
 import { createActor, type ActorRefFrom } from 'xstate';
 import type { memberMachine } from '../../../actors/member.ts';
@@ -26,13 +26,13 @@ export class Presence implements Hearing, Reach {
   intervalMs: number;
   unreachableSince: number | null = null;
   unansweredSince: number | null = null;
-  /** When its inbox answered last; null: not in this term. */
+  /** When its inbox last answered, or null if it has not in this term. */
   answeredAt: number | null = null;
   /** Heard since this term started. */
   isHeard = false;
-  /** Not heard since the broker was found again. */
+  /** Not heard since this process reconnected to the broker. */
   isAway: boolean;
-  /** It has joined, and has said nothing since: it opens its inbox when it reads that it is in, which takes a busy process seconds. */
+  /** Joined but not heard since. It opens its inbox on reading the join reply, which can take a busy process seconds. */
   isArriving = false;
   readonly #id: AgentId;
   readonly #options: PresenceOptions;
@@ -56,12 +56,12 @@ export class Presence implements Hearing, Reach {
     return typeof value === 'string' ? value : (Object.values(value)[0] as string);
   }
 
-  /** It was heard since its inbox fell silent, so it lives: from then on only silence means death. */
+  /** Heard since its inbox stopped answering. It is alive, so from then on only missing heartbeats can mean death. */
   get beatsOn(): boolean {
     return this.unansweredSince !== null && this.lastHeardAt > this.unansweredSince;
   }
 
-  /** Its actor, which is made when it is needed for the first time, and then stands where the ledger says. */
+  /** The member's actor, created on first use in the state that the ledger records. */
   chart(): ActorRefFrom<typeof memberMachine> {
     if (this.#actor !== null) return this.#actor;
     const id = this.#id;
@@ -78,7 +78,7 @@ export class Presence implements Hearing, Reach {
     return actor;
   }
 
-  /** A ledger event of this member was applied; an actor that is made later begins behind it. */
+  /** Call after a member event is applied. An actor created later starts from a state that includes the event. */
   observe(event: MemberEvent): void {
     this.#actor?.send(event);
   }
@@ -91,7 +91,7 @@ export class Presence implements Hearing, Reach {
     this.isArriving = false;
   }
 
-  /** It gets a full timeout, as if it had just been heard. */
+  /** Restarts its timeout, as if it had just been heard. */
   grace(now: number): void {
     this.lastHeardAt = now;
     this.unreachableSince = null;

@@ -1,7 +1,6 @@
 /**
- * Heartbeats list what an agent runs; the ledger says what it should run. Differences both ways are settled:
- * unknown to the ledger → stop it; delivered to the agent, then missing from two beats while no report is
- * pending → lost (DESIGN §6).
+ * Reconciles the attempts listed in an agent's heartbeat with those assigned to it in the ledger. An attempt unknown to the
+ * ledger is aborted. A delivered attempt is lost if it is missing from two heartbeats with no report pending.
  */
 import type { DecisionContext } from '../../domain/model/decision.ts';
 import { interrupt, lose } from '../../domain/tasks/decide-tasks.ts';
@@ -27,10 +26,10 @@ export interface Reconciler {
   context(): DecisionContext;
 }
 
-/** Beats in which a delivered attempt may be missing. */
+/** A delivered attempt is lost once it is missing from this many heartbeats. */
 const MISSING_MAX = 2;
 
-/** `missed`: attempt → beats without it; kept by the caller. */
+/** `missed` counts, by attempt, the heartbeats that omitted it. The caller keeps it between calls. */
 export function reconcile(leader: Reconciler, beat: Beat, missed: Map<string, number>): void {
   const member = presentMember(leader.state, beat);
   if (member === undefined) {
@@ -43,8 +42,8 @@ export function reconcile(leader: Reconciler, beat: Beat, missed: Map<string, nu
 }
 
 /**
- * Its inbox is silent: what it was never given goes to others and does not count as an attempt. What it has confirmed
- * goes on. One that it got all the same, with the answer lost, is stopped once the task has another attempt.
+ * Requeues assignments that the member has not acknowledged, without counting them as attempts. Acknowledged ones continue. If
+ * only the acknowledgement was lost, the handler is aborted once the task has another attempt.
  */
 export function takeBackUndelivered(
   leader: Reconciler,
@@ -61,7 +60,7 @@ export function takeBackUndelivered(
   }
 }
 
-/** Only a leader that still leads may tell an agent that it is nobody, and only if it still is. */
+/** Tells a non-member to rejoin, after confirming that this leader still leads and the agent has not joined meanwhile. */
 function tellToRejoin(leader: Reconciler, beat: Beat): void {
   leader.committer.afterFreshCommit(() => {
     if (presentMember(leader.state, beat) !== undefined) return;

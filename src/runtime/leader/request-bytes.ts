@@ -1,6 +1,6 @@
 /**
- * What a request takes in an entry at the most. The length of its message does not say that: there, neighbours share their texts,
- * and nobody lists who may vote.
+ * Upper bounds of the space that a request takes in an entry. The message length is not a bound: in a message, adjacent tasks
+ * share their strings, and the electorate is not listed.
  */
 import type { ProposalRequest } from '../../domain/votes/decide-proposals.ts';
 import type { TaskRequest } from '../../domain/tasks/decide-tasks.ts';
@@ -8,18 +8,18 @@ import type { FleetState, Member } from '../../domain/model/state.ts';
 import { encode } from '../../wire/codec.ts';
 import { storedBytes } from '../../wire/packed.ts';
 
-/** Names of fields, numbers and the sender's name, beyond what any event takes. */
+/** Field names, numbers and the sender's name, on top of `EVENT_BYTES`. */
 const TASK_BYTES = 90;
 /** Digest and expiry. */
 const KEY_BYTES = 80;
-/** Its event, with ids and the sender's name. */
+/** The proposal's event, with ids and the sender's name. */
 const PROPOSAL_BYTES = 220;
-/** Beside its name. */
+/** Excluding the voter's name. */
 const VOTER_BYTES = 22;
-/** The id of its task, and its number. */
+/** The task id and the attempt number. */
 const ATTEMPT_BYTES = 34;
 
-/** With their approvals, and without what the committer counts for each task's event. */
+/** Includes approvals. Excludes the `EVENT_BYTES` that the committer adds for each task. */
 export function bytesOfTasks(tasks: readonly TaskRequest[], state: FleetState): number {
   let bytes = 0;
   const approvals: ProposalRequest[] = [];
@@ -45,7 +45,7 @@ export function bytesOfProposals(proposals: readonly ProposalRequest[], { member
   return bytes;
 }
 
-/** When a member that was taken for dead joins again, the entry lists the attempts that it had. */
+/** When a member that was declared dead rejoins, the entry lists the attempts that it held. */
 export function bytesOfSurvivors(member: Member | undefined): number {
   return (member?.lost.size ?? 0) * ATTEMPT_BYTES;
 }

@@ -1,7 +1,7 @@
 /**
- * Where requests come in while a leader leads: each is decided on and answered when what the answer rests on is in the
- * ledger, never before (I11). How much waits for that is bounded; what is beyond it is refused at once. It can hold
- * everything back for a moment, so that the state is the ledger's.
+ * Decides the leader's requests, and sends each reply only once the events that it depends on are committed (I11). The number and
+ * size of waiting requests are bounded; excess requests are refused at once. `settle` briefly holds new requests so that the
+ * state equals the ledger's.
  */
 import type { DecisionContext, Verdict } from '../../domain/model/decision.ts';
 import { problem, type Problem } from '../../domain/model/errors.ts';
@@ -15,15 +15,15 @@ import type { Surroundings } from '../messaging/surroundings.ts';
 export interface Request<T> {
   readonly decide: (context: DecisionContext) => Verdict<T>;
   readonly view: (value: T) => unknown;
-  /** What it may take in an entry, when that is more than its message. */
+  /** Upper bound of its size in an entry. Default: the message length. */
   readonly bytes?: number;
-  /** How many events it may become, when those are many. */
+  /** Number of events that it may emit, if that is large. */
   readonly events?: number;
-  /** The answer makes the caller stop something. */
+  /** Whether the reply makes the caller stop something. Such a reply waits for a fresh append, which confirms leadership. */
   readonly isRefusal?: (value: T) => boolean;
 }
 
-/** resigning: nothing new is decided, and no append can prove anything. over: nothing is answered any more. */
+/** `resigning`: nothing new is decided, and no further append can confirm leadership. `over`: nothing is answered. */
 export type Phase = 'leading' | 'resigning' | 'over';
 
 /** What requests need of the leader. */
@@ -32,25 +32,25 @@ export interface AnsweringLeader {
   readonly committer: Committer;
   readonly phase: Phase;
   readonly voice: Voice;
-  /** For what this message asks. */
+  /** The context for deciding this request. */
   context(message: Incoming, excessBytes: number): DecisionContext;
-  /** Runs it; what it throws ends the term. */
+  /** Calls `run`, and ends the term if it throws. */
   guard(what: string, run: () => void): void;
 }
 
-/** Requests that wait while the state settles; more go on, and it does not settle this time. */
+/** Maximum requests held during `settle`. Further ones are processed, so the state does not settle this time. */
 const HELD_MAX = 10_000;
-/** Requests that wait for the ledger; more are refused. */
+/** Maximum requests waiting for a commit. Further ones are refused. */
 const WAITING_MAX = 20_000;
-/** What they and their answers take, and as much again while the state settles. */
+/** Maximum size of the waiting requests and their replies. Requests held during `settle` have the same limit. */
 const WAITING_BYTES_MAX = 67_108_864;
-/** What an entry takes beside its events, with the key of a request, at the most. */
+/** Upper bound of an entry's size without its events, including one request key. */
 const ENTRY_BYTES = 2_000;
 const tooMuchWaits = problem('LIMIT_REACHED', 'too much waits for the ledger; try again shortly');
 
 export class RequestQueue {
   readonly #leader: AnsweringLeader;
-  /** What came while `settle` waits; null: it does not. */
+  /** Requests held during `settle`; null at other times. */
   #held: (() => void)[] | null = null;
   #heldBytes = 0;
   #waiting = 0;
@@ -60,19 +60,19 @@ export class RequestQueue {
     this.#leader = leader;
   }
 
-  /** Nothing may be decided now that can wait. */
+  /** While true, decisions that can wait must be deferred. */
   get isSettling(): boolean {
     return this.#held !== null;
   }
 
-  /** The longest answer that both the leader's server and the sender's pass on. */
+  /** The largest reply that both the leader's server and the sender's server will carry. */
   limitFor({ headers }: Incoming): { readonly answerBytesMax: number } {
     const announced = Number(headers[MAX_PAYLOAD_HEADER]);
     const bytesMax = Math.min(this.#leader.options.bus.payloadBytesMax, announced > 0 ? announced : Infinity);
     return { answerBytesMax: bytesMax - HEADER_BYTES };
   }
 
-  /** Decides on a request and answers it when its entry is in the ledger. */
+  /** Decides a request, and replies once its entry is committed. */
   decide<T>(message: Incoming, request: Request<T>): void {
     const { committer, phase, options } = this.#leader;
     const { length: bytes } = message.data;
@@ -99,7 +99,7 @@ export class RequestQueue {
     });
   }
 
-  /** Answers a read when everything it shows is in the ledger; `consistent`: and this leader still leads. */
+  /** Replies to a read once everything that it shows is committed. `isConsistent` also confirms leadership first. */
   read(message: Incoming, view: () => unknown, isConsistent: boolean): void {
     const { phase } = this.#leader;
     if (phase === 'over' || (isConsistent && phase === 'resigning')) return;
@@ -117,7 +117,7 @@ export class RequestQueue {
     });
   }
 
-  /** A refusal that may make the caller give up: only a leader that still leads may say it. */
+  /** Refuses after confirming leadership with an append. Use it for refusals that may make the caller give up. */
   refuseLater(message: Incoming, refusal: Problem): void {
     if (this.#isFull) {
       this.refuse(message, tooMuchWaits);
@@ -128,25 +128,25 @@ export class RequestQueue {
     });
   }
 
-  /** Says it now: what it rests on has to be in the ledger. */
+  /** Replies immediately. Everything that the reply depends on must already be committed. */
   answer(message: Incoming, value: unknown): void {
     this.#send(message, answerTo(message, value, this.limitFor(message).answerBytesMax));
   }
 
-  /** Refuses at once: for what is wrong with the message itself. */
+  /** Refuses immediately. Use it when the refusal does not depend on the fleet's state. */
   refuse(message: Incoming, refusal: Problem): void {
     refuse(message, refusal, this.#leader.voice);
   }
 
-  /** As `refuse`, and the message is counted among those that were turned away at the door. */
+  /** Like `refuse`, and counts the message as rejected. */
   reject(message: Incoming, wrong: Problem): void {
     this.#leader.options.rejections.count(message.subject, wrong);
     this.refuse(message, wrong);
   }
 
   /**
-   * Runs when everything applied is in the ledger: what comes meanwhile waits, for as long as an append takes. A busy
-   * leader would otherwise never hold a state that is the ledger's.
+   * Calls `run` once everything applied is committed, holding new requests until then. Without this pause, a busy leader's state
+   * would always be ahead of the ledger.
    */
   settle(run: () => void): void {
     const { committer, phase } = this.#leader;
@@ -195,7 +195,7 @@ export class RequestQueue {
     else committer.afterCommit(ready);
   }
 
-  /** True when it has to wait. */
+  /** Returns true if the request was held. */
   #hold(bytes: number, run: () => void): boolean {
     if (this.#held === null || this.#held.length >= HELD_MAX) return false;
     if (this.#heldBytes >= WAITING_BYTES_MAX) return false;

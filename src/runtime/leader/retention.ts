@@ -29,7 +29,7 @@ export class LeaderRetention {
     if (event.type === 'tasks.dropped') this.awaited.dropped(event.ids);
   }
 
-  /** Call before deciding on new work: young results yield to it, also if it arrives before the next drop is due. */
+  /** Call before deciding on new work. If results fill the limit, drops some now rather than at the next scheduled drop. */
   makeRoom(): void {
     const leader = this.#leader;
     const { clock } = leader.options;

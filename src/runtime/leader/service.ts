@@ -1,4 +1,4 @@
-/** Where a leader is found: the subjects on which agents ask it, and the NATS micro service on which clients do. */
+/** Opens the leader's endpoints: the subjects for agents, and the NATS micro service for clients. */
 import { FORMER_SERVICE_NAME } from '../../compat/wire.ts';
 import type { Subscription } from '../../ports.ts';
 import { openMicroService } from '../messaging/micro-service.ts';

@@ -1,7 +1,4 @@
-/**
- * Reads a submit: one task as the body, or a list under `tasks`. Everything that can be wrong with it is said here,
- * before anything is decided.
- */
+/** Parses and validates a submit request before anything is decided. The body is one task, or a list under `tasks`. */
 import type { ProposalRequest } from '../../domain/votes/decide-proposals.ts';
 import type { SubmitRequest, TaskRequest } from '../../domain/tasks/decide-tasks.ts';
 import type { NamedRequest } from '../../domain/keys/request-keys.ts';
@@ -25,17 +22,17 @@ import { decidersOf, wrongDeciders } from './deciders.ts';
 
 export interface Submission {
   readonly request: SubmitRequest;
-  /** A list was sent, and a list of ids is the answer. */
+  /** The request was a list, so the reply is a list of ids. */
   readonly isMany: boolean;
-  /** Task number `i` as it was sent, with its payload as a value. */
+  /** Task `i` as it was sent, with its payload decoded. */
   readonly sent: (i: number) => TaskMessage;
 }
 
 export interface SubmissionOptions {
   readonly settings: Pick<Settings, 'entryBytesMax' | 'payloadBytesMax' | 'submitTasksMax'>;
-  /** Makes a key for a submit that has none. */
+  /** Generates a key for a request that has none. */
   readonly key: () => string;
-  /** Who proposes approvals. */
+  /** The proposer recorded for task approvals. */
   readonly proposer: string;
 }
 
@@ -75,7 +72,7 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   return { kind: 'ok', value: { request: { ...nameOf(said, data, options.key), tasks }, isMany, sent } };
 }
 
-/** What repeats of a request are known by. An idempotency key is for callers that may encode it anew each time. */
+/** The key and digest that identify retries. With an idempotency key the digest covers values, since the bytes may differ. */
 export function nameOf(
   body: { readonly key?: string; readonly idempotencyKey?: string },
   data: Uint8Array,
@@ -125,13 +122,13 @@ export function digestOfBatch(tasks: readonly TaskRequest[]): string {
   return digestOfValue({ tasks: tasks.map(comparable) });
 }
 
-/** The same for the same task, however a caller says it, and in whatever trace. */
+/** A form that is equal for equal tasks, regardless of encoding and trace context. */
 function comparable({ digest: _, traceparent: __, approval, ...request }: TaskRequest): object {
   const asked = approval === null ? null : { ...approval, proposer: '' };
   return { ...request, payload: unpacked(request.payload), approval: asked };
 }
 
-/** With what was left out, and lists without an order in one. */
+/** Fills in defaults and sorts unordered lists. */
 function inFull(task: TaskMessage, format: Format, proposer: string): TaskRequest {
   const payload = storedFrom(task.payload, format);
   return {
@@ -162,7 +159,7 @@ function approvalRequest(task: TaskMessage, payload: unknown, proposer: string):
   return proposalRequest({ ...task.approval, type, description, data, proposer });
 }
 
-/** With what was left out. The message must have been checked before. */
+/** Fills in defaults. The message must already be validated. */
 export function proposalRequest(body: ProposeMessage): ProposalRequest {
   return {
     type: body.type,

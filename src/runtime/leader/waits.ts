@@ -1,6 +1,6 @@
 /**
- * Clients that wait for tasks to end. A question is answered when all of its tasks have ended, a moment after the first
- * has, or when its time is over; who asked then asks for the rest. Only what is in the ledger is told here.
+ * Long polls for task outcomes. A request is answered when all of its tasks have ended, shortly after the first has ended, or on
+ * timeout; the client then asks for the rest. Only committed outcomes are sent.
  */
 import type { LedgerEvent } from '../../domain/model/events.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
@@ -28,9 +28,9 @@ interface Question {
   timer: TimerHandle;
 }
 
-/** Ids in all questions together. */
+/** Maximum task ids across all waiting requests. */
 const WAITED_MAX = 500_000;
-/** Tasks that began together mostly end together: the first outcome waits so long for the others. */
+/** How long the first outcome waits for others: tasks that start together tend to end together. */
 const LINGER_MS = 20;
 
 export class Waits {
@@ -48,7 +48,7 @@ export class Waits {
     return this.#waited >= WAITED_MAX;
   }
 
-  /** None of these tasks has ended, and each is there once. */
+  /** `ids` must be distinct, and none of the tasks may have ended. */
   add(message: Incoming, ids: readonly TaskId[], waitMs: number): void {
     const timer = this.#options.clock.setTimeout(() => {
       this.#answer(question);
@@ -104,7 +104,7 @@ export class Waits {
       if (others instanceof Set ? others.size === 0 : others === question) this.#byTask.delete(id);
     }
     const { requestQueue, retention } = this.#options;
-    // Who asks for the rest gets at once what is left out here.
+    // Outcomes that do not fit are returned at once by the client's next request.
     const sent = fittingOutcomes(outcomes, requestQueue.limitFor(message));
     retention.awaited.delivered(
       message,

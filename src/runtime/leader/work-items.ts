@@ -6,7 +6,7 @@ import { encode } from '../../wire/codec.ts';
 import type { VoteRequest } from '../../wire/messages.ts';
 import { HEADER_BYTES } from '../messaging/respond.ts';
 
-/** Composes up to the limit; drops from the box what no longer holds. */
+/** Composes up to `itemsMax` items. Entries that compose to null are deleted; those that compose to `later` are skipped. */
 export function take<K, V, T>(
   box: Map<K, V>,
   itemsMax: number,

@@ -14,9 +14,9 @@ import { usedSlots, type FleetState, type Member, type Task } from '../../../dom
 import { requirementOf } from '../../../domain/placement/waiting.ts';
 import { commandText, nameList, type WorkProblem } from '../../../domain/health/work-problems.ts';
 
-/** A task is starved when it has waited this long, */
+/** Minimum wait before a task can count as starved. */
 const WAITED_MS = 120_000;
-/** and a slot was free at every check for this long: in a moving backlog, slots are free for an instant all the time. */
+/** A slot must also have been free at every check for this long: in a moving backlog, slots are often free for an instant. */
 const FREE_MS = 30_000;
 /** Long-waiting tasks that one check compares with the agents. */
 const CANDIDATES_MAX = 1_000;
@@ -35,7 +35,7 @@ export interface StarvedTasksOptions {
 interface AgentGroup {
   readonly ability: Ability;
   hasAlive: boolean;
-  /** One of each state that has a free slot. */
+  /** One member in each state that has a free slot, or null. */
   alive: Member | null;
   draining: Member | null;
 }

@@ -1,4 +1,4 @@
-/** Runs the leader's checks on whether work gets done, and logs what they find. Its heartbeats and status requests drive it. */
+/** Runs the leader's checks that work is progressing, and logs the findings. Driven by heartbeats and status requests. */
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { LedgerEvent } from '../../../domain/model/events.ts';
 import { PROBLEM_TEXT_MAX, problemReason, type WorkProblem } from '../../../domain/health/work-problems.ts';
@@ -22,7 +22,7 @@ export interface WorkHealthOptions extends StarvedTasksOptions {
 const WARNING_PAUSE_MS = 60_000;
 
 interface Warning {
-  /** Null: the problem has ended since. */
+  /** Null once the problem has ended. */
   readonly key: string | null;
   readonly at: number;
 }
@@ -32,7 +32,7 @@ export class WorkHealth {
   readonly #hung = new HungHandlers();
   readonly #starved: StarvedTasks;
   readonly #failing: FailingTypes;
-  /** The last one of each cause. */
+  /** The latest warning for each cause. */
   readonly #warnings = new Map<string, Warning>();
 
   constructor(options: WorkHealthOptions) {
@@ -46,7 +46,7 @@ export class WorkHealth {
     this.#failing.observe(event);
   }
 
-  /** The problems of this moment. Its cost grows with members, queues and task types, not with tasks. */
+  /** The current problems. The cost grows with members, queues and task types, not with tasks. */
   check(): WorkProblem[] {
     const { clock, ledgerNow, fleet, state, roster } = this.#options;
     const [now, at] = [clock.now(), ledgerNow()];
