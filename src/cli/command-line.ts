@@ -1,4 +1,4 @@
-/** The program: its commands, its help, and from a command line to an exit code. */
+/** Assembles the commands and their help, and runs a command line. */
 import { Command } from 'commander';
 import { VERSION } from '../sdk/version.ts';
 import { addAgent } from './commands/agent.ts';
@@ -44,7 +44,7 @@ const groups: readonly (readonly [string, readonly ((program: Command) => void)[
   ['Set up:', [addConfig, addCompletion]],
 ];
 
-/** Runs one command. Never throws: whatever goes wrong has been said, and the code tells. */
+/** Runs one command and returns its exit code. Never throws: failures are printed. */
 export async function runCommandLine(words: readonly string[]): Promise<ExitCode> {
   const isJson = words.includes('--json');
   const program = programOf(isJson);
@@ -57,7 +57,7 @@ export async function runCommandLine(words: readonly string[]): Promise<ExitCode
   }
 }
 
-/** Asked for the help of a command that there is not, commander shows that of all. Without the wish for help it says what was meant. */
+/** Drops the help request for an unknown command. Commander would print the general help instead of suggesting a command. */
 function unhelped(program: Command, words: readonly string[]): readonly string[] {
   const [first, second] = words;
   const named = first === 'help' ? second : first;
@@ -65,12 +65,12 @@ function unhelped(program: Command, words: readonly string[]): readonly string[]
   return named === undefined || named.startsWith('-') || isKnown ? words : [named];
 }
 
-/** What the command has set. */
+/** The exit code that the command set in `process.exitCode`. */
 function chosenCode(): ExitCode {
   return Object.values(exitCodes).find((each) => each === process.exitCode) ?? exitCodes.failed;
 }
 
-/** `isJson`: errors of the command line are printed as JSON. */
+/** `isJson`: print usage errors as JSON. */
 export function programOf(isJson: boolean): Command {
   const program = new Command('conclave')
     .description(

@@ -1,8 +1,8 @@
-/** How each command is called, in its help: one table, so that none is without. */
+/** Usage examples for each command's help, in one table so that omissions are easy to spot. */
 
 import { orders, orderVerbs } from '../wire/orders.ts';
 
-/** By the command's name; a line each, after which a remark may stand. */
+/** Keyed by command name. Each line is a command, optionally followed by a remark. */
 export const examples: Readonly<Record<string, readonly string[]>> = {
   up: ['conclave up --agents 5 --dir ./fleet'],
   open: ['conclave open', 'conclave open --public-url https://ops.example.org/conclave'],

@@ -1,4 +1,4 @@
-/** How the command ends: one table for people, and one from error codes to it. */
+/** The exit codes, their meanings, and the mapping from error codes. */
 import type { ErrorCode } from '../domain/model/errors.ts';
 
 export const exitCodes = { ok: 0, failed: 1, badInput: 2, unavailable: 3, warned: 4 } as const;

@@ -1,4 +1,4 @@
-/** A command's connection to its fleet. Loaded only when a command needs it: help and bad input answer at once. */
+/** A command's connection to its fleet. The SDK is loaded lazily, so that help and usage errors are immediate. */
 import type { Command } from 'commander';
 import type { ConnectOptions, Fleet } from '../index.ts';
 import { withPlace } from './config/source.ts';
@@ -7,7 +7,7 @@ import type { Log } from '../runtime/messaging/log.ts';
 import { printAnswer } from './output/output.ts';
 import { sharedOptionsOf, type SharedOptions } from './input/shared-options.ts';
 
-/** What a command works with while it is connected. */
+/** The context of a connected command. */
 export interface Connected {
   readonly fleet: Fleet;
   readonly shared: SharedOptions;
@@ -15,7 +15,7 @@ export interface Connected {
   readonly print: (document: unknown, text: () => string) => void;
 }
 
-/** The action of a command that needs its fleet from start to end. `act` also gets its arguments and options. */
+/** Wraps a command action in a fleet connection. `act` also receives the command's arguments and options. */
 export function onFleet<Args extends unknown[]>(act: (connected: Connected, ...args: Args) => Promise<void>) {
   return function (this: Command, ...args: Args): Promise<void> {
     return withFleet(this, (connected) => act(connected, ...args));
@@ -47,7 +47,7 @@ export async function connectOptionsOf(
   return { servers, fleet, timeoutMs, settings, ...login, ...sync, log: loggerOf(shared, id) };
 }
 
-/** What cannot be used is said with the place where it was given. */
+/** Validates the credentials, adding to each error the source of the bad value. */
 async function checkLogin({ login, loginSources }: SharedOptions): Promise<void> {
   const { libraryAuth } = await import('../nats/connection/credentials.ts');
   try {

@@ -1,6 +1,6 @@
 /**
- * Ctrl-C and its like, for commands that go on until they are told to end. The first signal asks for an end in good order.
- * The second ends the process at once, and with it what ends with the process: programs, a private server.
+ * Signal handling for long-running commands. The first signal requests a graceful shutdown. The second exits at once, which
+ * also ends handler programs and a private server.
  */
 import { endingSignals, exitCodeOfSignal, isSamePress } from '../sdk/signals.ts';
 
@@ -29,12 +29,12 @@ export class Interrupt {
     return this.#happenedAt !== null;
   }
 
-  /** What else has to end when the second signal comes. */
+  /** Sets the cleanup to run before the second signal exits the process. */
   onSecond(act: () => void): void {
     this.#beforeExit = act;
   }
 
-  /** The work's outcome; undefined when an interrupt came first. */
+  /** The work's result, or undefined if an interrupt came first. */
   or<T>(work: Promise<T>): Promise<T | undefined> {
     return Promise.race([work, this.happened.then(() => undefined)]);
   }

@@ -3,7 +3,7 @@
 import { runCommandLine } from './command-line.ts';
 import { reportFailure } from './output/failure.ts';
 
-// `conclave tasks | head -1`: nobody reads on, which is no error.
+// A closed pipe, as in `conclave tasks | head -1`, is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit(error.code === 'EPIPE' ? 0 : 1);
 });

@@ -7,13 +7,13 @@ import type { Handler } from '../../runtime/agent/attempts.ts';
 import type { VoteHandler } from '../../runtime/agent/ballots.ts';
 import { oneLine } from '../input/values.ts';
 
-/** What an agent does. */
+/** An agent's task and vote handlers. */
 export interface HandlerSet {
   readonly tasks: Readonly<Record<string, Handler>>;
   readonly vote?: VoteHandler | undefined;
 }
 
-/** Throws bad input when the module cannot be loaded, or does not export what an agent needs. */
+/** Throws `INVALID` if the module cannot be loaded or its exports are not valid handlers. */
 export async function handlersOfModule(path: string): Promise<HandlerSet> {
   const { tasks, vote } = await load(path);
   const which = wrongIn(tasks);
@@ -37,7 +37,7 @@ async function load(path: string): Promise<Readonly<Record<string, unknown>>> {
   }
 }
 
-/** The first that is wrong, to be told; null: all are handlers. */
+/** A message suffix that describes the first problem, or null if `tasks` is valid. */
 function wrongIn(tasks: unknown): string | null {
   if (typeof tasks !== 'object' || tasks === null) return '';
   for (const [type, handler] of Object.entries(tasks)) {

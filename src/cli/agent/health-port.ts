@@ -1,7 +1,6 @@
 /**
- * What whoever runs an agent's process may ask of it over HTTP, in the form of the API's own probes: `/healthz`, whether
- * its event loop turns, and `/readyz`, whether it is a member that takes work. Open to all who reach the port, and says
- * nothing else.
+ * HTTP probes for an agent process, in the same form as the API's: `/healthz` (the event loop runs) and `/readyz` (the agent
+ * is a member that accepts work). They need no authentication and reveal nothing else.
  */
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
@@ -14,12 +13,12 @@ export interface HealthAddress {
 }
 
 export interface HealthPort {
-  /** From now on it is this agent's state that is told. */
+  /** Sets the agent whose state the probes report. */
   tells(agent: { readonly state: string }): void;
 }
 
 const DEFAULT_HOST = '127.0.0.1';
-/** More than a probe has. */
+/** Limit on request headers, generous for a probe. */
 const REQUEST_BYTES_MAX = 4_096;
 
 /** `8201`, `0.0.0.0:8201` or `[::]:8201`. */
@@ -32,7 +31,7 @@ export function healthAddress(text: string): HealthAddress {
   return { host: (found?.['host'] ?? DEFAULT_HOST).replace(/^\[(.*)\]$/, '$1'), port };
 }
 
-/** It ends with the process. Throws `CONFLICT` when it cannot listen there. */
+/** Listens until the process ends. Throws `CONFLICT` if it cannot listen on the address. */
 export async function openHealthPort({ host, port }: HealthAddress): Promise<HealthPort> {
   let agent: { readonly state: string } | null = null;
   const server = createServer({ maxHeaderSize: REQUEST_BYTES_MAX }, ({ method, url }, response) => {
@@ -49,7 +48,7 @@ export async function openHealthPort({ host, port }: HealthAddress): Promise<Hea
       cause: error,
     });
   }
-  // A probe neither keeps a process alive nor ends it.
+  // The probe server must not keep the process alive.
   server.unref();
   return {
     tells: (joined) => {
@@ -58,7 +57,7 @@ export async function openHealthPort({ host, port }: HealthAddress): Promise<Hea
   };
 }
 
-/** The chart says it all: joined, connected, not leaving. */
+/** The chart state `online.active` means joined, connected and not leaving. */
 function sayReady(response: ServerResponse, state: string | null): void {
   const isReady = state?.startsWith('online.active') === true;
   const reasons = isReady ? [] : [state === null ? 'it has not joined yet' : `it is ${state}`];

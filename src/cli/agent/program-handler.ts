@@ -1,6 +1,6 @@
 /**
- * Handlers that are programs: one process per attempt, payload in, result out. The program and whatever it starts
- * are one process group, which is ended as a whole.
+ * Runs external programs as task handlers: one process per attempt, with the payload on stdin and the result on stdout. The
+ * program and its children form one process group, which is terminated as a whole.
  */
 import { execa, parseCommandString } from 'execa';
 import { isUtf8 } from 'node:buffer';
@@ -19,16 +19,16 @@ import { parseJson } from '../../wire/json.ts';
 import type { HandlerSet } from './handler-module.ts';
 import { codeOf } from '../input/values.ts';
 
-/** sysexits.h, EX_DATAERR: the input is wrong, and will be wrong next time. */
+/** EX_DATAERR from sysexits.h: the input is invalid, so a retry would fail too. */
 const EXIT_DO_NOT_RETRY = 65;
 const KILL_AFTER_MS = 5_000;
-/** Far more than a result may have: the agent says then by how much it is too large. */
+/** Well above the limit on results, so that the agent can report by how much a result exceeds that limit. */
 const OUTPUT_BYTES_MAX = 4_194_304;
 const STDERR_LINES = 10;
 /** `progress 0.4 half of the hosts` */
 const PROGRESS_LINE = /^progress ([01]|[01]?\.\d+)(?: +(\S.*))?$/;
 
-/** Throws bad input when a program is named by a path that is none. */
+/** Throws `INVALID` if a program is missing, or is given by a path that is not an executable file. */
 export function handlersOfPrograms(programs: Readonly<Record<string, string>>, log: Log): HandlerSet {
   const handlers = Object.entries(programs).map(
     ([type, line]) => [type, handlerOf(type, line, log)] as const,
@@ -106,7 +106,7 @@ function environmentOf(task: RunningTask): Record<string, string> {
   };
 }
 
-/** Other characters would arrive than were written. */
+/** Rejects invalid UTF-8, which decoding would silently corrupt. */
 function textIn(output: Uint8Array, program: string): string {
   if (!isUtf8(output)) throw new DoNotRetry(`${program} wrote what is not UTF-8`);
   return new TextDecoder().decode(output);
@@ -117,12 +117,12 @@ function parsed(output: string): unknown {
   try {
     return parseJson(output);
   } catch {
-    // A program that prints text is fine.
+    // Output that is not JSON is returned as text.
     return { output };
   }
 }
 
-/** Reports the progress that a line tells of, if it does. */
+/** If the line is a progress line, reports it and returns true. */
 function isProgress(line: string, progress: HandlerContext['progress']): boolean {
   const [, share, note] = PROGRESS_LINE.exec(line) ?? [];
   if (share === undefined) return false;
@@ -130,7 +130,7 @@ function isProgress(line: string, progress: HandlerContext['progress']): boolean
   return true;
 }
 
-/** The last lines, as they come, without those that were meant for us. */
+/** A live array of the stream's last lines, excluding those that `isTaken` consumes. */
 function linesOf(stream: Readable, isTaken: (line: string) => boolean): string[] {
   const lines: string[] = [];
   createInterface({ input: stream }).on('line', (line) => {
@@ -148,7 +148,7 @@ function endGroupOn(signal: AbortSignal, pid: number | undefined): () => void {
     try {
       process.kill(-pid, how);
     } catch {
-      // It is gone, which was the aim.
+      // The process group has already exited.
     }
   };
   const abort = (): void => {

@@ -1,6 +1,6 @@
 /**
- * A statechart as data, and drawn in Mermaid: states within states, initial states, guards, delays (`after`) and
- * eventless transitions (`always`). Only reads the machine's definition: nothing runs.
+ * Converts a statechart definition to plain data and to Mermaid: nested and initial states, guards, delays (`after`) and
+ * eventless transitions (`always`). The machine is never run.
  */
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
 import { eventNameOf } from '../../runtime/messaging/chart-record.ts';
@@ -8,9 +8,9 @@ import { eventNameOf } from '../../runtime/messaging/chart-record.ts';
 export interface ChartEdge {
   /** Name of the event, `after <delay>` or `always`. */
   readonly on: string;
-  /** Tried in order; null: always. */
+  /** Guards are tried in order. Null means unconditional. */
   readonly guard: string | null;
-  /** Id of the state that it leads to; null: the state stays. */
+  /** Id of the target state, or null if the state does not change. */
   readonly target: string | null;
   readonly actions: readonly string[];
 }
@@ -70,7 +70,7 @@ function edgesOf(node: AnyStateNode): ChartEdge[] {
       on: eventNameOf(String(transition.eventType)),
       guard: transition.guard === undefined ? null : nameOf(transition.guard),
       target: target === undefined ? null : idOf(target),
-      // Starting and stopping the clock of an `after` is the library's own matter.
+      // Hide XState's internal actions, which start and cancel the timer of an `after`.
       actions: transition.actions.map(nameOf).filter((action) => !action.startsWith('xstate.')),
     }));
   });

@@ -22,7 +22,7 @@ interface Options {
   readonly ownServer?: boolean;
 }
 
-/** Joining takes a fraction of a second where somebody leads. */
+/** Print a hint if joining takes this long. With a leader it takes a fraction of a second. */
 const REMARK_AFTER_MS = 5_000;
 
 const help = `
@@ -117,9 +117,9 @@ async function agent(options: Options, command: Command): Promise<void> {
   clearTimeout(impatience);
   parent.leaves(joined);
   healthPort?.tells(joined);
-  // Leaving is a success here, so the process does not end by the signal, as one would that does not listen.
+  // Handle the signal, so that a graceful leave exits with success.
   const left = new Interrupt().happened.then(() => joined.leave());
-  // What goes wrong then is said by `ended`.
+  // A failure to leave is reported through `ended`.
   left.catch(() => undefined);
   const types = Object.keys(handlers.tasks).join(', ');
   if (!tellParent({ kind: 'joined' })) {

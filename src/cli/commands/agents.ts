@@ -1,4 +1,4 @@
-/** `conclave agents`: who is in the fleet, as its leader sees them. */
+/** `conclave agents`: lists the fleet's agents as the leader sees them. */
 import { given } from '../../domain/model/fields.ts';
 import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';

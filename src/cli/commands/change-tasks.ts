@@ -1,4 +1,4 @@
-/** `conclave cancel` and `conclave retry`: one task, or many. Many are counted first, and changed after a question. */
+/** `conclave cancel` and `conclave retry`, for one task or many. A bulk change is counted first and needs confirmation. */
 import type { Command } from 'commander';
 import { createInterface } from 'node:readline/promises';
 import { given } from '../../domain/model/fields.ts';
@@ -27,7 +27,7 @@ export function addCancel(program: Command): void {
   });
 }
 
-/** A failed task gets its retries anew. */
+/** Retrying a failed task resets its retry budget. */
 export function addRetry(program: Command): void {
   addChange(program, 'retry', 'try a failed task again, or many', async ({ fleet, print }, id) => {
     await fleet.retry(id);
@@ -63,7 +63,7 @@ function addChange(
     });
 }
 
-/** One is named, or many are said by a filter, before anybody is asked. Throws `INVALID`. */
+/** Requires either a task id or a filter, before connecting. Throws `INVALID`. */
 function checkChoice(id: string | undefined, options: object): void {
   const first = [...filters, 'before', 'dryRun'].find((key) => key in options);
   if (id !== undefined && first !== undefined)

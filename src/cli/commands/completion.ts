@@ -1,4 +1,4 @@
-/** `conclave completion`: a script that makes a shell complete the command's words. */
+/** `conclave completion`: prints a shell completion script. */
 import { Argument, type Command } from 'commander';
 import { commandWords } from '../completion/completion-words.ts';
 import { scripts, shells, type Shell } from '../completion/completion-scripts.ts';

@@ -1,4 +1,4 @@
-/** `conclave config`: every key with its value and where that came from; the schema of the file; a check of one. */
+/** `conclave config`: shows every key with its value and source, prints the file's schema, or validates a file. */
 import type { Command } from 'commander';
 import { configurationOf, type Configuration } from '../config/configuration.ts';
 import { keyAt, keyPaths, variableOf, type KeyPath } from '../config/keys.ts';
@@ -80,7 +80,7 @@ function textOf(configuration: Configuration, isAll: boolean): string {
 
 const HIDDEN = '(hidden)';
 
-/** A seed or credentials where a path is meant are secrets all the same. */
+/** Hides secrets, including a seed or credentials given where a path was expected. */
 function shownValue(configuration: Configuration, path: KeyPath): unknown {
   const { value } = configuration.entry(path);
   if (value === undefined) return undefined;

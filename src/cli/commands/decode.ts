@@ -52,7 +52,7 @@ function parsed(line: string): unknown {
   }
 }
 
-/** JSON has no bytes: they are shown in base64. Integers that no number can say are shown as text. */
+/** Shows bytes as base64 and bigints as strings, since JSON has neither. */
 function readable(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();
   if (!isBytes(value)) return value;

@@ -1,4 +1,4 @@
-/** `conclave doctor`: looks at the broker, the ledger and the fleet, and says of each what is wrong and what to do. */
+/** `conclave doctor`: checks the broker, the ledger and the fleet, and prints each problem with a remedy. */
 import type { Command } from 'commander';
 import type { Finding, Severity } from '../doctor/finding.ts';
 import { exitCodes, type ExitCode } from '../exit-codes.ts';

@@ -1,4 +1,4 @@
-/** `conclave elect`: triggers an election, and says who won it. */
+/** `conclave elect`: triggers an election and prints the winner. */
 import type { Command } from 'commander';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 

@@ -1,4 +1,4 @@
-/** `conclave events`: what the fleet commits, as it happens. At most once: who must not miss anything reads the ledger. */
+/** `conclave events`: streams committed events, at most once. To miss nothing, read the ledger instead. */
 import type { Command } from 'commander';
 import { eventPatternOf, type EventPattern } from '../../wire/event-kinds.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';

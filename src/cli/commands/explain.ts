@@ -1,4 +1,4 @@
-/** `conclave explain`: why a task stands where it stands, and what keeps each agent from taking it. */
+/** `conclave explain`: explains a task's status, and what keeps each agent from taking it. */
 import type { Command } from 'commander';
 import type { ExplanationView } from '../../index.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';

@@ -16,7 +16,7 @@ interface Options {
 const verbs = ['submit', 'propose', 'vote', 'cancel'] as const;
 interface Allowed {
   readonly verb: (typeof verbs)[number];
-  /** Types of tasks; null: any. */
+  /** Allowed task types, or null for any. */
   readonly types: readonly string[] | null;
 }
 

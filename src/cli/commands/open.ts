@@ -1,4 +1,4 @@
-/** `conclave open`: the page of a fleet in a browser. */
+/** `conclave open`: opens the fleet's console in a browser. */
 import type { Command } from 'commander';
 import { ConclaveError } from '../../domain/model/errors.ts';
 import { hasBrowser } from '../input/environment.ts';
@@ -8,7 +8,7 @@ import { addKeyOptions, configurationFor, sharedOptionsOf } from '../input/share
 const help = `
 Where no browser can be opened, as over SSH, it prints the address, to be opened elsewhere.`;
 
-/** A server of this machine has answered by then. */
+/** Timeout for checking that the console is being served. */
 const SERVER_PATIENCE_MS = 3_000;
 
 export function addOpen(program: Command): void {
@@ -55,7 +55,7 @@ async function openBrowser(url: string): Promise<boolean> {
   );
 }
 
-/** Who listens everywhere is found here. */
+/** The host for a URL. A wildcard listen address is reached through loopback. */
 function reachable(host: string): string {
   if (host === '0.0.0.0' || host === '::') return '127.0.0.1';
   return host.includes(':') ? `[${host}]` : host;

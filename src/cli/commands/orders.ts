@@ -1,4 +1,4 @@
-/** Orders of operators: a command for each that `src/wire/orders.ts` lists. */
+/** A command for each admin operation listed in `src/wire/orders.ts`. */
 import type { Command } from 'commander';
 import { orders, orderVerbs, type Order } from '../../wire/orders.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';

@@ -1,4 +1,4 @@
-/** `conclave proposals` and `conclave proposal`: the list, and one with its ballots. */
+/** `conclave proposals` lists proposals, and `conclave proposal` shows one with its ballots. */
 import type { Command } from 'commander';
 import { given } from '../../domain/model/fields.ts';
 import type { ProposalFilter, ProposalView } from '../../index.ts';

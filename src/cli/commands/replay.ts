@@ -1,4 +1,4 @@
-/** `conclave replay`: the fleet as it was after any entry, or the entries themselves, each event in words. */
+/** `conclave replay`: shows the fleet's state after any ledger entry, or the entries themselves as text. */
 import type { Command } from 'commander';
 import { given } from '../../domain/model/fields.ts';
 import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
@@ -78,7 +78,7 @@ async function replay(options: Options, command: Command): Promise<void> {
   else await showEntries(shared, entries, subject);
 }
 
-/** One thing at most. */
+/** The task, agent or proposal to filter by. At most one may be given. */
 function subjectOf({ task, agent, proposal }: Options): Subject | null {
   const subjects: Subject[] = [];
   if (task !== undefined) subjects.push({ kind: 'task', id: task });
@@ -165,7 +165,7 @@ async function showEntries(shared: SharedOptions, span: Span, subject: Subject |
     const { term, leader, at } = entry;
     printItem(shared.isJson, { sequence, term, leader, at, events }, () => {
       const head = colors.dim(`${sequence} ${timeOf(at)} term ${term} ${leader}`);
-      // A leader that proves that it leads appends an entry without events.
+      // A leader appends an empty entry to confirm that it still leads.
       if (events.length === 0) return `${head} –`;
       const wordsOf = (event: LedgerEvent): string =>
         sentenceOf(lineOf(event, { entry, sequence }, namesUnknown));

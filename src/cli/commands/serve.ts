@@ -12,7 +12,7 @@ import { readNamed } from '../input/named-files.ts';
 import { printItem } from '../output/output.ts';
 import { addKeyOptions, configurationFor, sharedOptionsOf } from '../input/shared-options.ts';
 
-/** How often the file of tokens is looked at. Asking works where messages of the file system do not: on network drives, say. */
+/** Polling interval for the token file. Polling also works where file system events do not, such as on network drives. */
 const TOKENS_LOOK_MS = 1_000;
 
 const help = `
@@ -66,7 +66,7 @@ async function serve(_options: object, command: Command): Promise<void> {
   await server.close();
 }
 
-/** A file that cannot be used changes nothing: the log says so, and the next change is looked at again. */
+/** Reloads the token file when it changes. An unusable file is logged, and the previous tokens stay in effect. */
 function followTokens(path: string, starting: Promise<HttpServer>, log: Log): void {
   const readAgain = async (): Promise<void> => {
     const server = await starting;

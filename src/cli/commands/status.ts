@@ -1,4 +1,4 @@
-/** `conclave status`: how the fleet stands, on one page. */
+/** `conclave status`: prints a one-page summary of the fleet. */
 import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
 import type { StatusView, TermView } from '../../index.ts';

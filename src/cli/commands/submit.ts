@@ -1,4 +1,4 @@
-/** `conclave submit`: gives the fleet one task, or many alike. */
+/** `conclave submit`: submits one task, or many identical ones. */
 import { given } from '../../domain/model/fields.ts';
 import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
@@ -26,10 +26,10 @@ interface Options extends PeopleOptions {
   readonly wait?: boolean;
 }
 
-/** What a fleet takes in one submit, by default settings. */
+/** Batch limits that fit one submit under the default settings. */
 const BATCH_TASKS = 1_000;
 const BATCH_BYTES = 400_000;
-/** A task that waits so long is asked why. */
+/** While waiting for one task, ask at this interval why it has not started. */
 const EXPLAIN_MS = 2_000;
 const waiting: ReadonlySet<string> = new Set(['awaiting_approval', 'pending']);
 
@@ -95,7 +95,7 @@ async function submit(type: string, options: Options, command: Command): Promise
   });
 }
 
-/** Says why the task waits, once for the fleet and once for its approval: it may be for ever. */
+/** Prints why the task is waiting, once for each waiting status, since it may wait indefinitely. */
 function explainWaiting(fleet: Fleet, id: string): NodeJS.Timeout {
   let said: string | null = null;
   const explain = async (): Promise<void> => {
@@ -104,7 +104,7 @@ function explainWaiting(fleet: Fleet, id: string): NodeJS.Timeout {
     said = status;
     remark(`it ${text}`);
   };
-  // Whoever waits for the outcome hears what is wrong.
+  // Ignore errors: the wait for the outcome reports them.
   return setInterval(() => void explain().catch(() => undefined), EXPLAIN_MS);
 }
 

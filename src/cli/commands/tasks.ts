@@ -1,4 +1,4 @@
-/** `conclave tasks` and `conclave task`: the list, and one with all its attempts. */
+/** `conclave tasks` lists tasks, and `conclave task` shows one with all its attempts. */
 import { given } from '../../domain/model/fields.ts';
 import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
@@ -78,12 +78,12 @@ async function show({ fleet, print }: Connected, id: string): Promise<void> {
   print(task, () => taskText(task));
 }
 
-/** `now`: of which moment it is told. */
+/** Ages are shown relative to `now`. */
 export function taskText(task: TaskView, now = Date.now()): string {
   return [factsOf(factsAbout(task, now)), ...attemptsOf(task), ...thrownIn(task)].join('\n\n');
 }
 
-/** The error as Node shows one, and what led to it. */
+/** The error as Node prints it, followed by its causes. */
 function thrownIn({ error }: TaskView): string[] {
   if (error?.name === undefined && error?.stack === undefined && error?.causes === undefined) return [];
   const { stack, causes = [] } = error;

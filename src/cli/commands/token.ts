@@ -1,4 +1,4 @@
-/** `conclave token`: a fresh token for callers of the HTTP API, shown once. */
+/** `conclave token`: creates a token for the HTTP API and shows it once. */
 import type { Command } from 'commander';
 import { makeToken, scopes, type Scope } from '../../http/access/tokens.ts';
 import { colors, printAnswer } from '../output/output.ts';

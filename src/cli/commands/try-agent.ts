@@ -1,4 +1,4 @@
-/** `conclave try-agent`: tries whether an agent, in whatever language, does what a leader counts on. */
+/** `conclave try-agent`: a protocol conformance test for an agent in any language. */
 import type { Command } from 'commander';
 import { exitCodes } from '../exit-codes.ts';
 import { clipped, colors, printItem, remark } from '../output/output.ts';
@@ -44,7 +44,7 @@ async function tryAgent(words: readonly string[], { check }: Options, command: C
   if (unknown !== undefined) throw invalidField('check', `must be K1 to K${checks.length}, not ${unknown}`);
   const chosen = check === undefined ? checks : checks.filter(({ id }) => check.includes(id));
   const { isJson, timeoutMs } = sharedOptionsOf(command);
-  // What was started here ends with this process, if that ends in order.
+  // Exit explicitly on a signal, so that the exit handlers stop the child processes.
   for (const signal of endingSignals) process.once(signal, () => process.exit(exitCodeOfSignal(signal)));
   const server = await startPrivateServer({ binary: configurationFor(command).value('natsServer') });
   const ports = await openNatsPorts({
@@ -75,7 +75,7 @@ async function tryAgent(words: readonly string[], { check }: Options, command: C
   else remark(broken === 0 ? 'it keeps all rules' : `it breaks ${broken} of ${tried} rules`);
 }
 
-/** Shown of a check that failed: the latest. */
+/** Number of recent messages shown for a failed check. */
 const MESSAGES_SHOWN = 16;
 const WIDTH = 160;
 
@@ -90,7 +90,7 @@ function textOf({ id, rule, problem, messages, lastWords }: Result): string {
   ].join('\n');
 }
 
-/** Where heartbeats follow each other, the last one tells enough. */
+/** Keeps only the last of consecutive heartbeats. */
 function withoutSeries(messages: readonly ShownMessage[]): readonly ShownMessage[] {
   return messages.filter(({ what }, i) => what !== 'heartbeat' || messages[i + 1]?.what !== 'heartbeat');
 }

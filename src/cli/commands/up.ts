@@ -45,7 +45,7 @@ export function addUp(program: Command): void {
 
 async function up({ http, install = false }: Options, command: Command): Promise<void> {
   const configuration = configurationFor(command);
-  // The server is its own, and asks nobody who they are.
+  // The private server needs no credentials.
   const shared = { ...sharedOptionsOf(command), login: {} };
   const { ensureNatsServer } = await import('../up/server-install.ts');
   await ensureNatsServer({

@@ -29,7 +29,7 @@ async function verify(_options: object, command: Command): Promise<void> {
   printAnswer(shared.isJson, report, () => textOf(report));
 }
 
-/** Terms shown: the latest. */
+/** Number of recent terms shown. */
 const TERMS_SHOWN = 20;
 
 function textOf(report: HistoryReport): string {

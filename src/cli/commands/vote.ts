@@ -1,4 +1,4 @@
-/** `conclave vote`: the ballot of a person, or of an outside voter. */
+/** `conclave vote`: casts the ballot of a person or an external voter. */
 import type { Command } from 'commander';
 import { castOwnBallot, isForbidden } from '../../compat/ballots.ts';
 import { given } from '../../domain/model/fields.ts';

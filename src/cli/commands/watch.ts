@@ -1,4 +1,4 @@
-/** `conclave watch`: the fleet on one page of a terminal, until Ctrl-C. */
+/** `conclave watch`: a live overview of the fleet in the terminal, until Ctrl-C. */
 import type { Command } from 'commander';
 import { Interrupt } from '../interrupt.ts';
 import { printItem } from '../output/output.ts';
@@ -10,14 +10,14 @@ const help = `
 Health with its reasons, who leads, what waits and why, who works, votes, and what happened. It reads the ledger and hears
 heartbeats, and asks no agent. Where there is no terminal it prints the page once; with --json a line whenever it is made.`;
 
-/** How often it looks whether the ledger has been read. */
+/** Polling interval while the replica catches up. */
 const LOOK_MS = 50;
 const FRAME_MS = 500;
 const SAMPLE_MS = 1_000;
-/** Where the output is no terminal, or one that does not say how large it is. */
+/** Fallback size if the output is not a terminal or reports no size. */
 const PLAIN_WIDTH = 80;
 const PLAIN_HEIGHT = 24;
-/** The other screen of the terminal, which leaves what was there before as it was; no cursor; no line goes on below. */
+/** Switches to the alternate screen, hides the cursor and turns off line wrapping. */
 const enter = '\u001b[?1049h\u001b[?25l\u001b[?7l';
 const leave = '\u001b[?7h\u001b[?25h\u001b[?1049l';
 const home = '\u001b[H';
@@ -87,7 +87,7 @@ async function show(overview: () => Frame['overview'], interrupt: Interrupt): Pr
   }
 }
 
-/** False at once when it is interrupted. */
+/** Waits `ms` and returns true, or returns false as soon as the command is interrupted. */
 async function goesOn(interrupt: Interrupt, ms: number): Promise<boolean> {
   return (await within(ms, interrupt.happened)) === null;
 }

@@ -1,4 +1,4 @@
-/** Completion for three shells, made from the words of the command. The scripts run nothing: what they know is in them. */
+/** Generates static completion scripts for bash, zsh and fish. The scripts never run `conclave`. */
 import type { CommandWords, OptionWords, ValueWords } from './completion-words.ts';
 
 export const shells = ['bash', 'zsh', 'fish'] as const;
@@ -46,7 +46,7 @@ function bashScript(commands: readonly CommandWords[]): string {
   ].join('\n');
 }
 
-/** After an option that takes a value. */
+/** The case for completing an option's value. */
 function bashValue({ name }: CommandWords, { name: option, value }: OptionWords): string {
   const choices = value === 'path' ? '-f' : `-W '${wordList(value).join(' ')}'`;
   const reply = value === 'free' ? '' : `$(compgen ${choices} -- "$current")`;
@@ -94,7 +94,7 @@ function zshAction(value: ValueWords): string {
   return value === 'path' ? '_files' : `(${value.join(' ')})`;
 }
 
-/** Within quotes, and where colons and brackets end a description. */
+/** Escapes text for single quotes, and the colons and brackets that would end a description. */
 function zshText(text: string): string {
   return text.replaceAll("'", "'\\''").replaceAll(/[[\]:]/g, '\\$&');
 }

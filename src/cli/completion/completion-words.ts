@@ -1,17 +1,16 @@
-/** What can be completed: the commands of a program, their options, and the words that these take, read from its tree. */
+/** Extracts the commands, options and allowed values for shell completion from commander's command tree. */
 import type { Argument, Command, Option } from 'commander';
 import { choicesOf } from '../input/values.ts';
 
 export interface OptionWords {
-  /** With its dashes. */
+  /** Including the leading dashes. */
   readonly name: string;
   readonly description: string;
-  /** A word follows. */
   readonly takesValue: boolean;
   readonly value: ValueWords;
 }
 
-/** What may stand there: one of some words, a path, or what nobody can guess. */
+/** How a value is completed: from a list of choices, as a path, or not at all. */
 export type ValueWords = readonly string[] | 'path' | 'free';
 
 export interface CommandWords {
@@ -19,11 +18,11 @@ export interface CommandWords {
   readonly name: string;
   readonly description: string;
   readonly options: readonly OptionWords[];
-  /** Words for its first argument. */
+  /** Completion of the first argument. */
   readonly argument: ValueWords;
 }
 
-/** The program first. */
+/** The first element describes the program itself. */
 export function commandWords(program: Command): readonly CommandWords[] {
   return [wordsOf(program, ''), ...program.commands.map((command) => wordsOf(command, command.name()))];
 }
@@ -41,7 +40,7 @@ function wordsOf(command: Command, name: string): CommandWords {
   };
 }
 
-/** What `conclave up` says to its own agents. Other hidden ones, like those of logging in, are for people too. */
+/** Options that only `conclave up` passes to its agents. Other hidden options, such as the login ones, are completed. */
 const internal: ReadonlySet<string> = new Set(['--demo', '--own-server']);
 
 const help: OptionWords = { name: '--help', description: 'show the help', takesValue: false, value: 'free' };

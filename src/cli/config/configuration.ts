@@ -1,6 +1,6 @@
 /**
- * The configuration of one run of the command: every key with its value and where that came from. What holds between
- * keys is checked here, over all places together.
+ * The merged configuration of one command run: every key with its value and source. Constraints between keys are checked here,
+ * after merging.
  */
 import { effectiveSettings, ignoredSettingText, isIgnoredSetting } from '../../compat/settings.ts';
 import { ConclaveError, invalidFields } from '../../domain/model/errors.ts';
@@ -12,21 +12,21 @@ import type { Layers } from './layers.ts';
 import { sourceText, withPlace, type Given, type Layer } from './source.ts';
 
 export interface Configuration {
-  /** The default, where nothing was given. */
+  /** The given value, or the default. */
   value<P extends KeyPath>(path: P): ValueOf<P>;
-  /** Undefined where nothing was given: for whoever has a default of its own. */
+  /** The given value, or undefined. For callers that have their own default. */
   given<P extends KeyPath>(path: P): ValueOf<P> | undefined;
   isGiven(path: KeyPath): boolean;
   entry(path: KeyPath): Given;
   /** The file that was read. */
   readonly file: string | null;
-  /** Those that were given. */
+  /** Only the settings that were given explicitly. */
   readonly settings: Partial<Settings>;
-  /** About what was given and does not count. */
+  /** Warnings about values that were given but are ignored. */
   readonly warnings: readonly string[];
 }
 
-/** Ways to log in: only one can count, and the strongest place that gives one decides which. */
+/** Authentication methods. Only one applies, chosen by the highest-precedence source that gives any. */
 const ways: readonly (readonly KeyPath[])[] = [
   ['nats.user', 'nats.password'],
   ['nats.token'],
@@ -34,7 +34,7 @@ const ways: readonly (readonly KeyPath[])[] = [
   ['nats.nkey', 'nats.seed', 'nats.jwt'],
 ];
 
-/** Throws bad input that names keys and where their values came from. */
+/** Throws `INVALID`, naming the keys and their sources. */
 export function configurationOf(read: Layers, of: { readonly hasLogin: boolean }): Configuration {
   const layers = of.hasLogin ? withOneLogin(read.layers) : withoutLogin(read.layers);
   const entry = (path: KeyPath): Given =>
@@ -91,7 +91,7 @@ function twoWays(layer: Layer, way: readonly KeyPath[], other: readonly KeyPath[
   ]);
 }
 
-/** Relations hold over the merged values: the message names each that takes part, and where it came from. */
+/** Checks constraints between the merged settings. The error names each setting involved and its source. */
 function checkedSettings(entry: (path: KeyPath) => Given): Partial<Settings> {
   const given: Record<string, unknown> = {};
   for (const path of keyPaths) {
@@ -133,10 +133,10 @@ function checkPairs(configuration: Configuration): void {
   );
 }
 
-/** Most letters in which a misspelt variable may differ from the one that is suggested. */
+/** Maximum edit distance between a misspelt variable and its suggestion. */
 const DISTANCE_MAX = 2;
 
-/** Mistyped, it seems. Others may set what they like: Kubernetes names services so. */
+/** Warns only about likely typos: other `CONCLAVE_` variables are legitimate, such as those Kubernetes sets for a service. */
 function unknownVariables(): string[] {
   const known = keyPaths.flatMap((path) => variablesOf(path).map((each) => each.variable));
   return variableNames()

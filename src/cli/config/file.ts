@@ -1,6 +1,6 @@
 /**
- * The configuration file: its values with their lines. YAML, of which JSON is a part. Every mistake in
- * it is named at once, with file, line, key, what is allowed, and the key that was perhaps meant.
+ * Reads the configuration file (YAML, which includes JSON), keeping each value's line number. All errors are reported
+ * together, each with file, line, key, allowed values and, for an unknown key, a suggestion.
  */
 import { dirname, resolve } from 'node:path';
 import { truncated } from '../../lib/cut-text.ts';
@@ -23,10 +23,10 @@ import { expanded } from './folders.ts';
 import { isKeyPath, keyAt, keyPaths, type KeyPath } from './keys.ts';
 import type { Given, Layer } from './source.ts';
 
-/** More keys than a line should list. */
+/** Limit on the keys that an error message lists. */
 const LISTED_MAX = 16;
 
-/** Throws bad input that names everything that is wrong. */
+/** Throws `INVALID` listing every problem. */
 export function readConfigFile(file: string): Layer {
   const lines = new LineCounter();
   const document = parseDocument(readNamed('config', file), { lineCounter: lines, prettyErrors: false });
@@ -115,7 +115,7 @@ function lineOf({ lines }: Reading, key: unknown): number {
   return lines.linePos(range?.[0] ?? 0).line;
 }
 
-/** `key:` with nothing behind it. */
+/** Matches `key:` without a value. */
 function isNothing(content: unknown): boolean {
   return content === null || content === undefined || (isScalar(content) && content.value === null);
 }
@@ -124,13 +124,13 @@ function isGroup(path: string): boolean {
   return keyPaths.some((each) => each.startsWith(`${path}.`));
 }
 
-/** For files, options and variables alike. */
+/** The error text for an unknown key, from any source. */
 export function unknownKeyText(path: string): string {
   if (nearName(path, keyPaths) !== null) return unknownText(path, keyPaths);
   return `is unknown; known are ${known(path.replace(/[^.]*$/, ''))}`;
 }
 
-/** The keys and groups one step below a prefix. */
+/** Lists the keys and groups directly below a prefix. */
 function known(prefix: string): string {
   const below = keyPaths.filter((path) => path.startsWith(prefix)).map((path) => path.slice(prefix.length));
   const all = [...new Set((below.length === 0 ? keyPaths : below).map((path) => path.split('.')[0] ?? ''))];

@@ -1,4 +1,4 @@
-/** Where a user's files are: the configuration, the XDG folder for it, and `~`. */
+/** Locates the user's configuration file and XDG folder, and expands `~`. */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -11,14 +11,14 @@ export function configFolder(program: string): string {
 
 const names = ['conclave.yaml', 'conclave.yml', 'conclave.json'];
 
-/** The first configuration that is there: in the working folder, then in the user's; null if none is. */
+/** The first configuration file found in the working folder, then in the user's; null if there is none. */
 export function findConfigFile(): string | null {
   const here = names.map((name) => resolve(name));
   const own = names.map((name) => join(configFolder('conclave'), name));
   return [...here, ...own].find((file) => existsSync(file)) ?? null;
 }
 
-/** With the home folder for `~`. */
+/** Expands a leading `~` to the home folder. */
 export function expanded(path: string): string {
   return path === '~' || path.startsWith('~/') ? join(homedir(), path.slice(1)) : path;
 }

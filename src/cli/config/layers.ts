@@ -1,6 +1,6 @@
 /**
- * What was given, by place, strongest first: options, variables, a context that one of these named, the file, a context
- * that the file named or that is selected. Nothing is merged here.
+ * Reads the configuration sources without merging them. In order of precedence: options, environment variables, a NATS context
+ * named by either, the file, and a context named by the file or selected in the `nats` command.
  */
 import { truncated } from '../../lib/cut-text.ts';
 import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
@@ -11,12 +11,12 @@ import { isKeyPath, keyAt, keyPaths, variablesOf, type KeyPath } from './keys.ts
 import { readContext, selectedContext, type NatsContext } from './nats-context.ts';
 import { located, type Given, type Layer } from './source.ts';
 
-/** What stands on the command line. */
+/** The configuration given on the command line. */
 export interface CommandLine {
   readonly values: Layer;
-  /** `key=value`, of --set. */
+  /** The `key=value` arguments of --set. */
   readonly sets: readonly string[];
-  /** What --config names. */
+  /** The argument of --config. */
   readonly file?: string;
   readonly hasContext: boolean;
   readonly hasLogin: boolean;
@@ -28,7 +28,7 @@ export interface Layers {
   readonly context: NatsContext | null;
 }
 
-/** Throws bad input that says where it stands. */
+/** Throws `INVALID`, naming the source of the bad value. */
 export async function readLayers(line: CommandLine): Promise<Layers> {
   const options = withLogins(new Map([...(await setValues(line.sets)), ...line.values]));
   const variables = withLogins(variableValues());
@@ -41,13 +41,13 @@ export async function readLayers(line: CommandLine): Promise<Layers> {
   return { layers: [options, variables, ...last], file, context };
 }
 
-/** One file and nothing else, to be checked. */
+/** Reads a single file, for validation. */
 export async function layersOfFile(file: string): Promise<Layers> {
   const { readConfigFile } = await import('./file.ts');
   return { layers: [withLogins(readConfigFile(file))], file, context: null };
 }
 
-/** The command line alone. */
+/** Reads only the command line. */
 export async function layersOfLine(line: CommandLine): Promise<Layers> {
   const options = withLogins(new Map([...(await setValues(line.sets)), ...line.values]));
   return { layers: [options], file: null, context: null };
@@ -97,7 +97,7 @@ async function setValues(sets: readonly string[]): Promise<Layer> {
   return found;
 }
 
-/** A login in an address counts as one given in the same place. */
+/** Moves credentials from a server URL into their own keys, with the same source. */
 function withLogins(layer: Layer): Layer {
   const given = layer.get('servers');
   if (given === undefined) return layer;

@@ -13,7 +13,7 @@ import { located, type Given, type Layer, type Source } from './source.ts';
 
 export interface NatsContext {
   readonly values: Layer;
-  /** Fields that would matter, and that Conclave does not understand. */
+  /** Warnings about fields that affect the connection but that Conclave does not support. */
   readonly warnings: readonly string[];
 }
 
@@ -34,21 +34,21 @@ const fields: Readonly<Record<string, KeyPath>> = {
   inbox_prefix: 'nats.inboxPrefix',
 };
 
-/** Without them the command may reach something else, or nothing. */
+/** Unsupported fields. Ignoring them may connect to a different server, or to none. */
 const missed = ['nsc', 'jetstream_api_prefix', 'socks_proxy', 'windows_cert_store', 'windows_cert_match'];
 
-/** The name that is selected; null: none. */
+/** The name of the selected context, or null. */
 export function selectedContext(): string | null {
   try {
     const name = readFileSync(join(configFolder('nats'), 'context.txt'), 'utf8').trim();
     return name === '' ? null : name;
   } catch {
-    // Nobody has selected one.
+    // No context is selected.
     return null;
   }
 }
 
-/** Throws bad input that names the context, and the file. */
+/** Throws `INVALID`, naming the context and its file. */
 export function readContext(name: string): NatsContext {
   const file = fileOf(name);
   const content = parsed(name, file);

@@ -1,6 +1,6 @@
 /**
- * What a value of the configuration may be: read from text (options and variables), checked as it stands (files, by
- * its JSON Schema), and described to people. One definition serves all three.
+ * Types of configuration values. One definition parses text (options and variables), validates values in files by JSON Schema,
+ * and describes the allowed values.
  */
 import { invalidField } from '../../domain/model/errors.ts';
 import { isOrigin } from '../../http/access/origin.ts';
@@ -19,17 +19,17 @@ import {
 } from '../input/values.ts';
 
 export interface ValueShape<T> {
-  /** As it continues "must be". */
+  /** Completes the sentence "must be …". */
   readonly allowed: string;
   /** JSON Schema of the value in a file. */
   readonly schema: object;
-  /** Reads the text of a variable, or one part of it where an option may be repeated. */
+  /** Parses the text of a variable. */
   readonly parse: (field: string) => (text: string) => T;
-  /** Reads the text of an option. Default: like `parse`. */
+  /** Parses an option, given the result of its earlier occurrences. Default: `parse`. */
   readonly parseOption?: (field: string) => (text: string, before: T | undefined) => T;
-  /** From what a file holds, which has passed the schema. Default: as it is. */
+  /** Converts a file's value after schema validation. Default: unchanged. */
   readonly fromFile?: (value: unknown) => T;
-  /** Names a file or folder: a path in a file starts at its folder, `~` is the home folder. */
+  /** The value is a path. In a file, `~` is expanded and a relative path starts at the file's folder. */
   readonly isPath?: boolean;
 }
 
@@ -93,7 +93,7 @@ export function choice<const T extends string | number>(options: readonly T[]): 
   };
 }
 
-/** In a variable separated by commas; as an option, repeated. */
+/** A list: comma-separated in a variable, repeated as an option. */
 export function many(item: ValueShape<string>, plural: string): ValueShape<readonly string[]> {
   return {
     allowed: `a list of ${plural}`,

@@ -1,4 +1,4 @@
-/** Where a value of the configuration came from, and bad ones with their place. */
+/** The source of a configuration value, and errors that name it. */
 import { ConclaveError, invalidFields } from '../../domain/model/errors.ts';
 import type { KeyPath } from './keys.ts';
 
@@ -30,7 +30,7 @@ export function sourceText(source: Source): string {
   }
 }
 
-/** What `read` gives; the bad input that it throws says where it stands. */
+/** Runs `read`, adding `where` to any field error that it throws. */
 export function located<T>(where: string, read: () => T): T {
   try {
     return read();
@@ -39,7 +39,7 @@ export function located<T>(where: string, read: () => T): T {
   }
 }
 
-/** The same error, with a place for each field that has one. */
+/** Adds each field's source, if it has one, to the error. */
 export function withPlace(error: ConclaveError, placeOf: (field: string) => string | null): ConclaveError {
   if (error.fields.length === 0) return error;
   return invalidFields(

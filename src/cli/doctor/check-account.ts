@@ -1,4 +1,4 @@
-/** Checks of the account's limits, judged as the server judges an agent with the same options. */
+/** Checks the account's limits as the server would apply them to an agent with the same options. */
 import { mebibytes } from '../../domain/retention/ledger-size.ts';
 import { limitsOf, type AccountLimits } from '../../nats/streams/account.ts';
 import { SUBSCRIPTIONS_NEEDED, SUBSCRIPTIONS_REMEDY } from '../../nats/connection/connection-limits.ts';

@@ -1,4 +1,4 @@
-/** Checks of the server itself: who it is, how far away, how much it takes, how its clock goes, what it keeps to itself. */
+/** Checks of the server itself: version, round trip, private subjects, maximum payload, fsync and clocks. */
 import { duration } from '../../lib/duration.ts';
 import { objectAt, type ApiOutcome } from '../../nats/streams/jetstream-api.ts';
 import { isSound } from '../../nats/ledger/broker.ts';
@@ -8,7 +8,7 @@ import type { ConnectOptions } from '../../sdk/options.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import { request, type Diagnostics } from './diagnostics.ts';
 
-/** One that is older than what Conclave works on is refused when connecting. */
+/** An unsupported version never gets here: connecting rejects it. */
 export function checkServer({ ports }: Diagnostics): Finding {
   const { serverInfo } = ports;
   if (serverInfo === undefined)
@@ -24,10 +24,13 @@ export function checkServer({ ports }: Diagnostics): Finding {
 
 const ROUNDS = 5;
 const ROUND_TIMEOUT_MS = 1_000;
-/** For all servers of a cluster to say who listens. */
+/** Time for all servers of a cluster to report their subscribers. */
 const LISTENERS_MS = 500;
 
-/** To a subject that nobody has: the server answers itself. Also tells whether somebody listens where none may. */
+/**
+ * Measures the round trip with requests to an unused private subject, which the server answers with "no responders". Any other
+ * result may reveal a wildcard subscriber on the private subjects.
+ */
 export async function checkPrivateRoot(diagnostics: Diagnostics): Promise<Finding[]> {
   const { ports, subjects, refusals } = diagnostics;
   const probe = subjects.inbox(`nobody-${ports.random.id()}` as Parameters<typeof subjects.inbox>[0]);
@@ -94,7 +97,7 @@ export function checkPayload({ ports, settings }: Diagnostics): Finding {
 const syncAdvice =
   'set `sync_interval: always` in the `jetstream` part of its configuration, or an acknowledged entry may be lost with its power';
 
-/** No client may ask but the system account, which cannot have a ledger: so this is what we were told, or else the leader. */
+/** Only the system account can query the fsync policy, and it cannot hold a ledger. Use the configured value, or the leader's. */
 export function checkSync({ status }: Diagnostics, asserted: ConnectOptions['fsync']): Finding {
   const check = 'fsync';
   const said = 'value' in status ? status.value.durability : null;
@@ -129,7 +132,7 @@ export function checkClock(diagnostics: Diagnostics): Finding {
   return warning('clock', found, advice);
 }
 
-/** Ledger time goes on from the last entry, whatever the clocks say: it may be away from them for long. */
+/** Ledger time continues from the last entry regardless of wall clocks, so it can differ from them for a long time. */
 export function checkLedgerTime(diagnostics: Diagnostics): Finding {
   const check = 'ledger time';
   const time = serverTime(diagnostics);
@@ -147,7 +150,7 @@ export function checkLedgerTime(diagnostics: Diagnostics): Finding {
     return warning(check, found, `see whether ${slow.id} is paused or starved of CPU`);
   }
   const awayMs = Math.max(...times) - time.serverMs;
-  // Heartbeats were listened to for a while after the server was asked.
+  // The tolerance allows for the time spent listening to heartbeats after the server's time was read.
   if (Math.abs(awayMs) < ALLOWED_MS) return ok(check, "agrees with the server's clock, and among agents");
   const found = `is ${duration(Math.abs(awayMs))} ${awayMs > 0 ? 'ahead of' : 'behind'} the server's clock`;
   const advice =
@@ -159,7 +162,7 @@ const ALLOWED_MS = 60_000;
 
 interface ServerTime {
   readonly serverMs: number;
-  /** Here, at the same moment. */
+  /** The local wall clock at the same moment. */
   readonly wallAt: number;
 }
 

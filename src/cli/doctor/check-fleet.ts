@@ -1,4 +1,4 @@
-/** Checks of the fleet: who leads, how its agents are, what stands still. */
+/** Checks of the fleet: its leader, health and agents. */
 import { duration } from '../../lib/duration.ts';
 import { ConclaveError } from '../../domain/model/errors.ts';
 import { isLedgerTrouble, troubleIn } from '../../domain/health/health.ts';
@@ -8,7 +8,7 @@ import { checkJetStream } from './check-jetstream.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 
-/** No agent is to blame, and none has to be started again. */
+/** Advice for a ledger fault, which needs no agent restart. */
 const MEND_LEDGER = 'put right what it says of the ledger; the agents that run go on by themselves';
 const START_ONE = 'start an agent that may lead: `conclave agent --id …`, without --no-electable';
 
@@ -32,7 +32,7 @@ export function checkLeader(diagnostics: Diagnostics): Finding {
   return ok('leader', `${view.leader ?? ''}, term ${view.term}, since ${duration(view.sinceMs ?? 0)}`);
 }
 
-/** As the fleet itself judges: the health rules, with the tasks that nobody can take. */
+/** Reports the fleet's own health verdict, which includes tasks that no agent can take. */
 export function checkHealth({ status }: Diagnostics): Finding[] {
   if ('failure' in status) return [];
   const { health, reasons } = status.value;
@@ -80,7 +80,7 @@ function duplicates(beats: readonly Beat[]): Finding[] {
     );
 }
 
-/** Standbys give a leader that long to answer. */
+/** `lagMsMax` is the time that standbys give a leader to answer a probe. */
 function laggards(beats: readonly Beat[], lagMsMax: number): Finding[] {
   return beats
     .filter(({ lagMs }) => lagMs > lagMsMax)

@@ -1,4 +1,4 @@
-/** Checks of JetStream: whether it is there, and how the fleet's two streams are. */
+/** Checks that JetStream is available, and the state of the fleet's two streams. */
 import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/retention/ledger-size.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
@@ -34,7 +34,7 @@ function apiOf(domain: string | undefined): string {
   return domain === undefined ? '$JS.API' : `$JS.${domain}.API`;
 }
 
-/** A server that a reload has switched it off on is silent, but tells so to whoever connects. */
+/** If a config reload disabled JetStream, API requests get no reply, but the server's INFO shows it. */
 function isOff({ account, ports }: Pick<Diagnostics, 'account' | 'ports'>): boolean {
   if (account.kind === 'fault') return account.fault === 'noJetStream';
   if (account.kind === 'noAnswer')
@@ -145,7 +145,7 @@ export function checkReplicas({ ledgerStream }: Diagnostics): Finding[] {
   return [warning('replicas', found, 'see what holds these servers up: `nats server report jetstream`')];
 }
 
-/** Above it, only half of what is left until nothing is taken. */
+/** Usage that triggers a warning, well before the ledger starts rejecting submits. */
 const CROWDED_SHARE = 0.6;
 
 export function checkSpace({ ledgerStream, settings }: Diagnostics): Finding[] {

@@ -1,4 +1,4 @@
-/** Checks that read in the ledger: whether its beginning is covered, and how often somebody new led lately. */
+/** Checks that read the ledger: whether snapshots cover the purged entries, and how often leaders were lost recently. */
 import type { Entry } from '../../domain/model/events.ts';
 import { ConclaveError } from '../../domain/model/errors.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
@@ -24,7 +24,7 @@ export async function checkLedger(options: ConnectOptions, diagnostics: Diagnost
           'install the release that the fleet runs; leave the streams as they are',
         ),
       ];
-    // A stream that is not as it must be has a finding of its own.
+    // A misconfigured stream has its own finding.
     if (failure instanceof ConclaveError && failure.code === 'LEDGER_MISCONFIGURED') return [];
     const reason = failure instanceof Error ? failure.message : String(failure);
     return [
@@ -33,12 +33,12 @@ export async function checkLedger(options: ConnectOptions, diagnostics: Diagnost
   }
 }
 
-/** So many times what a snapshot is taken after, and none has been. */
+/** A snapshot is overdue after this many times `snapshotEntries`. */
 const OVERDUE = 3;
 
 async function checkSnapshots(archive: Archive, { settings }: Diagnostics): Promise<Finding> {
   const check = 'snapshots';
-  // First the snapshots: what is taken meanwhile is of entries that are there.
+  // List snapshots before reading the last sequence, so that a concurrent snapshot does not look like truncation.
   const listed = await archive.snapshots();
   const { first, last } = await archive.bounds();
   const newest = listed.at(-1)?.sequence ?? 0;
@@ -49,7 +49,7 @@ async function checkSnapshots(archive: Archive, { settings }: Diagnostics): Prom
   for await (const _ of archive.usableSnapshots(first)) usable += 1;
   const found = `${usable} usable of ${listed.length}; the ledger has entries ${first} to ${last}`;
   if (first > 1 && usable === 0) return uncovered(first);
-  // Those from before the ledger's beginning go when the next one is taken.
+  // Snapshots older than the ledger's first entry are not needed; the next snapshot removes them.
   const needed = listed.filter(({ sequence }) => sequence + 1 >= first).length;
   if (usable < needed)
     return warning(
@@ -82,12 +82,12 @@ function uncovered(first: number): Finding {
   );
 }
 
-/** Entries looked at, from the last one back. */
+/** Number of most recent entries examined. */
 const ENTRIES_MAX = 5_000;
 const LATELY_MS = 300_000;
 const ELECTIONS_MANY = 3;
 
-/** Terms that began because the leader was gone; those that were asked for do not count. */
+/** Counts terms that began because the leader was lost, not requested elections. */
 async function checkElections(archive: Archive): Promise<Finding> {
   const { first, last } = await archive.bounds();
   const starts: { readonly at: number; readonly cause: string }[] = [];

@@ -1,9 +1,9 @@
-/** Whether the broker lets us do what a client does. It says what it forbids, so everything was tried before. */
+/** Reports the permission violations that the doctor's earlier requests and subscriptions caused. */
 import type { PermissionViolation } from '../../nats/connection/complaints.ts';
 import { ok, error, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
 
-/** One line for each thing that is forbidden, once. */
+/** One finding for each distinct forbidden operation. */
 export function checkPermissions({ refusals, subjects }: Diagnostics): Finding[] {
   const apiRoot = subjects.api('status').replace(/status$/, '');
   const probes = subjects.inbox('x' as Parameters<typeof subjects.inbox>[0]).replace(/x$/, '');
@@ -11,7 +11,7 @@ export function checkPermissions({ refusals, subjects }: Diagnostics): Finding[]
   const findings: Finding[] = [];
   for (const refusal of refusals) {
     const { operation, subject } = refusal;
-    // That has a finding of its own.
+    // A forbidden probe is reported by the `private subjects` check.
     if (subject.startsWith(probes) || seen.has(`${operation} ${subject}`)) continue;
     if (refusals.some((other) => covers(other, refusal))) continue;
     seen.add(`${operation} ${subject}`);
@@ -23,7 +23,7 @@ export function checkPermissions({ refusals, subjects }: Diagnostics): Finding[]
     : [ok('permissions', 'may ask the fleet, hear it and read its ledger')];
 }
 
-/** A wildcard's refusal says it all. */
+/** Whether a violation on a wildcard subject includes the narrower one. */
 function covers(wide: PermissionViolation, narrow: PermissionViolation): boolean {
   if (wide === narrow || wide.operation !== narrow.operation || !wide.subject.endsWith('.>')) return false;
   return wide.subject !== narrow.subject && narrow.subject.startsWith(wide.subject.slice(0, -1));

@@ -1,6 +1,6 @@
 /**
- * What the checks of `conclave doctor` look at: one connection, what was asked of the broker and of the fleet over it
- * before the checks began, and what was heard meanwhile. Each question is asked once and waits for a bounded time.
+ * Gathers the input for the checks of `conclave doctor` over one connection: replies from the broker and the fleet, and the
+ * heartbeats received meanwhile. Each request is sent once, with a timeout.
  */
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { PermissionViolation } from '../../nats/connection/complaints.ts';
@@ -23,24 +23,24 @@ export interface Diagnostics {
   readonly subjects: Subjects;
   readonly settings: Settings;
   readonly jetstreamDomain: string | undefined;
-  /** What an agent with the same options asks of the ledger. */
+  /** The stream configuration that an agent with the same options would require. */
   readonly wish: StreamWish;
-  /** What the broker's permissions forbade so far. */
+  /** Permission violations so far. */
   readonly refusals: readonly PermissionViolation[];
   readonly ledgerStream: ApiOutcome;
   readonly snapshotStream: ApiOutcome;
   readonly account: ApiOutcome;
-  /** What the server says of the user who is logged in, and of its own clock. */
+  /** The server's report on the current user, which also carries the server's time. */
   readonly user: ApiOutcome;
-  /** Wall clock here, when the server had just said each of these. */
+  /** The local wall clock when each of these replies arrived. */
   readonly wallAt: { readonly ledgerStream: number; readonly user: number };
   readonly status: ValueOrFailure<StatusView>;
   readonly agents: ValueOrFailure<readonly AgentView[]>;
-  /** Who was heard while we listened, by incarnation. */
+  /** The latest heartbeat of each incarnation that was received. */
   readonly beats: readonly Beat[];
 }
 
-/** How long one question waits. */
+/** Timeout of one request. */
 const QUESTION_MS = 2_000;
 
 /** `listenMs`: how long heartbeats are listened to. */
@@ -74,12 +74,12 @@ export async function diagnose(
   return { ...parts, ledgerStream, snapshotStream, account, user, wallAt, status, agents, beats };
 }
 
-/** Also of what is no JetStream: the answers have the same form. */
+/** Also works for `$SYS` requests, whose replies have the same form as JetStream's. */
 async function ask(ports: Diagnostics['ports'], subject: string): Promise<ApiOutcome> {
   return readOutcome(await request(ports, subject, QUESTION_MS));
 }
 
-/** One message, and what came of it. */
+/** Sends one empty request. */
 export function request(
   { bus }: Diagnostics['ports'],
   subject: string,
@@ -99,7 +99,7 @@ async function asked<T>(question: Promise<T>): Promise<ValueOrFailure<T>> {
 }
 
 interface Listening {
-  /** The latest beat of each incarnation that was heard, once enough time has passed since the beginning. */
+  /** Waits until listening has lasted `afterMs`, then returns the latest heartbeat of each incarnation. */
   end(afterMs: number): Promise<readonly Beat[]>;
 }
 
@@ -115,7 +115,7 @@ function listen({
   const roster = new Roster({ clock, bus, subjects, rejections, presumedMs });
   roster.onBeat((beat) => beats.set(`${beat.id} ${beat.incarnation}`, beat));
   roster.listen();
-  // Also heard by nobody here, but a subscription that is refused is told.
+  // Subscribe only to find out whether the subscription is permitted.
   const events = bus.subscribe(subjects.event('>'), () => undefined);
   return {
     async end(afterMs) {

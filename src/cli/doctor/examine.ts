@@ -1,6 +1,6 @@
 /**
- * The whole examination: connects, asks and listens once, then runs each check. Bounded in time: a question waits for
- * a second or two, listening lasts as long as it was given, and a check that takes longer is left as unknown.
+ * Connects, gathers diagnostics once, then runs each check. Everything is bounded in time: requests time out after a second or
+ * two, listening lasts `listenMs`, and a check that takes too long is reported as unknown.
  */
 import { DEFAULT_FLEET } from '../../sdk/defaults.ts';
 import { given } from '../../domain/model/fields.ts';
@@ -38,15 +38,15 @@ import { unknown, type Finding } from './finding.ts';
 import { diagnose, type Diagnostics } from './diagnostics.ts';
 
 export interface ExamineOptions extends ConnectOptions, Pick<JoinOptions, 'replicas' | 'ledgerBytesMax'> {
-  /** How long heartbeats are listened to. Two intervals at least: a fleet that has grown beats less often. */
+  /** How long to listen to heartbeats. Allow at least two intervals; the interval grows with the fleet. */
   readonly listenMs: number;
-  /** Default: the real one. */
+  /** Default: the real clock. */
   readonly clock?: Clock;
 }
 
 const READING_MS = 10_000;
 
-/** Throws what connecting throws; whatever else goes wrong is a finding. */
+/** Throws if it cannot connect. Any later failure becomes a finding. */
 export async function examine(options: ExamineOptions): Promise<Finding[]> {
   checkConnect(options, {
     ...connectNames,

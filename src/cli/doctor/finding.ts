@@ -1,14 +1,14 @@
-/** What one check of `conclave doctor` found: a line for people, an object for programs. */
+/** The result of one check of `conclave doctor`. */
 
 export const verdicts = ['ok', 'unknown', 'warning', 'error'] as const;
 export type Severity = (typeof verdicts)[number];
 
 export interface Finding {
-  /** What was looked at, in a word or two; stable. */
+  /** The check's stable name, a word or two. */
   readonly check: string;
   readonly verdict: Severity;
   readonly found: string;
-  /** What to do; null exactly if it is ok. */
+  /** What to do. Null if and only if the verdict is `ok`. */
   readonly advice: string | null;
 }
 
@@ -28,7 +28,7 @@ export function error(check: string, found: string, advice: string): Finding {
   return { check, verdict: 'error', found, advice };
 }
 
-/** `unknown` is no fault: nobody could have known. */
+/** The most severe verdict. `unknown` ranks below `warning`, since it is not a fault. */
 export function worstOf(findings: readonly Finding[]): Severity {
   return verdicts.findLast((each) => findings.some(({ verdict }) => verdict === each)) ?? 'ok';
 }

@@ -1,12 +1,12 @@
-/** Which events `conclave events` shows: the same choice as on the event stream of HTTP servers (docs/reference/events.md). */
+/** The filters of `conclave events`, which match those of the HTTP event stream (docs/reference/events.md). */
 import { fitsKind, type EventPattern } from '../../wire/event-kinds.ts';
 
 export interface EventFilter {
-  /** Patterns of NATS: `task.completed`, `task.*`, `task.>`. Any of them will do. */
+  /** NATS patterns such as `task.completed`, `task.*` or `task.>`. An event must match one of them. */
   readonly kinds: readonly EventPattern[];
   /** Task types. Task events of other types are left out; all other events are shown. */
   readonly types: readonly string[];
-  /** What is about one of these agents or voters. */
+  /** Only events about one of these agents or voters. */
   readonly agents: readonly string[];
 }
 
@@ -18,12 +18,12 @@ export function isWanted(kind: string, item: Item, { kinds, types, agents }: Eve
   return agents.length === 0 || agents.includes(String(item[fieldOfAgent(kind)]));
 }
 
-/** The one to subscribe to. */
+/** The pattern to subscribe to: the only one, or `>` if there are several. */
 export function subjectOf({ kinds: [first = '>', second] }: EventFilter): EventPattern {
   return second === undefined ? first : '>';
 }
 
-/** Where an item says whom it is about. */
+/** The field of an event's item that names its agent or voter. */
 function fieldOfAgent(kind: string): string {
   const [group] = kind.split('.');
   if (kind === 'proposal.opened') return 'proposer';

@@ -1,13 +1,13 @@
 /** Which of the ledger's events are about one task, agent or proposal. */
 import { memberOf, proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/model/events.ts';
 
-/** The thing that somebody follows through the ledger. */
+/** The task, agent or proposal to follow through the ledger. */
 export interface Subject {
   readonly kind: 'task' | 'agent' | 'proposal';
   readonly id: string;
 }
 
-/** The entry's head is no event, but whoever leads is an agent: only a term's beginning and end are about it. */
+/** The entry's leader counts only for `term.*` events; otherwise every event would be about the leader. */
 export function isAbout(event: LedgerEvent, entry: Entry, { kind, id }: Subject): boolean {
   switch (kind) {
     case 'task':

@@ -1,17 +1,17 @@
-/** The environment. Which variables there are is said in config/keys.ts; those of terminals here. */
+/** Reads environment variables. Configuration variables are defined in config/keys.ts, and terminal ones here. */
 
-/** One that is empty counts as none. */
+/** An empty variable counts as unset. */
 export function variable(name: string): string | undefined {
   const { [name]: value } = process.env;
   return value === undefined || value === '' ? undefined : value;
 }
 
-/** Names of all that are set. */
+/** Names of all non-empty variables. */
 export function variableNames(): readonly string[] {
   return Object.keys(process.env).filter((name) => variable(name) !== undefined);
 }
 
-/** https://no-color.org: any value, also of a terminal that could. */
+/** Follows https://no-color.org: any non-empty `NO_COLOR` disables colours. */
 export function hasColors(stream: { readonly isTTY?: boolean }): boolean {
   const { NO_COLOR: none, FORCE_COLOR: forced, TERM: terminal } = process.env;
   if (none !== undefined && none !== '') return false;
@@ -19,7 +19,7 @@ export function hasColors(stream: { readonly isTTY?: boolean }): boolean {
   return stream.isTTY === true && terminal !== 'dumb';
 }
 
-/** Whether a browser could show itself to whoever runs this: there is a screen, or one is named. */
+/** Whether a browser can be shown: `BROWSER` is set, or there is a local display. */
 export function hasBrowser(): boolean {
   const { BROWSER, DISPLAY, WAYLAND_DISPLAY, WSL_DISTRO_NAME, SSH_CONNECTION } = process.env;
   const screens = [BROWSER, DISPLAY, WAYLAND_DISPLAY, WSL_DISTRO_NAME];

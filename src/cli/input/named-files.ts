@@ -1,4 +1,4 @@
-/** Files and folders that an option names. One that cannot be used is bad input. */
+/** Access to files and folders named by options. Failures throw `INVALID`. */
 import { readFileSync } from 'node:fs';
 import { invalidField } from '../../domain/model/errors.ts';
 import { makeFolder } from '../../nats/server/make-folder.ts';
@@ -12,7 +12,7 @@ export function readNamed(field: string, file: string): string {
   }
 }
 
-/** Makes the folder of --dir if it is missing, then lets `write` use it. */
+/** Creates the --dir folder if it is missing, then calls `write`. */
 export function withFolder(dir: string, write: () => void): void {
   try {
     makeFolder(dir);

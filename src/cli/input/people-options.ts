@@ -1,4 +1,4 @@
-/** The options of a command that asks people by name: `submit` and `propose`. */
+/** The options with which `submit` and `propose` require approval by named people. */
 import type { Command } from 'commander';
 import { given } from '../../domain/model/fields.ts';
 import type { PeopleInput } from '../../index.ts';

@@ -1,7 +1,7 @@
 /**
- * Options that every command has: where NATS is and how to log in, which fleet, how long to wait, how to print. They
- * may stand before or after the command's name; what stands after it wins. Options that mean a key of the configuration
- * are known here by it; before a command runs, its configuration is put together from all places.
+ * Options common to all commands: NATS address and credentials, fleet, timeout and output format. They may come before or
+ * after the command's name, and the later position wins. An option can be bound to a configuration key. The configuration is
+ * merged from all sources before a command runs.
  */
 import { Option, type Command } from 'commander';
 import { given } from '../../domain/model/fields.ts';
@@ -27,19 +27,19 @@ export type Login = Pick<
 export interface SharedOptions {
   readonly servers: readonly string[];
   readonly fleet: string;
-  /** How long a call goes on trying. */
+  /** How long a call is retried. */
   readonly timeoutMs: number;
   readonly isJson: boolean;
   readonly logLevel: LogLevel;
   readonly login: Login;
   readonly sync: Pick<ConnectOptions, 'fsync' | 'fsyncSource'>;
-  /** Those that were given. */
+  /** Only the settings that were given explicitly. */
   readonly settings: Partial<Settings>;
   /** Where each part of the login came from. */
   readonly loginSources: Readonly<Record<string, string>>;
 }
 
-/** An option sets a key of the configuration. One that only says how to run has a parser instead, or null if it is a switch. */
+/** `meaning` is the configuration key that the option sets, a parser for an option without a key, or null for a switch. */
 type Definition = readonly [meaning: KeyPath | Parser<unknown> | null, flags: string, description: string];
 
 const generalOptions: readonly Definition[] = [
@@ -52,7 +52,7 @@ const generalOptions: readonly Definition[] = [
   [list(text('set', { min: 1, max: 65_536 })), '--set <key=value>', 'one key of it; may be repeated'],
 ];
 
-/** Shown in the program's own help alone. */
+/** Shown only in the top-level help. */
 const loginOptions: readonly Definition[] = [
   ['context', '--context <name>', 'of the NATS command (default: the selected one)'],
   [null, '--no-context', 'do without'],
@@ -73,7 +73,7 @@ const loginOptions: readonly Definition[] = [
 /** The key that an option sets. */
 const keyOfOption = new WeakMap<Option, KeyPath>();
 
-/** One that sets a key takes what the key takes. */
+/** An option bound to a key uses that key's parser. */
 function optionOf([meaning, flags, description]: Definition): Option {
   const option = new Option(flags, description);
   if (meaning === null) return option;
@@ -81,7 +81,7 @@ function optionOf([meaning, flags, description]: Definition): Option {
   keyOfOption.set(option, meaning);
   if (!option.required) return option;
   const { parse, parseOption = parse } = keyAt(meaning).shape;
-  // An option that may be repeated gets what came before as well.
+  // The parser of a repeatable option also receives the accumulated value.
   return option.argParser(parseOption(option.name()));
 }
 
@@ -91,13 +91,13 @@ export function addKeyOptions(command: Command, definitions: readonly Definition
   return command;
 }
 
-/** The program's own. */
+/** Adds the shared options to the top-level program. */
 export function addProgramOptions(program: Command): void {
   for (const definition of generalOptions) addShared(program, optionOf(definition));
   for (const definition of loginOptions) addShared(program, optionOf(definition).helpGroup(LOGIN_HEADING));
 }
 
-/** Gives them to every command of the program; an option of the same name that a command has keeps its meaning. */
+/** Adds the shared options to every command. A command's own option of the same name takes precedence. */
 export function addSharedOptions(program: Command): void {
   for (const command of program.commands) {
     for (const definition of generalOptions) addShared(command, optionOf(definition).helpGroup(HEADING));
@@ -113,14 +113,14 @@ function addShared(command: Command, option: Option): void {
   command.addOption(option);
 }
 
-/** To be told from a command's own option of the same name. */
+/** Distinguishes shared options from a command's own options of the same name. */
 const shared = new WeakSet<Option>();
 const configurations = new WeakMap<Command, Configuration>();
 
 /** Commands that need no fleet must work where the configuration is broken. */
 const alone: ReadonlySet<string> = new Set(['decode', 'graph', 'token', 'completion', 'config']);
 
-/** Puts the configuration of a command together, before it runs. Throws bad input. */
+/** Builds a command's configuration before it runs. Throws `INVALID`. */
 export async function configure(command: Command): Promise<void> {
   const line = commandLineOf(command);
   const layers = await (alone.has(command.name()) ? layersOfLine(line) : readLayers(line));
@@ -174,7 +174,7 @@ function loginOf(configuration: Configuration): Login {
   });
 }
 
-/** By the name that a part has in `Login`. */
+/** The source of each credential, keyed by its field in `Login`. */
 function loginSources(configuration: Configuration): Readonly<Record<string, string>> {
   const from = (path: KeyPath): string => sourceText(configuration.entry(path).source);
   return {
@@ -204,7 +204,7 @@ export function commandLineOf(command: Command): CommandLine {
   };
 }
 
-/** The words that give another process of this command the same configuration. */
+/** The arguments that give a child process the same configuration. */
 export function configurationWords(command: Command): readonly string[] {
   const { file, sets } = commandLineOf(command);
   return [...(file === undefined ? [] : ['--config', file]), ...sets.flatMap((each) => ['--set', each])];
@@ -217,14 +217,14 @@ function optionValues(command: Command | null): [KeyPath, Given][] {
     const name = option.attributeName();
     const value = command.getOptionValue(name) as unknown;
     if (path === undefined || command.getOptionValueSource(name) !== 'cli') return [];
-    // `--no-http` shares its name with `--http <n>`: it says that there is none, and not which.
+    // `--no-http` shares its name with `--http <n>`, but its boolean value is not a port.
     const isSwitch = typeof value === 'boolean';
     if (isSwitch && typeof keys[path].fallback !== 'boolean') return [];
     return [[path, { value, source: { kind: 'option', option: option.long ?? name } }]];
   });
 }
 
-/** Shared options that are no keys: of the command, else of the program. */
+/** The values of shared options. Those given after the command's name override those before it. */
 function runOptionsOf(command: Command): Readonly<Record<string, unknown>> {
   const found: Record<string, unknown> = {};
   for (const each of [command.parent, command]) {

@@ -1,4 +1,4 @@
-/** From words on the command line to values: each parser throws bad input that names the field and what is allowed. */
+/** Parsers for command-line values. Each throws `INVALID`, naming the field and the allowed values. */
 import { readFileSync } from 'node:fs';
 import { truncated } from '../../lib/cut-text.ts';
 import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
@@ -24,7 +24,7 @@ export function integer(
   };
 }
 
-/** A year: what the fleet takes at most. */
+/** One year, the longest duration that the fleet accepts. */
 const MS_MAX = 31_536_000_000;
 
 export function milliseconds(field: string): Parser<number> {
@@ -70,13 +70,13 @@ export function oneOf<const T extends string>(field: string, allowed: readonly T
 
 const choices = new WeakMap<object, readonly string[]>();
 
-/** Remembers which words it takes. */
+/** Records a parser's allowed values for shell completion. */
 export function withChoices<T extends object>(words: readonly string[] | undefined, parser: T): T {
   if (words !== undefined) choices.set(parser, words);
   return parser;
 }
 
-/** The words that a parser takes, if there are only some: for whoever offers them. */
+/** A parser's allowed values, if it has a fixed set. */
 export function choicesOf(parser: object | undefined): readonly string[] | undefined {
   return parser === undefined ? undefined : choices.get(parser);
 }
@@ -117,7 +117,7 @@ export function json(field: string): Parser<unknown> {
   };
 }
 
-/** Throws on other bytes, which would arrive as question marks; skips a byte order mark. */
+/** Throws on invalid UTF-8 instead of substituting characters, and skips a byte order mark. */
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 function sourceOf(field: string, given: string): string {

@@ -21,7 +21,7 @@ export function loggerOf(shared: Pick<SharedOptions, 'isJson' | 'logLevel'>, id:
   return pino(options, stream);
 }
 
-/** What happened, without the stack: that is for --log-level debug. */
+/** Serialises an error without its stack, which only --log-level debug shows. */
 function plainError(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   return 'code' in error ? { code: error.code, message: error.message } : { message: error.message };

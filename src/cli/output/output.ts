@@ -14,12 +14,12 @@ export function printAnswer(isJson: boolean, document: unknown, text: () => stri
   process.stdout.write(`${isJson ? JSON.stringify(document, null, 2) : plainText(text(), isColored)}\n`);
 }
 
-/** One item of a stream: a line either way. */
+/** Prints one item of a stream, as a line of JSON or text. */
 export function printItem(isJson: boolean, item: unknown, text: () => string): void {
   process.stdout.write(`${isJson ? JSON.stringify(item) : plainText(text(), isColored)}\n`);
 }
 
-/** For people only; not part of the answer. */
+/** Prints a note for people on standard error. */
 export function remark(text: string): void {
   process.stderr.write(`${plainText(text, isColored)}\n`);
 }
@@ -52,7 +52,7 @@ export function tableOf(titles: readonly string[], rows: readonly (readonly Cell
   return trimmed(table.toString());
 }
 
-/** A name and its value. A list of texts is shown one below the other. */
+/** A name and its value. A list of strings is shown one per line. */
 export type Fact = readonly [string, Cell | readonly string[]];
 
 /** Names and values, a pair a line. */
@@ -77,7 +77,7 @@ export function clipped(text: string, width: number): string {
   return truncated(text.replaceAll(/\s+/g, ' '), width);
 }
 
-/** A value in a table's cell. */
+/** A value as JSON, truncated for a table cell. */
 export function brief(value: unknown, width = 48): string {
   return value === undefined || value === null ? '' : clipped(JSON.stringify(value), width);
 }
@@ -88,12 +88,12 @@ export function countsOf(counts: Readonly<Record<string, number>>): string {
   return some.length === 0 ? 'none' : some.map(([what, count]) => `${count} ${what}`).join(', ');
 }
 
-/** How to see the page behind this one. */
+/** The hint for fetching the next page. */
 export function onward(next: string | null): string {
   return next === null ? '' : `\nmore with --cursor ${next}`;
 }
 
-/** To two places, without zeros at the end. */
+/** Rounds to two decimal places, without trailing zeros. */
 export function rounded(value: number): string {
   return String(Math.round(value * 100) / 100);
 }
@@ -103,7 +103,7 @@ export function percent(share: number): string {
   return `${Math.floor(share * 100)} %`;
 }
 
-/** `now`: another moment than this one, for what is shown as it was then. */
+/** Pass `now` when showing historical state. */
 export function ago(at: number, now = Date.now()): string {
   return `${duration(now - at)} ago`;
 }

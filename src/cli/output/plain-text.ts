@@ -1,11 +1,11 @@
 /**
- * Text that others wrote (targets, notes, errors, descriptions, labels) as a terminal may have it: what would move its
- * cursor, set its title or turn the direction of writing is shown as what it is. Our own colours stay.
+ * Sanitises untrusted text (targets, notes, errors, descriptions, labels) for a terminal. Control characters that could move
+ * the cursor, set the title or change the text direction are escaped. Conclave's own colour codes are kept.
  */
 
-/** What picocolors writes for the colours in use: bold, dim, red, green, yellow, and their ends. */
+/** The sequences that picocolors writes for bold, dim, red, green and yellow, and their resets. */
 const ownColor = '\\u001b\\[(?:1|2|22|31|32|33|39)m';
-/** C0 but tab and line feed, delete, C1, and the controls of direction. */
+/** C0 controls except tab and line feed, DEL, C1 controls, and bidirectional controls. */
 const control = '[\\u0000-\\u0008\\u000b-\\u001f\\u007f-\\u009f\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069]';
 const withColors = new RegExp(`${ownColor}|${control}`, 'g');
 const withoutColors = new RegExp(control, 'g');
@@ -17,7 +17,7 @@ export function plainText(text: string, hasColors: boolean): string {
   );
 }
 
-/** The same on one line: nobody writes a line of a table but the table. */
+/** Also replaces line breaks, so that untrusted text cannot forge a table row. */
 export function plainLine(text: string, hasColors: boolean): string {
   return plainText(text.replaceAll(lineBreaks, ' '), hasColors);
 }

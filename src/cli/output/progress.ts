@@ -1,14 +1,14 @@
-/** A bar on the terminal while many things are waited for; nothing where nobody looks. */
+/** A progress bar on standard error, shown only on a terminal. */
 import { SingleBar } from 'cli-progress';
 
 interface Progress {
-  /** One more is done. Gives back what it is given. */
+  /** Advances the bar by one and returns its argument, for use in a promise chain. */
   readonly count: <T>(done: T) => T;
-  /** For who counts elsewhere: so many are done, of so many. */
+  /** Sets the progress directly. */
   readonly show: (done: number, total: number) => void;
 }
 
-/** The bar is there until the work ends. `of`: what is counted. */
+/** Shows the bar until `work` settles. `of` labels what is counted. */
 export async function withProgress<T>(
   options: { readonly total: number; readonly isQuiet: boolean; readonly of?: string },
   work: (progress: Progress) => Promise<T>,

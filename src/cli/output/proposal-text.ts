@@ -1,4 +1,4 @@
-/** A proposal for people: what it asks, how it stands, who voted what. */
+/** Formats a proposal with its status, tally and ballots. */
 import { duration } from '../../lib/duration.ts';
 import type { ProposalView } from '../../index.ts';
 import { ago, brief, colors, factsOf, tableOf } from './output.ts';
@@ -29,7 +29,7 @@ function peopleFact({ approve, approvals }: NonNullable<ProposalView['people']>)
   return `${approve} of ${approvals} needed approvals`;
 }
 
-/** How the electorate voted, without people who are asked by name. */
+/** The electorate's tally, which excludes the named people. */
 function tallyFacts(tally: ProposalView['tally']): (readonly [string, string])[] {
   const share = ({ weight, count }: { weight: number; count: number }): string =>
     `${weight} (${count} voters)`;

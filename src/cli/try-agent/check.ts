@@ -1,13 +1,13 @@
-/** One rule that an agent must keep, and how it is tried. */
+/** One protocol rule that an agent must follow, and its test. */
 import type { Trial } from './trial.ts';
 
 export interface Check {
-  /** `K7` */
+  /** The id shown to users, such as `K7`. */
   readonly id: string;
-  /** What a good agent does, as the guide says it. */
+  /** The rule, worded as in docs/guides/other-languages.md. */
   readonly rule: string;
-  /** It looks at how long something takes: a busy machine may need several tries. Default: false. */
+  /** The check measures time, so a failure is retried in case the machine was busy. Default false. */
   readonly isTimed?: boolean;
-  /** Throws `Broken` if the agent does not keep the rule. */
+  /** Throws `Broken` if the agent violates the rule. */
   readonly run: (trial: Trial) => Promise<void>;
 }

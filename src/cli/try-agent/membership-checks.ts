@@ -1,9 +1,9 @@
-/** How an agent joins, beats and ends. */
+/** Checks of joining, heartbeats and leaving. */
 import { problem } from '../../domain/model/errors.ts';
 import type { Check } from './check.ts';
 import { Broken, SHORT_INTERVAL_MS, SILENCE_MS, type Trial } from './trial.ts';
 
-/** Heartbeats that are looked at together. */
+/** Number of heartbeats that a check samples. */
 const BEATS = 4;
 
 export const arrivalChecks: readonly Check[] = [
@@ -126,7 +126,7 @@ export const endingChecks: readonly Check[] = [
   },
 ];
 
-/** After this the agent must join, as the process that it is. */
+/** Runs `after`, then requires the agent to rejoin with the same incarnation. */
 async function joinsAgain(trial: Trial, after: () => void | Promise<void>): Promise<void> {
   const { joins } = trial.leader;
   const before = joins.length;
@@ -136,7 +136,7 @@ async function joinsAgain(trial: Trial, after: () => void | Promise<void>): Prom
     throw new Broken(`it joined as ${trial.join.incarnation}, then as ${value.incarnation}`);
 }
 
-/** A leader takes a beat that does not count on for one that was late. */
+/** A leader treats a heartbeat whose number does not increase as a delayed one. */
 function checkNumbers({ leader }: Trial): void {
   const numbers = leader.beats.flatMap(({ value }) => value.number ?? []);
   numbers.forEach((number, i) => {

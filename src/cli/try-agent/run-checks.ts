@@ -1,4 +1,4 @@
-/** Runs the checks one after the other, each with an agent that has kept all rules so far, or a new one. */
+/** Runs the checks in sequence. The agent process is reused until a check fails or needs a new one. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { Broken, Trial, type TrialOptions } from './trial.ts';
 import type { Check } from './check.ts';
@@ -6,28 +6,28 @@ import { arrivalChecks, endingChecks } from './membership-checks.ts';
 import type { ShownMessage } from './scripted-leader.ts';
 import { workChecks } from './work-checks.ts';
 
-/** K1 to K20. */
+/** All checks, in the order of their ids. */
 export const checks: readonly Check[] = [...arrivalChecks, ...workChecks, ...endingChecks];
 
-/** What came of a check. */
+/** The result of one check. */
 export interface Result {
   readonly id: string;
   readonly rule: string;
-  /** What the agent did instead; null: it keeps the rule. */
+  /** The violation, or null if the check passed. */
   readonly problem: string | null;
-  /** What was said meanwhile; empty if it keeps the rule. */
+  /** The messages exchanged. Empty if the check passed. */
   readonly messages: readonly ShownMessage[];
-  /** The last lines that the agent wrote, if it does not keep the rule. */
+  /** The agent's last lines of output. Empty if the check passed. */
   readonly lastWords: readonly string[];
 }
 
-/** A busy machine is no fault of the agent: it has several tries, and those in which this process was late itself do not count. */
+/** Tries of a timed check. A try during which this process itself lagged does not count. */
 const TIMED_TRIES = 3;
 const LATE_TRIES_MAX = 10;
 const LATE_NS = 50e6;
 const lateness = monitorEventLoopDelay({ resolution: 10 });
 
-/** Stops after the first if the agent has not even asked to be let in. */
+/** Stops at a failed check in which the agent sent no message at all. */
 export async function* runChecks(chosen: readonly Check[], options: TrialOptions): AsyncGenerator<Result> {
   const trial = new Trial(options);
   lateness.enable();

@@ -1,6 +1,6 @@
 /**
- * A leader that decides nothing: it hears what one agent says, answers as a check wants it, and remembers every message. The
- * agent cannot tell it from the leader of a fleet.
+ * A fake leader for one agent. It answers as each check directs and records every message. To the agent it is
+ * indistinguishable from a real leader.
  */
 import type { Problem } from '../../domain/model/errors.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -27,10 +27,10 @@ import {
 import { packed, saidIn, storedFrom, unpacked } from '../../wire/packed.ts';
 import type { AgentVerb, Subjects } from '../../wire/subjects.ts';
 
-/** What a check lets it answer; null: nothing. */
+/** The reply to send, or null for none. */
 export type ScriptedAnswer = { readonly value: object } | { readonly problem: Problem } | null;
 
-/** How it answers each request. */
+/** The scripted reply to each kind of request. */
 export interface Manner {
   join: (message: JoinMessage) => ScriptedAnswer;
   report: (message: ReportMessage) => ScriptedAnswer;
@@ -38,21 +38,21 @@ export interface Manner {
 }
 
 export interface Received<T> {
-  /** Milliseconds since the leader began. */
+  /** Milliseconds since the scripted leader started. */
   readonly at: number;
   readonly value: T;
 }
 
-/** A message as people are shown it. */
+/** A recorded message, for display. */
 export interface ShownMessage extends Received<unknown> {
   readonly from: 'agent' | 'leader';
-  /** `join`, `answer to work`. */
+  /** Such as `join` or `answer to work`. */
   readonly what: string;
 }
 
 export type SentReport = ReportMessage['reports'][number];
 
-/** What is sent to an inbox, and what came of it. */
+/** The outcome of a request to the agent's inbox. */
 export type TriedOutcome = { readonly kind: 'reply'; readonly reply: InboxReply } | RequestOutcome;
 
 export const LEADER_TERM = 7;
@@ -70,9 +70,9 @@ export class ScriptedLeader {
   readonly beats: Received<HeartbeatMessage>[] = [];
   readonly reports: Received<SentReport>[] = [];
   readonly ballots: Received<BallotMessage>[] = [];
-  /** All of them, in order. */
+  /** Every message, in order. */
   readonly messages: ShownMessage[] = [];
-  /** Messages that no leader takes, and why. */
+  /** Why each invalid message from the agent was rejected. */
   readonly refused: string[] = [];
   manner: Manner = friendly(() => this.#intervalMs);
   readonly #bus: NatsBus;
@@ -85,7 +85,7 @@ export class ScriptedLeader {
   #intervalMs = ORDERS_MS;
   #format: Format = 'json';
 
-  /** `onMessage`: something has come, or was answered. */
+  /** `onMessage` is called when a message arrives or a request ends. */
   constructor(options: {
     readonly bus: NatsBus;
     readonly subjects: Subjects;
@@ -118,28 +118,28 @@ export class ScriptedLeader {
     return performance.now() - this.#startedAt;
   }
 
-  /** How often the agent is to beat. */
+  /** The heartbeat interval required of the agent. */
   get intervalMs(): number {
     return this.#intervalMs;
   }
 
-  /** Orders it at once, and says it in every answer to a join. */
+  /** Announces a new heartbeat interval at once, and in every later reply to a join. */
   orderInterval(ms: number): void {
     this.#intervalMs = ms;
     this.#show('leader', 'orders', this.#say());
   }
 
-  /** The answer to a message with so many reports. */
+  /** The reply to a message with `count` reports. */
   recorded(count: number, answer: ReportReply['answers'][number] = 'recorded'): ScriptedAnswer {
     return { value: { term: LEADER_TERM, answers: Array.from({ length: count }, () => answer) } };
   }
 
-  /** Answers everything from now on, as a leader does that has nothing to complain of. */
+  /** From now on, accepts every request. */
   beFriendly(): void {
     this.manner = friendly(() => this.#intervalMs);
   }
 
-  /** Sends it to the agent's inbox, and waits for the answer. */
+  /** Sends a request to the agent's inbox and waits for the reply. */
   ask(message: InboxMessage, timeoutMs: number): Promise<TriedOutcome> {
     this.#show('leader', message.kind, message);
     return new Promise((resolve) => {
@@ -150,7 +150,7 @@ export class ScriptedLeader {
     });
   }
 
-  /** Sends it without asking for an answer, as a leader says that it does not know an agent. */
+  /** Publishes without expecting a reply, as a leader does to tell an agent that it is unknown. */
   tell(message: InboxMessage): void {
     this.#show('leader', `${message.kind}, no answer asked`, message);
     this.#bus.publish(this.#toInbox(message));
@@ -208,7 +208,7 @@ export class ScriptedLeader {
     this.#show('leader', `answer to ${verb}`, 'problem' in given ? given.problem : given.value);
   }
 
-  /** Its orders, which a leader repeats as long as it leads. */
+  /** Publishes the directives that a leader repeats throughout its term. */
   #say(): OrdersMessage {
     const orders: OrdersMessage = {
       incarnation: 'scripted-leader',
@@ -235,14 +235,14 @@ export class ScriptedLeader {
   }
 }
 
-/** With the payloads as this format has them. */
+/** Encodes the payloads for the agent's format. */
 function withPayloads(message: InboxMessage, format: Format): InboxMessage {
   if (message.kind !== 'work') return message;
   const assign = message.assign.map((each) => ({ ...each, payload: saidIn(format, packed(each.payload)) }));
   return { ...message, assign };
 }
 
-/** With the result as plain data, whatever the format. */
+/** Decodes the result to plain data. */
 function withResult(report: SentReport, format: Format): SentReport {
   if (report.kind !== 'completed') return report;
   return { ...report, result: unpacked(storedFrom(report.result, format)) };

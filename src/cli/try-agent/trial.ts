@@ -1,6 +1,6 @@
 /**
- * What a check has to work with: a process of the agent, the scripted leader, and waiting for what the agent does. A process
- * serves one check after the other, until one of them fails or needs a new one.
+ * The context of a check: the agent's process, the scripted leader, and helpers that wait for the agent. A process is reused
+ * until a check fails or needs a new one.
  */
 import type { AgentId } from '../../domain/model/ids.ts';
 import type { NatsBus } from '../../nats/bus/bus.ts';
@@ -16,7 +16,7 @@ import {
 } from './scripted-leader.ts';
 import { TriedProcess } from './tried-process.ts';
 
-/** The agent does not do what the check is about: the message says what it did. */
+/** The agent violated a rule. The message describes what it did. */
 export class Broken extends Error {
   override readonly name = 'Broken';
 }
@@ -27,9 +27,9 @@ export interface TrialOptions {
   readonly url: string;
   /** The agent's program and its arguments. */
   readonly command: readonly string[];
-  /** Its environment, but for what it is told about its fleet. */
+  /** The agent's environment, to which the fleet's variables are added. */
   readonly env: NodeJS.ProcessEnv;
-  /** How long it waits for a message. */
+  /** Timeout for an expected message. */
   readonly patienceMs: number;
 }
 
@@ -43,13 +43,13 @@ export interface GivenAttempt {
 }
 
 const agent = 'tried' as AgentId;
-/** A process has so long until it is heard for the first time, at least. */
+/** Minimum time allowed for a process to start and send its first message. */
 const START_MS = 30_000;
 export const SHORT_INTERVAL_MS = 250;
 const SOON_BEATS = 8;
-/** As a leader repeats what is not answered. */
+/** Interval for resending unanswered work, as a leader does. */
 const RESEND_MS = 500;
-/** What is to stay unanswered is waited for so long. */
+/** How long to wait before concluding that a message gets no reply. */
 export const SILENCE_MS = 250;
 
 export class Trial {
@@ -57,7 +57,7 @@ export class Trial {
   readonly #waiting: (() => void)[] = [];
   #leader: ScriptedLeader | null = null;
   #process: TriedProcess | null = null;
-  /** What it said first; null: it has not been let in. */
+  /** The agent's first join, or null if it has not been admitted. */
   #join: Joining | null = null;
   #tasks = 0;
   #fleets = 0;
@@ -77,38 +77,38 @@ export class Trial {
     return this.#process;
   }
 
-  /** The join of the process that runs. */
+  /** The join message of the current process. */
   get join(): Joining {
     if (this.#join === null) throw new Error('no agent has joined');
     return this.#join;
   }
 
-  /** What was said since the process that runs was started, and what it wrote last. */
+  /** The messages exchanged with the current process, and its last lines of output. */
   get evidence(): { readonly messages: readonly ShownMessage[]; readonly lastWords: readonly string[] } {
     return { messages: this.leader.messages, lastWords: this.process.lastWords };
   }
 
-  /** Starts a process whose joins stay unanswered, and gives the first of them. */
+  /** Starts a process, leaves its joins unanswered, and returns the first one. */
   async arrival(): Promise<Received<JoinMessage>> {
     this.#start();
     this.leader.manner.join = () => null;
     return this.until('join', () => this.leader.joins[0], START_MS);
   }
 
-  /** Starts a new process, which is let in at once. */
+  /** Starts a new process and admits it at once. */
   async fresh(): Promise<void> {
     this.#start();
     const first = await this.until('join', () => this.leader.joins[0], START_MS);
     this.#join = asJoin(first.value);
   }
 
-  /** An agent that is let in, the one that runs or a new one, and beats often. */
+  /** Ensures an admitted agent, reusing the current one if possible, with a short heartbeat interval. */
   async joined(): Promise<void> {
     if (this.#join === null) await this.fresh();
     if (this.leader.intervalMs !== SHORT_INTERVAL_MS) this.leader.orderInterval(SHORT_INTERVAL_MS);
   }
 
-  /** Ends the process, and forgets what it said. */
+  /** Kills the process and discards its messages. */
   end(): void {
     this.#process?.kill();
     this.#leader?.close();
@@ -118,8 +118,8 @@ export class Trial {
   }
 
   /**
-   * What `find` finds as soon as it finds something. Throws `Broken` when that takes too long, when the agent ends, or says what no
-   * leader takes; `INVALID` when it cannot be started. `what`: what the agent is to do, `join again`.
+   * Waits until `find` returns a value. Throws `Broken` on timeout, or if the agent exits or sends an invalid message, and
+   * `INVALID` if it cannot be started. `what` names the expected action, such as `join again`.
    */
   async until<T>(what: string, find: () => T | undefined | false, patienceMs = 0): Promise<T> {
     const waitMs = Math.max(patienceMs, this.#options.patienceMs);
@@ -137,7 +137,7 @@ export class Trial {
     }
   }
 
-  /** As `until`, for what must not take long: what never comes is found out soon, and a slow machine beats slowly, too. */
+  /** Like `until`, with a deadline counted in heartbeats. That fails quickly, yet stretches on a slow machine. */
   async soon(what: string, find: () => boolean): Promise<void> {
     const { beats } = this.leader;
     const last = beats.length + SOON_BEATS;
@@ -145,13 +145,13 @@ export class Trial {
     if (!find()) throw new Broken(`it did not ${what} within ${SOON_BEATS} heartbeats`);
   }
 
-  /** Throws if the agent has said what no leader takes. */
+  /** Throws `Broken` if the agent has sent an invalid message. */
   checkManners(): void {
     const [refused] = this.#leader?.refused ?? [];
     if (refused !== undefined) throw new Broken(refused);
   }
 
-  /** Sends work, again and again until it is answered, as a leader does. */
+  /** Sends work repeatedly until it is acknowledged, as a leader does. */
   async send(work: Partial<WorkMessage>): Promise<void> {
     const message = this.work(work);
     const endsAt = performance.now() + this.#options.patienceMs;
@@ -190,7 +190,7 @@ export class Trial {
     };
   }
 
-  /** Outcomes that the agent has reported of it. */
+  /** The outcomes that the agent has reported for an attempt. */
   outcomes({ id, attempt }: GivenAttempt): Received<Outcome>[] {
     return this.leader.reports.flatMap(({ at, value }) =>
       value.kind !== 'started' && value.id === id && value.attempt === attempt ? [{ at, value }] : [],
@@ -201,14 +201,14 @@ export class Trial {
     return this.until(`report the outcome of ${given.id}`, () => this.outcomes(given)[0]);
   }
 
-  /** Gives the agent something to echo and waits for the result: by then it has looked at all that it was sent before. */
+  /** A barrier: once the agent has completed an `echo` task, it has processed all earlier messages. */
   async catchUp(): Promise<void> {
     const given = this.assignment('echo', null);
     await this.send({ assign: [given] });
     await this.outcome(given);
   }
 
-  /** So many heartbeats from now on. */
+  /** Waits for `count` more heartbeats. */
   async beats(count: number): Promise<void> {
     const { beats } = this.leader;
     const before = beats.length;
@@ -218,7 +218,7 @@ export class Trial {
   #start(): void {
     this.end();
     const { bus, url, command, env } = this.#options;
-    // A fleet of its own: what the process before has left on the way does not arrive here.
+    // Use a new fleet name, so that late messages from the previous process are not received.
     this.#fleets += 1;
     const subjects = subjectsOf(`trial_${this.#fleets}`);
     const onMessage = (): void => {

@@ -1,15 +1,15 @@
-/** The command that is tried, as a process: in a group of its own, which is gone when the trial is over. */
+/** Runs the agent under test in its own process group, which is killed when the trial ends. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { invalidField, type ConclaveError } from '../../domain/model/errors.ts';
 
-/** The last lines that it wrote are shown when it ends too soon. */
+/** Lines of output kept for the failure report. */
 const LINES_KEPT = 10;
 
 export class TriedProcess {
-  /** How it ended; null: it runs. */
+  /** How the process ended, or null while it runs. */
   end: { readonly code: number | null; readonly how: string } | null = null;
-  /** Why there is no process; null: there is, or was. */
+  /** Why the process could not be started, or null. */
   startProblem: ConclaveError | null = null;
   readonly #child: ChildProcess;
   readonly #lines: string[] = [];
@@ -46,23 +46,23 @@ export class TriedProcess {
     process.once('exit', this.#kill);
   }
 
-  /** The last lines that it wrote. */
+  /** The last lines of output. */
   get lastWords(): readonly string[] {
     return this.#lines;
   }
 
-  /** Asks it to end, as a service manager does. */
+  /** Sends SIGTERM, as a service manager does. */
   terminate(): void {
     this.#child.kill('SIGTERM');
   }
 
-  /** Ends it and all that it started. */
+  /** Kills the whole process group. */
   kill(): void {
     if (this.end !== null || this.#child.pid === undefined) return;
     try {
       process.kill(-this.#child.pid, 'SIGKILL');
     } catch {
-      // It is gone, which was the aim.
+      // The process group has already exited.
     }
   }
 }

@@ -1,16 +1,16 @@
-/** How an agent takes work, runs it, reports it and votes. */
+/** Checks of accepting, running and reporting work, and of voting. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Check } from './check.ts';
 import { LEADER_TERM } from './scripted-leader.ts';
 import { Broken, SILENCE_MS, type GivenAttempt, type Trial } from './trial.ts';
 
-/** Longer than any check takes: such a task ends because it is stopped. */
+/** Longer than any check, so that such a task ends only by being stopped. */
 const ENDLESS = { ms: 600_000 };
 const PROBES = 5;
 const PROBE_MS = 500;
-/** Tasks that are given at once, at the most. */
+/** Limit on tasks assigned at once. */
 const TOGETHER_MAX = 8;
-/** Heartbeats that a leader waits for an attempt that they do not list. */
+/** Number of heartbeats that may omit an attempt before a leader considers it lost. */
 const MISSING_MAX = 2;
 
 export const workChecks: readonly Check[] = [
@@ -227,7 +227,7 @@ function isSame(a: GivenAttempt, b: GivenAttempt): boolean {
   return a.id === b.id && a.attempt === b.attempt;
 }
 
-/** By its last heartbeat. */
+/** Whether the agent's latest heartbeat lists the attempt. */
 function isListed({ leader }: Trial, given: GivenAttempt): boolean {
   return leader.beats.at(-1)?.value.running.some((each) => isSame(each, given)) === true;
 }

@@ -10,7 +10,7 @@ import type { ParentMessage } from './parent-process.ts';
 export interface AgentProcess {
   readonly id: string;
   readonly pid: number;
-  /** Settles when it is a member; rejects when it ends before. */
+  /** Resolves when the agent has joined; rejects if it exits first. */
   readonly joined: Promise<void>;
 }
 
@@ -22,16 +22,16 @@ export interface AgentEnd {
 }
 
 export interface AgentProcessesOptions {
-  /** How long an agent finishes what it runs, by its own settings. */
+  /** The agents' grace period for finishing running tasks. */
   readonly leaveGraceMs: number;
-  /** Hears of those that end without being told to. */
+  /** Called for an agent that exits unexpectedly. */
   readonly onEnd: (end: AgentEnd) => void;
 }
 
-/** For handing back, saying goodbye and ending, after the grace. */
+/** Extra time after the grace period to hand back tasks, leave and exit. */
 const GOODBYE_MS = 3_000;
 
-/** The only thing that agents say. */
+/** `joined` is the only message that agents send. */
 function isFromAgent(message: unknown): message is ParentMessage {
   return typeof message === 'object' && message !== null && 'kind' in message && message.kind === 'joined';
 }
@@ -45,7 +45,7 @@ export class AgentProcesses {
     this.#options = options;
   }
 
-  /** Starts `conclave` with these words, which must be an agent's. */
+  /** Starts `conclave` with the arguments of an `agent` command. */
   start(id: string, words: readonly string[]): AgentProcess {
     const child = fork(process.argv[1] ?? '', words, {
       detached: true,
@@ -63,7 +63,7 @@ export class AgentProcesses {
         if (!this.#isStopping) this.#options.onEnd({ id, pid: child.pid ?? 0, how });
       });
     });
-    // Whoever does not wait for it must not be killed by it.
+    // Avoid an unhandled rejection if nothing awaits the promise.
     joined.catch(() => undefined);
     this.#running.add(child);
     return { id, pid: child.pid ?? 0, joined };
@@ -73,7 +73,7 @@ export class AgentProcesses {
     return this.#running.size;
   }
 
-  /** All leave in good order; who has not gone in time is killed. */
+  /** Asks all agents to leave gracefully, and kills those that do not exit in time. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     const children = [...this.#running];

@@ -1,7 +1,4 @@
-/**
- * A fleet on one machine, from start to end: server, agents, a summary, what happens meanwhile, and leaving nothing
- * behind. Owns the order of these steps; processes and server know how to end themselves.
- */
+/** The lifecycle of `conclave up`: starts the server and the agents, prints a summary and later events, and cleans up. */
 import { ConclaveError } from '../../domain/model/errors.ts';
 import { effectiveSettings } from '../../compat/settings.ts';
 import { connectFleet } from '../../sdk/connect.ts';
@@ -25,14 +22,14 @@ export interface LocalFleetOptions {
   readonly configuration: Configuration;
   readonly shared: SharedOptions;
   readonly hasHttp: boolean;
-  /** Give an agent's process the configuration of this one. */
+  /** Arguments that give an agent process the same configuration. */
   readonly words: readonly string[];
 }
 
-/** Agents that have not joined, or a fleet that has no leader, by then: something is wrong. */
+/** Timeout for the agents to join, and for a leader to be elected. */
 const START_PATIENCE_MS = 30_000;
 
-/** Resolves when it was told to end and nothing is left. Throws when it cannot start, leaving nothing either. */
+/** Resolves after an interrupt, once everything has stopped. If starting fails, cleans up and throws. */
 export async function runLocalFleet(options: LocalFleetOptions): Promise<void> {
   const { configuration, shared } = options;
   const { leaveGraceMs } = effectiveSettings(shared.settings);
@@ -85,7 +82,7 @@ export async function runLocalFleet(options: LocalFleetOptions): Promise<void> {
   }
 }
 
-/** What holds for agents elsewhere and not on one machine with one server. */
+/** Overrides configuration that may suit deployed agents but not a single local server. */
 const onOneMachine = ['agent.electable=true', 'agent.replicas=1', 'agent.arePrefixesPinned=false'];
 
 /** The command line of one agent. The first has the highest priority. */
@@ -128,7 +125,7 @@ async function untilLed(
   return { id: leader ?? 'nobody', term };
 }
 
-/** Before anything is started. Throws `CONFLICT`. */
+/** Throws `CONFLICT` if the HTTP port is in use, before anything is started. */
 async function refuseTaken(httpPort: number | undefined): Promise<void> {
   if (httpPort === undefined || (await isFree(httpPort))) return;
   throw new ConclaveError('CONFLICT', `http port ${httpPort} is in use; give another --http, or --no-http`);
@@ -161,7 +158,7 @@ function tellOfElections(fleet: Fleet, isJson: boolean): void {
         return `${leader ?? 'nobody'} leads now, term ${term} (${String(cause)})`;
       });
     };
-    // At the end nobody answers any more, and nobody asks.
+    // The request fails during shutdown, when the result no longer matters.
     tell().catch(() => undefined);
   });
 }

@@ -1,4 +1,4 @@
-/** The nats-server of `conclave up`: on the port that people expect, if it is free. */
+/** Starts the nats-server of `conclave up`, on the default port if that is free. */
 import { accessSync, constants } from 'node:fs';
 import { createServer } from 'node:net';
 import { ConclaveError } from '../../domain/model/errors.ts';
@@ -10,7 +10,7 @@ import type { SharedOptions } from '../input/shared-options.ts';
 
 export const DEFAULT_PORT = 4_222;
 
-/** Throws bad input for a folder that is none, `NATS_SERVER_FAILED` for a port in use, or what the server throws. */
+/** Throws `INVALID` for an unusable folder, `NATS_SERVER_FAILED` for a port in use, or the server's own error. */
 export async function startLocalServer(
   configuration: Configuration,
   shared: SharedOptions,
@@ -31,7 +31,7 @@ export async function startLocalServer(
   return port === undefined ? onUsualPort(DEFAULT_PORT, start) : start(port);
 }
 
-/** On the port that people expect, or on any other if somebody has that one, or takes it first. */
+/** Starts on the usual port, or on a free one if that is in use or is taken during the start. */
 export async function onUsualPort<Server>(
   usual: number,
   start: (port?: number) => Promise<Server>,
@@ -45,7 +45,7 @@ export async function onUsualPort<Server>(
   }
 }
 
-/** Whether nobody listens there on this machine. */
+/** Whether the port can be bound on 127.0.0.1. */
 export function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = createServer();

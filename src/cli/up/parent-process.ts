@@ -1,6 +1,6 @@
 /**
- * The agent's side of `conclave up`: says over IPC that it has joined, and leaves when the parent is gone, however
- * the parent ended. A process that somebody started by hand has no parent in this sense.
+ * The agent's side of `conclave up`: reports over IPC that it has joined, and leaves when the parent exits for any reason.
+ * Does nothing in a process without an IPC channel.
  */
 
 /** What agents tell `conclave up`. */
@@ -8,7 +8,7 @@ export interface ParentMessage {
   readonly kind: 'joined';
 }
 
-/** With the parent the server may have gone too, and then leaving in good order cannot succeed. */
+/** The server may have died with the parent, in which case a graceful leave would never finish. */
 const LEAVE_PATIENCE_MS = 3_000;
 
 interface Leaver {
@@ -20,7 +20,7 @@ export function tellParent(message: ParentMessage): boolean {
   return process.send?.(message) ?? false;
 }
 
-/** From now on; the agent is named once it has joined. */
+/** Exits when the parent disconnects. Once an agent is registered with `leaves`, it leaves the fleet first. */
 export function leaveWithParent(): { leaves(agent: Leaver): void } {
   let leaver: Leaver | null = null;
   const end = (): void => process.exit(0);

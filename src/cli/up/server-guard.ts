@@ -1,6 +1,6 @@
 /**
- * Starts the nats-server of `conclave up` again when it dies, on the same port and data: agents come back to it by themselves.
- * One that does not stay up is given up, and the fleet with it.
+ * Restarts the nats-server of `conclave up` when it dies, with the same port and data, so that agents reconnect by themselves.
+ * If the server keeps dying, the command fails.
  */
 import { backoffMs } from '../../lib/backoff.ts';
 import { ConclaveError } from '../../domain/model/errors.ts';
@@ -8,7 +8,7 @@ import type { PrivateServer, ServerDeath } from '../../nats/server/private-serve
 import { realRandom } from '../../nats/random.ts';
 import { printItem } from '../output/output.ts';
 
-/** Deaths in a row, each within so long after the one before. */
+/** Limit on consecutive restarts. The count resets once the server has run for `STEADY_MS`. */
 const DEATHS_MAX = 5;
 const STEADY_MS = 60_000;
 const PAUSE = { baseMs: 500, maxMs: 5_000 };
@@ -16,13 +16,13 @@ const PAUSE = { baseMs: 500, maxMs: 5_000 };
 export class ServerGuard {
   readonly #server: PrivateServer;
   readonly #isJson: boolean;
-  /** Rejects when the server is given up. */
+  /** Rejects when the guard gives up. */
   readonly #lost: Promise<never>;
   #giveUp!: (error: Error) => void;
   #deaths = 0;
   #diedAt = -Infinity;
   #timer: NodeJS.Timeout | undefined;
-  /** A start that is under way; whoever ends waits for it. */
+  /** A restart in progress, which `close` waits for. */
   #starting: Promise<void> = Promise.resolve();
   #isClosed = false;
 
@@ -30,19 +30,19 @@ export class ServerGuard {
     this.#server = server;
     this.#isJson = isJson;
     this.#lost = new Promise((_, reject) => (this.#giveUp = reject));
-    // Whoever does not wait just now must not be killed by it.
+    // Avoid an unhandled rejection while nothing awaits the promise.
     this.#lost.catch(() => undefined);
     server.onDeath((death) => {
       this.#died(death);
     });
   }
 
-  /** The work's outcome; throws `NATS_SERVER_FAILED` once the server is given up. */
+  /** The work's result. Throws `NATS_SERVER_FAILED` if the guard gives up first. */
   or<T>(work: Promise<T>): Promise<T> {
     return Promise.race([work, this.#lost]);
   }
 
-  /** From now on the server may end. */
+  /** Stops restarting the server. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);

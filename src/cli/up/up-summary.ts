@@ -1,4 +1,4 @@
-/** What `conclave up` says when the fleet runs: where it is, who leads, and what to try. */
+/** The summary that `conclave up` prints once the fleet runs: addresses, leader, and commands to try. */
 import type { HttpServer } from '../../http/options.ts';
 import type { PrivateServer } from '../../nats/server/private-server.ts';
 import type { AgentProcess } from './agent-processes.ts';
@@ -21,7 +21,7 @@ export function summaryOf(of: {
   const agents = of.started.map(({ id, pid }) => ({ id, pid }));
   const http = of.http?.url ?? null;
   const isTemporary = !configuration.isGiven('up.dir');
-  // Nobody asked for another port: the usual one was in use.
+  // The port differs from the default although none was configured, so the default was in use.
   const isFallback = !configuration.isGiven('up.port') && server.port !== DEFAULT_PORT;
   const isHttpFallback = !configuration.isGiven('http.port') && of.http?.port !== DEFAULT_HTTP_PORT;
   const { url, version, storeDir, pid } = server;
@@ -61,7 +61,7 @@ export function summaryOf(of: {
   return { document, text };
 }
 
-/** The options that a command needs to find this fleet, with a space before; empty by default. */
+/** The options that a command needs to reach this fleet, each with a leading space. Empty for the defaults. */
 export function addressWords(configuration: Configuration, url: string): string {
   const fleet = configuration.value('fleet');
   const needsNoLogin = isElsewhere(configuration);
@@ -72,7 +72,7 @@ export function addressWords(configuration: Configuration, url: string): string 
   ].join('');
 }
 
-/** Whether other commands would go to another server, log in, or look in another domain. Here they must not. */
+/** Whether the user's configuration names servers, credentials or a domain, which commands for this fleet must not use. */
 function isElsewhere(configuration: Configuration): boolean {
   return ['servers' as const, ...loginPaths].some((path) => configuration.isGiven(path));
 }

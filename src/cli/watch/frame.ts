@@ -1,4 +1,4 @@
-/** The fleet on one page as lines for a terminal: pure text, as wide and as high as it is told. */
+/** Renders the fleet overview as terminal lines of a given width and height. */
 import { truncated } from '../../lib/cut-text.ts';
 import { duration } from '../../lib/duration.ts';
 import type { LineView } from '../../wire/history.ts';
@@ -22,7 +22,7 @@ type Tone = LineView['tone'];
 const NAME_WIDTH = 22;
 const NUMBER_WIDTH = 11;
 const SLOTS_WIDTH = 12;
-/** Width of the words before a chart and the number behind it. */
+/** Width reserved for a chart's label and current value. */
 const CHART_MARGIN = 28;
 const paints: Readonly<Record<Tone, Paint>> = {
   plain: String,
@@ -31,7 +31,7 @@ const paints: Readonly<Record<Tone, Paint>> = {
   bad: colors.red,
 };
 
-/** What matters most stands on top; what does not fit is left out at the bottom. */
+/** The most important sections come first, and lines that do not fit are cut from the bottom. */
 export function linesOf(frame: Frame): string[] {
   const { overview, rates, width, height } = frame;
   const fit = (text: string, paint: Paint = String): string => paint(clipped(text.trimEnd(), width));
@@ -117,7 +117,7 @@ function agentsOf({ members, kinds, troubled }: OverviewView, fit: Fit): string[
   return [...each, ...inTrouble, ...byKind];
 }
 
-/** A square for each slot, while there is room for them. */
+/** One square per slot, or a count if they do not fit. */
 function slotsOf(running: number, slots: number): string {
   if (Math.max(running, slots) >= SLOTS_WIDTH) return `${running} of ${slots}`;
   return '■'.repeat(running) + '□'.repeat(Math.max(0, slots - running));
@@ -146,7 +146,7 @@ function cell(text: string, width: number): string {
   return clipped(text, width - 1).padEnd(width);
 }
 
-/** What others wrote must not move the cursor. */
+/** Sanitises untrusted text and truncates it. */
 function clipped(text: string, width: number): string {
   return truncated(plainLine(text, false), width);
 }

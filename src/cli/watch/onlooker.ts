@@ -1,4 +1,4 @@
-/** A copy of a fleet's ledger in this process, with the heartbeats and the candidates that it hears. */
+/** A local read replica for `conclave watch`, which also tracks heartbeats and election candidates. */
 import { effectiveSettings } from '../../compat/settings.ts';
 import { openNatsPorts } from '../../nats/ports.ts';
 import { realRandom } from '../../nats/random.ts';

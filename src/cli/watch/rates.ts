@@ -1,4 +1,4 @@
-/** Figures of the last minutes, one for each second that the fleet was watched. */
+/** Per-second samples of the task counts over the last minutes. */
 import type { StatusView } from '../../wire/views.ts';
 
 export interface Rates {
