@@ -1,6 +1,6 @@
 /**
- * The only code that changes fleet state. Total over every event of the ledger; deterministic: no clock, no
- * chance, no settings. Status changes go along the charts (I3); an event that fits no edge is a broken invariant.
+ * The only code that changes fleet state. It handles every ledger event and is deterministic: it uses no clock, randomness or
+ * settings. Status changes follow the charts (I3); an event that matches no transition breaks an invariant.
  */
 import { assert } from '../lib/assert.ts';
 import { dropProposal, dropTask } from './retention/apply-drops.ts';
@@ -17,7 +17,7 @@ import { applyPause } from './pauses/pauses.ts';
 import { attemptKey, noteCompany, TERMS_MAX, type FleetState, type Remembered } from './model/state.ts';
 import type { Charts } from './model/transitions.ts';
 
-/** Longer than a fleet with anybody who could lead is without a leader. */
+/** A gap between terms this long means that the fleet was stopped: an election takes less. */
 const STOPPED_MS = 10_000;
 
 /** Applies a whole entry. The caller has checked genesis, term and chain. */
@@ -27,7 +27,7 @@ export function applyEntry(state: FleetState, entry: Entry, sequence: number, ch
   for (const event of entry.events) apply(state, event, author, charts);
 }
 
-/** Moves the state to a new entry: from here on events belong to it. */
+/** Advances the state to a new entry, to which the following events belong. */
 export function beginEntry(state: FleetState, context: EntryContext): void {
   assert(context.sequence === state.sequence + 1, `entry ${context.sequence} after ${state.sequence}`);
   assert(context.at >= state.at, `ledger time went back from ${state.at} to ${context.at}`);
@@ -42,8 +42,8 @@ export function beginEntry(state: FleetState, context: EntryContext): void {
 }
 
 /**
- * Whoever starts a fleet again after a full stop may have a wrong clock, and the repeat of a call of before would be done
- * twice: so such a stop does not count (ADR 0009). Idempotency keys go by the clock, since they are used for new calls.
+ * Extends request keys by the length of a full stop. The process that restarts the fleet may have a wrong clock, which would
+ * expire the keys and let a retried call run twice. Idempotency keys are not extended, because they are used for new calls.
  */
 function allowForStop({ requests }: FleetState, ms: number): void {
   if (ms < STOPPED_MS) return;
@@ -187,7 +187,7 @@ function remember(
   store.set(key, remembered);
 }
 
-/** What one map remembers has one window, so the oldest expires first. */
+/** All values of one map have the same lifetime, so insertion order is expiry order. */
 function expire<K, V extends { readonly expiresAt: number }>(
   remembered: Map<K, V>,
   at: number,

@@ -1,4 +1,4 @@
-/** What a timer that is due decides. A timer that no longer applies decides nothing. */
+/** Handles a timer that is due. A timer that no longer applies emits nothing. */
 import { assertNever } from '../lib/assert.ts';
 import { decideProposalsDrop, decideTasksDrop } from './retention/decide-drops.ts';
 import { expireProposal } from './votes/decide-proposals.ts';

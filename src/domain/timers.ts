@@ -1,7 +1,6 @@
 /**
- * What the passing of ledger time will do next. Timers are data in the state; this is the leader's index over
- * them, rebuilt when a term starts. A task, a proposal and a member have one timer at most, which goes when it no
- * longer applies: there are never more of them than records that wait for a time.
+ * The leader's index of timers in ledger time. Deadlines are data in the state, so the index is rebuilt when a term starts. Each
+ * task, proposal and member has at most one timer, which is removed when it no longer applies.
  */
 import { keptProposals, type RetentionSettings } from './retention/decide-drops.ts';
 import { KeyedHeap } from '../lib/heap.ts';
@@ -24,7 +23,7 @@ type Drop = 'tasks.drop' | 'failedTasks.drop' | 'proposals.drop';
 
 export type TimerSettings = RetentionSettings & Pick<Settings, 'forgetMembersMs'>;
 
-/** `key`: of whose timer it is. */
+/** `key` identifies the task, proposal or member that owns the timer. */
 interface Pending {
   readonly key: string;
   readonly timer: Timer;
@@ -86,7 +85,7 @@ export class Timers {
     return at === Infinity ? null : at;
   }
 
-  /** Removes and returns a timer that is due, the earliest but for drops, or null. A drop is taken to be decided. */
+  /** Removes and returns the earliest due timer, with drops last, or null. The caller must decide a returned drop. */
   takeDue(now: number): Timer | null {
     const next = this.#heap.peek();
     if (next !== undefined && next.timer.at <= now) {
@@ -102,7 +101,7 @@ export class Timers {
     );
   }
 
-  /** Whatever an event changes may have another timer afterwards. */
+  /** Recomputes the timer of each record that the event changed. */
   #watchChanged(event: LedgerEvent): void {
     const [task, proposal, member] = [taskOf(event), proposalOf(event), memberOf(event)];
     if (task !== null) this.#watchTask(this.#state.tasks.get(task));

@@ -1,6 +1,6 @@
 /**
- * Checks a recorded ledger from its first entry: one leader per term, a whole chain, every change along the
- * charts, one outcome per task, tallies that are right. What it finds is listed; it never stops at the first.
+ * Checks a recorded ledger: one leader per term, an unbroken hash chain, only transitions that the charts allow, one outcome per
+ * task, and correct tallies. It collects problems and continues as long as entries can be applied.
  */
 import { apply, beginEntry, leaderOf } from '../apply.ts';
 import type { ElectionCause, Entry, EventOf, LedgerEvent } from '../model/events.ts';
@@ -23,18 +23,18 @@ export interface TermRecord {
 
 export interface HistoryReport {
   readonly ok: boolean;
-  /** What is wrong, in plain words; at most 100. */
+  /** Descriptions of the problems found, at most 100. */
   readonly problems: readonly string[];
   readonly entries: number;
   readonly events: number;
   readonly lastSequence: number;
-  /** Entries up to here were purged: they are not checked but taken from a snapshot. 0: none. */
+  /** Entries up to this sequence were taken from a snapshot and not checked; 0 if there was no snapshot. */
   readonly snapshotSequence: number;
   readonly genesis: string;
   readonly terms: readonly TermRecord[];
-  /** Tasks that are kept at the end, by status. */
+  /** Tasks retained at the end of the ledger, by status. */
   readonly tasks: Readonly<Record<string, number>>;
-  /** Ends of tasks, dropped ones too; one that failed and was retried by hand ends again. */
+  /** Lifetime outcome counts, including dropped tasks. A failed task that is retried manually counts again. */
   readonly outcomes: Readonly<Record<EndStatus, number>>;
   readonly tasksDropped: number;
   /** Outcomes recorded for a task that had one already. */
@@ -48,7 +48,7 @@ export interface HistoryReport {
 /** An entry as it was read; `hash` is of its bytes. */
 export interface HistoryRecord {
   readonly sequence: number;
-  /** Null: the bytes are not an entry. */
+  /** Null if the bytes could not be decoded. */
   readonly entry: Entry | null;
   readonly hash: string;
   /** Set if `entry` is null because a newer release wrote it. */
@@ -79,7 +79,7 @@ export class HistoryChecker {
     return this.#state;
   }
 
-  /** What was found in the entries so far, in the order of finding; the state itself is looked at by `report`. */
+  /** Problems found in the entries so far, in order. `report` also checks the state's invariants. */
   get problems(): readonly string[] {
     return this.#problems;
   }
@@ -89,7 +89,7 @@ export class HistoryChecker {
     return this.#newerFormat;
   }
 
-  /** Before the first entry: what came before it was purged, and is in this snapshot. */
+  /** Starts from a snapshot that covers the purged entries. Call before the first `add`. */
   begin({ state, lastHash }: Restored): void {
     this.#state = state;
     this.#previous = lastHash;
@@ -190,7 +190,7 @@ export class HistoryChecker {
     }
   }
 
-  /** Nothing after this can be judged. */
+  /** Records a problem after which no further entry can be checked. */
   #lose(problem: string): void {
     this.#isLost = true;
     this.#note(`${problem}; nothing after it was checked`);

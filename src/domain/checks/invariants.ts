@@ -1,6 +1,6 @@
 /**
- * What is true of every fleet state between two decisions, as code: I4, I5 and what each record says of itself.
- * Slow and complete; the simulation and the tests ask after every entry.
+ * The invariants that hold between decisions: I4, I5 and the internal consistency of each record. The checks are thorough and
+ * slow; the simulation and the tests run them after every entry.
  */
 import { measured, proposalBytes, valuesIn } from '../model/bytes.ts';
 import { isKeptApart } from '../retention/ended-tasks.ts';
@@ -26,7 +26,7 @@ import {
   type TaskStatus,
 } from '../model/state.ts';
 
-/** The records that some events have changed, and those tied to them. */
+/** The records that a list of events changed, and the records linked to them. */
 export interface Touched {
   readonly tasks: ReadonlySet<TaskId>;
   readonly members: ReadonlySet<AgentId>;
@@ -34,8 +34,8 @@ export interface Touched {
 }
 
 /**
- * Everything that is wrong with the state, in plain words. `since`: the events applied since the last look, if
- * known; whoever was assigned something in them must have had a slot for it.
+ * Describes every violated invariant. `since` holds the events applied since the last check, if known; each agent assigned a task
+ * by them must have had a free slot.
  */
 export function violations(state: FleetState, since: readonly LedgerEvent[] = []): string[] {
   const found: string[] = [];
@@ -57,8 +57,8 @@ export function violations(state: FleetState, since: readonly LedgerEvent[] = []
 }
 
 /**
- * What these events can have made wrong, given that nothing was before them: looks at the records that they touched
- * and at the sums, in a time that does not grow with the state. `violations` looks at everything.
+ * Incremental form of `violations`, for a state that was valid before these events. It checks only the touched records and the
+ * totals, in time independent of the size of the state.
  */
 export function violationsIn(
   state: FleetState,
@@ -176,7 +176,7 @@ function checkMember(state: FleetState, member: Member, check: Check): void {
   );
 }
 
-/** The latest terms without a gap, the last of them the present one. */
+/** The retained terms are consecutive and end with the current one. */
 function checkTerms(state: FleetState, check: Check): void {
   const { terms, term, leader, fencingToken, leaderSince } = state;
   // Fewer are kept after a snapshot of format 1, which holds only its own term.
@@ -265,7 +265,7 @@ function checkCounts(state: FleetState, check: Check): void {
   check(counts.elections === state.term, `${counts.elections} elections in ${state.term} terms`);
 }
 
-/** I5, of what is counted for good. */
+/** I5, for lifetime counters. */
 function checkTotals(state: FleetState, check: Check): void {
   const { counts } = state;
   const { outcomes, decisions, retriedByHand, tasksDropped, proposalsDropped } = counts;
@@ -301,7 +301,7 @@ function sum(numbers: Readonly<Record<string, number>>): number {
   return total;
 }
 
-/** What waits to be dropped is what has ended, oldest first. */
+/** The retention queues hold exactly the ended records, oldest first. */
 function checkKept(state: FleetState, check: Check): void {
   const ended = [...state.tasks.values()].filter(isEnded);
   const decided = [...state.proposals.values()].filter((each) => each.status !== 'open');
@@ -323,7 +323,7 @@ function checkKept(state: FleetState, check: Check): void {
   check(isAscending(decisions), `decided proposals are out of order: ${decisions.join(', ')}`);
 }
 
-/** I5, of bytes. */
+/** I5, for byte totals. */
 function checkBytes(state: FleetState, check: Check): void {
   const counted = measured(state);
   for (const name of ['kept', 'ended', 'failed', 'decided'] as const) {
@@ -346,7 +346,7 @@ function tallyOf(names: readonly string[]): Map<string, number> {
   return counted;
 }
 
-/** Nobody is given more than it has room for; a profile that shrinks afterwards may leave it with too much. */
+/** No assignment exceeds an agent's slots. An agent whose profile changed afterwards is exempt, since its slots may have shrunk. */
 function checkSlots(state: FleetState, since: readonly LedgerEvent[], check: Check): void {
   const changedLater = new Set<string>();
   for (const event of [...since].reverse()) {

@@ -1,8 +1,8 @@
 /**
- * The fleet as one text that depends on nothing but its content: equal states give equal texts, whatever order
- * their maps were filled in. Callers hash it; the same sequence gives the same hash on every replica.
+ * Serializes the state canonically: equal states give equal strings, regardless of the insertion order of their maps. Callers hash
+ * the result, and every replica gets the same hash at the same sequence.
  *
- * `undefined` and null are told apart nowhere on the wire, and not here.
+ * As on the wire, `undefined` and null are equivalent.
  */
 import { IdMap, IdSet, type Ids } from '../model/id-map.ts';
 import type { FleetState } from '../model/state.ts';
@@ -11,7 +11,7 @@ export function canonical(state: FleetState): string {
   return JSON.stringify(plain(state));
 }
 
-/** Whether two parts of states would give the same text, without writing it. */
+/** Whether two values have the same canonical form, without serializing them. */
 export function areAlike(one: unknown, other: unknown): boolean {
   if ((one ?? null) === (other ?? null)) return true;
   if (typeof one !== 'object' || typeof other !== 'object') return false;
@@ -25,7 +25,7 @@ export function areAlike(one: unknown, other: unknown): boolean {
   return areAlikeRecords(one as Fields, other as Fields);
 }
 
-/** Maps and objects as lists of pairs sorted by key, sets as sorted lists: there is one way to write each. */
+/** Sorts maps, objects and sets by key, so that each has one representation. */
 function plain(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (isMap(value)) return pairs(value);

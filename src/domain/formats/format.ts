@@ -28,7 +28,7 @@ function membersBelow(state: FleetState, format: number, announced: AnnouncedFor
   return ids;
 }
 
-/** Agents named in one message. */
+/** Maximum number of agents named in one message. */
 export const AGENTS_NAMED_MAX = 10;
 
 /** Reason why the leader cannot raise the fleet to `format` now, or null. */

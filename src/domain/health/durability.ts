@@ -1,14 +1,14 @@
 /**
- * What an acknowledgement of the broker is worth (DESIGN §7): a pure judgement of what is known of it. No client can see how
- * often a server writes to disk (its system account and its monitoring port can), so that is asserted, or known because the
- * server is our own, or unknown; what is unknown is said to be, and promised by nobody.
+ * Assesses how durable a broker's acknowledgement is. A client cannot see a server's fsync policy (only the system account and the
+ * monitoring port can), so the policy is asserted by an operator, known because we started the server, or unknown. An unknown
+ * policy is reported as unknown, never as durable.
  */
 
 export const fsyncPolicies = ['always', 'lazy'] as const;
-/** `always`: written to disk before it is acknowledged. `lazy`: some time after. */
+/** `always`: an entry is on disk before it is acknowledged. `lazy`: it is flushed later. */
 export type FsyncPolicy = (typeof fsyncPolicies)[number];
 
-/** Who knows: `started`, whoever started the server and wrote its configuration; `asserted`, an operator says so. */
+/** `started`: this program started the server and wrote its configuration. `asserted`: an operator stated the policy. */
 export const fsyncSources = ['started', 'asserted'] as const;
 
 export interface Fsync {
@@ -18,16 +18,16 @@ export interface Fsync {
 
 /** What one process sees of the broker that holds the ledger. */
 export interface Broker {
-  /** Version of the server that this process is connected to; null: the server does not say. */
+  /** Version of the server that this process is connected to, or null if it reports none. */
   readonly version: string | null;
-  /** Whether servers of that version keep what they acknowledge; null: not known. */
+  /** Whether that version is known to retain acknowledged writes, or null if unknown. */
   readonly isSound: boolean | null;
   readonly replicas: number;
   readonly storage: string;
   /** Byte limit of the ledger's stream. */
   readonly bytesMax: number;
   readonly fsync: Fsync | null;
-  /** What of the stream's configuration breaks a guarantee, in words. */
+  /** Descriptions of stream settings that break a guarantee. */
   readonly faults: readonly string[];
   /** Describes a second ledger of this fleet, while one answers on the same subject. */
   readonly duplicate?: string;
@@ -36,9 +36,9 @@ export interface Broker {
 export const durabilityWords = ['durable', 'unknown', 'at_risk'] as const;
 
 export interface Durability {
-  /** `at_risk`: something is known to be wrong; `unknown`: nothing is, and not everything is known. */
+  /** `at_risk`: there is a known risk. `unknown`: there is no known risk, but some facts are missing. */
   readonly word: (typeof durabilityWords)[number];
-  /** What has happened to an entry when it is acknowledged, in words. */
+  /** A description of what an acknowledgement guarantees. */
   readonly meaning: string;
   /** Why it is not `durable`. */
   readonly reasons: readonly string[];
@@ -50,7 +50,7 @@ const notLooked: Durability = {
   reasons: ['the broker has not been looked at'],
 };
 
-/** Null: nobody has looked yet. */
+/** `broker` is null if it has not been inspected yet. */
 export function durabilityOf(broker: Broker | null): Durability {
   if (broker === null) return notLooked;
   const risks = risksOf(broker);

@@ -1,6 +1,6 @@
 /**
- * How a fleet does as a whole, and why: SPEC §6. Pure; what it is judged by is given. The rules and what they mean
- * for an operator are in `docs/reference/wire.md` under `status`.
+ * Computes a fleet's overall health and the reasons for it from the given facts. `docs/reference/wire.md` describes the rules for
+ * operators, under `status`.
  */
 import { canHandle, canTake, isQualified, type Ability } from '../placement/ability.ts';
 import type { Requirement } from '../placement/waiting.ts';
@@ -9,38 +9,38 @@ import { problemReason, type WorkProblem } from './work-problems.ts';
 
 export interface Health {
   readonly word: 'healthy' | 'degraded' | 'unhealthy';
-  /** In plain words, the worst first; empty exactly if it is healthy. */
+  /** Most severe first. Empty if and only if the fleet is healthy. */
   readonly reasons: readonly string[];
 }
 
 export interface HealthFacts {
-  /** Why what follows may be old, or comes to pass: NATS or the ledger cannot be reached. Null: they can. */
+  /** Why NATS or the ledger is unreachable, or null. If set, the other facts may be stale or a consequence of it. */
   readonly trouble: string | null;
   /** Describes a second ledger of this fleet, if there is one. */
   readonly duplicate?: string | undefined;
   readonly hasLeader: boolean;
-  /** Members without those that left. */
+  /** Number of members, excluding those that left. */
   readonly known: number;
   readonly alive: number;
   readonly suspects: readonly string[];
-  /** Suspect, too: they beat and do not answer their inbox. */
+  /** Suspects that send heartbeats but do not answer on their inbox. */
   readonly deaf: readonly string[];
   readonly dead: readonly string[];
   /** Electable agents that do not announce the fleet's ledger format. Default: none. */
   readonly outdated?: readonly string[];
-  /** 0–1, of the members present; null: nobody is. */
+  /** Average over the present members, 0–1, or null if there are none. */
   readonly averageHealth: number | null;
-  /** Why work does not get done, as the leader finds. Default: none. */
+  /** Problems that the leader found to block work. Default: none. */
   readonly problems?: readonly WorkProblem[];
   readonly unmet: readonly Unmet[];
-  /** How many more such kinds of work there are: `unmet` may name only the first. */
+  /** Number of further unmet requirements that `unmet` omits. */
   readonly unmetMore: number;
 }
 
-/** What pending tasks ask for and no present member could ever give. */
+/** A requirement of pending tasks that no present member can meet. */
 export interface Unmet {
   readonly requirement: Requirement;
-  /** Pending tasks that ask for it. */
+  /** Number of pending tasks with this requirement. */
   readonly tasks: number;
   readonly lack: Lack;
 }
@@ -50,14 +50,14 @@ export type Lack =
   | { readonly kind: 'capability'; readonly capability: string }
   /** Qualified agents are present, but their servers take at most `maxPayload` bytes. */
   | { readonly kind: 'size'; readonly maxPayload: number }
-  /** Somebody has each of it, nobody has all. */
+  /** Each part of the requirement is met by some agent, but no agent meets all of it. */
   | { readonly kind: 'together' };
 
-/** Below it the fleet is unhealthy. */
+/** An average health below this makes the fleet unhealthy. */
 const HEALTH_MIN = 0.3;
-/** Below it the fleet is degraded. */
+/** An average health below this makes the fleet degraded. */
 const HEALTH_GOOD = 0.7;
-/** Reasons that are listed; the last one counts the rest. */
+/** Maximum number of reasons listed. If there are more, the last one counts the rest. */
 const REASONS_MAX = 10;
 
 export function fleetHealth(facts: HealthFacts): Health {
@@ -72,7 +72,7 @@ export function fleetHealth(facts: HealthFacts): Health {
   return { word, reasons: bounded(reasons, facts.unmetMore) };
 }
 
-/** What stands in the way of a task with this requirement; null: one of the abilities suffices for it. */
+/** What is missing for a task with this requirement, or null if one of the abilities meets it. */
 export function lackOf(requirement: Requirement, abilities: Iterable<Ability>): Lack | null {
   let isHandled = false;
   let maxPayload = -1;
@@ -89,7 +89,7 @@ export function lackOf(requirement: Requirement, abilities: Iterable<Ability>): 
   return { kind: isHandled ? 'together' : 'handler' };
 }
 
-/** The NATS server answers, and its JetStream does not. */
+/** The reason shown when the NATS server responds but JetStream does not. */
 export const JETSTREAM_SILENT =
   "JetStream does not answer: turn it on if it is off (`jetstream {}` in the server's configuration), " +
   'or wait while its servers choose a leader';
@@ -103,14 +103,14 @@ export function ledgerTrouble(reason: string | null): string | null {
   return reason === null ? null : `${LEDGER_UNUSABLE}: ${reason}`;
 }
 
-/** Whether a reason of a status is one of these. */
+/** Whether a status reason was produced by `ledgerTrouble`. */
 export function isLedgerTrouble(reason: string): boolean {
   return reason.includes(LEDGER_UNUSABLE);
 }
 
 const NOBODY_LEADS = 'nobody leads';
 
-/** Why nobody leads, or to no avail, as the reasons of a status say; null: they name no cause outside the agents. */
+/** The status reason that explains a missing or ineffective leader, or null if the cause lies with the agents. */
 export function troubleIn(status: {
   readonly hasLeader: boolean;
   readonly reasons: readonly string[];
@@ -151,7 +151,7 @@ export function outdatedReason(id: string): string {
   return `${id} cannot be a standby in the fleet's ledger format: upgrade it, or remove its formatMax setting`;
 }
 
-/** Rounded down, so that what is below the bound does not look as if it were on it. */
+/** Rounds down, so that a value below the threshold is never displayed as equal to it. */
 function averageReason(average: number, bound: number): string {
   return `average health is ${Math.floor(average * 100) / 100}, below ${bound}`;
 }
@@ -185,7 +185,7 @@ function quoted(names: readonly string[]): string {
   return names.map((name) => `\`${name}\``).join(', ');
 }
 
-/** `others`: reasons that are not among them. */
+/** Truncates to `REASONS_MAX`. `others` is the number of further reasons that are not in the list. */
 function bounded(reasons: readonly string[], others: number): readonly string[] {
   if (reasons.length + others <= REASONS_MAX) return reasons;
   const shown = reasons.slice(0, REASONS_MAX - 1);

@@ -28,7 +28,7 @@ export const PROBLEM_TEXT_MAX = 1_024;
 const NAMES_MAX = 5;
 const REMEDY_SEPARATOR = '. To fix: ';
 
-/** As an entry of a status's `reasons`. */
+/** Formats the problem as an entry of a status's `reasons`. */
 export function problemReason({ text, remedy }: WorkProblem): string {
   return `${text}${REMEDY_SEPARATOR}${remedy}`;
 }

@@ -1,16 +1,16 @@
 /**
- * How a repeat of a request is told from a new one: by the key that its caller gave it. A key of one call's own
- * repeats lives for `requestWindowMs`, an idempotency key as `key-lifetimes.ts` says; each kind has a store of its own.
+ * Request deduplication by caller-supplied key. A request key, which covers the retries of one call, lives for `requestWindowMs`.
+ * An idempotency key lives as `key-lifetimes.ts` describes. Each kind has its own store.
  */
 import { refused, type DecisionContext, type Refusal } from '../model/decision.ts';
 import type { RequestKey } from '../model/events.ts';
 import { liveKey } from './key-lifetimes.ts';
 import type { Remembered } from '../model/state.ts';
 
-/** A key with the digest of the body that it stands for. */
+/** A key with the digest of its request body. */
 export type NamedRequest = Omit<RequestKey, 'expiresAt'>;
 
-/** What became of the same request before; undefined: it is new. Refused when the key named another body. */
+/** The recorded result of the same request, or undefined if it is new. Refuses a key that was used with another body. */
 export function repeatOf(
   { state, at }: DecisionContext,
   { key, digest, isIdempotency }: NamedRequest,
@@ -21,7 +21,7 @@ export function repeatOf(
   return refused('CONFLICT', `${what} was used before with another body`);
 }
 
-/** The key as it is remembered from now on. */
+/** The key with its expiry time, ready to be recorded. */
 export function rememberedKey({ at, settings }: DecisionContext, request: NamedRequest): RequestKey {
   const windowMs = request.isIdempotency === true ? settings.idempotencyWindowMs : settings.requestWindowMs;
   const { key, digest } = request;
@@ -29,10 +29,7 @@ export function rememberedKey({ at, settings }: DecisionContext, request: NamedR
   return { key, digest, expiresAt, ...(request.isIdempotency === true ? { isIdempotency: true } : {}) };
 }
 
-/**
- * Why this key, and those of `keyedTasks` tasks, cannot be remembered now; null: they can. Keys are never evicted
- * before their time.
- */
+/** Reason why this key and those of `keyedTasks` tasks would exceed the limit, or null. Keys are never evicted early. */
 export function keyLimitOf(
   { state, settings }: DecisionContext,
   { isIdempotency }: NamedRequest,

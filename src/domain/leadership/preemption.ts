@@ -1,26 +1,26 @@
 /**
- * When a healthy leader gives way to a better one: SPEC E6. Never by default. With a margin, only to one whose score
- * exceeds its own by more than that in several looks in a row, and not before it has led for the tenure: so between
- * two preemptions there is at least the tenure.
+ * Decides when a healthy leader yields to a better candidate. This is off unless `preemptMargin` is set. The candidate's score
+ * must exceed the leader's by more than the margin in several consecutive checks, and the leader must have led for
+ * `preemptTenureMs`, which is therefore the minimum time between preemptions.
  */
 import type { Settings } from '../settings/settings.ts';
 
-/** What a leader remembers of its looks; a new one for each term. */
+/** A leader's preemption state for one term. */
 export interface Reign {
-  /** Monotonic. */
+  /** Monotonic time at which the term began. */
   readonly since: number;
-  /** Looks in a row in which it was outscored. */
+  /** Number of consecutive checks in which the leader was outscored. */
   readonly outscored: number;
 }
 
 export interface PreemptionLook {
   readonly now: number;
   readonly own: number;
-  /** The best score among those that could lead at once; null: there are none. */
+  /** The best score among agents ready to lead, or null if there are none. */
   readonly best: number | null;
 }
 
-/** Scores pass by, and one beat may tell of a moment only. */
+/** Consecutive checks required, because scores fluctuate and one heartbeat may show a spike. */
 const LOOKS = 3;
 
 export function looked(

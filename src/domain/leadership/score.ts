@@ -1,11 +1,11 @@
-/** Who should lead: SPEC E1. Score = priority + health − load; equal scores: the smallest id. */
+/** Election ranking: score = priority + health − load. The smallest id wins a tie. */
 import type { Candidate } from '../model/events.ts';
 
 export function scoreOf(of: { priority: number; health: number; load: number }): number {
   return of.priority + of.health - of.load;
 }
 
-/** Whether `a` comes before `b` in line for leading. */
+/** Whether `a` ranks above `b` in an election. */
 export function outranks(a: Candidate, b: Candidate): boolean {
   return a.score === b.score ? a.id < b.id : a.score > b.score;
 }

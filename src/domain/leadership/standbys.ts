@@ -1,7 +1,7 @@
 /**
- * Who follows the ledger beside the leader: DESIGN §3, soft state. The best by score, but whoever stands by already
- * stays unless it is gone or clearly outranked: loads go up and down all the time, and each change makes one agent
- * catch up with the ledger.
+ * Chooses the standbys, which follow the ledger alongside the leader. The choice is soft state and goes by score. A current
+ * standby stays unless it is gone or clearly outranked, because loads fluctuate and each new standby must catch up with the
+ * ledger.
  */
 import type { Candidate } from '../model/events.ts';
 import { outranks } from './score.ts';
@@ -9,33 +9,33 @@ import type { Settings } from '../settings/settings.ts';
 
 export interface Eligible extends Candidate {
   readonly priority: number;
-  /** Takes a place that nobody else wants, and gives it up to anybody. */
+  /** A draining agent is chosen only if no other is available. */
   readonly isDraining: boolean;
-  /** Stands by already. */
+  /** Whether it is currently a standby. */
   readonly isStandby: boolean;
 }
 
-/** Health and load move the score of an agent that is well by less than this. */
+/** Health and load move a healthy agent's score by less than this. */
 const SCORE_MARGIN = 1;
 
-/** So many agents that join within one interval are a crowd. */
+/** Number of joins within one interval that starts a burst of joins (a "crowd"). */
 const CROWD_JOINS = 20;
-/** It is over when fewer do. */
+/** The burst ends when an interval has fewer joins than this. */
 const CROWD_OVER = 5;
-/** While a crowd joins: each that stands by has a copy of all that is said, and of every entry. */
+/** Fewer standbys are kept during a burst, because each receives a copy of every heartbeat and entry. */
 const STANDBYS_IN_CROWD = 2;
 
-/** `joins`: agents that joined within an interval; `wasCrowd`: a crowd joined in the one before. */
+/** Whether a burst is under way, given this interval's `joins` and whether one was under way in the previous interval. */
 export function isCrowd(joins: number, wasCrowd: boolean): boolean {
   return joins >= (wasCrowd ? CROWD_OVER : CROWD_JOINS);
 }
 
-/** How many may stand by. */
+/** The maximum number of standbys. */
 export function placesFor(isCrowded: boolean, { standbysMax }: Pick<Settings, 'standbysMax'>): number {
   return Math.floor(isCrowded ? Math.min(STANDBYS_IN_CROWD, standbysMax) : standbysMax);
 }
 
-/** At most `max` of them, best first. */
+/** Returns at most `max` standbys, best first. */
 export function chooseStandbys(eligible: readonly Eligible[], max: number): Eligible[] {
   const inOrder = [...eligible].sort(byWorth);
   const chosen = inOrder.filter(({ isStandby }) => isStandby).slice(0, max);
@@ -56,7 +56,7 @@ function byWorth(a: Eligible, b: Eligible): number {
   return outranks(a, b) ? -1 : outranks(b, a) ? 1 : 0;
 }
 
-/** A higher priority is somebody's wish; a better score alone may be gone with the next task. */
+/** Priority is configured and stable, whereas a small lead in score may vanish with the next task. */
 function isClearlyBetter(a: Eligible, b: Eligible): boolean {
   if (a.isDraining || b.isDraining) return b.isDraining && !a.isDraining;
   return a.score - b.score > SCORE_MARGIN || (a.priority > b.priority && a.score > b.score);

@@ -59,7 +59,7 @@ export function applyMember(state: FleetState, event: MemberEvent, chart: Chart)
   }
 }
 
-/** The process lives that was taken for dead: this loss was none, and a task that has not ended gets its retry back, within a limit. */
+/** Excuses an attempt whose agent was wrongly declared dead. An open task gets its retry back, up to `REFUNDS_MAX` times. */
 function excuse(state: FleetState, key: string): void {
   const { id, attempt: number } = partsOfKey(key);
   const task = state.tasks.get(id);
@@ -76,7 +76,7 @@ function change(state: FleetState, member: Member, status: MemberStatus): void {
   member.since = state.at;
 }
 
-/** Its tasks were ended or handed on by events before this one in the same entry. */
+/** Earlier events must already have ended or released the member's tasks. */
 function end(state: FleetState, member: Member, status: MemberStatus): void {
   assert(member.held.size === 0, `member ${member.id} ends with ${member.held.size} tasks`);
   member.lingering.clear();

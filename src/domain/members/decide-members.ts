@@ -1,4 +1,4 @@
-/** Decisions about members: join, update, drain, leave, death. SPEC A1–A7. */
+/** Decisions about members: join, update, drain, leave, death and removal. */
 import { accepted, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
 import { settleWithout } from '../votes/decide-proposals.ts';
 import { lose, startAccepted, takeBack } from '../tasks/decide-tasks.ts';
@@ -16,20 +16,20 @@ export interface JoinRequest {
 
 export type HolderVerdict = 'alive' | 'silent' | 'gone';
 
-/** What a probe of the holder of an id found, and of which process: another one may hold the id by now. */
+/** The result of probing the holder of an id. It names the incarnation, because the holder may have changed since. */
 export interface ProbedHolder {
   readonly incarnation: Incarnation;
   readonly verdict: HolderVerdict;
 }
 
-/** Whether the holder of the id must be probed before the join can be decided. */
+/** The current holder of the id, if it must be probed before the join can be decided; otherwise null. */
 export function holderToProbe(context: DecisionContext, request: JoinRequest): Member | null {
   const member = context.state.members.get(request.id);
   if (member === undefined || !isPresent(member) || member.incarnation === request.incarnation) return null;
   return member;
 }
 
-/** A join. `holder` is what was found of the holder that `holderToProbe` named. Joining again changes the profile. */
+/** `holder` is the result of probing the member from `holderToProbe`. A repeated join updates the profile. */
 export function decideJoin(
   context: DecisionContext,
   request: JoinRequest,
@@ -73,12 +73,12 @@ export function sameProfile(a: Profile, b: Profile): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
 
-/** What is said when an id is unknown: no agent ever had it, or the agent was forgotten. */
+/** The message for an agent id that never existed or was forgotten. */
 export function noAgent(id: string): string {
   return `no agent ${id} in the fleet`;
 }
 
-/** Takes no new task from now on. */
+/** Stops new assignments to the agent. */
 export function decideDrain(context: DecisionContext, id: AgentId): Verdict<null> {
   const member = context.state.members.get(id);
   if (member === undefined || !isPresent(member)) return refused('NOT_FOUND', noAgent(id));
@@ -93,7 +93,7 @@ export function decideResume(context: DecisionContext, id: AgentId): Verdict<nul
   return accepted(null);
 }
 
-/** Goes for good; what it still has goes to others and does not count as an attempt. */
+/** A graceful leave. The agent's remaining tasks return to the queue without using a retry. */
 export function decideLeave(
   context: DecisionContext,
   from: { readonly id: AgentId; readonly incarnation: Incarnation },
@@ -110,8 +110,8 @@ export function decideLeave(
 }
 
 /**
- * Its attempts end as lost and the tasks wait for others, within their retries. `excuse`: what that says about each of them, if
- * its death does not say it.
+ * Declares the member dead. Its attempts are lost, and their tasks return to the queue if their limits allow. `excuse` overrides
+ * the kind of loss that is recorded for each attempt.
  */
 export function decideDeath(context: DecisionContext, member: Member, reason: string, excuse?: Loss): void {
   for (const task of heldBy(context, member)) {
@@ -128,8 +128,8 @@ export function decideDeath(context: DecisionContext, member: Member, reason: st
 }
 
 /**
- * By hand, whatever became of it: it is gone at once, what it had goes to others and does not count as an attempt, and
- * this process of it cannot come back. A new one can.
+ * Removes a member immediately, in any state, at an operator's request. Its tasks return to the queue without using a retry. This
+ * incarnation cannot join again for `refuseRemovedMs`; a new process can.
  */
 export function decideRemove(context: DecisionContext, id: AgentId): Verdict<null> {
   const { state, settings, at } = context;
@@ -144,7 +144,7 @@ export function decideRemove(context: DecisionContext, id: AgentId): Verdict<nul
   return accepted(null);
 }
 
-/** What a removed process is told. */
+/** The message sent to a removed process. */
 export function removalOf(id: AgentId): string {
   return `agent ${id} was removed from the fleet; only a new process can join as ${id}`;
 }

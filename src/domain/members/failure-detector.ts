@@ -1,27 +1,27 @@
 /**
- * Who is late and who is silent, as arithmetic over `now`: SPEC A5, DESIGN §6. Counted in multiples of the
- * interval that the member's own last beat announced, so a member that beats slower is not suspected for it.
+ * Classifies a member as fresh, late or silent. Timeouts are multiples of the interval announced in the member's own last
+ * heartbeat, so a member is not suspected for using a longer interval.
  */
 import type { Settings } from '../settings/settings.ts';
 
-/** An agent that sends heartbeats is suspect when it has not answered its inbox for this long: several messages. */
+/** An agent that sends heartbeats becomes suspect if its inbox is unresponsive for this long, which spans several messages. */
 export const INBOX_SILENCE_MS = 3_000;
 
 export interface Hearing {
-  /** When the member was last heard, or was given a full timeout. */
+  /** When the member was last heard from, or its timeout was last reset. */
   readonly lastHeardAt: number;
   readonly intervalMs: number;
-  /** Since when the broker says that nobody is there; null: it does not say so. */
+  /** Since when the broker has reported no responders, or null. */
   readonly unreachableSince: number | null;
 }
 
-/** What is known of the way to a member: beats say nothing of it. */
+/** Whether messages reach a member, which its heartbeats do not show. */
 export interface Reach {
-  /** Since when what was sent to its inbox has not been answered; null: the last was, or nothing was sent. */
+  /** Since when messages to its inbox have gone unanswered; null if the last was answered or none was sent. */
   readonly unansweredSince: number | null;
 }
 
-/** Its inbox has been silent for too long. */
+/** Whether the member's inbox has been unresponsive for too long. */
 export function isDeaf({ unansweredSince }: Reach, now: number): boolean {
   return unansweredSince !== null && now - unansweredSince >= INBOX_SILENCE_MS;
 }

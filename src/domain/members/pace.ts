@@ -1,25 +1,25 @@
 /**
- * How often agents beat: SPEC A6. The interval grows with the fleet so that heartbeats per second stay under a cap,
- * in coarse steps, and shrinks late: a fleet that grows and shrinks by one must not tell everybody each time.
+ * Chooses the heartbeat interval. It grows with the fleet to keep heartbeats per second under a cap. Coarse steps and hysteresis
+ * prevent a single join or leave from changing every agent's interval.
  */
 
-/** What an agent can be told, whatever its leader's settings say. */
+/** Bounds on the interval that an agent accepts, regardless of the leader's settings. */
 export const HEARTBEAT_MS_MIN = 10;
 export const HEARTBEAT_MS_MAX = 60_000;
 
-/** Each step of the ladder is so much longer than the one before. */
+/** Ratio between consecutive intervals. */
 const STEP = 1.5;
-/** A shorter step is taken only when the fleet would fill no more than this share of the cap with it. */
+/** The interval shrinks only if the fleet would then use at most this fraction of the cap. */
 const SHRINK_SHARE = 0.8;
 
 export interface HeartbeatPace {
-  /** Agents that beat. */
+  /** Number of agents that send heartbeats. */
   readonly agents: number;
-  /** The interval as it is. */
+  /** The current interval. */
   readonly presentMs: number;
 }
 
-/** The interval that the leader should order. */
+/** The interval that the leader should announce. */
 export function intervalFor(
   { agents, presentMs }: HeartbeatPace,
   settings: { readonly heartbeatIntervalMs: number; readonly heartbeatsPerSecondMax: number },
@@ -32,12 +32,12 @@ export function intervalFor(
   return Math.min(presentMs, shorter);
 }
 
-/** Whatever it was told, an agent goes on beating, and not without pause. */
+/** Clamps an interval, so that no directive can stop an agent's heartbeats or make it flood the broker. */
 export function bearable(intervalMs: number): number {
   return Math.min(HEARTBEAT_MS_MAX, Math.max(HEARTBEAT_MS_MIN, intervalMs));
 }
 
-/** The first step that is not below what is needed. */
+/** The first step that is at least `neededMs`. */
 function stepFor(neededMs: number, firstMs: number): number {
   let stepMs = firstMs;
   while (stepMs < neededMs && stepMs < HEARTBEAT_MS_MAX) stepMs = Math.ceil(stepMs * STEP);

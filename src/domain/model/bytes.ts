@@ -1,26 +1,26 @@
 /**
- * How much is kept, in bytes: about what a record takes in a snapshot. Owns the measure, and the sums in the state,
- * which every replica keeps alike: they follow from the records alone, so a snapshot does not hold them.
+ * Size accounting: estimates the bytes that each record takes in a snapshot. The totals in the state depend only on the records,
+ * so they are equal on every replica and snapshots omit them.
  *
- * Not counted: members, whose number and profiles are bounded.
+ * Members are not counted, since their number and profiles are bounded.
  */
 import { present } from '../../lib/assert.ts';
 import type { FleetState, KeptBytes, Proposal, Remembered, Task } from './state.ts';
 
-/** The sums of bytes follow from it. */
+/** The state from which the byte totals are derived. */
 export type Records = Omit<FleetState, 'bytes'>;
 
-/** Ids, times and numbers of a record, with its place among what has ended. */
+/** Fixed overhead per record: ids, times, numbers and its place in a retention queue. */
 const TASK_BYTES = 160;
 const ATTEMPT_BYTES = 110;
 const PROPOSAL_BYTES = 200;
 const BALLOT_BYTES = 30;
 const KEY_BYTES = 20;
-/** When a long text is measured, about two to the power of this many of its units are looked at. */
+/** A long string is measured by sampling about 2 ** LOOKED_AT_BITS of its code units. */
 const LOOKED_AT_BITS = 9;
 const beyondAscii = /[\x80-\uffff]/;
 
-/** A plain value, as MessagePack writes it, to within a few bytes per part; null and undefined alone: 0. */
+/** Estimates a value's MessagePack size to within a few bytes per element. Null and undefined count as 0. */
 export function valueBytes(value: unknown): number {
   if (typeof value === 'string') return textBytes(value);
   if (typeof value === 'number') return numberBytes(value);
@@ -42,14 +42,14 @@ function numberBytes(value: number): number {
   return Math.abs(value) < 32 ? 1 : 5;
 }
 
-/** Bytes of a text in UTF-8, with its length before it. Some units of a long text are measured, and stand for all. */
+/** UTF-8 size of a string with its length prefix. For a long string it is extrapolated from a sample. */
 function textBytes(text: string): number {
   const stride = 1 + (text.length >> LOOKED_AT_BITS);
   if (stride === 1 && !beyondAscii.test(text)) return 2 + text.length;
   let more = 0;
   for (let i = 0; i < text.length; i += stride) {
     const unit = text.charCodeAt(i);
-    // Half of a pair, of which the whole has four.
+    // // Each half of a surrogate pair accounts for two of its four bytes.
     if (unit >= 0xd800 && unit <= 0xdfff) more += 1;
     else if (unit >= 0x800) more += 2;
     else if (unit >= 0x80) more += 1;
@@ -57,7 +57,7 @@ function textBytes(text: string): number {
   return 2 + text.length + more * stride;
 }
 
-/** What users put into a task. */
+/** Bytes of the task's payload and result. */
 export function valuesIn({ spec, result }: Pick<Task, 'spec' | 'result'>): number {
   return valueBytes(spec.payload) + valueBytes(result);
 }
@@ -73,13 +73,13 @@ function errorBytes(error: Task['error']): number {
   return error === null ? 0 : valueBytes(error);
 }
 
-/** What goes when the task is dropped: its proposal goes with it. */
+/** Bytes freed by dropping the task, including its approval proposal. */
 export function bytesWithGate(state: Records, task: Task): number {
   const gate = task.spec.proposal === null ? undefined : state.proposals.get(task.spec.proposal);
   return taskBytes(task) + (gate?.bytes ?? 0);
 }
 
-/** Bytes of a proposal, with the ballots that it has. */
+/** Bytes of a proposal, including its ballots. */
 export function proposalBytes({
   spec,
   ballots,
@@ -100,7 +100,7 @@ export function keyBytes(key: string, { digest, tasks }: Pick<Remembered, 'diges
   return KEY_BYTES + key.length + digest.length + valueBytes(tasks);
 }
 
-/** The sums, from the records: what those in the state must be. */
+/** Recomputes the byte totals from the records. `state.bytes` must equal the result. */
 export function measured(state: Records): KeptBytes {
   const bytes = { kept: 0, ended: 0, failed: 0, decided: 0 };
   for (const task of state.tasks.values()) bytes.kept += taskBytes(task);

@@ -1,7 +1,7 @@
 /**
- * The frame of every decision. A `decide…` function reads the state, refuses before it has emitted anything, or
- * emits events, which are applied at once, so that its next line sees their effect. All events of one call stand
- * in one entry (I2). Time, chance and soft state come in through the context; the outcome is in the events.
+ * The context shared by all decisions. A `decide…` function reads the state and either refuses, before emitting anything, or emits
+ * events. Each event is applied immediately, so the next line sees its effect. All events of one decision go into one entry (I2).
+ * Time, randomness and soft state come from the context; the events record the outcome.
  */
 import type { Asked, LedgerEvent } from './events.ts';
 import { problem, type ErrorCode, type FieldProblem, type Problem } from './errors.ts';
@@ -12,26 +12,26 @@ import type { FleetState, Member } from './state.ts';
 export interface DecisionContext {
   readonly state: FleetState;
   readonly settings: Settings;
-  /** Ledger time of the entry that these events will stand in. */
+  /** Ledger time of the entry that will hold these events. */
   readonly at: number;
   /** A number in [0, 1), for jitter. */
   chance(): number;
   /** Last reported health of a member, 0–1. */
   healthOf(id: AgentId): number;
   emit(event: LedgerEvent): void;
-  /** Who asks for it, and why. Default: nobody knows, or the fleet itself. */
+  /** Who requested the change, and why. Absent if unknown, or if the fleet acts by itself. */
   readonly asked?: Asked;
-  /** By how much the request, once it is an entry, may be longer than the broker takes. Default: it is not. */
+  /** By how many bytes the request's entry may exceed the broker's message limit. Default 0. */
   readonly excessBytes?: number;
-  /** Why nothing new is taken now, though repeats are answered; null: it is. Default: it is. */
+  /** Reason for rejecting new requests, or null. Retries are still answered. Default: null. */
   refusalOfNew?(): string | null;
-  /** Whether this agent, which has the task, is known to have accepted it. Default: only what the ledger says is known. */
+  /** Whether the assigned agent is known to have accepted the task. Default: only the ledger's record counts. */
   isAccepted?(agent: AgentId, task: TaskId): boolean;
   /** The highest ledger format in the member's last heartbeat, or null if none has arrived. Default: null. */
   readonly announcedFormat?: (member: Member) => number | null;
   /** Whether a client waits for the outcome of this task and has not been sent it. Default: none does. */
   readonly isAwaited?: (id: TaskId) => boolean;
-  /** What comes next is a decision of its own: it may stand in another entry. `bytes`: more than its events say. */
+  /** Marks the start of a separate decision, which may go into another entry. `bytes` adds to its estimated size. */
   mayBreak?(bytes?: number): void;
 }
 
@@ -50,7 +50,7 @@ export function refused(code: ErrorCode, message: string, fields?: readonly Fiel
   return { kind: 'refused', problem: problem(code, message, fields) };
 }
 
-/** Why nothing more can be kept now; null: it can. */
+/** Reason for rejecting new work because `keptBytesMax` is reached, or null. */
 export function bytesLimitOf({ state, settings }: DecisionContext): string | null {
   const { keptBytesMax } = settings;
   if (state.bytes.kept < keptBytesMax) return null;

@@ -1,7 +1,7 @@
-/** A task's error as people read it: one line. */
+/** Formats a task's error for display. */
 import type { TaskError } from './events.ts';
 
-/** What the error says, and what its causes say beyond that. */
+/** The error's message, followed by the messages of its causes that it does not already contain. */
 export function errorText(error: TaskError | null | undefined): string {
   if (error === null || error === undefined) return 'no reason given';
   let text = error.message;

@@ -1,13 +1,13 @@
 /**
- * The table of operating errors: every error that leaves Conclave carries one of these stable codes.
- * Protocol outcomes (a refused append, a lost election) are data, not errors, and are not here.
- * `docs/reference/errors.md` explains each code to users; HTTP, NATS and the command map codes in one table each.
+ * Operational errors. Every error that leaves Conclave carries one of these stable codes. Protocol outcomes, such as a rejected
+ * append or a lost election, are data and are not listed here. `docs/reference/errors.md` explains each code to users; HTTP, NATS
+ * and the command each map the codes in one table.
  */
 
 export interface ErrorKind {
   /** HTTP-like number, also sent in `Nats-Service-Error-Code`. */
   readonly status: number;
-  /** Whether the same call may succeed later with nothing changed by the caller. */
+  /** Whether the same call may succeed later, unchanged. */
   readonly isRetryable: boolean;
 }
 
@@ -43,13 +43,13 @@ export const errorKinds = {
 
 export type ErrorCode = keyof typeof errorKinds;
 
-/** One bad field: where it is, what is wrong, and what is allowed. */
+/** An invalid field: its path, and a message that says what is wrong or what is allowed. */
 export interface FieldProblem {
   readonly field: string;
   readonly message: string;
 }
 
-/** Fields listed in one answer. */
+/** Maximum number of invalid fields listed in one reply. */
 export const PROBLEMS_MAX = 20;
 
 export interface ErrorDetails {
@@ -63,11 +63,11 @@ export class ConclaveError extends Error {
   readonly code: ErrorCode;
   readonly fields: readonly FieldProblem[];
   /**
-   * The same as `status`. With `expose`, web frameworks know by it how to answer: they are the fields of the package
-   * `http-errors`. Some of them write it.
+   * Equal to `status`. Web frameworks build their response from `statusCode` and `expose`, following the `http-errors` package. It
+   * is writable because some of them assign to it.
    */
   statusCode: number;
-  /** Whether a web framework may send the message to whoever made the request. */
+  /** Whether a web framework may send the message to its client. */
   readonly expose: boolean;
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
@@ -98,7 +98,7 @@ export function problem(code: ErrorCode, message: string, fields?: readonly Fiel
   return fields === undefined || fields.length === 0 ? { code, message } : { code, message, fields };
 }
 
-/** `INVALID`, saying every bad field. */
+/** An `INVALID` problem that lists the given fields. */
 export function invalid(fields: readonly FieldProblem[]): Problem {
   return problem('INVALID', fields.map((each) => `${each.field} ${each.message}`).join('; '), fields);
 }
@@ -113,7 +113,7 @@ export function invalidField(field: string, message: string, cause?: unknown): C
   return invalidFields([{ field, message }], cause);
 }
 
-/** An `INVALID` error with its fields as the caller of the caller named them; any other error as it is. */
+/** Renames the fields of an `INVALID` error to the names that the user passed. Other errors are returned unchanged. */
 export function renamed(error: unknown, nameOf: (field: string) => string): unknown {
   if (!(error instanceof ConclaveError) || error.code !== 'INVALID' || error.fields.length === 0)
     return error;

@@ -1,30 +1,30 @@
 /**
- * What the ledger can say: every event, in past tense. An entry carries a list of them.
+ * All ledger events, named in the past tense. An entry carries a list of them.
  *
- * I1  An event records outcomes, never inputs to be judged again: replaying needs no clock, chance or setting.
- * I2  All events of one decision stand in one entry.
+ * I1  An event records an outcome, never inputs to be evaluated again: replay needs no clock, randomness or settings.
+ * I2  All events of one decision are in one entry.
  */
 import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 
 /**
- * How an agent wants its inbox written. `json` is for agents in any language; `columns` is MessagePack in which long lists are
- * written as `src/wire/columns.ts` says, for our own.
+ * The encoding that an agent wants for its inbox. `json` suits agents in any language. This SDK uses `columns`: MessagePack with
+ * long lists in the columnar form of `src/wire/columns.ts`.
  */
 export const encodings = ['json', 'msgpack', 'columns'] as const;
 export type Encoding = (typeof encodings)[number];
 
-/** What an agent says of itself when it joins. Lists are sorted and without repeats. */
+/** The properties that an agent declares when it joins. Lists are sorted and have no duplicates. */
 export interface Profile {
   readonly capabilities: readonly string[];
   readonly priority: number;
-  /** How many attempts at once, ≥ 1. */
+  /** Maximum number of concurrent attempts, at least 1. */
   readonly slots: number;
   readonly electable: boolean;
   readonly labels: Readonly<Record<string, string>>;
   /** Task types it has handlers for; `*`: any. */
   readonly handles: readonly string[];
-  /** Not there: `json`. */
+  /** Default: `json`. */
   readonly encoding?: Encoding;
 }
 
@@ -33,7 +33,7 @@ export interface Candidate {
   readonly score: number;
 }
 
-/** Why somebody stood for election. */
+/** Why an election began. */
 export type ElectionCause =
   | 'start'
   | 'leader.gone'
@@ -47,7 +47,7 @@ export type HandoverReason = 'leave' | 'trigger' | 'cutOff' | 'lameDuck' | 'pree
 export interface TaskSpec {
   readonly id: TaskId;
   readonly type: string;
-  /** As it is stored: nothing in here looks into it (`src/wire/packed.ts`). */
+  /** In its stored form (`src/wire/packed.ts`), which the domain treats as opaque. */
   readonly payload: unknown;
   /** 1–10, 10 first. */
   readonly priority: number;
@@ -55,25 +55,25 @@ export interface TaskSpec {
   readonly target: string | null;
   readonly maxRetries: number;
   readonly runTimeoutMs: number | null;
-  /** Ledger time before which it is not assigned; null: at once. */
+  /** Earliest ledger time of assignment, or null for no delay. */
   readonly notBefore: number | null;
   /** The proposal that must approve it first. */
   readonly proposal: ProposalId | null;
-  /** The trace that it belongs to, as W3C Trace Context writes it. */
+  /** The task's W3C Trace Context. */
   readonly traceparent?: string;
 }
 
-/** The caller's name for "the same request"; `digest` tells a repeat from a different body. */
+/** A caller-supplied deduplication key. `digest` distinguishes a retry from a different body under the same key. */
 export interface RequestKey {
   readonly key: string;
   readonly digest: string;
   readonly expiresAt: number;
-  /** Given by the caller, for a long window. Without it the key only serves the repeats of one call. */
+  /** Set for a user's idempotency key, which has a long window. Other keys cover only the retries of one call. */
   readonly isIdempotency?: true;
 }
 
 export type Decision = 'approve' | 'reject' | 'abstain';
-/** What ballots, or a lack of them, decide. */
+/** The outcomes that voting can produce. */
 export type VoteOutcome = 'approved' | 'rejected' | 'expired';
 /** `withdrawn`: the task that waited for it was cancelled. */
 export type ProposalOutcome = VoteOutcome | 'withdrawn';
@@ -81,13 +81,13 @@ export type Weighting = 'equal' | 'health' | 'priority';
 
 export interface Voter {
   readonly id: string;
-  /** Whole thousandths. */
+  /** In integer thousandths of a vote. */
   readonly weight: number;
 }
 
-/** Asked by name. The names are theirs alone: an agent of the same name is somebody else. */
+/** People who must approve, by name. An agent with the same name is a different voter. */
 export interface People {
-  /** Each once. */
+  /** No duplicates. */
   readonly names: readonly string[];
   /** How many of them must approve: 1 to all. */
   readonly approvals: number;
@@ -99,16 +99,16 @@ export interface ProposalSpec {
   readonly description: string;
   readonly data: unknown;
   readonly proposer: string;
-  /** Share of the electorate's weight that must take part, 0 < quorum ≤ 1. */
+  /** Fraction of the electorate's weight that must take part, 0 < quorum ≤ 1. */
   readonly quorum: number;
   readonly weighting: Weighting;
-  /** Ledger time at which it is decided at the latest. */
+  /** Ledger time by which the proposal is decided. */
   readonly deadlineAt: number;
-  /** Fixed here for good. Empty: people alone decide. */
+  /** Fixed when the proposal opens. Empty if only people decide. */
   readonly electorate: readonly Voter[];
   /** Names of voters that are not members. */
   readonly outsiders: readonly string[];
-  /** Who must approve as well as the electorate, or alone; null: nobody is asked by name. */
+  /** People whose approval is required, in addition to the electorate's if there is one; or null. */
   readonly people: People | null;
   /** The task that waits for this approval. */
   readonly task: TaskId | null;
@@ -123,24 +123,26 @@ export interface ErrorCause {
 }
 
 export interface TaskError extends ErrorCause {
-  /** What led to it, the nearest first. */
+  /** The chain of causes, nearest first. */
   readonly causes?: readonly ErrorCause[];
-  /** Where it was thrown: a line for each place, the innermost first. */
+  /** Stack trace: one line per frame, innermost first. */
   readonly stack?: string;
 }
 
 export type AttemptEnd = 'completed' | 'failed' | 'timedOut' | 'lost' | 'returned' | 'cancelled';
 
 /**
- * What a lost attempt says about its task. `alone`: its agent died, and nothing else was at work there. `beside`: others
- * were. `forgotten`: its agent lives and does not know of it. `excused`: nothing, since its agent was removed by hand or was
- * alive after all, or since the task was retried by hand afterwards.
+ * The circumstances of a lost attempt, which determine whether it counts against the task.
+ * - `alone`: the agent died while running nothing else.
+ * - `beside`: the agent died while running other attempts too.
+ * - `forgotten`: the agent is alive but does not know the attempt.
+ * - `excused`: the agent was removed or turned out to be alive, or the task was later retried manually.
  */
 export type Loss = 'alone' | 'beside' | 'forgotten' | 'excused';
 
-/** Who asked for a change, and why, as far as that is known. */
+/** Who requested a change, and why, if known. */
 export interface Asked {
-  /** A name that the broker's permissions pin, or that of a token of the HTTP API. */
+  /** A name enforced by the broker's permissions, or the name of an HTTP API token. */
   readonly by?: string;
   readonly reason?: string;
 }
@@ -149,16 +151,16 @@ type OfMember = { readonly id: AgentId };
 type OfTask = { readonly id: TaskId };
 type OfAttempt = { readonly id: TaskId; readonly attempt: number };
 
-/** What each event says beside its `type`. */
+/** The fields of each event, other than `type`. */
 interface EventFields {
   'term.started': {
     readonly cause: ElectionCause;
     readonly candidates: readonly Candidate[];
-    /** From the suspicion or request until the claim was sent. */
+    /** Time from the suspicion or request until the claim was sent. */
     readonly durationMs: number;
-    /** How long nobody led, as far as who won can know: since the last sign that somebody did. */
+    /** Time without a leader, measured by the winner from the last sign of the previous leader. */
     readonly vacancyMs: number;
-    /** Who asked for the election while nobody led. A leader that is asked for one says so in its handover. */
+    /** Who requested the election, if there was no leader. Otherwise the handover records the requester. */
     readonly by?: string;
     /** Never stored. The reader sets it on a term that release 0.1.0 led. */
     readonly format?: 1;
@@ -170,7 +172,7 @@ interface EventFields {
   'member.joined': OfMember & {
     readonly incarnation: Incarnation;
     readonly profile: Profile;
-    /** It was taken for dead and lives: `task/attempt` of what it had then. Those losses were none. */
+    /** The `task/attempt` keys held by an agent that was wrongly declared dead. These losses are excused. */
     readonly survived?: readonly string[];
   };
   'member.updated': OfMember & { readonly profile: Profile };
@@ -179,16 +181,16 @@ interface EventFields {
   'member.left': OfMember;
   'member.died': OfMember & { readonly reason: string };
   'member.forgotten': OfMember;
-  /** By hand. What of it was still there has died; this process cannot join again until then. */
+  /** An operator removed the member; a present one has a `member.died` first. It cannot rejoin until `refusedUntil`. */
   'member.removed': OfMember & Asked & { readonly incarnation: Incarnation; readonly refusedUntil: number };
   'request.accepted': { readonly request: RequestKey; readonly tasks: IdRuns<TaskId> };
   'task.submitted': { readonly task: TaskSpec; readonly key?: RequestKey; readonly by?: string };
   'task.approved': OfTask & { readonly notBefore: number | null };
   'task.due': OfTask;
   'task.assigned': OfAttempt & { readonly agent: AgentId };
-  /** Said of an attempt that runs for a while, has a time limit, or was lost (ADR 0023). */
+  /** Recorded only for an attempt that runs for a while, has a time limit, or was lost. Short attempts skip it. */
   'task.started': OfAttempt & {
-    /** Ledger time at which it began; not there: that of the entry. */
+    /** Ledger time at which the attempt began. Default: the entry's time. */
     readonly since?: number;
   };
   'task.completed': OfAttempt & { readonly result: unknown };
@@ -200,9 +202,9 @@ interface EventFields {
     /** The handler has not returned yet and keeps its slot. */
     readonly lingers: boolean;
   };
-  /** Its agent is gone; the task waits for another. Counts as a failure if it had started and was `alone` or `forgotten`. */
+  /** The attempt was lost and the task is requeued. Counts as a failure if it had started and was `alone` or `forgotten`. */
   'task.attemptLost': OfAttempt & { readonly reason: string; readonly loss: Loss };
-  /** Its agent gave it back before or while running it; does not count as an attempt. */
+  /** The attempt was handed back, before or while running. It does not count against `maxRetries`. */
   'task.attemptReturned': OfAttempt & {
     /** Why it was taken back from an agent that is not leaving, which counts as an interruption. Format 3. */
     readonly reason?: string;
@@ -227,12 +229,12 @@ interface EventFields {
       readonly lingers?: true;
     };
   'task.retried': OfTask & Asked;
-  /** They had ended, and are kept no longer. */
+  /** Retention removed these ended tasks. */
   'tasks.dropped': { readonly ids: readonly TaskId[] };
-  /** `id`: what is held back, as `pauses.ts` names it. */
+  /** `id` is the name of the pause, as defined in `pauses.ts`. */
   'work.paused': { readonly id: string } & Asked;
   'work.resumed': { readonly id: string } & Asked;
-  /** `by`: who sent it. The `proposer` is whatever name the sender gave. */
+  /** `by` is the authenticated sender. `proposer` is an unverified name that the sender chose. */
   'proposal.opened': { readonly proposal: ProposalSpec; readonly key?: RequestKey; readonly by?: string };
   'ballot.cast': {
     readonly id: ProposalId;
@@ -245,7 +247,7 @@ interface EventFields {
     readonly by?: string;
   };
   'proposal.decided': { readonly id: ProposalId; readonly outcome: ProposalOutcome };
-  /** They were decided, and are kept no longer. */
+  /** Retention removed these decided proposals. */
   'proposals.dropped': { readonly ids: readonly ProposalId[] };
 }
 
@@ -254,8 +256,9 @@ export type LedgerEvent = { [T in EventType]: { readonly type: T } & EventFields
 export type EventOf<T extends EventType> = Extract<LedgerEvent, { readonly type: T }>;
 
 /**
- * A row for each event: what it changes, and its kind in the public event stream (null: it is not published). What an operator
- * has ordered `says` what follows its name in a sentence; others have sentences of their own.
+ * One row per event. `about` is what it changes, and `kind` is its kind in the public event stream, or null if it is not
+ * published. Some admin commands have `says`, the phrase that follows the subject's name in the event's description; other events
+ * have custom descriptions.
  */
 export const eventTable = {
   'term.started': { about: 'term', kind: 'leader.elected' },
@@ -308,35 +311,35 @@ export function isAllowedIn(format: number, { type }: LedgerEvent): boolean {
   return (row.format ?? format) <= format;
 }
 
-/** The types of events whose row in the table is like this. */
+/** The event types whose row in `eventTable` matches `Row`. */
 type TypesWith<Row> = { [T in EventType]: (typeof eventTable)[T] extends Row ? T : never }[EventType];
 export type EventAbout<What extends string> = EventOf<TypesWith<{ readonly about: What }>>;
-/** An event whose sentence is in the table. */
+/** An event that is described by the `says` of its row. */
 export type OrderEvent = EventOf<TypesWith<{ readonly says: string }>>;
 
 export function isOrder(event: LedgerEvent): event is OrderEvent {
   return 'says' in eventTable[event.type];
 }
 
-/** The task that this event changes; null: none, or many. */
+/** The task that this event changes, or null if it changes none or several. */
 export function taskOf(event: LedgerEvent): TaskId | null {
   if (event.type === 'task.submitted') return event.task.id;
   return eventTable[event.type].about === 'task' ? (event as EventOf<'task.due'>).id : null;
 }
 
-/** The member that this event changes; null: none. */
+/** The member that this event changes, or null. */
 export function memberOf(event: LedgerEvent): AgentId | null {
   if (event.type === 'attempt.released') return event.agent;
   return eventTable[event.type].about === 'member' ? (event as EventOf<'member.left'>).id : null;
 }
 
-/** The proposal that this event changes; null: none, or many. */
+/** The proposal that this event changes, or null if it changes none or several. */
 export function proposalOf(event: LedgerEvent): ProposalId | null {
   if (event.type === 'proposal.opened') return event.proposal.id;
   return eventTable[event.type].about === 'proposal' ? (event as EventOf<'proposal.decided'>).id : null;
 }
 
-/** Where an event stands: that of the entry that carries it. */
+/** The position of the entry that carries an event. */
 export interface EntryContext {
   readonly sequence: number;
   readonly term: number;

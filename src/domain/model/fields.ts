@@ -1,6 +1,6 @@
 /**
- * Reads plain data whose shape is not known to be right: a list of fields one after another, or an object's by name.
- * What does not fit is refused as `LEDGER_BROKEN`, and says which field of what.
+ * Validating reader for snapshot data: a row's fields in order, or an object's fields by name. A mismatch throws `LEDGER_BROKEN`,
+ * naming the field and the record.
  */
 import { ConclaveError } from './errors.ts';
 
@@ -11,7 +11,7 @@ export function broken(what: string): ConclaveError {
 export class Fields {
   readonly #values: readonly unknown[];
   readonly #what: string;
-  /** Name of its only field; null: its fields go by their places. */
+  /** The name of the single field being read, or null if fields are read by position. */
   readonly #name: string | null;
   #next = 0;
 
@@ -58,7 +58,7 @@ export class Fields {
     return value === null || isNumber(value) ? value : this.#refuse('a number');
   }
 
-  /** A whole number from 0. */
+  /** A non-negative integer. */
   count(): number {
     const value = this.any();
     return Number.isSafeInteger(value) && (value as number) >= 0
@@ -88,7 +88,7 @@ export class Fields {
     });
   }
 
-  /** By name. */
+  /** Reads an object as a map from names to values. */
   entries<T>(read: (value: unknown, name: string) => T): Record<string, T> {
     const value = this.any();
     if (!isRecord(value)) return this.#refuse('an object');
@@ -113,7 +113,7 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 
 type Given<T> = { [K in keyof T]?: Exclude<T[K], undefined> };
 
-/** Without the fields that are undefined: what is undefined was not given. */
+/** Returns a copy without the fields that are undefined. */
 export function given<T extends object>(fields: T): Given<T> {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Given<T>;
 }

@@ -1,9 +1,9 @@
 /**
- * A `Map` and a `Set` for the ids of very many tasks, in the order of insertion (Tyler Close's deterministic hash table, as in V8).
+ * An insertion-ordered `Map` and `Set` for large numbers of task ids (Tyler Close's deterministic hash table, as in V8).
  *
- * The hash of an id is the number in its last characters. Tasks come, end and go nearly in the order of that number, so neighbours
- * in time are neighbours in memory. The built-in ones scatter them, and waiting for memory took about a tenth of a busy fleet's time.
- * Unlike those, they must not get new keys while they are iterated. `test/unit/id-map.test.ts` holds them to the built-in ones.
+ * An id's hash is the counter in its last characters. Tasks are created, ended and dropped in nearly that order, so accesses have
+ * good locality. The built-in collections scatter them, which costs a busy fleet about a tenth of its time in cache misses. Unlike
+ * the built-in ones, these must not gain keys during iteration. `test/unit/id-map.test.ts` compares the two.
  */
 import { tailOf } from './ids.ts';
 
@@ -11,15 +11,15 @@ const CAPACITY_MIN = 8;
 const NONE = -1;
 
 export class IdMap<Id extends string, Value> {
-  /** By place, in the order of insertion; undefined: deleted. */
+  /** In insertion order. Undefined marks a deleted entry. */
   #keys: (Id | undefined)[] = [];
   #values: (Value | undefined)[] = [];
   #hashes = new Int32Array(0);
-  /** The next place of the same bucket. */
+  /** The next index in the same bucket. */
   #next = new Int32Array(0);
-  /** By bucket: its first place. */
+  /** The first index of each bucket. */
   #buckets = new Int32Array(0);
-  /** Places before the first one, and from the end on, are empty. */
+  /** Indexes outside [#first, #end) are empty. */
   #first = 0;
   #end = 0;
   #size = 0;
@@ -98,7 +98,7 @@ export class IdMap<Id extends string, Value> {
     this.#end += 1;
   }
 
-  /** Without what was deleted, and with room for half as many again, at least. */
+  /** Removes deleted entries and resizes to at least 1.5 times the number of live ones. */
   #rebuild(): void {
     const [keys, values, hashes] = [this.#keys, this.#values, this.#hashes];
     let capacity = CAPACITY_MIN;
@@ -143,7 +143,7 @@ export class IdSet<Id extends string> {
   }
 }
 
-/** What `Set` and `IdSet` have in common for those who only read. */
+/** The read-only interface shared by `Set` and `IdSet`. */
 export interface Ids<Id> extends Iterable<Id> {
   readonly size: number;
   has(id: Id): boolean;

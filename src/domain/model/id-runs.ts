@@ -1,8 +1,8 @@
 /**
- * Lists of ids in a short form. Ids that were made at one time differ only in their last characters, which count up. So the ids of
- * a batch take the room of one: in entries, in messages, and for the minutes in which a request is remembered.
+ * Run-length encoding for lists of ids. Ids created together differ only in a trailing counter, so a batch takes about the space
+ * of one id in entries, messages and remembered requests.
  *
- * A text stands for itself. Two numbers, `step` and `count`, stand for `count` more ids, each `step` after the one before:
+ * A string stands for itself. Two numbers, `step` and `count`, stand for `count` more ids, each `step` after the previous one:
  * `['…A00', 4, 2]` is `…A00`, `…A04` and `…A08`.
  */
 import { assert } from '../../lib/assert.ts';
@@ -12,7 +12,7 @@ export type IdRuns<Id extends string = string> = readonly (Id | number)[];
 
 const TAILS = 32 ** (ID_LENGTH - STEM_LENGTH);
 
-/** Takes any texts; only ids get shorter. */
+/** Accepts any strings, but compresses only ids. */
 export function runsOf<Id extends string>(ids: readonly Id[]): IdRuns<Id> {
   const runs: (Id | number)[] = [];
   let stem = '';
@@ -31,7 +31,7 @@ export function runsOf<Id extends string>(ids: readonly Id[]): IdRuns<Id> {
   return runs;
 }
 
-/** The ids again. Throws `InvariantBroken` for what is no list of runs, or stands for more than `countMax` ids. */
+/** Expands the runs. Throws `InvariantBroken` if they are malformed or a run exceeds `countMax` ids in total. */
 export function idsIn<Id extends string>(runs: IdRuns<Id>, countMax = Infinity): Id[] {
   const ids: string[] = [];
   for (let i = 0; i < runs.length; i += 1) {
@@ -53,7 +53,7 @@ function isCount(value: unknown): value is number {
 
 const codes = Array.from({ length: ID_LENGTH }, () => 0);
 
-/** Makes each id of its characters: V8 would keep two joined texts as a pair, and copy them when they are first read. */
+/** Builds each id from character codes: V8 would keep a concatenation as a rope and copy it on first read. */
 function countOn(ids: string[], step: number, count: number): void {
   const last = ids.at(-1) ?? '';
   const from = tailOf(last);

@@ -1,6 +1,6 @@
 /**
- * Names and numbers that must not be mixed, and the one place that makes time-ordered ids.
- * A brand exists only for the compiler; on the wire these are plain strings and numbers.
+ * Branded id types, and the only generator of time-ordered ids. Brands exist only at compile time; on the wire these are plain
+ * strings.
  */
 
 declare const brand: unique symbol;
@@ -10,7 +10,7 @@ type Brand<T, Name extends string> = T & { readonly [brand]: Name };
 export type AgentId = Brand<string, 'AgentId'>;
 export type TaskId = Brand<string, 'TaskId'>;
 export type ProposalId = Brand<string, 'ProposalId'>;
-/** One life of a process; random. */
+/** A random id for one run of a process. */
 export type Incarnation = Brand<string, 'Incarnation'>;
 
 export const NAME_PATTERN = '^[A-Za-z0-9_-]{1,63}$';
@@ -23,7 +23,7 @@ export function isName(text: string): boolean {
 
 export const ID_LENGTH = 26;
 export const ALPHABET = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
-/** What ids have in common that were made at one time: mostly all but five characters. */
+/** Length of the prefix that ids created together usually share. */
 export const STEM_LENGTH = ID_LENGTH - 5;
 const digits = Int8Array.from({ length: 128 }, (_, code) => ALPHABET.indexOf(String.fromCharCode(code)));
 const MARKS = { task: '0', proposal: 'P' } as const;
@@ -65,10 +65,10 @@ function numberIn(text: string): number {
   return value;
 }
 
-/** Many ids are made at one time, and most differ from the one before in their last character alone. */
+/** Caches the last stem, since most ids differ from the previous one only in their last character. */
 let last = { kind: '', at: -1, genesis: '', high: -1, stem: '' };
 
-/** The number in the characters after the stem; below 0: the text is no id. */
+/** The number encoded after the stem, or a negative number if the string is not an id. */
 export function tailOf(id: string): number {
   if (id.length !== ID_LENGTH) return -1;
   let tail = 0;

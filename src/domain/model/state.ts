@@ -1,9 +1,9 @@
 /**
- * The fleet as the ledger tells it. Changed only by `apply`; the same sequence gives the same state everywhere.
- * What only a leader needs (queues, timers) it derives: see `placement.ts` and `timers.ts`.
+ * The replicated state. Only `apply` changes it, and it is identical on every replica at the same sequence. The leader derives its
+ * queues and timers from it: see `placement.ts` and `timers.ts`.
  *
- * I4  A task is in `held` of exactly the member that its current attempt is assigned to, and of no other.
- * I5  `counts` equals what counting would give; what it counts for good never goes back.
+ * I4  A task is in `held` of the member that its current attempt is assigned to, and of no other.
+ * I5  `counts` equals a recount of the records, and its lifetime counters never decrease.
  */
 import type {
   Asked,
@@ -34,21 +34,21 @@ export interface Member {
   readonly id: AgentId;
   incarnation: Incarnation;
   profile: Profile;
-  /** Never `suspect` here: suspicion is the leader's, not the ledger's. */
+  /** Never `suspect` here: suspicion is local to the leader and is not recorded. */
   status: MemberStatus;
   /** Ledger time of the last change of status. */
   since: number;
   joinedAt: number;
-  /** Tasks whose current attempt it has. */
+  /** Tasks whose current attempt is assigned to this member. */
   readonly held: Set<TaskId>;
   /** `task/attempt` of handlers that outlived their attempt and keep their slot. */
   readonly lingering: Set<string>;
-  /** The one task of `held` that must run alone: nothing is given to this member after it. Null: it has none. */
+  /** The task in `held` that must run alone, or null. While it is set, the member gets no further assignments. */
   apart: TaskId | null;
-  /** `task/attempt` of all that ended with its death: if it was alive after all, their handlers still run there. */
+  /** `task/attempt` of the attempts lost at its death. If it was alive after all, their handlers are still running. */
   readonly lost: Set<string>;
   completed: number;
-  /** Ledger time until which more than one handler was at work there; 0: there never was. */
+  /** The last ledger time at which it ran more than one handler, or 0 if it never did. */
   sharedUntil: number;
 }
 
@@ -64,7 +64,7 @@ export interface Attempt {
   startedAt: number | null;
   endedAt: number | null;
   end: AttemptEnd | null;
-  /** Null: it was not lost. */
+  /** Null unless the attempt was lost. */
   loss: Loss | null;
   error: TaskError | null;
 }
@@ -77,7 +77,7 @@ export interface Task {
   status: TaskStatus;
   /** Ledger time of the next step while `scheduled`. */
   dueAt: number | null;
-  /** Number of the latest attempt; the first is 1; 0: none yet. */
+  /** Number of the latest attempt, starting at 1; 0 if there is none yet. */
   attempt: number;
   /** Attempts that count against `maxRetries`. */
   failures: number;
@@ -115,7 +115,7 @@ export interface Proposal {
   bytes: number;
 }
 
-/** Who led when. */
+/** One term of leadership. */
 export interface Term {
   readonly term: number;
   readonly leader: AgentId;
@@ -124,11 +124,11 @@ export interface Term {
   readonly startedAt: number;
   /** Why there was an election. */
   readonly cause: ElectionCause;
-  /** How long nobody led before it. */
+  /** Time without a leader before this term. */
   readonly vacancyMs: number;
 }
 
-/** More than anybody looks at on one page; a fleet in trouble elects some ten times a minute. */
+/** Terms retained: more than a page shows. An unstable fleet holds about ten elections a minute. */
 export const TERMS_MAX = 100;
 
 export interface Leadership {
@@ -137,15 +137,15 @@ export interface Leadership {
 }
 
 export interface Counts {
-  /** Tasks that are kept. */
+  /** Retained tasks, by status. */
   readonly tasks: Record<TaskStatus, number>;
-  /** Tasks that are kept. */
+  /** Retained tasks, by type. */
   readonly tasksByType: Map<string, number>;
-  /** Proposals that are kept. */
+  /** Retained proposals, by status. */
   readonly proposals: Record<ProposalStatus, number>;
-  /** Ends of tasks for good, dropped ones too; one that failed and was retried by hand ends again. */
+  /** Lifetime outcome counts, including dropped tasks. A failed task that is retried manually counts again. */
   readonly outcomes: Record<EndStatus, number>;
-  /** Decisions on proposals for good, dropped ones too. */
+  /** Lifetime decision counts, including dropped proposals. */
   readonly decisions: Record<ProposalOutcome, number>;
   retriedByHand: number;
   tasksDropped: number;
@@ -155,24 +155,24 @@ export interface Counts {
   /** Term-starts because a leader was gone or silent. */
   reElections: number;
   deaths: number;
-  /** Attempts that were lost and whose task went on to wait for another agent. */
+  /** Lost attempts whose task was requeued. */
   reassigned: number;
   retries: number;
 }
 
-/** As `bytes.ts` measures them. */
+/** Byte totals, as `bytes.ts` measures them. */
 export interface KeptBytes {
-  /** Tasks, proposals, and keys of requests. */
+  /** Tasks, proposals and request keys. */
   kept: number;
   /** The part of `kept` that is ended tasks, each with the proposal that it waited for. */
   ended: number;
   /** The part of `ended` that is the tasks in `FleetState.failed`. */
   failed: number;
-  /** Decided proposals that no kept task waited for. */
+  /** Decided proposals that are not the approval of a retained task. */
   decided: number;
 }
 
-/** What became of a request that carried a key. */
+/** The recorded result of a request that carried a key. */
 export interface Remembered {
   readonly digest: string;
   readonly expiresAt: number;
@@ -182,15 +182,15 @@ export interface Remembered {
   readonly windowMs?: number;
 }
 
-/** Work that an operator holds back. */
+/** An operator's pause of some or all tasks. */
 export interface Pause extends Asked {
-  /** As `pauses.ts` says. */
+  /** `type:NAME`, `capability:NAME` or `*`. */
   readonly name: string;
   /** Ledger time. */
   readonly since: number;
 }
 
-/** A process that was removed by hand. */
+/** A process that an operator removed. */
 export interface Removed {
   readonly id: AgentId;
   /** Ledger time until which it cannot join again. */
@@ -201,17 +201,17 @@ export interface FleetState {
   genesis: string;
   /** The ledger format in force. */
   format: number;
-  /** Sequence of the last entry applied, or begun to be applied. */
+  /** Sequence of the last entry applied, or of the one being applied. */
   sequence: number;
   term: number;
   /** Sequence of the term-start: the fencing token of this term. */
   fencingToken: number;
   leader: Leadership | null;
-  /** Why the leader has written its last entry of this term; null: it has not. */
+  /** Why the leader handed over, or null if it has not. A handover is the last entry of its term. */
   handover: HandoverReason | null;
-  /** Who led the term before. */
+  /** The leader of the previous term. */
   previousLeader: Leadership | null;
-  /** How the term before ended. */
+  /** Why the previous leader handed over, or null if it did not. */
   previousHandover: HandoverReason | null;
   leaderSince: number;
   /** Ledger time. */
@@ -221,7 +221,7 @@ export interface FleetState {
     candidates: readonly Candidate[];
     durationMs: number;
   } | null;
-  /** The latest, oldest first; the present one is the last. Another list with each term-start. */
+  /** Recent terms, oldest first, ending with the current one. Each term-start replaces the array. */
   terms: readonly Term[];
   readonly members: Map<AgentId, Member>;
   /** Processes that may not join again, oldest removal first, until they expire. None of them is a member. */
@@ -239,7 +239,7 @@ export interface FleetState {
   readonly ended: IdSet<TaskId>;
   /** Failed tasks that are kept, in the same order. They have a retention of their own. Empty in format 2. */
   readonly failed: IdSet<TaskId>;
-  /** Decided proposals that no kept task waited for, in the order of their decisions. The others go with their task. */
+  /** Decided proposals in order of decision, except approvals of retained tasks, which are dropped with their task. */
   readonly decided: Set<ProposalId>;
   /** Ever submitted, dropped ones too. */
   tasksCreated: number;
@@ -301,7 +301,7 @@ export function usedSlots(member: Member): number {
   return member.held.size + member.lingering.size;
 }
 
-/** One of its slots has become free. */
+/** Call after a slot is freed. If another is still in use, records that the member ran several handlers until now. */
 export function noteCompany(member: Member, at: number): void {
   if (usedSlots(member) > 0) member.sharedUntil = at;
 }
@@ -310,7 +310,7 @@ export function isPresent(member: Member): boolean {
   return member.status === 'alive' || member.status === 'suspect' || member.status === 'draining';
 }
 
-/** The member of that id, if it is present, and in that life of its process. */
+/** The member with this id, if it is present and has this incarnation. */
 export function presentMember(
   { members }: Pick<FleetState, 'members'>,
   { id, incarnation }: { readonly id: AgentId; readonly incarnation: string },
@@ -319,7 +319,7 @@ export function presentMember(
   return member !== undefined && isPresent(member) && member.incarnation === incarnation ? member : undefined;
 }
 
-/** The attempt that the task is in, or was in last. */
+/** The task's current or most recent attempt. */
 export function currentAttempt(task: Task): Attempt | undefined {
   return task.attempts.at(-1);
 }
@@ -328,7 +328,7 @@ export function isEnded(task: Task): boolean {
   return task.endedAt !== null;
 }
 
-/** One name for an attempt, for maps and sets. `partsOfKey` reads it. */
+/** An attempt's key in maps and sets. `partsOfKey` parses it. */
 export function attemptKey(id: string, attempt: number): string {
   return `${id}/${attempt}`;
 }
@@ -338,7 +338,7 @@ export function partsOfKey(key: string): { readonly id: TaskId; readonly attempt
   return { id: key.slice(0, cut) as TaskId, attempt: Number(key.slice(cut + 1)) };
 }
 
-/** Whether a task is kept that waits, or waited, for this proposal: it is not dropped before its task. */
+/** Whether the proposal is the approval of a retained task. Such a proposal is not dropped before its task. */
 export function isGate(state: Pick<FleetState, 'tasks'>, { spec }: Proposal): boolean {
   return spec.task !== null && state.tasks.has(spec.task);
 }

@@ -1,4 +1,4 @@
-/** The words for where tasks, proposals and members stand. No schema is here: who only says them starts faster. */
+/** The statuses of tasks, proposals and members. Kept apart from the schemas so that importers start faster. */
 export const taskStatuses = [
   'awaiting_approval',
   'scheduled',
@@ -13,7 +13,7 @@ export const taskStatuses = [
 export const proposalStatuses = ['open', 'approved', 'rejected', 'expired', 'withdrawn'] as const;
 export const memberStates = ['alive', 'suspect', 'draining', 'dead', 'left'] as const;
 
-/** A count of 0 for each of them. */
+/** A record with a count of 0 for each status. */
 export function zeroFor<Status extends string>(statuses: readonly Status[]): Record<Status, number> {
   return Object.fromEntries(statuses.map((status) => [status, 0])) as Record<Status, number>;
 }

@@ -1,13 +1,13 @@
 /**
- * A statechart compiled to a table: what `apply` moves members, tasks and proposals along.
- * The charts in `actors/` are the definition; `actors/table.ts` compiles them once at start.
+ * Transition tables, which `apply` uses to change the status of members, tasks and proposals. The charts in `actors/` are the
+ * definition; `actors/table.ts` compiles them at startup.
  *
- * I3  Nothing changes its status but along an edge of its chart.
+ * I3  A status changes only along an edge of its chart.
  */
 import { InvariantBroken } from '../../lib/assert.ts';
 
 export interface Edge {
-  /** Name of a guard over the event alone, or null: always. */
+  /** Name of the guard, or null for an unconditional edge. */
   readonly guard: string | null;
   readonly target: string;
 }

@@ -1,6 +1,6 @@
 /**
- * Work that an operator holds back (SPEC T23): nothing of it starts until it is resumed; what was assigned before goes on.
- * A name says which: `type:scan`, `capability:gpu`, or `*` for all. A plain id is an agent's.
+ * Pauses. A paused task is not assigned until it is resumed; tasks that are already assigned continue. A pause is named
+ * `type:scan`, `capability:gpu`, or `*` for all tasks. Any other name is an agent id.
  */
 import { accepted, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
 import { decideDrain, decideResume } from '../members/decide-members.ts';
@@ -11,10 +11,10 @@ import type { FleetState, Pause } from '../model/state.ts';
 import type { Requirement } from '../placement/waiting.ts';
 
 export const PAUSES_MAX = 1_000;
-/** What names work. */
+/** The syntax of a pause's name. */
 export const WORK_PATTERN = String.raw`^(\*|(type|capability):[A-Za-z0-9_-]{1,63})$`;
 
-/** What holds this work back; undefined: nothing does. */
+/** The pause that applies to tasks with this requirement, if any. */
 export function pauseOf(
   { pauses }: Pick<FleetState, 'pauses'>,
   { type, capabilities }: Requirement,
@@ -24,7 +24,7 @@ export function pauseOf(
   return names.map((name) => pauses.get(name)).find((pause) => pause !== undefined);
 }
 
-/** `INVALID` for a name of no kind of work. Paused already: nothing changes. An agent is drained. */
+/** Pauses work or, given an agent id, drains that agent. Repeating a pause has no effect. A malformed name is `INVALID`. */
 export function decidePause(context: DecisionContext, name: string): Verdict<null> {
   if (!isWork(name)) return decideDrain(context, name as AgentId);
   if (!isNameOfWork.test(name)) {
@@ -38,7 +38,7 @@ export function decidePause(context: DecisionContext, name: string): Verdict<nul
   return accepted(null);
 }
 
-/** Work or an agent. `NOT_FOUND`: it is not paused, or there is no such agent. */
+/** Resumes work or an agent. Refuses with `NOT_FOUND` if the work is not paused or the agent does not exist. */
 export function decideUnpause(context: DecisionContext, name: string): Verdict<null> {
   if (!isWork(name)) return decideResume(context, name as AgentId);
   if (!context.state.pauses.has(name)) return refused('NOT_FOUND', `${name} is not paused`);
@@ -52,7 +52,7 @@ export function applyPause({ pauses, at }: FleetState, event: EventOf<'work.paus
   else pauses.delete(name);
 }
 
-/** As a snapshot has it. */
+/** Encodes a pause for a snapshot. */
 export function pauseRow({ name, since, by, reason }: Pause): readonly unknown[] {
   return [name, since, by ?? null, reason ?? null];
 }

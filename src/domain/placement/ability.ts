@@ -1,19 +1,19 @@
-/** Which tasks an agent could take, by its profile and the size of message that reaches it: SPEC T3. */
+/** Which tasks an agent can take, given its profile and the largest message it can receive. */
 import type { Profile } from '../model/events.ts';
 import type { MaxPayloadOf } from './message-size.ts';
 import { isPresent, type FleetState } from '../model/state.ts';
 import type { Requirement } from './waiting.ts';
 
-/** What of a profile decides it. */
+/** The properties of an agent that determine which tasks it can take. */
 export interface Ability {
   /** Task types that it handles; `*`: every type. */
   readonly handles: ReadonlySet<string>;
   readonly capabilities: ReadonlySet<string>;
-  /** Of its NATS server. Absent if it is not known to limit anything. */
+  /** The `max_payload` of its NATS server. Absent if there is no known limit. */
   readonly maxPayload?: number;
 }
 
-/** Equal exactly for profiles that can take the same tasks by the same words. */
+/** Equal for profiles that have the same handlers and capabilities. */
 export function abilityKeyOf({ handles, capabilities }: Profile): string {
   return `${handles.join(' ')}|${capabilities.join(' ')}`;
 }
@@ -22,7 +22,7 @@ export function abilityOf({ handles, capabilities }: Profile): Ability {
   return { handles: new Set(handles), capabilities: new Set(capabilities) };
 }
 
-/** What the present members can do, each ability once: fleets have many agents and few kinds of them. */
+/** The distinct abilities of the present members. Fleets have many agents but few kinds of agent. */
 export function presentAbilities({ members }: FleetState, maxPayloadOf?: MaxPayloadOf): Ability[] {
   const abilities = new Map<string, Ability>();
   for (const member of members.values()) {
@@ -49,7 +49,7 @@ export function isQualified(ability: Ability, requirement: Requirement): boolean
   return canHandle(ability, requirement.type) && missingOf(ability, requirement).length === 0;
 }
 
-/** Capabilities that a task asks for and the agent has not, as the task lists them. */
+/** The required capabilities that the agent lacks, in the task's order. */
 export function missingOf({ capabilities }: Ability, requirement: Requirement): readonly string[] {
   return requirement.capabilities.filter((each) => !capabilities.has(each));
 }

@@ -1,9 +1,9 @@
-/** What a leader does with the room that there is: SPEC T3 and T9. */
+/** Assigns pending tasks to agents that have free slots. */
 import type { DecisionContext } from '../model/decision.ts';
 import { interrupt } from '../tasks/decide-tasks.ts';
 import type { Placement } from './placement.ts';
 
-/** `room`: how many events the open entry can still take. The placement observes what the context emits. */
+/** `room` returns how many more events fit in the open entry. `placement` must observe the events that `context` emits. */
 export function decidePlacement(context: DecisionContext, placement: Placement, room: () => number): void {
   const placeAll = (): void => {
     placement.place(room(), ({ id, agent, attempt }) => {
@@ -12,7 +12,7 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
   };
   takeBackMisplaced(context, placement);
   placeAll();
-  // An agent was left empty: that one had better wait there.
+  // // Placement may have left an agent idle, which suits a task that must run alone better than the one it is waiting for.
   if (takeBackMisplaced(context, placement)) placeAll();
 }
 

@@ -1,4 +1,4 @@
-/** The sentences of an explanation: what a task waits for, why an agent cannot take it, and what would change that. */
+/** The text of an explanation: what a task is waiting for, why an agent cannot take it, and the remedy. */
 import { presentAbilities } from './ability.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { errorText } from '../model/error-text.ts';
@@ -10,7 +10,7 @@ import { pauseOf } from '../pauses/pauses.ts';
 import { currentAttempt, usedSlots, type FleetState, type Member, type Task } from '../model/state.ts';
 import { requirementOf } from './waiting.ts';
 
-/** What a sentence is about; `chances`: all of them, not only those that are listed. */
+/** The input for the text. `chances` covers all agents, not only the listed ones. */
 export type Facts = Omit<Explanation, 'text'> & {
   readonly task: Task;
   readonly chances: readonly Chance[];
@@ -20,7 +20,7 @@ export type Facts = Omit<Explanation, 'text'> & {
   readonly now: number;
 };
 
-/** Named in a sentence. */
+/** Maximum number of names in one sentence. */
 const NAMED_MAX = 10;
 
 export function explanationText(facts: Facts): string {
@@ -115,7 +115,7 @@ function pendingText({ task, chances, state, now, maxPayloadOf }: Facts): string
   }
 }
 
-/** Agents died while it ran there beside others. */
+/** The clause for a task that must run alone, or an empty string. */
 function aloneText({ task, state }: Facts): string {
   if (!mustRunAlone(task)) return '';
   for (const member of state.members.values()) {
@@ -126,7 +126,7 @@ function aloneText({ task, state }: Facts): string {
   return '; it must run alone, since its agents died when it ran beside others';
 }
 
-/** Somebody could take it, and nobody can. */
+/** For a task that has capable agents, none of which is available now. */
 function busyText(chances: readonly Chance[]): string {
   const capable = chances.filter(({ obstacles }) => obstacles.every(({ kind }) => isPassing(kind)));
   const full = capable.filter(({ obstacles }) => obstacles.every(({ kind }) => kind === 'slots'));
@@ -236,7 +236,7 @@ function quoted(names: readonly string[]): string {
   );
 }
 
-/** The first of them, and how many more there are. */
+/** Lists the first few names and counts the rest. */
 function listOf(names: readonly string[], total: number): string {
   const shown = names.slice(0, NAMED_MAX);
   return total > shown.length ? `${shown.join(', ')} and ${total - shown.length} more` : shown.join(', ');

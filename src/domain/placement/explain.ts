@@ -1,7 +1,7 @@
 /**
- * Why a task stands where it stands, and for every agent why it cannot take it now: SPEC T3. An agent without an
- * obstacle is one that `placement.ts` would give the task if it were alone with it; a test holds the two together.
- * The sentences are in `explain-text.ts`.
+ * Explains a task's status and, for each agent, why it cannot take the task now. An agent has no obstacle exactly if
+ * `placement.ts` would assign it the task were they the only agent and task; a test checks that the two agree. `explain-text.ts`
+ * produces the text.
  */
 import { abilityOf, canHandle, canTake, missingOf, presentAbilities } from './ability.ts';
 import { capabilityText, explanationText, handlerText, obstacleText, sizeText } from './explain-text.ts';
@@ -33,20 +33,20 @@ import {
 } from '../model/state.ts';
 import { goesFirst, requirementOf, signatureOf } from './waiting.ts';
 
-/** What the state does not say. */
+/** Facts that are not in the replicated state. */
 export interface LiveFacts {
   /** Ledger time. */
   readonly now: number;
-  /** How a member seems to whoever explains. */
+  /** A member's state as this process sees it, including suspicion. */
   readonly stateOf: (member: Member) => MemberStatus;
   readonly maxPayloadOf?: MaxPayloadOf;
   readonly progress: RunProgress | null;
-  /** Pending tasks, of all or the oldest of them. */
+  /** All pending tasks, or only the oldest if there are too many. */
   readonly pending: readonly Task[];
   readonly pendingTotal: number;
 }
 
-/** Listed, of agents and of voters. */
+/** Maximum number of agents, and of voters, that are listed. */
 const LISTED_MAX = 100;
 
 export function explain(state: FleetState, task: Task, sight: LiveFacts): Explanation {
@@ -69,7 +69,7 @@ export function explain(state: FleetState, task: Task, sight: LiveFacts): Explan
   return { ...facts, text: explanationText({ ...sight, ...facts, task, chances, state }) };
 }
 
-/** Every reason why this member cannot take it now, whatever it is that the task itself waits for. */
+/** Every reason why this member cannot take the task now, regardless of the task's own status. */
 export function obstaclesOf(
   member: Member,
   seen: MemberStatus,
@@ -83,7 +83,7 @@ export function obstaclesOf(
   if (missing.length > 0) found.push(capabilityText(missing));
   if (maxPayloadFor(spec) > maxPayload) found.push(sizeText(maxPayloadFor(spec), maxPayload));
   const states = new Set<MemberStatus>([member.status, seen]);
-  // Who is not there has no slots.
+  // // Slots do not apply to a member that is dead or has left.
   if (isPresent(member) && usedSlots(member) >= member.profile.slots)
     found.push(obstacleText('slots', member));
   if (member.apart !== null && member.profile.slots > 1) found.push(obstacleText('apart', member));
@@ -91,7 +91,7 @@ export function obstaclesOf(
   return found;
 }
 
-/** The nearest first. */
+/** Each agent with its obstacles, the closest to taking the task first. */
 function chancesOf({ members }: FleetState, task: Task, { stateOf, maxPayloadOf }: LiveFacts): Chance[] {
   const chances = Array.from(members.values(), (member) => {
     const state = stateOf(member);
@@ -104,8 +104,8 @@ function chancesOf({ members }: FleetState, task: Task, { stateOf, maxPayloadOf 
 }
 
 /**
- * What passes by itself is nearer than what somebody has to change. To start an agent again takes less than to teach another
- * one a type.
+ * Sort weights. Transient obstacles weigh less than those that need an operator, and restarting an agent weighs less than adding a
+ * handler to another.
  */
 const farnessOf: Readonly<Record<ObstacleKind, number>> = {
   slots: 1,

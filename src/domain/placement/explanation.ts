@@ -1,4 +1,4 @@
-/** What is said of a task that somebody wonders about. Made by `explain.ts`; shown as `src/wire/explanation.ts` has it. */
+/** The explanation of a task's status. `explain.ts` builds it; `src/wire/explanation.ts` defines its wire form. */
 import type { AgentId, ProposalId, TaskId } from '../model/ids.ts';
 import type { MemberStatus, TaskStatus } from '../model/state.ts';
 
@@ -13,13 +13,13 @@ export type ObstacleKind =
 export interface Obstacle {
   readonly kind: ObstacleKind;
   readonly text: string;
-  /** What would take it away. */
+  /** How to remove the obstacle. */
   readonly remedy: string;
 }
 
 export interface Chance {
   readonly id: AgentId;
-  /** As whoever explains sees it. */
+  /** As seen by the process that explains. */
   readonly state: MemberStatus;
   readonly canTake: boolean;
   readonly obstacles: readonly Obstacle[];
@@ -31,9 +31,9 @@ export interface BallotCounts {
   readonly reject: number;
   readonly abstain: number;
   readonly notVoted: number;
-  /** The first of those who have not voted. */
+  /** The first voters who have not voted. */
   readonly awaited: readonly string[];
-  /** Those whom it asks by name, apart from all of these; null: it asks nobody by name. */
+  /** The named people, who are counted separately from the fields above; null if there are none. */
   readonly people: AskedPeople | null;
   readonly deadlineAt: number;
 }
@@ -41,16 +41,16 @@ export interface BallotCounts {
 export interface AskedPeople {
   /** How many have approved. */
   readonly approve: number;
-  /** How many must. */
+  /** How many must approve. */
   readonly approvals: number;
-  /** The first of those who have not answered, while answers are needed. */
+  /** The first people who have not voted. Empty once enough have approved. */
   readonly awaited: readonly string[];
 }
 
 export interface Run {
   readonly agent: AgentId;
   readonly attempt: number;
-  /** Ledger time of the start of its handler, or of the assignment before that. */
+  /** Ledger time at which the handler started or, until then, of the assignment. */
   readonly since: number;
   readonly retriesLeft: number;
   readonly progress: RunProgress | null;
@@ -62,10 +62,10 @@ export interface RunProgress {
   readonly agoMs: number;
 }
 
-/** Pending tasks that are to be placed before it and that an agent could take which could take it. */
+/** Pending tasks that go first and compete for the same agents. */
 export interface Ahead {
   readonly tasks: number;
-  /** There were too many to look at each. */
+  /** `tasks` is a lower bound, because there were too many to examine. */
   readonly isAtLeast: boolean;
 }
 
@@ -73,12 +73,12 @@ export interface Explanation {
   readonly id: TaskId;
   readonly status: TaskStatus;
   readonly text: string;
-  /** Ledger time of its next step, if that has one. */
+  /** Ledger time of the next scheduled step (due time or approval deadline), or null. */
   readonly until: number | null;
   readonly proposal: BallotCounts | null;
   readonly run: Run | null;
   readonly ahead: Ahead | null;
-  /** Those nearest to taking it, while it waits. */
+  /** For a waiting task, the agents closest to taking it. */
   readonly agents: readonly Chance[];
   readonly agentsTotal: number;
   readonly agentsLeftOut: number;

@@ -1,14 +1,14 @@
 /**
- * Which agent gets which task: SPEC T3. Least load first, ties spread evenly; tasks by priority, then age. Agents
- * with the same handlers and capabilities form a class with one heap; tasks with the same requirement form a
- * queue: so a choice looks at classes and queues, never at all agents or all tasks.
+ * Assigns tasks to agents. Tasks go by priority, then age; the least loaded agent is chosen, and ties rotate. Agents with the same
+ * handlers and capabilities form a class with one heap, and tasks with the same requirement form a queue, so a choice scans
+ * classes and queues, never all agents or tasks.
  *
- * A task that must run alone (`running-alone.ts`) gets an empty agent or, if there is none, one that is given nothing
- * more until it has run empty and the task has ended. One agent at a time is emptied so, at most half of those with several slots
- * are kept for single tasks, and whenever such a task has ended the others go first.
+ * A task that must run alone (`running-alone.ts`) gets an idle agent. If there is none, it reserves a busy agent, which gets no
+ * other work until it has emptied and run the task. Only one agent is emptied at a time, at most half of the multi-slot agents are
+ * reserved, and ordinary tasks go first each time such a task ends.
  *
- * The leader's index over the state, rebuilt when a term starts. `placement-twin.ts` in the tests is the slow
- * obvious version.
+ * This is the leader's index over the state, rebuilt when a term starts. `placement-twin.ts` in the tests is the slow reference
+ * implementation.
  */
 import { abilityKeyOf, abilityOf, canTake, type Ability } from './ability.ts';
 import { Heap, KeyedHeap } from '../../lib/heap.ts';
@@ -37,9 +37,9 @@ import {
 } from './waiting.ts';
 
 export interface PlacementOptions {
-  /** Load that the agent's author set, 0–1; 0 when none is known. */
+  /** The load that the agent reported, 0–1, or 0 if unknown. */
   readonly loadOf: (id: AgentId) => number;
-  /** Soft reasons not to give an agent anything new: it is suspect. */
+  /** False if soft state, such as suspicion, rules out new assignments. */
   readonly isEligible: (id: AgentId) => boolean;
   /** Default: every agent can receive every task. Call `touch` when it changes. */
   readonly maxPayloadOf?: MaxPayloadOf;
@@ -54,9 +54,9 @@ export interface Placed {
 interface AgentClass {
   readonly ability: Ability;
   readonly rooms: KeyedHeap<Room>;
-  /** The same rooms, for tasks that must run alone. */
+  /** The same agents, ordered for tasks that must run alone. */
   readonly quiet: KeyedHeap<QuietRoom>;
-  /** Rooms whose place in `quiet` is out of date. They are sorted in when such a task is placed, which is rare. */
+  /** Agents whose position in `quiet` is stale. They are sorted lazily, because tasks that must run alone are rare. */
   readonly unsorted: Map<AgentId, Room>;
 }
 
@@ -72,13 +72,13 @@ export class Placement {
   readonly #turns = new Map<AgentId, number>();
   readonly #touched = new Set<AgentId>();
   #turn = 0;
-  /** Agents with several slots that take new tasks. */
+  /** Multi-slot agents that accept new tasks. */
   readonly #wide = new Set<AgentId>();
-  /** Agents with several slots that have a task which must run alone. */
+  /** Multi-slot agents reserved for a task that must run alone. */
   readonly #apart = new Set<AgentId>();
-  /** Agents that have such a task and still others. */
+  /** Reserved agents that are still running other tasks. */
   readonly #emptied = new Set<AgentId>();
-  /** A task that ran alone has ended: those that need not go first. */
+  /** Set when a task that ran alone has ended, so that ordinary tasks go first. */
   #isOthersTurn = false;
 
   constructor(state: FleetState, options: PlacementOptions) {
@@ -88,7 +88,7 @@ export class Placement {
     for (const task of state.tasks.values()) if (task.status === 'pending') this.#waiting.add(task);
   }
 
-  /** Tasks that it holds, at most about twice as many as wait. */
+  /** Number of queued tasks including stale ones, at most about twice the number pending. */
   get size(): number {
     return this.#waiting.size;
   }
@@ -110,12 +110,12 @@ export class Placement {
     if (event.type === 'member.joined') this.#lookAtSurvivors(member);
   }
 
-  /** The agent's room may have changed: its load, its eligibility. */
+  /** Call when the agent's load or eligibility may have changed. */
   touch(id: AgentId): void {
     this.#touched.add(id);
   }
 
-  /** Chooses up to `limit` times, best task first. `assign` must emit the assignment before it returns. */
+  /** Places up to `limit` tasks in order. `assign` must emit the assignment before it returns. */
   place(limit: number, assign: (placed: Placed) => void): number {
     this.#refresh();
     let placed = 0;
@@ -127,8 +127,8 @@ export class Placement {
   }
 
   /**
-   * A task that waits for its agent to run empty, and had better be handed back and placed anew; null: there is none.
-   * Ask before placing and, since an agent may be left that is empty, after it.
+   * A task that is waiting for its reserved agent to empty and should be moved to another agent, or null. Call before placing, and
+   * again afterwards, since placing may leave an agent idle.
    */
   misplaced(): Task | null {
     this.#refresh();
@@ -168,7 +168,7 @@ export class Placement {
   }
 
   #look(task: Task | undefined): void {
-    // Neither changes what is free: its slot was taken before.
+    // // Neither status changes free capacity: the slot was taken at assignment.
     if (task === undefined || task.status === 'running' || task.status === 'cancelling') return;
     if (task.status === 'pending') this.#waiting.add(task);
     else if (task.status === 'cancelled') this.#waiting.cancelled(task);
@@ -176,7 +176,7 @@ export class Placement {
     if (agent !== undefined) this.touch(agent);
   }
 
-  /** What its handlers lost may be forgiven: its tasks may run beside others again. */
+  /** A rejoining agent's losses may have been excused, in which case their tasks no longer need to run alone. */
   #lookAtSurvivors(id: AgentId): void {
     for (const key of this.#state.members.get(id)?.lingering ?? [])
       this.#look(this.#state.tasks.get(partsOfKey(key).id));
@@ -236,7 +236,7 @@ export class Placement {
     return matching;
   }
 
-  /** Most assignments change nothing of an agent but its room. False: this one may have. */
+  /** Fast path for an assignment that changes only the agent's free capacity. Returns false if a full refresh is needed. */
   #tookSlot(id: AgentId): boolean {
     const member = this.#state.members.get(id);
     const agentClass = this.#classOf.get(id);

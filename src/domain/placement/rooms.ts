@@ -1,17 +1,17 @@
-/** What a choice looks at of an agent that has room, and which agent comes first. */
+/** Orders agents for placement. A `Room` describes an agent that has a free slot. */
 import type { AgentId } from '../model/ids.ts';
 import { currentAttempt, usedSlots, type FleetState, type Member } from '../model/state.ts';
 
 export interface Room {
   readonly key: AgentId;
   readonly load: number;
-  /** When it was last given something: among equal loads the one who waits longest is next. */
+  /** The turn of its last assignment. Among equal loads, the agent that has waited longest is next. */
   readonly turn: number;
 }
 
-/** A room as a task sees it that must run alone. */
+/** A `Room` with the fields needed to place a task that must run alone. */
 export interface QuietRoom extends Room {
-  /** Whoever has its slot is alone there. */
+  /** On a single-slot agent, every task runs alone. */
   readonly hasOneSlot: boolean;
   readonly used: number;
   readonly busySince: number;
@@ -22,7 +22,7 @@ export function isRoomier(a: Room, b: Room): boolean {
   return a.turn === b.turn ? a.key < b.key : a.turn < b.turn;
 }
 
-/** First who is empty, then who will be soonest: what has run for long is likely to go on for long. */
+/** Idle agents first, then those likely to be idle soonest: work that has run long is likely to keep running. */
 export function isQuieter(a: QuietRoom, b: QuietRoom): boolean {
   if (a.used === 0 || b.used === 0) {
     if (a.used !== b.used) return a.used === 0;
@@ -32,7 +32,7 @@ export function isQuieter(a: QuietRoom, b: QuietRoom): boolean {
   return a.used === b.used ? isRoomier(a, b) : a.used < b.used;
 }
 
-/** Ledger time of the oldest assignment that it still has; 0 if a handler there goes on although its attempt is over. */
+/** Ledger time of the member's oldest current assignment, or 0 if it has none or a handler has outlived its attempt. */
 export function busySince({ tasks }: FleetState, member: Member): number {
   const [oldest] = member.held;
   const task = oldest === undefined ? undefined : tasks.get(oldest);

@@ -1,9 +1,9 @@
 /**
- * Tasks that wait for an agent, by what they ask for. All tasks with the same type, required capabilities and size class
- * share one queue, ordered by priority, then age: a queue that nobody can serve holds up no other. Those that must run
- * alone have queues of their own.
- * Tasks that no longer wait are skipped when they come to the top; where many were cancelled below it, they are let
- * go of together: a queue holds at most about twice as many as wait in it.
+ * Queues of pending tasks. Tasks with the same type, required capabilities and size class share a queue, ordered by priority and
+ * then age, so a queue that no agent can serve blocks no other. Tasks that must run alone have separate queues.
+ *
+ * Removal is lazy: a task that is no longer pending is skipped when it reaches the top. A queue is compacted after many
+ * cancellations, so it holds at most about twice as many tasks as are pending.
  */
 import { Heap } from '../../lib/heap.ts';
 import type { TaskSpec } from '../model/events.ts';
@@ -31,7 +31,7 @@ export interface Queue<T extends Waiting = Waiting> {
   /** Its tasks must run alone. */
   readonly isAlone: boolean;
   readonly heap: Heap<T>;
-  /** Cancelled since they were last let go of, at least those that it still holds. */
+  /** Cancellations since the last compaction: an upper bound on the cancelled tasks still in the heap. */
   cancelled: number;
 }
 
@@ -44,7 +44,7 @@ export class WaitingTasks {
   readonly #queues = new Map<string, Queue>();
   readonly #queuesAlone = new Map<string, Queue>();
 
-  /** Tasks that it holds, those included that wait no more and have not been let go of. */
+  /** Number of queued tasks, including stale ones that have not been removed yet. */
   get size(): number {
     let size = 0;
     for (const { heap } of this.#all()) size += heap.size;
@@ -69,7 +69,7 @@ export class WaitingTasks {
     queue.heap.push(task);
   }
 
-  /** It was cancelled, and may have waited. */
+  /** Notes the cancellation of a task that may be queued, and compacts its queue if needed. */
   cancelled(task: Waiting): void {
     const queue = this.#queuesOf(mustRunAlone(task)).get(signatureOf(task.spec));
     if (queue === undefined) return;
@@ -79,7 +79,7 @@ export class WaitingTasks {
     queue.cancelled = 0;
   }
 
-  /** Queues that hold a task; empty ones are dropped on the way. */
+  /** Yields the non-empty queues, and deletes the empty ones. */
   *queues(): Iterable<Queue> {
     for (const queue of this.#all()) {
       if (first(queue) === undefined) this.#queuesOf(queue.isAlone).delete(queue.signature);
@@ -97,7 +97,7 @@ export class WaitingTasks {
   }
 }
 
-/** The queue's first task that still waits. */
+/** The queue's first task that is still pending. */
 export function first(queue: Queue): Waiting | undefined {
   for (;;) {
     const task = queue.heap.peek();
@@ -106,7 +106,7 @@ export function first(queue: Queue): Waiting | undefined {
   }
 }
 
-/** In this queue: when its agent turns out to live, a task may run beside others again. */
+/** Whether the task still belongs in this queue. It stops needing to run alone if its losses are excused. */
 function waits(task: Waiting, { isAlone }: Queue): boolean {
   return task.status === 'pending' && mustRunAlone(task) === isAlone;
 }

@@ -1,6 +1,6 @@
 /**
- * How ledger events take tasks and proposals out of the state. Only what has ended goes. Its keys stay for their
- * window, and a handler that outlived its attempt keeps its slot.
+ * Applies the events that drop ended tasks and decided proposals. Their keys stay until they expire, and a handler that outlived
+ * its attempt keeps its slot.
  */
 import { assert, InvariantBroken, present } from '../../lib/assert.ts';
 import { taskBytes } from '../model/bytes.ts';

@@ -1,4 +1,4 @@
-/** Decisions about what is kept no longer: SPEC T11. The oldest go first, and nothing that has not ended. */
+/** Retention decisions. Only ended records are dropped, oldest first. */
 import { present } from '../../lib/assert.ts';
 import type { DecisionContext } from '../model/decision.ts';
 import type { ProposalId, TaskId } from '../model/ids.ts';
@@ -10,7 +10,7 @@ import { keptTasks, type TaskRetentionSettings } from './task-retention.ts';
 export type RetentionSettings = TaskRetentionSettings &
   Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;
 
-/** An id in an entry, at the most. */
+/** Upper bound on the size of an id in an entry. */
 const ID_BYTES = 32;
 
 /** Drops the oldest of one queue of ended tasks, each with the proposal that it waited for. */
@@ -41,7 +41,7 @@ export function keptProposals(
   return { ids, endedAt, bytesOf, bytes: () => bytes.decided, max, bytesMax, ms };
 }
 
-/** The proposal that it waited for; decided before the task ended, or with it. */
+/** The task's approval proposal, if any. It was decided no later than the task ended. */
 function gateOf({ tasks, proposals }: FleetState, id: TaskId): ProposalId[] {
   const gate = tasks.get(id)?.spec.proposal ?? null;
   return gate !== null && proposals.has(gate) ? [gate] : [];

@@ -1,26 +1,25 @@
 /**
- * How long what has ended is kept: a number, so many bytes, and a time. Owns the sizes of a drop, and the watch over the oldest.
- * Not one by one: a drop begins when there are some more than a maximum, or the oldest is somewhat older than its
- * time, and goes down to the limit. Ledger time throughout.
+ * Retention of ended records, limited by count, bytes and age (in ledger time). Records are dropped in batches: a drop begins when
+ * a limit is exceeded by some slack, and continues down to the limit.
  */
 import type { Ids } from '../model/id-map.ts';
 
-/** Dropped in one event, and in one entry. */
+/** Maximum number of records dropped by one event, and in one entry. */
 export const DROP_BATCH_MAX = 1_000;
-/** Kept beyond a maximum until a drop begins: a twentieth of it, at most so many. */
+/** The slack of a count limit is a twentieth of the limit, capped at this. */
 const DROP_SLACK_MAX = 256;
-/** Kept beyond a time until a drop begins: a twentieth of it, at most so long. */
+/** The slack of an age limit is a twentieth of the limit, capped at this. */
 const DROP_SLACK_MS_MAX = 60_000;
 const DROP_SLACK_PARTS = 20;
 /**
- * By default, what has ended may take these parts of `keptBytesMax`: ended tasks with the proposals that they waited for, and decided
- * proposals. Most of it is for what has not ended.
+ * Divisors of `keptBytesMax` that give the default byte limits of ended tasks (with their approvals) and of decided proposals.
+ * Most of the budget is left for open work.
  */
 export const ENDED_BYTES_PARTS = 3;
 export const DECIDED_BYTES_PARTS = 12;
-/** From one drop to the next. */
+/** Minimum time between drops. */
 const DROP_PAUSE_MS = 1;
-/** The same while the oldest record is awaited: each drop has to skip all awaited ones. */
+/** Minimum time between drops while the oldest record is awaited, since each drop has to skip all awaited records. */
 export const BLOCKED_PAUSE_MS = 50;
 /** A result younger than this may use free room beyond the byte limit of ended tasks. */
 export const YOUNG_MS = 60_000;
@@ -35,7 +34,7 @@ export function slackOf(max: number): number {
   return Math.min(DROP_SLACK_MAX, Math.ceil(max / DROP_SLACK_PARTS));
 }
 
-/** Bytes kept beyond a maximum until a drop begins. */
+/** The slack of a byte limit. */
 export function slackBytesOf(bytesMax: number): number {
   return Math.ceil(bytesMax / DROP_SLACK_PARTS);
 }
@@ -45,7 +44,7 @@ function slackMsOf(ms: number): number {
 }
 
 export interface Kept<Id> extends Retention {
-  /** What has ended, oldest first. */
+  /** The ended records, oldest first. */
   readonly ids: Ids<Id>;
   readonly endedAt: (id: Id) => number;
   readonly bytesOf: (id: Id) => number;
@@ -57,7 +56,7 @@ export interface Kept<Id> extends Retention {
   readonly isAwaited?: (id: Id) => boolean;
 }
 
-/** The oldest that are to go now, at most `DROP_BATCH_MAX`. */
+/** The records to drop now, oldest first and at most `DROP_BATCH_MAX`. */
 export function oldestToDrop<Id>(kept: Kept<Id>, at: number): Id[] {
   const { ids, endedAt, bytesOf, max, bytesMax, ms, isAwaited } = kept;
   let excess = ids.size - max;
@@ -78,18 +77,18 @@ export function oldestToDrop<Id>(kept: Kept<Id>, at: number): Id[] {
   return found;
 }
 
-/** When the next drop is due. */
+/** Tracks when the next drop is due. */
 export class RetentionWatch<Id> {
   readonly #kept: () => Kept<Id>;
   #lastDropAt = -Infinity;
   #wasBatchFull = false;
 
-  /** `kept` is asked each time, because the rules change when the format is raised. */
+  /** `kept` is called each time, because the rules change when the format is raised. */
   constructor(kept: () => Kept<Id>) {
     this.#kept = kept;
   }
 
-  /** The drop that was due is decided at this time. */
+  /** Records that the due drop is being decided at this time. */
   take(at: number): void {
     this.#lastDropAt = at;
     this.#wasBatchFull = false;
@@ -100,7 +99,7 @@ export class RetentionWatch<Id> {
     this.#wasBatchFull = count === DROP_BATCH_MAX;
   }
 
-  /** Null: nothing is kept. */
+  /** Ledger time of the next drop, or null if nothing is retained. */
   nextAt(): number | null {
     const kept = this.#kept();
     const [oldest] = kept.ids;
@@ -111,7 +110,7 @@ export class RetentionWatch<Id> {
   }
 }
 
-/** When a limit and its slack are exceeded; 0 if they are now. */
+/** The ledger time at which a limit plus its slack is exceeded, or 0 if one already is. */
 function dueAt<Id>({ ids, max, bytes, bytesMax, spareBytes, ms }: Kept<Id>, oldestEndedAt: number): number {
   if (ids.size > max + slackOf(max)) return 0;
   const slackBytes = slackBytesOf(bytesMax);

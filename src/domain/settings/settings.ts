@@ -1,16 +1,16 @@
 /**
- * Every number that a fleet can be tuned by: its default, and the relations that must hold between them. What each
- * means, in which unit, and why it is as it is: `setting-notes.ts`, which docs/reference/limits.md prints.
+ * A fleet's settings: their defaults and the constraints between them. `setting-notes.ts` gives each one's meaning, unit and
+ * rationale, and docs/reference/limits.md is generated from it.
  */
 import { invalidFields, type FieldProblem } from '../model/errors.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from '../formats/format-numbers.ts';
 import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN } from '../members/pace.ts';
 import { DECIDED_BYTES_PARTS, ENDED_BYTES_PARTS, slackOf } from '../retention/retention.ts';
 
-/** What each means: docs/reference/limits.md. Numbers of the units there; names in `Ms` are milliseconds. */
+/** See docs/reference/limits.md for meanings and units. Names that contain `Ms` are in milliseconds. */
 export type Settings = Readonly<typeof defaults>;
 
-/** Those that are given; the others have their defaults. */
+/** Partial settings. Omitted ones take their defaults. */
 export type GivenSettings = { readonly [Name in keyof Settings]?: Settings[Name] | undefined };
 
 const defaults = {
@@ -65,9 +65,9 @@ const defaults = {
 };
 export const defaultSettings: Settings = defaults;
 
-/** Time for a leaving agent's last messages, each of which may have to be repeated. */
+/** Time for a leaving agent's last messages, each of which may need a retry. */
 const GOODBYE_MS = 2_000;
-/** The fewest payloads and results of the largest size that `endedTasksBytesMax` must hold. */
+/** `endedTasksBytesMax` must hold at least this many values of the maximum size. */
 const VALUES_KEPT_MIN = 4;
 
 type Key = keyof Settings;
@@ -101,7 +101,7 @@ export function settingsFrom(given: Readonly<Partial<Record<string, unknown>>> =
   return settings;
 }
 
-/** The end of `leaveGraceMs`, in which an agent hands back what it has not finished, says goodbye and resigns. */
+/** The final part of `leaveGraceMs`, in which an agent hands back unfinished tasks, announces its leave and resigns. */
 export function goodbyeMs({ leaveGraceMs }: Settings): number {
   return Math.min(GOODBYE_MS, leaveGraceMs / 2);
 }

@@ -1,6 +1,6 @@
 /**
- * The records of a snapshot, one row each: fields in a fixed order without their names, since there are many. Each
- * record is written and read side by side. A row shares with its record only what never changes.
+ * Snapshot rows. Each record is an array of fields in a fixed order, without names, to save space. A record's writer and reader
+ * are kept side by side. A row shares only immutable values with its record.
  */
 import { proposalBytes, valuesIn } from '../model/bytes.ts';
 import {
@@ -35,7 +35,7 @@ export type Row = readonly unknown[];
 
 const memberStatuses: readonly MemberStatus[] = ['alive', 'draining', 'dead', 'left'];
 
-/** In format 2. Format 3 appends fields to the rows of tasks and attempts. */
+/** Number of fields in format 2. Format 3 appends fields to the rows of tasks and attempts. */
 const TASK_FIELDS = 22;
 
 export function taskRow(task: Task, format: number): Row {

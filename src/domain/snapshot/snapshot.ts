@@ -1,7 +1,7 @@
 /**
- * The fleet's state as plain data, and back: what spares a replay. Maps and sets become lists in their order, since
- * whoever goes on from here decides in that order. A snapshot shares nothing that changes with the state it was taken
- * from, nor a restored state with its snapshot.
+ * Converts the fleet's state to plain data and back, so that a process need not replay the whole ledger. Maps and sets become
+ * lists in iteration order, because later decisions depend on that order. A snapshot shares no mutable data with the state that it
+ * was taken from or is restored to.
  *
  * Each ledger format has one snapshot version, and a snapshot is written in the format of its state: in format 2 it must have
  * exactly the shape that release 0.2.0 reads. An unknown version is refused.
@@ -36,7 +36,7 @@ import { emptyState, isEnded, isGate, type Counts, type FleetState } from '../mo
 /** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3. */
 const VERSION_OFFSET = 4;
 
-/** Plain data: lists, objects, numbers, texts, true, false and null, and what users gave. */
+/** Plain data: arrays, objects, primitives and user-supplied values. */
 export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
 
 export interface Restored {
@@ -44,7 +44,7 @@ export interface Restored {
   readonly lastHash: string;
 }
 
-/** Takes a state that stands between two entries. `lastHash`: of the bytes of its last entry. */
+/** `state` must be between two entries. `lastHash` is the hash of the bytes of its last entry. */
 export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash: string }) {
   return {
     v: Math.max(state.format, FORMAT_BASE) + VERSION_OFFSET,
@@ -52,7 +52,7 @@ export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash:
     sequence: state.sequence,
     term: state.term,
     at: state.at,
-    /** SHA-256, hex: what the next entry must name as previous. */
+    /** SHA-256 in hex. It must equal the next entry's `previous`. */
     lastHash,
     fencingToken: state.fencingToken,
     leader: state.leader,
@@ -155,7 +155,7 @@ function candidateIn(value: unknown): Candidate {
   return { id: field('id').text() as AgentId, score: field('score').number() };
 }
 
-/** As in the state, maps as lists of pairs. */
+/** Copies the counts, with maps as lists of pairs. */
 function plainCounts(counts: Counts): Readonly<Record<string, unknown>> {
   const { tasks, tasksByType, proposals, outcomes, decisions, ...numbers } = counts;
   return {
@@ -168,7 +168,7 @@ function plainCounts(counts: Counts): Readonly<Record<string, unknown>> {
   };
 }
 
-/** Each of them as the empty state has it: a number, several by name, or a map. */
+/** Uses the empty state as a template: each count is a number, a record of numbers, or a map. */
 function countsIn(value: unknown): Counts {
   const template = Object.entries(emptyState().counts) as [string, unknown][];
   const field = Fields.named(value, 'the counts');
@@ -186,7 +186,7 @@ function typeCountIn(row: unknown): [string, number] {
   return [fields.text(), fields.count()];
 }
 
-/** Everything that is named is there, and what waits to be dropped is what has ended. */
+/** Checks that every referenced record exists, and that the retention queues match the ended records. */
 function checkReferences(state: Records): void {
   const { members, tasks, proposals, ended, decided, counts } = state;
   for (const { id, held } of members.values())

@@ -21,9 +21,9 @@ import { follow, type Chart, type EventGuards } from '../model/transitions.ts';
 
 export type TaskEvent = EventAbout<'task'>;
 
-/** Attempts remembered per task, oldest dropped. */
+/** Attempts retained per task. The oldest are dropped. */
 const ATTEMPTS_KEPT_MAX = 100;
-/** One for all tasks that were never assigned: a million of them may wait. */
+/** Shared by all tasks that were never assigned, of which there may be a million. */
 const none: readonly Attempt[] = [];
 
 /** The guards that the task chart names; they see the event alone. */
@@ -57,7 +57,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   if (isEnded(task) !== wasEnded) noteEnd(state, task);
 }
 
-/** It has ended, or is at work again. */
+/** Updates the counts for a task that has just ended or been retried manually. */
 function noteEnd({ counts }: FleetState, task: Task): void {
   if (isEnded(task)) counts.outcomes[task.status as EndStatus] += 1;
   else counts.retriedByHand += 1;
@@ -160,7 +160,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       task.failures = 0;
       task.interruptions = 0;
       task.falseDeaths = 0;
-      // What was lost beside others stays: the task may still be what ends its agents.
+      // // `beside` losses are not excused: the task may still be what crashes its agents.
       for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
       task.error = null;
       task.endedAt = null;

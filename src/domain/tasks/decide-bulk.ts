@@ -1,6 +1,6 @@
 /**
- * Cancelling or retrying all tasks that somebody chose, SPEC T28: in steps, each of which is one decision. A step takes
- * the next tasks that can still be changed so, therefore steps are repeated until one finds fewer than it may take.
+ * Bulk cancel and retry, in steps of one decision each. A step takes the next selected tasks that the change still applies to, so
+ * the caller repeats it until a step finds fewer than the maximum.
  */
 import { accepted, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
 import { decideCancel, decideRetry } from './decide-tasks.ts';
@@ -9,26 +9,26 @@ import type { TaskId } from '../model/ids.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import type { Task, TaskStatus } from '../model/state.ts';
 
-/** Tasks that one step changes: with their proposals they fit into one entry. */
+/** Maximum number of tasks per step. Together with their proposals, they fit in one entry. */
 export const BULK_STEP_MAX = 1_000;
 
 export type BulkChange = 'cancel' | 'retry';
 
-/** Where a task has to stand. */
+/** The statuses to which each change applies. */
 export const changeable: Readonly<Record<BulkChange, readonly TaskStatus[]>> = {
   cancel: ['awaiting_approval', 'scheduled', 'pending', 'assigned', 'running'],
   retry: ['failed'],
 };
 
 /**
- * Whether a task whose status fits can be changed. A task that was never approved has no attempt: to retry it would go
- * around the vote.
+ * Whether the change applies to a task with a matching status. A task that was not approved has no attempt, and retrying it would
+ * bypass the vote.
  */
 export function canBeChanged({ attempt }: Task, change: BulkChange): boolean {
   return change === 'cancel' || attempt > 0;
 }
 
-/** `find`: at most `BULK_STEP_MAX` tasks that can be changed so. Answers how many were; a repeat is answered as before. */
+/** `find` returns at most `BULK_STEP_MAX` eligible tasks. Returns the number changed; a retry gets the same answer. */
 export function decideBulk(
   context: DecisionContext,
   request: NamedRequest,

@@ -1,4 +1,4 @@
-/** Decisions about tasks: submit, cancel, retry, and what agents report of their attempts. SPEC T1–T9. */
+/** Decisions about tasks: submit, cancel, retry, and agents' reports on their attempts. */
 import { backoffMs } from '../../lib/backoff.ts';
 import { assertNever, present } from '../../lib/assert.ts';
 import { accepted, bytesLimitOf, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
@@ -19,12 +19,12 @@ import { noTask } from './missing-task.ts';
 import { emptiedFor, isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
 import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from '../model/state.ts';
 
-/** One task of a submit, checked at the door; lists sorted, defaults not yet filled in. */
+/** One validated task of a submission. Lists are sorted; defaults are not yet filled in. */
 export interface TaskRequest extends Omit<TaskSpec, 'id' | 'maxRetries' | 'notBefore' | 'proposal'> {
   readonly maxRetries: number | null;
   readonly delayMs: number | null;
   readonly idempotencyKey: string | null;
-  /** Tells a repeat under the same key from another task. */
+  /** Distinguishes a resubmission from a different task under the same key. */
   readonly digest: string;
   readonly approval: ProposalRequest | null;
 }
@@ -33,7 +33,7 @@ export interface SubmitRequest extends NamedRequest {
   readonly tasks: readonly TaskRequest[];
 }
 
-/** All or nothing. A repeat answers with the first one's ids. */
+/** Stores all tasks or none. A retry returns the original ids. */
 export function decideSubmit(context: DecisionContext, request: SubmitRequest): Verdict<readonly TaskId[]> {
   const { state } = context;
   const repeat = repeatOf(context, request);
@@ -49,7 +49,7 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
     }
     if (key !== null) digests.set(key, task.digest);
   }
-  // Nothing is new: nothing has to be remembered, so no limit can stand in the way.
+  // // All tasks are duplicates, so nothing is stored and no limit applies.
   if (created.length === 0) return accepted(request.tasks.map((task) => submitOne(context, task)));
   const limit = context.refusalOfNew?.() ?? bytesLimitOf(context) ?? limitOf(context, created, request);
   if (limit !== null) return refused('LIMIT_REACHED', limit);
@@ -61,7 +61,7 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
   return accepted(ids);
 }
 
-/** Which limit the new tasks would exceed; null: none. `created`: without repeats. */
+/** The limit that the new tasks would exceed, or null. `created` excludes duplicates. */
 function limitOf(
   context: DecisionContext,
   created: readonly TaskRequest[],
@@ -113,7 +113,7 @@ export function decideCancel(context: DecisionContext, id: TaskId): Verdict<Canc
   const task = context.state.tasks.get(id);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, context.state));
   if (isEnded(task)) return refused('ALREADY_ENDED', `task ${id} is ${task.status}`);
-  // Its agent has not heard of it yet: nobody has to be told to stop.
+  // // A task that is waiting to run alone has not been sent to its agent, so there is no handler to abort.
   if (emptiedFor(context.state, task) !== null) takeBack(context, task);
   switch (task.status) {
     case 'cancelling':
@@ -129,13 +129,13 @@ export function decideCancel(context: DecisionContext, id: TaskId): Verdict<Canc
   }
 }
 
-/** By hand: a failed task gets its retries anew. */
+/** A manual retry: the failed task gets a fresh retry budget. */
 export function decideRetry(context: DecisionContext, id: TaskId): Verdict<null> {
   const task = context.state.tasks.get(id);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, context.state));
   if (task.status !== 'failed')
     return refused('CONFLICT', `task ${id} is ${task.status}; only a failed one can be retried`);
-  // Without an attempt, it failed because the fleet did not approve it: a retry would go around the vote.
+  // // A failed task without an attempt was not approved. Retrying it would bypass the vote.
   if (task.attempt === 0)
     return refused('CONFLICT', `task ${id} was not approved; submit it again to ask again`);
   context.emit({ type: 'task.retried', id, ...context.asked });
@@ -143,14 +143,14 @@ export function decideRetry(context: DecisionContext, id: TaskId): Verdict<null>
 }
 
 /**
- * A change of one thing, told from its own repeats: one whose first answer was lost must not be refused for what the
- * first one did. `again`: what a repeat is answered, as it stands now.
+ * Runs a single change at most once per request key, so that a retry after a lost reply is not refused because of the first try's
+ * effect. `again` computes the reply to a retry from the current state.
  */
 export function decideOnce<T>(
   context: DecisionContext,
   request: NamedRequest,
   change: {
-    /** Those that it changes, as the answer to a repeat would name them. */
+    /** The tasks that the change affects, recorded with the key. */
     readonly tasks: readonly TaskId[];
     readonly decide: () => Verdict<T>;
     readonly again: () => T;
@@ -169,16 +169,16 @@ export function decideOnce<T>(
 }
 
 export type Report = { readonly id: TaskId; readonly attempt: number } & (
-  | { readonly kind: 'started'; /** How long ago; default 0. */ readonly agoMs?: number }
+  | { readonly kind: 'started'; /** Time since the start. Default 0. */ readonly agoMs?: number }
   | { readonly kind: 'completed'; readonly result: unknown }
   | { readonly kind: 'failed'; readonly error: TaskError; readonly isFinal: boolean }
   | { readonly kind: 'returned' }
 );
 
-/** `stale`: the attempt is not this agent's any more; its handler must stop. */
+/** `stale`: the agent no longer owns the attempt, and must abort its handler. */
 export type ReportAnswer = 'recorded' | 'stale';
 
-/** What an agent says of one of its attempts. Said again, it is answered as before. */
+/** Handles an agent's report on one of its attempts. A repeated report gets the same answer. */
 export function decideReport(context: DecisionContext, from: Reporter, report: Report): ReportAnswer {
   const task = context.state.tasks.get(report.id);
   const attempt = task?.attempts.find((each) => each.attempt === report.attempt);
@@ -222,20 +222,20 @@ function handBack(context: DecisionContext, task: Task): void {
   else interrupt(context, task, `agent ${agent} returned the task without running it to its end`);
 }
 
-/** Its latest attempt has begun, at this ledger time or when it was assigned, whatever was later. */
+/** Records that the latest attempt started at `begunAt` (ledger time), but no earlier than it was sent. */
 function start(context: DecisionContext, task: Task, begunAt: number): void {
   const { at } = context;
   const { spec, attempt } = task;
   const { agent, assignedAt = at } = currentAttempt(task) ?? {};
   const member = agent === undefined ? undefined : context.state.members.get(agent);
-  // What must run alone was sent when nothing else was at work there.
+  // // A task that must run alone was sent only once its agent had emptied.
   const sentAt = member?.apart === spec.id ? Math.max(assignedAt, member.sharedUntil) : assignedAt;
   const since = Math.max(begunAt, sentAt);
   const event = { type: 'task.started', id: spec.id, attempt } as const;
   context.emit(since < at ? { ...event, since } : event);
 }
 
-/** The ledger learns only now that it has begun: most attempts end before anybody has to know. */
+/** Records the start of an accepted attempt. This is done lazily, because most attempts end before the start matters. */
 export function startAccepted(context: DecisionContext, task: Task): void {
   const agent = task.status === 'assigned' ? currentAttempt(task)?.agent : undefined;
   if (agent !== undefined && context.isAccepted?.(agent, task.spec.id) === true) start(context, task, 0);
@@ -248,13 +248,13 @@ function afterTheEnd(context: DecisionContext, attempt: Attempt, report: Report)
   if (report.kind === 'started' && isResumable(context.state, attempt, report)) return 'recorded';
   if (lingers(context, agent, report)) {
     const answer = release(context, agent, report);
-    // Its agent was taken for dead: the slot is free again, and what it says of the task comes too late.
+    // // The agent was declared dead: its slot is freed, but the reported outcome is too late.
     return attempt.end === 'lost' ? 'stale' : answer;
   }
   return isRepeat(attempt, report) ? 'recorded' : 'stale';
 }
 
-/** The task was dropped, or keeps this attempt no longer; a handler of it may have a slot all the same. */
+/** The task or this attempt is no longer retained, but its handler may still hold a slot. */
 function releaseForgotten(context: DecisionContext, from: Reporter, report: Report): ReportAnswer {
   const { agent, incarnation } = from;
   if (context.state.members.get(agent)?.incarnation !== incarnation) return 'stale';
@@ -278,7 +278,7 @@ function isRepeat({ end }: Attempt, { kind }: Report): boolean {
   return end === kind || end === 'cancelled' || end === 'timedOut';
 }
 
-/** Ends the current attempt as failed or timed out: retried after a backoff, or the end of the task. */
+/** Ends the current attempt as failed or timed out. The task is retried after a backoff, or fails permanently. */
 export function fail(
   context: DecisionContext,
   task: Task,
@@ -311,8 +311,9 @@ export function fail(
 }
 
 /**
- * Ends the current attempt because its agent is gone, or does not know of it. It counts if it had started and nothing
- * else ran beside it. If it had not started, the task goes on to the next agent, but not for ever (ADR 0017).
+ * Ends the current attempt because its agent is gone or does not know it. The loss uses a retry if the attempt had started and the
+ * loss is attributable to the task (`isItsOwn`). An attempt that had not started uses none, but `LOST_UNSTARTED_MAX` such losses
+ * in a row fail the task.
  */
 export function lose(
   context: DecisionContext,
@@ -335,7 +336,7 @@ export function lose(
   context.emit(context.state.format >= 3 ? { ...failed, loss } : failed);
 }
 
-/** What to say when this loss is one too many; null: it is not. */
+/** The suffix for the final error if this loss fails the task, or null if the task continues. */
 function verdictOn(task: Task, loss: Loss): string | null {
   const { attempts, failures, spec } = task;
   if (currentAttempt(task)?.startedAt === null) {
@@ -350,7 +351,7 @@ function verdictOn(task: Task, loss: Loss): string | null {
     : `; the task ended its agent ${times} times, running alone`;
 }
 
-/** The latest attempts before the current one that were lost, alone, before they started. */
+/** Number of consecutive attempts before the current one that were lost unstarted and are attributable to the task. */
 function unstartedLosses({ attempts }: Task): number {
   const before = attempts.slice(0, -1);
   return (

@@ -12,14 +12,14 @@ export const INTERRUPTIONS_MAX = 25;
 /** How often a task gets its retry back because an agent that was declared dead turned out to be alive. */
 export const REFUNDS_MAX = 2;
 
-/** The end of the final error if one more interruption would be too many, or null. */
+/** The suffix for the final error if one more interruption would exceed the limit, or null. */
 export function interruptionLimitOf({ interruptions, spec }: Task): string | null {
   const count = interruptions + 1;
   if (count < spec.maxRetries + INTERRUPTIONS_MAX) return null;
   return `; the task was interrupted ${count} times without an outcome`;
 }
 
-/** The end of the final error of a task whose agents were declared dead and came back, or an empty string. */
+/** The suffix for the final error of a task whose agents were declared dead and came back, or an empty string. */
 export function stallHintOf({ falseDeaths }: Task): string {
   if (falseDeaths === 0) return '';
   const times = falseDeaths === 1 ? 'once' : `${falseDeaths} times`;

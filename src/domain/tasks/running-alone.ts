@@ -1,7 +1,7 @@
 /**
- * Which tasks must run alone, and what a lost attempt says about its task (SPEC T9, ADR 0019). An agent that dies takes
- * all its attempts with it, so a loss beside others is held against none of them. A task that is lost beside others again and again is
- * given an agent to itself: what ends that agent then is the task, or an accident, and counts.
+ * Isolates tasks that may crash their agents. A dying agent loses all of its attempts, so a loss beside other attempts counts
+ * against none of them. A task that is repeatedly lost that way gets an agent to itself. If that agent dies too, the cause is the
+ * task or an accident, and the loss counts against the task.
  */
 import type { Loss } from '../model/events.ts';
 import {
@@ -16,10 +16,10 @@ import {
 /** Losses beside others after which a task runs alone. */
 export const LOST_BESIDE_MAX = 2;
 
-/** The same for attempts that were not seen to start: mostly accidents, and no reason to empty an agent. */
+/** The same limit for attempts not known to have started. It is higher, because most such losses are accidents. */
 export const LOST_UNSTARTED_MAX = 10;
 
-/** How long a task waits at first for an agent to run empty, before it looks for another one; doubles each time. */
+/** How long a task first waits for its agent to empty before trying another. Doubles with each move. */
 const PATIENCE_MS = 60_000;
 
 type Lost = Pick<Attempt, 'loss' | 'startedAt'>;
@@ -35,7 +35,7 @@ export function mustRunAlone({ attempts }: { readonly attempts: readonly Lost[] 
   return started >= LOST_BESIDE_MAX || unstarted >= LOST_UNSTARTED_MAX;
 }
 
-/** Whether this loss speaks against the task: nothing else can have caused it but an accident. */
+/** Whether the loss is attributable to the task, because no other task can have caused it. */
 export function isItsOwn(loss: Loss | null): boolean {
   return loss === 'alone' || loss === 'forgotten';
 }
@@ -46,9 +46,9 @@ export function countsAsFailure({ loss, startedAt }: Lost): boolean {
 }
 
 /**
- * What the death of this member says about each of its attempts. Part of them may be in the ledger as lost already. One that
- * is left of several is not alone: what the others did, and perhaps reported, may be what ends the process, as after a signal
- * that a handler sent to it.
+ * Classifies the attempts lost at this member's death. Some of them may already be recorded as lost. An attempt that overlapped
+ * with others is not `alone` even if they have finished, since their effects (such as a signal that a handler sent to the process)
+ * may have caused the death.
  */
 export function lossAtDeathOf({ tasks }: Pick<FleetState, 'tasks'>, member: Member): Loss {
   if (usedSlots(member) + member.lost.size > 1) return 'beside';
@@ -58,21 +58,21 @@ export function lossAtDeathOf({ tasks }: Pick<FleetState, 'tasks'>, member: Memb
   return startedAt !== null && startedAt < member.sharedUntil ? 'beside' : 'alone';
 }
 
-/** The task that is to run alone on this member and waits for it to run empty: it has not been sent there yet. */
+/** The task that reserved this member and is waiting for it to empty, or null. It has not been sent to the member yet. */
 export function waitingAloneOn({ tasks }: Pick<FleetState, 'tasks'>, member: Member): Task | null {
   if (member.apart === null || usedSlots(member) === 1) return null;
   const task = tasks.get(member.apart);
   return task?.status === 'assigned' ? task : null;
 }
 
-/** The member that runs empty for this task; null: it waits for none. */
+/** The member that is being emptied for this task, or null. */
 export function emptiedFor(state: Pick<FleetState, 'tasks' | 'members'>, task: Task): Member | null {
   const agent = task.status === 'assigned' ? currentAttempt(task)?.agent : undefined;
   const member = agent === undefined ? undefined : state.members.get(agent);
   return member !== undefined && waitingAloneOn(state, member) === task ? member : null;
 }
 
-/** How long the task gives its agent to run empty. */
+/** How long the task waits for its agent to empty. */
 export function patienceOf({ attempts }: Task): number {
   const before = attempts.slice(0, -1);
   const handedBack = before.length - 1 - before.findLastIndex(({ end }) => end !== 'returned');

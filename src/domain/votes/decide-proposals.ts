@@ -1,4 +1,4 @@
-/** Decisions about proposals and ballots. SPEC V1–V11; the arithmetic is in `quorum.ts` and `people.ts`. */
+/** Decisions about proposals and ballots. The tallying is in `quorum.ts` and `people.ts`. */
 import {
   accepted,
   bytesLimitOf,
@@ -22,14 +22,14 @@ import { finalOutcome, outcomeNow, PEOPLE_TIMEOUT_MS } from './people.ts';
 import { weightOf } from './quorum.ts';
 import { isPresent, type FleetState, type Proposal } from '../model/state.ts';
 
-/** Checked at the door. */
+/** A validated request to open a proposal. */
 export interface ProposalRequest extends Pick<ProposalSpec, 'type' | 'description' | 'data' | 'proposer'> {
   readonly quorum: number | null;
   readonly timeoutMs: number | null;
   readonly weighting: Weighting;
   /** Names of people or programs that may vote beside the members. */
   readonly voters: readonly string[];
-  /** People who must approve; null: nobody is asked by name. */
+  /** People who must approve, or null. */
   readonly people: People | null;
   /** Whether the members and `voters` vote. False only where people are named. */
   readonly hasFleet: boolean;
@@ -53,7 +53,7 @@ export function decidePropose(
   return accepted(openProposal(context, request, null, rememberedKey(context, key)).id);
 }
 
-/** Why a request that opens these proposals, perhaps none, cannot be taken now; null: it can. */
+/** The refusal for a request that opens these proposals (possibly none), or null if it is within the limits. */
 export function refusalOf(context: DecisionContext, requests: readonly ProposalRequest[]): Refusal | null {
   const { state, settings, excessBytes = 0 } = context;
   if (requests.length > 0 && state.counts.proposals.open + requests.length > settings.proposalsOpenMax) {
@@ -133,30 +133,30 @@ function electorateOf(context: DecisionContext, request: ProposalRequest): Voter
   return voters;
 }
 
-/** A member that is named as a voter votes as a member; who is named twice votes once. */
+/** Removes duplicates and live members, which vote as members. */
 function outsidersOf(state: FleetState, voters: readonly string[]): string[] {
   return [...new Set(voters)].filter((id) => state.members.get(id as AgentId)?.status !== 'alive');
 }
 
-/** What is said when an id is unknown. The state does not tell whether the proposal was dropped or never existed. */
+/** The message for an unknown id. The state cannot tell whether the proposal was dropped or never existed. */
 export function noProposal(id: string): string {
   return `no proposal ${id}: it was dropped, or never existed`;
 }
 
-/** A vote, and who says that it is the voter's. */
+/** A ballot, and the kind of sender that it came from. */
 export interface BallotRequest {
   readonly proposal: ProposalId;
   readonly voter: string;
   /**
-   * `agent`, `person`: it came on the subject that only the agent, or only the person, of that name may use. `client`: it
-   * came from anybody who may speak for outside voters.
+   * `agent` or `person`: it arrived on the subject reserved for the agent or person of that name. `client`: it came from any
+   * client that may vote for outside voters.
    */
   readonly by: 'agent' | 'person' | 'client';
   readonly decision: Decision;
   readonly reason: string | null;
 }
 
-/** One vote of one voter. The same again is answered as before. */
+/** Records a ballot. A repeated ballot gets the same answer. */
 export function decideBallot(context: DecisionContext, ballot: BallotRequest): Verdict<null> {
   const { voter, decision, reason } = ballot;
   const proposal = context.state.proposals.get(ballot.proposal);
@@ -171,7 +171,7 @@ export function decideBallot(context: DecisionContext, ballot: BallotRequest): V
   }
   if (proposal.status !== 'open')
     return refused('PROPOSAL_CLOSED', `proposal ${ballot.proposal} is ${proposal.status}`);
-  // Its timer may ring a moment later, as after a time without a leader.
+  // // The deadline's timer may fire late, for example after a period without a leader.
   if (context.at >= proposal.spec.deadlineAt)
     return refused('PROPOSAL_CLOSED', `the deadline of proposal ${ballot.proposal} is over`);
   const sender = context.asked?.by === voter ? {} : senderOf(context);
@@ -185,12 +185,12 @@ function isNamed({ people }: ProposalSpec, name: string): boolean {
   return people?.names.includes(name) === true;
 }
 
-/** Whether this agent has a vote. An outside voter of its name is somebody else. */
+/** Whether this agent is in the electorate. An outside voter with the same name does not count. */
 export function isElector({ electorate, outsiders }: ProposalSpec, id: string): boolean {
   return electorate.some((voter) => voter.id === id) && !outsiders.includes(id);
 }
 
-/** Why this is not the word of anybody who has a vote; null: it is. */
+/** The refusal for a ballot from a sender who may not vote as this voter, or null. */
 function refusalOfVoter(spec: ProposalSpec, { voter, by }: BallotRequest): Refusal | null {
   const isPerson = isNamed(spec, voter);
   if (by === 'client' && isPerson) {
@@ -211,25 +211,25 @@ export function settle(context: DecisionContext, proposal: Proposal): void {
   if (outcome !== null) conclude(context, proposal, outcome);
 }
 
-/** The deadline has come. */
+/** Decides the proposal at its deadline. */
 export function expireProposal(context: DecisionContext, proposal: Proposal): void {
   conclude(context, proposal, outcomeNow(proposal));
 }
 
-/** The task that waits for it is being cancelled, in the same entry: there is nothing left to vote on. */
+/** Withdraws the approval of a task that is being cancelled in the same entry. */
 export function withdrawProposal(context: DecisionContext, id: ProposalId): void {
   if (context.state.proposals.get(id)?.status !== 'open') return;
   context.emit({ type: 'proposal.decided', id, outcome: 'withdrawn' });
 }
 
-/** The decision and its task's next step stand in one entry. */
+/** The decision and its task's next step go into one entry. */
 function conclude(context: DecisionContext, proposal: Proposal, outcome: ProposalOutcome): void {
   const { id, task } = proposal.spec;
   context.emit({ type: 'proposal.decided', id, outcome });
   if (task !== null) settleApproval(context, task, proposal);
 }
 
-/** The task's approval was decided: goes on or ends. */
+/** Releases or fails the task, according to the decision on its approval. */
 function settleApproval(context: DecisionContext, id: TaskId, proposal: Proposal): void {
   const task = context.state.tasks.get(id);
   if (task?.status !== 'awaiting_approval') return;
@@ -257,7 +257,7 @@ function isAwaited(state: FleetState, proposal: Proposal): boolean {
   });
 }
 
-/** A voter is gone: nobody waits for it any longer. */
+/** Re-evaluates the open proposals of a voter that is gone, so that none waits for its ballot. */
 export function settleWithout(context: DecisionContext, voter: AgentId): void {
   for (const proposal of context.state.proposals.values()) {
     if (proposal.status !== 'open') continue;

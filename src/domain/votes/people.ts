@@ -1,17 +1,16 @@
 /**
- * People whom a proposal asks by name, SPEC V9 and V10. They are no agents, whatever these are called, and nobody
- * outvotes them: enough of them must approve, and one reject ends it. Where the fleet votes too, both must approve. The
- * fleet's own arithmetic is in `quorum.ts`.
+ * Approval by named people. People are distinct from agents of the same name and cannot be outvoted: enough of them must approve,
+ * and one rejection ends the vote. If the fleet votes too, both must approve. `quorum.ts` tallies the fleet's ballots.
  */
 import type { Decision, People, ProposalSpec, VoteOutcome } from '../model/events.ts';
 import { outcomeOf, settledOutcome, tally } from './quorum.ts';
 
-/** People look when they can: a day, where the proposal does not say. */
+/** The default timeout when people vote: one day. */
 export const PEOPLE_TIMEOUT_MS = 86_400_000;
 
 type Ballots = ReadonlyMap<string, { readonly decision: Decision }>;
 
-/** What a decision rests on. */
+/** The inputs of a decision. */
 export interface Votes {
   readonly spec: Pick<ProposalSpec, 'electorate' | 'quorum' | 'people'>;
   /** Ballots of the electorate. */
@@ -23,7 +22,7 @@ export interface PeopleTally {
   readonly approve: number;
   readonly reject: number;
   readonly abstain: number;
-  /** Who has not answered yet, in the order of the proposal; nobody once enough have approved. */
+  /** People who have not voted, in the proposal's order. Empty once enough have approved. */
   readonly awaited: readonly string[];
 }
 
@@ -34,7 +33,7 @@ export function countPeople({ names, approvals }: People, ballots: Ballots): Peo
   return { ...counts, awaited: isEnough ? [] : names.filter((name) => !ballots.has(name)) };
 }
 
-/** What the people have decided; null: they may still approve. */
+/** The people's decision, or null while it is open. */
 export function settledByPeople(people: People, ballots: Ballots): 'approved' | 'rejected' | null {
   const { approve, reject, awaited } = countPeople(people, ballots);
   const canApprove = reject === 0 && approve + awaited.length >= people.approvals;
@@ -42,7 +41,7 @@ export function settledByPeople(people: People, ballots: Ballots): 'approved' | 
   return approve >= people.approvals ? 'approved' : null;
 }
 
-/** The outcome if no further ballot came: whoever is asked must approve, and one rejection is enough. */
+/** The outcome if no further ballot arrives. Both the electorate and the people, where present, must approve. */
 export function outcomeNow({ spec, ballots, peopleBallots }: Votes): VoteOutcome {
   const { electorate, quorum, people } = spec;
   const parts: VoteOutcome[] = [];
@@ -51,7 +50,7 @@ export function outcomeNow({ spec, ballots, peopleBallots }: Votes): VoteOutcome
   return (['rejected', 'expired'] as const).find((each) => parts.includes(each)) ?? 'approved';
 }
 
-/** The outcome if it cannot change any more; null: it can. `isAwaited`: somebody of the electorate may still vote. */
+/** The outcome if it can no longer change, or null. `isAwaited`: whether anyone in the electorate may still vote. */
 export function finalOutcome(votes: Votes, isAwaited: () => boolean): VoteOutcome | null {
   const { people, electorate } = votes.spec;
   const parts = [
@@ -63,7 +62,7 @@ export function finalOutcome(votes: Votes, isAwaited: () => boolean): VoteOutcom
   return isOver || isAgreed ? outcomeNow(votes) : null;
 }
 
-/** What the electorate has decided; null: it may still change, and somebody is there to change it. */
+/** The electorate's decision, or null while a remaining voter could change it. */
 function settledByFleet({ spec, ballots }: Votes, isAwaited: () => boolean): VoteOutcome | null {
   const counted = tally(spec.electorate, ballots, spec.quorum);
   return settledOutcome(counted) ?? (isAwaited() ? null : outcomeOf(counted));

@@ -1,5 +1,5 @@
 /**
- * The arithmetic of votes, SPEC V1–V5. Weights are whole thousandths, so no sum depends on order.
+ * Vote arithmetic. Weights are integer thousandths, so sums do not depend on order.
  * Participation = weight voted (all three decisions) / weight of the electorate.
  */
 import type { Decision, Voter, VoteOutcome, Weighting } from '../model/events.ts';
@@ -56,12 +56,12 @@ export function tally(
   };
 }
 
-/** As people give weights: 3, 2.5. */
+/** Converts thousandths to the units that users see, such as 3 or 2.5. */
 export function votesOf(thousandths: number): number {
   return thousandths / 1_000;
 }
 
-/** The same with weights as people give them. */
+/** Converts a tally's weights with `votesOf`. */
 export function tallyInVotes({ approve, reject, abstain, notVoted, quorumWeight, ...rest }: Tally): Tally {
   const inVotes = ({ weight, count }: Share): Share => ({ weight: votesOf(weight), count });
   return {
@@ -74,13 +74,13 @@ export function tallyInVotes({ approve, reject, abstain, notVoted, quorumWeight,
   };
 }
 
-/** The least weight whose share is the quorum. Shares are compared, since the product is off: 0.07 × 100 > 7. */
+/** The least weight that reaches the quorum. Compares fractions, because in floating point 0.07 × 100 > 7. */
 function weightNeeded(quorum: number, total: number): number {
   const near = Math.ceil(quorum * total);
   return near > 0 && (near - 1) / total >= quorum ? near - 1 : near;
 }
 
-/** What the outcome would be if no further ballot came: V4. */
+/** The outcome if no further ballot arrives. A tie is a rejection. */
 export function outcomeOf(counted: Tally): VoteOutcome {
   if (!counted.hasQuorum) return 'expired';
   return counted.approve.weight > counted.reject.weight ? 'approved' : 'rejected';
