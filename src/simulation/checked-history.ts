@@ -1,4 +1,4 @@
-/** Everything that a fleet's ledger ever held, read as the broker stored it and checked entry by entry. */
+/** Checks every entry of a fleet's ledger as the broker stores it, including entries that are later purged. */
 import { charts } from '../../actors/table.ts';
 import { HistoryChecker, type HistoryReport } from '../domain/checks/history.ts';
 import { recordOf } from '../wire/entry.ts';
@@ -7,7 +7,7 @@ import type { SimulatedLedger } from './broker/ledger.ts';
 export class CheckedHistory {
   readonly #history = new HistoryChecker(charts);
 
-  /** From the first entry: begin it before anything is purged. */
+  /** Reads from the first entry, so construct it before anything is purged. */
   constructor(ledger: SimulatedLedger) {
     ledger.stream.consume(1, {
       hear: ({ sequence, data }) => {

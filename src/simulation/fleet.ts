@@ -1,4 +1,4 @@
-/** Whole fleets in a simulated world: nodes on hosts, clients, and what everybody can see of them. */
+/** A fleet in a simulated world, with direct access to its nodes and clients. */
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
 import type { Profile } from '../domain/model/events.ts';
 import { given } from '../domain/model/fields.ts';
@@ -21,7 +21,7 @@ export interface SimulatedAgentOptions {
   readonly electable?: boolean;
   readonly handlers?: Readonly<Record<string, Handler>>;
   readonly vote?: VoteHandler;
-  /** Where it runs; by default on the host of its own name. Two processes of one id need two hosts. */
+  /** Default: a host named after the agent. Two processes with the same id need two hosts. */
   readonly host?: string;
   readonly joinTimeoutMs?: number;
 }
@@ -38,12 +38,12 @@ export class SimulatedFleet implements Victims {
   readonly world: SimulatedWorld;
   readonly name: string;
   readonly settings: PublicSettings;
-  /** What runs now, by host. */
+  /** The running nodes, by host. */
   readonly nodes = new Map<string, FleetNode>();
-  /** By host: agents that have ended by themselves, and why; null: they left as they were told to. */
+  /** Agents that have ended, by host: the error code, or null after a graceful leave. */
   readonly ended = new Map<string, string | null>();
   readonly #options: SimulatedFleetOptions;
-  /** Hosts whose process has ended in order. */
+  /** Hosts whose process has exited without a crash. */
   readonly #gone = new Set<string>();
   readonly #known = new Map<string, { readonly id: string; readonly options: SimulatedAgentOptions }>();
 
@@ -94,13 +94,13 @@ export class SimulatedFleet implements Victims {
     return node;
   }
 
-  /** SIGKILL to what runs on the host. */
+  /** Kills the host's process, as SIGKILL does. */
   kill(hostId: string): void {
     this.nodes.delete(hostId);
     this.world.host(hostId).crash();
   }
 
-  /** A fresh process of the agent that ran on the host, as it was. */
+  /** Restarts the host's agent in a new process, with its original options. */
   revive(hostId: string): FleetNode {
     this.kill(hostId);
     const { id, options } = this.#known.get(hostId) ?? { id: hostId, options: {} };
@@ -116,7 +116,7 @@ export class SimulatedFleet implements Victims {
     return this.nodes.has(hostId);
   }
 
-  /** Where somebody runs who says that it leads. */
+  /** The host of a node that believes it leads, or null. */
   leaderHost(): string | null {
     for (const [hostId, node] of this.nodes) if (node.isLeader) return hostId;
     return null;
@@ -127,7 +127,7 @@ export class SimulatedFleet implements Victims {
     return new Fleet(this.world.host(id).ports(this.name), this.name, { timeoutMs });
   }
 
-  /** Nodes that say that they lead. More than one only while a deposed one does not know it yet. */
+  /** The nodes that believe they lead. There are several only while a deposed leader has not noticed yet. */
   leaders(): FleetNode[] {
     return [...this.nodes.values()].filter((node) => node.isLeader);
   }

@@ -1,6 +1,6 @@
 /**
- * One simulated machine: at most one process at a time, a cable to the broker, a wall clock that can be wrong.
- * A host is made running. What a process held (ports, timers, connections) is dead once it has crashed.
+ * A simulated machine: at most one process at a time, a network link to the broker, and a wall clock that can be skewed. A new
+ * host has a running process. A crash invalidates the process's ports, timers and connections.
  */
 import type { Ports } from '../ports.ts';
 import type { SimulatedBroker } from './broker/broker.ts';
@@ -62,14 +62,14 @@ export class SimulatedHost {
     return this.#running.process.isPaused;
   }
 
-  /** Counts its processes from 1. */
+  /** The number of the current process, from 1. */
   get life(): number {
     return this.#running.process.life;
   }
 
   /**
-   * The ports of the running process for one fleet; the same ones each time until it crashes. The bus is
-   * connected at once if the broker can be reached. `inboxPrefix` counts when the fleet's ports are made.
+   * The running process's ports for one fleet, cached until it crashes. The bus connects at once if the broker is reachable.
+   * `inboxPrefix` applies only to the first call for a fleet.
    */
   ports(fleet: string, inboxPrefix = '_INBOX'): Ports {
     const { process, random, clock, ports } = this.#running;
@@ -91,7 +91,7 @@ export class SimulatedHost {
     return made;
   }
 
-  /** Closes the ports of the running process for good, as its orderly end does. What was sent arrives. */
+  /** Closes the running process's ports, as a graceful exit does. Messages already sent are delivered. */
   close(): void {
     for (const { bus, ledger } of this.#running.ports.values()) {
       ledger.close();
@@ -100,8 +100,8 @@ export class SimulatedHost {
   }
 
   /**
-   * SIGKILL: the broker sees a TCP reset, nothing of the process runs again. Bytes in its sockets still
-   * arrive, unless `losesBytes`, as when the machine loses power.
+   * SIGKILL: the broker sees a TCP reset, and no more callbacks run. Bytes already sent still arrive, unless `losesBytes` is
+   * set, which simulates a power loss.
    */
   crash(how: { readonly losesBytes?: boolean } = {}): void {
     if (!this.isAlive) return;
@@ -111,27 +111,27 @@ export class SimulatedHost {
     this.#cable.reset(process, how.losesBytes ?? false);
   }
 
-  /** A fresh process; crashes the running one first. Ask for its `ports`. */
+  /** Starts a new process, crashing the current one first. Call `ports` again afterwards. */
   restart(): void {
     this.crash();
     this.#record('restart');
     this.#running = this.#start(this.life + 1);
   }
 
-  /** From now on its processes share this core with all others that run on it. */
+  /** Runs this host's processes on a shared core from now on. */
   runOn(processor: Processor): void {
     this.#processor = processor;
     this.#running.process.processor = processor;
   }
 
-  /** SIGSTOP: connections stay, messages and timers wait. */
+  /** SIGSTOP: connections stay open, and messages and timers queue. */
   pause(): void {
     if (!this.isAlive || this.isPaused) return;
     this.#record('pause');
     this.#running.process.pause();
   }
 
-  /** SIGCONT: what waited runs now, in the order in which it fell due. */
+  /** SIGCONT: queued callbacks run in the order in which they came due. */
   resume(): void {
     if (!this.isPaused) return;
     this.#record('resume');
@@ -150,7 +150,7 @@ export class SimulatedHost {
     this.#cable.heal();
   }
 
-  /** Moves the wall clock, from where it is. Monotonic time is not touched. */
+  /** Shifts the wall clock by `byMs`. Monotonic time is unaffected. */
   skewWall(byMs: number): void {
     this.#record(`skew wall ${byMs}`);
     this.#wallSkewMs += byMs;

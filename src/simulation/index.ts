@@ -1,4 +1,4 @@
-/** The door `conclave/testing`: a seeded world with faults, in which a fleet runs on virtual time. */
+/** The entry point `conclave/testing`: a seeded world with fault injection, in which a fleet runs on virtual time. */
 export type { SimulatedBroker } from './broker/broker.ts';
 export type { Fault, FaultRates } from './engine/faults.ts';
 export type { SimulatedHost } from './host.ts';

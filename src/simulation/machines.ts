@@ -1,4 +1,4 @@
-/** The machines on which a user's simulated agents run: one each; two that claim one id, on two. */
+/** Assigns a simulated host to each of a user's agents. Two live agents with the same id get separate hosts. */
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
 import type { Agent } from '../sdk/agent.ts';
 import type { JoinOptions } from '../sdk/options.ts';
@@ -7,23 +7,23 @@ import type { SimulatedWorld } from './world.ts';
 
 interface Machine {
   readonly host: SimulatedHost;
-  /** What runs there, or ran there last. */
+  /** Options of the current or most recent agent. */
   readonly options: JoinOptions;
-  /** Null: about to be made. */
+  /** Null until the agent is constructed. */
   agent: Agent | null;
 }
 
 export class SimulatedMachines {
   readonly #world: SimulatedWorld;
   readonly #byHost = new Map<string, Machine>();
-  /** By the agent's id, the one on which it joined last. */
+  /** The host on which each agent id joined most recently. */
   readonly #latest = new Map<string, SimulatedHost>();
 
   constructor(world: SimulatedWorld) {
     this.#world = world;
   }
 
-  /** One with a process on which nothing runs yet. */
+  /** Allocates a host with a new, unused process. */
   next(options: JoinOptions): SimulatedHost {
     const { id } = options;
     for (let number = 1; ; number += 1) {
@@ -42,7 +42,7 @@ export class SimulatedMachines {
     if (machine !== undefined) machine.agent = agent;
   }
 
-  /** Its agent has ended in order. */
+  /** Releases a host whose agent has ended. */
   free(host: SimulatedHost): void {
     host.close();
     host.crash();
@@ -54,7 +54,7 @@ export class SimulatedMachines {
     return host;
   }
 
-  /** As it runs now, or ran last, under this id. */
+  /** The current or most recent agent with this id. */
   agentOf(id: string): Agent {
     const { agent } = this.at(this.of(id).id);
     if (agent === null) throw new Error(`agent ${id} is about to join`);
@@ -67,7 +67,6 @@ export class SimulatedMachines {
     return machine;
   }
 
-  /** Those of one fleet. */
   inFleet(fleet: string): Machine[] {
     return [...this.#byHost.values()].filter(({ options }) => (options.fleet ?? DEFAULT_FLEET) === fleet);
   }

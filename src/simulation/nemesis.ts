@@ -1,54 +1,53 @@
 /**
- * A nemesis: every now and then something befalls a simulated fleet. What, to whom and when depends on the seed alone.
- * It knows every kind of fault that the world knows; what it broke stays broken until the world is healed and the
- * killed are revived.
+ * A nemesis: injects faults into a simulated fleet at random intervals. The kind, target and time of each fault depend only on
+ * the seed. Faults may outlast the nemesis, so heal the world and revive killed agents afterwards.
  */
 import type { FaultRates } from './engine/faults.ts';
 import type { Range, SeededRandom } from './engine/random.ts';
 import type { SimulatedWorld } from './world.ts';
 
-/** What it strikes. */
+/** The fleet under test. */
 export interface Victims {
   readonly world: SimulatedWorld;
-  /** The fleet whose ledger it strikes. */
+  /** The name of the fleet, whose ledger is also a target. */
   readonly name: string;
   /** The host of the leader, if there is one. */
   leaderHost(): string | null;
-  /** Whether an agent runs there, or should. */
+  /** Whether an agent is running or starting on the host. */
   isRunning(hostId: string): boolean;
   kill(hostId: string): void;
   /** Starts the agent of that host again, in a fresh process. */
   revive(hostId: string): void;
-  /** Tells the agent there to leave. Absent: nobody is told to. */
+  /** Tells the host's agent to leave. If absent, the `leave` fault is never chosen. */
   leave?(hostId: string): void;
 }
 
-/** How often and how long. Milliseconds of virtual time. */
+/** Frequency and duration of faults, in virtual milliseconds. */
 export interface Pace {
-  /** From one strike to the next. */
+  /** Time between faults. */
   readonly lullMs: Range;
-  /** How long what it did lasts. */
+  /** How long a fault lasts. */
   readonly lastsMs: Range;
-  /** How long the rates of faults of the network and the ledger stay as they are; a third of such phases is calm. */
+  /** How long one set of network and ledger fault rates lasts. A third of these phases have no such faults. */
   readonly phaseMs: Range;
 }
 
 export interface NemesisOptions {
   readonly random: SeededRandom;
-  /** Virtual time at which it stops starting anything. */
+  /** Virtual time after which no new fault starts. */
   readonly untilMs: number;
-  /** Whom it strikes. */
+  /** The hosts to target. */
   readonly hosts: readonly string[];
   /** Default: `restlessPace`. */
   readonly pace?: Pace;
-  /** The worst chances per message, append or read. Default: `worstRates`. */
+  /** Upper bounds of the fault rates per message, append or read. Default: `worstRates`. */
   readonly rates?: Partial<FaultRates>;
-  /** What may befall them; one that is named twice does so twice as often. Default: `strikeKinds`. */
+  /** The faults to choose from. Listing a kind twice doubles its weight. Default: `strikeKinds`. */
   readonly kinds?: readonly StrikeKind[];
   readonly onStrike?: (kind: StrikeKind, hostId: string) => void;
 }
 
-/** A strike every second or two. */
+/** A fault every second or two. */
 export const restlessPace: Pace = {
   lullMs: { min: 200, max: 3_000 },
   lastsMs: { min: 100, max: 9_000 },
@@ -76,7 +75,7 @@ export const worstRates: FaultRates = {
   bytesLinger: 0.5,
 };
 
-/** An hour either way: no wall clock may expire anything. */
+/** Up to an hour either way, to show that no expiry depends on a wall clock. */
 const SKEW_MS = { min: -3_600_000, max: 3_600_000 };
 const RESTART_MS = { min: 50, max: 3_000 };
 const LAME_DUCK_MS = { min: 500, max: 5_000 };
@@ -101,7 +100,7 @@ export const strikeKinds = [
 
 export type StrikeKind = (typeof strikeKinds)[number];
 
-/** Starts it. It goes on while virtual time passes. */
+/** Starts the nemesis, which then acts as virtual time passes. */
 export function unleash(victims: Victims, options: NemesisOptions): void {
   const { world } = victims;
   const { random, untilMs, pace = restlessPace } = options;
@@ -120,7 +119,7 @@ export function unleash(victims: Victims, options: NemesisOptions): void {
   next();
 }
 
-/** In the phases that are not calm about a third of all faults strike. */
+/** Rates for one phase: none in a calm phase, otherwise random rates for about a third of the faults. */
 function someOf(rates: FaultRates, random: SeededRandom): Partial<FaultRates> {
   if (random.next() < CALM_SHARE) return {};
   const chosen = Object.entries(rates).filter(() => random.next() < 0.33);
@@ -143,7 +142,7 @@ interface Blow {
   readonly victims: Victims;
   readonly hostId: string;
   readonly random: SeededRandom;
-  /** Runs it when what was done has lasted long enough. */
+  /** Schedules the end of the fault. */
   readonly later: (run: () => void) => void;
 }
 

@@ -1,9 +1,9 @@
 /**
- * `joinFleet` and `connectFleet` on a simulated world, for a user's own tests: the same options, the same `Agent` and
- * `Fleet`, no NATS and no real time. Virtual time passes while a call of theirs is awaited, and at no other time but by
- * `pass`. Same seed and same calls, same story.
+ * `joinFleet` and `connectFleet` on a simulated world, for users' own tests: the same options, `Agent` and `Fleet`, without
+ * NATS or real time. Virtual time passes only while one of their calls is awaited, or through `pass`, `settled` and `trouble`.
+ * The same seed and calls give the same run.
  *
- * Handlers must wait for nothing real: while one waits for a file, virtual hours may pass. `sleep` waits in virtual time.
+ * Handlers must not wait for real I/O, since virtual hours may pass meanwhile. Use `sleep` to wait in virtual time.
  */
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
 import type { HistoryReport } from '../domain/checks/history.ts';
@@ -35,35 +35,35 @@ import { trouble, type TroubleOptions } from './trouble.ts';
 import { SimulatedWorld, type WorldOptions } from './world.ts';
 
 export interface SimulationOptions extends WorldOptions {
-  /** A call that is not answered after so much virtual time fails. Default ten minutes. */
+  /** A call fails if it is not answered within this much virtual time. Default ten minutes. */
   readonly patienceMs?: number | undefined;
 }
 
-/** Where NATS is, and how to log in there, means nothing here and is not looked at. */
+/** A simulated world with the SDK's entry points. Options for the NATS address and credentials are ignored. */
 export interface Simulation {
   readonly world: SimulatedWorld;
-  /** As on NATS. Signals to the real process are not heard. */
+  /** Works as on NATS, but does not handle the real process's signals. */
   readonly joinFleet: (options: JoinOptions) => Promise<Agent>;
   readonly connectFleet: (options?: ConnectOptions) => Promise<Fleet>;
-  /** The machine of the agent that last joined under this id: to crash, pause or cut off. */
+  /** The host of the agent that last joined under this id. Use it to crash, pause or partition the agent. */
   readonly hostOf: (id: string) => SimulatedHost;
-  /** The agent that last joined under this id: after a crash another one than `joinFleet` gave. */
+  /** The agent that last joined under this id. After a restart, this is not the object that `joinFleet` returned. */
   readonly agentOf: (id: string) => Agent;
   /** Lets virtual time pass. */
   readonly pass: (ms: number) => Promise<void>;
-  /** Resolves so much virtual time later: for handlers, which have no part in making it pass. */
+  /** Resolves after `ms` of virtual time, without advancing time itself. For use in handlers. */
   readonly sleep: (ms: number) => Promise<void>;
-  /** Lets virtual time pass until the promise settles. For promises that are no calls, like `agent.ended`. */
+  /** Lets virtual time pass until the promise settles. For promises that are not SDK calls, such as `agent.ended`. */
   readonly settled: Wait;
   /**
-   * Lets virtual time pass under a nemesis: it crashes, freezes and cuts off machines, restarts the broker, loses, delays and
-   * doubles messages and appends. Then everything is healed, and agents whose machines crashed run again: as they joined,
-   * in fresh processes. Returns how often each kind of fault struck.
+   * Lets virtual time pass under a nemesis, which crashes, pauses and partitions hosts, restarts the broker, and loses, delays
+   * and duplicates messages and appends. Afterwards everything is healed, and crashed agents are restarted with their original
+   * options. Returns how often each kind of fault occurred.
    */
   readonly trouble: (options: TroubleOptions) => Promise<Partial<Record<StrikeKind, number>>>;
   /**
-   * What is wrong with the fleet's ledger so far, and what it holds: one leader per term, a whole chain, every change along the
-   * charts, one outcome per task. As `verifyLedger` does it on NATS, but from the first entry, whatever was purged.
+   * Checks the fleet's ledger so far and summarises it: one leader per term, an unbroken hash chain, only transitions that the
+   * charts allow, and one outcome per task. Like `verifyLedger` on NATS, but it also covers purged entries.
    */
   readonly report: (fleet?: string) => HistoryReport;
 }
@@ -78,7 +78,7 @@ const names: NamesOf<SimulationOptions> = {
   patienceMs: true,
 };
 
-/** A world of its own, with nobody in it. */
+/** Creates a new, empty simulated world. */
 export function simulateFleet(given: SimulationOptions): Simulation {
   checkNames(given, names);
   const { patienceMs = PATIENCE_MS, ...options } = given;
@@ -120,7 +120,7 @@ async function connectOn(host: SimulatedHost, options: ConnectOptions, wait: Wai
   checkConnect(options, connectNames);
   settingsOf(options.settings);
   const { fleet = DEFAULT_FLEET, inboxPrefix, log = silentLog } = options;
-  // As on NATS, what is wrong with the options rejects the promise.
+  // As on NATS, invalid options reject the promise instead of throwing.
   await wait(Promise.resolve());
   return new Fleet(host.ports(fleet, inboxPrefix), fleet, { ...fleetOptionsOf(options), log, wait });
 }

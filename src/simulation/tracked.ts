@@ -1,4 +1,4 @@
-/** Handlers and votes under simulation: what a user's code goes on with after a promise runs only if the world knows of it. */
+/** Registers the promises of user handlers with the world, so that their continuations run between simulation steps. */
 import type { Handler } from '../runtime/agent/attempts.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
 import type { SimulatedWorld } from './world.ts';

@@ -1,4 +1,4 @@
-/** A nemesis on a user's simulated fleet, and the world made whole behind it. */
+/** Runs a nemesis on a user's simulated fleet, then heals the world. */
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
 import type { Agent } from '../sdk/agent.ts';
 import type { JoinOptions } from '../sdk/options.ts';
@@ -10,13 +10,13 @@ import { unleash, type Pace, type StrikeKind, type Victims } from './nemesis.ts'
 import type { SimulatedWorld } from './world.ts';
 
 export interface TroubleOptions {
-  /** How long it strikes. */
+  /** How long faults are injected, in virtual time. */
   readonly forMs: number;
-  /** Whose agents, and whose ledger. Default: `default`. */
+  /** The fleet whose agents and ledger are targeted. Default: `default`. */
   readonly fleet?: string | undefined;
-  /** Default: a strike every second or two. */
+  /** Default: a fault every second or two. */
   readonly pace?: Pace | undefined;
-  /** The worst chances per message, append or read. Default: `worstRates`. */
+  /** Upper bounds of the fault rates per message, append or read. Default: `worstRates`. */
   readonly rates?: Partial<FaultRates> | undefined;
 }
 
@@ -27,7 +27,7 @@ export interface Troubled {
   readonly join: (options: JoinOptions, wait: Wait) => Promise<Agent>;
 }
 
-/** Throws when nobody has joined that fleet, and what joining throws when an agent cannot come back. */
+/** Throws if no agent has joined the fleet, or the join error of an agent that cannot rejoin. */
 export async function trouble(
   { world, machines, wait, join }: Troubled,
   options: TroubleOptions,
@@ -48,7 +48,7 @@ export async function trouble(
     kill: (hostId) => machines.at(hostId).host.crash(),
     revive: (hostId) => {
       const joining = join(machines.at(hostId).options, simplyWait);
-      // It may be killed again before it has joined; the last one counts, below.
+      // The agent may be killed again before it joins. Only its last join is awaited, below.
       joining.catch(() => undefined);
       back.set(hostId, joining);
     },

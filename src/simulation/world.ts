@@ -1,9 +1,9 @@
 /**
- * A whole world under one seed: hosts, a broker, ledgers, one virtual clock. Synchronous: `step`, `runFor` and
- * `runUntil` run callbacks and nothing else. User code that returns promises needs `settle` or `advance`, which
- * also let promises run between the steps.
+ * A deterministic simulated world: hosts, a broker, ledgers and one virtual clock. `step`, `runFor` and `runUntil` are
+ * synchronous and run only callbacks. Code that uses promises needs `settle` or `advance`, which also run microtasks between
+ * steps.
  *
- * Same seed and same calls, same trace. No real time, no real chance, no real network is used.
+ * The same seed and calls give the same trace. No real time, randomness or network is used.
  */
 import { given } from '../domain/model/fields.ts';
 import { SimulatedBroker } from './broker/broker.ts';
@@ -15,7 +15,7 @@ import { SeededRandom } from './engine/random.ts';
 import { Scheduler } from './engine/scheduler.ts';
 import { Trace, type TraceSink } from './engine/trace.ts';
 
-/** The real one: a test may have put a clock of its own in its place, as Jest's fake timers do. */
+/** Captured at load, because fake timers such as Jest's may replace it. */
 const nextTick = process.nextTick.bind(process);
 
 type GivenConstants = { readonly [Name in keyof Constants]?: Constants[Name] | undefined };
@@ -25,7 +25,7 @@ export interface WorldOptions extends GivenConstants {
   /** Default: no faults. */
   readonly faults?: Partial<FaultRates> | undefined;
   readonly trace?: TraceSink | undefined;
-  /** A callback of a simulated process threw. Default: `step` throws it on. */
+  /** Called when a callback of a simulated process throws. By default `step` rethrows the error. */
   readonly onError?: ((error: SimulationFailed) => void) | undefined;
 }
 
@@ -36,7 +36,7 @@ export class SimulatedWorld {
   readonly #laws: Laws;
   readonly #hosts = new Map<string, SimulatedHost>();
   readonly #ledgers = new Map<string, SimulatedLedger>();
-  /** Promises that user code under simulation waits for. */
+  /** Number of pending promises registered with `track`. */
   #tracked = 0;
   #steps = 0;
 
@@ -78,12 +78,12 @@ export class SimulatedWorld {
     return this.#laws.faults.rates;
   }
 
-  /** Chance for the test itself, apart from what the world draws. */
+  /** A random generator for the test, independent of the world's own. */
   random(label: string): SeededRandom {
     return this.#laws.random.fork(`test/${label}`);
   }
 
-  /** The host of that name; made, with a running process, when first asked for. */
+  /** The host with this name. It is created, with a running process, on first use. */
   host(id: string): SimulatedHost {
     const known = this.#hosts.get(id);
     if (known !== undefined) return known;
@@ -93,7 +93,7 @@ export class SimulatedWorld {
     return host;
   }
 
-  /** The ledger of a fleet, whether or not anybody has opened it yet. */
+  /** A fleet's ledger, whether or not it has been opened yet. */
   ledger(fleet: string): SimulatedLedger {
     const known = this.#ledgers.get(fleet);
     if (known !== undefined) return known;
@@ -102,12 +102,15 @@ export class SimulatedWorld {
     return ledger;
   }
 
-  /** From now on these rates, and 0 for all others. */
+  /** Sets the given fault rates, and all others to 0. */
   setFaults(rates: Partial<FaultRates>): void {
     this.#laws.faults.set(rates);
   }
 
-  /** No more faults: rates to 0, cables healed, paused processes resumed, held appends released, disks freed. Crashed stay so. */
+  /**
+   * Ends all faults: zeroes rates, heals cuts, resumes processes, frees disks and releases held appends. Crashed hosts stay
+   * down.
+   */
   heal(): void {
     this.#laws.faults.set({});
     for (const host of this.#hosts.values()) {
@@ -120,7 +123,7 @@ export class SimulatedWorld {
     }
   }
 
-  /** Runs `run` after `delayMs`, outside of every process: a nemesis that no pause or crash stops. */
+  /** Runs `run` after `delayMs`, outside any process, so that no pause or crash affects it. */
   after(delayMs: number, run: () => void): void {
     this.#laws.scheduler.after(delayMs, run);
   }
@@ -137,7 +140,7 @@ export class SimulatedWorld {
     this.#laws.scheduler.skipTo(untilMs);
   }
 
-  /** Steps until it holds; looks before the first step and after each. Throws when it does not get there. */
+  /** Steps until `holds` is true, checking before the first step and after each. Throws `SimulationFailed` after `withinMs`. */
   runUntil(holds: () => boolean, within: { readonly withinMs: number }): void {
     const untilMs = this.now + within.withinMs;
     while (!holds()) {
@@ -170,7 +173,7 @@ export class SimulatedWorld {
     }
   }
 
-  /** While it is pending, `advance` lets promises run after every step. */
+  /** While this promise is pending, `advance` runs microtasks after every step. */
   track(promise: Promise<unknown>): void {
     this.#tracked += 1;
     const ended = (): void => {
@@ -185,7 +188,7 @@ export class SimulatedWorld {
     await letPromisesRun();
     for (;;) {
       if (!this.#step(untilMs)) {
-        // A promise may have asked for more in this last instant.
+        // A promise continuation may have scheduled more events.
         await letPromisesRun();
         if (!this.#step(untilMs)) break;
       }
@@ -208,8 +211,8 @@ export class SimulatedWorld {
 }
 
 /**
- * Every promise that can go on has gone on when it returns: what is due at the next tick runs only when no promise can.
- * Ten times cheaper than a turn of the real event loop, which handlers have no business to wait for.
+ * Drains the microtask queue: a `nextTick` callback queued from a microtask runs only once that queue is empty. This is about
+ * ten times cheaper than a turn of the event loop, which handlers must not depend on anyway.
  */
 async function letPromisesRun(): Promise<void> {
   await Promise.resolve();

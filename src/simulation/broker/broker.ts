@@ -1,7 +1,6 @@
 /**
- * The broker: NATS core. Wildcards, "no responders", at most once. It stands for a whole
- * cluster: everything passes through it, and a client that is cut off from it is cut off from everybody.
- * Faults strike each copy of a message on its way out.
+ * A simulated core NATS broker: wildcards, "no responders", at-most-once delivery. It represents a whole cluster, so a client
+ * that is partitioned from it can reach nobody. Faults are applied separately to each delivery of a message.
  */
 import type { Headers, SubscriberPresence } from '../../ports.ts';
 import type { Acceptor } from '../engine/cable.ts';
@@ -15,7 +14,7 @@ export interface Message {
   readonly data: Uint8Array;
   readonly headers: Headers;
   readonly replyTo: string | null;
-  /** The broker's own answer to a request that nobody hears. */
+  /** Marks the broker's reply to a request that has no subscriber. */
   readonly isNoResponders: boolean;
 }
 
@@ -32,9 +31,9 @@ const DELAY_MS = { min: 1, max: 2_000 };
 const REORDER_MS = { min: 1, max: 200 };
 const DUPLICATE_MS = { min: 0, max: 500 };
 const NOTHING = new Uint8Array();
-/** It stands for one server. */
+/** The simulated broker presents itself as one server. */
 export const SERVER_ID = 'simulated';
-/** Asks who subscribes to the subject in its data by its whole name. */
+/** A request here asks whether the subject in its payload has an exact (non-wildcard) subscriber. */
 export const PRESENCE_SUBJECT = '$SYS.presence';
 
 export class SimulatedBroker implements Acceptor {
@@ -42,9 +41,9 @@ export class SimulatedBroker implements Acceptor {
   readonly #closingRandom: SeededRandom;
   readonly #interest = new Interest<BrokerSubscription>();
   readonly #links = new Map<Link, Set<BrokerSubscription>>();
-  /** Until when messages of one connection to another are held back by `reorder`. */
+  /** Until when `reorder` delays messages, by receiving and then by sending connection. */
   readonly #detours = new Map<Link, Map<Link, number>>();
-  /** `host subject`. */
+  /** Keyed by `<host> <subject>`. */
   readonly #muted = new Map<string, 'lost' | 'barred'>();
   #isUp = true;
   #subscribed = 0;
@@ -59,8 +58,8 @@ export class SimulatedBroker implements Acceptor {
   }
 
   /**
-   * From now on the host hears nothing on this subject. `lost`: nobody is told; `barred`: as if it had not subscribed;
-   * null: it hears again.
+   * Stops deliveries of a subject to a host. `lost` drops them silently, `barred` acts as if the host had not subscribed, and
+   * null restores them.
    */
   mute(hostId: string, subject: string, how: 'lost' | 'barred' | null): void {
     this.#laws.trace.record('broker', `mutes ${subject} for ${hostId}: ${String(how)}`);
@@ -68,12 +67,12 @@ export class SimulatedBroker implements Acceptor {
     else this.#muted.set(`${hostId} ${subject}`, how);
   }
 
-  /** Who would hear a message on this subject now. For tests. */
+  /** The hosts that currently subscribe to this subject. For tests. */
   subscribersOf(subject: string): readonly string[] {
     return this.#interest.match(subject).map((subscription) => subscription.link.process.hostId);
   }
 
-  /** Every connection is reset, and nobody can connect for `downMs`. Ledgers keep what they stored. */
+  /** Resets every connection and refuses new ones for `downMs`. Ledgers keep their data. */
   restart(downMs: number): void {
     this.#laws.trace.record('broker', `restarts down ${downMs}`);
     this.#isUp = false;
@@ -84,7 +83,7 @@ export class SimulatedBroker implements Acceptor {
     });
   }
 
-  /** A server of the cluster leaves: clients are warned, then closed one by one, and may reconnect at once. */
+  /** Simulates a cluster server in lame duck mode: clients are warned, then disconnected one by one, and may reconnect at once. */
   lameDuck(withinMs = 10_000): void {
     this.#laws.trace.record('broker', `lame duck ${withinMs}`);
     for (const link of this.#links.keys()) {
@@ -114,7 +113,7 @@ export class SimulatedBroker implements Acceptor {
       this.#interest.remove(subscription);
   }
 
-  /** A message arrives from a connection; that the connection has ended since does not matter. */
+  /** Routes a message, even if the sending connection has closed since. */
   publish(from: Link, message: Message): void {
     if (message.subject === PRESENCE_SUBJECT) {
       this.#answerPresence(from, message);
@@ -147,7 +146,7 @@ export class SimulatedBroker implements Acceptor {
     this.#answer(from, replyTo, encoder.encode(found));
   }
 
-  /** The broker's own answer. Null: no responders. */
+  /** Sends a reply from the broker itself. Null `data` means "no responders". */
   #answer(from: Link, subject: string, data: Uint8Array | null): void {
     const isNoResponders = data === null;
     const answer = { subject, data: data ?? NOTHING, headers: {}, replyTo: null, isNoResponders };

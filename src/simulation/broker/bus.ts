@@ -1,7 +1,6 @@
 /**
- * The Bus port of one process over its link to the simulated broker. Behaves as src/nats/bus/bus.ts does on a real
- * one: refuses while offline, reconnects and subscribes again by itself, and keeps requests that were under
- * way waiting for their answer through a reconnect.
+ * The Bus port of one process, over its link to the simulated broker. Like src/nats/bus/bus.ts, it rejects messages while
+ * offline, reconnects and resubscribes by itself, and keeps pending requests across a reconnect.
  */
 import { assert } from '../../lib/assert.ts';
 import type {
@@ -34,7 +33,7 @@ export interface BusParts {
   readonly cable: Cable;
   readonly broker: SimulatedBroker;
   readonly random: SeededRandom;
-  /** What reply subjects begin with. */
+  /** Prefix of reply subjects. */
   readonly inboxPrefix: string;
 }
 
@@ -45,7 +44,7 @@ interface Subscribed {
 }
 
 const NO_HEADERS: Headers = Object.freeze({});
-/** As NATS counts: `NATS/1.0`, the line ends, and per header a colon, a space and a line end. */
+/** Header overhead as NATS counts it: `NATS/1.0` with its line ends, and a colon, a space and a line end per header. */
 const HEADER_BYTES = { block: 12, each: 4 };
 
 export class SimulatedBus implements Bus {
@@ -81,7 +80,7 @@ export class SimulatedBus implements Bus {
     return this.#process.laws.constants.payloadBytesMax;
   }
 
-  /** The connection that is up now. The ledger's followers ride on it. */
+  /** The current connection, which ledger followers share. */
   get link(): Link | null {
     return this.#link;
   }
@@ -140,7 +139,7 @@ export class SimulatedBus implements Bus {
     return { close: () => undefined };
   }
 
-  /** For good. What was published before arrives; requests that wait end with `timeout`. */
+  /** Closes permanently. Messages already published are delivered, and pending requests end with `timeout`. */
   close(): void {
     if (this.#status === 'closed') return;
     this.#link?.closeByClient();

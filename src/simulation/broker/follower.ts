@@ -1,7 +1,7 @@
 /**
- * Follows a fleet's stream on the bus's link, with one consumer at the broker at a time. As the real one it
- * outlives a reconnect (a fresh consumer from the next entry on), and stops when the bus is closed, the
- * stream is missing, or the stream ends before what has been read.
+ * Follows a fleet's stream over the bus's link, with one consumer at a time. Like the real follower, it resumes with a new
+ * consumer after a reconnect, and stops if the bus closes, the stream is missing, or the stream ends before the last entry
+ * read.
  */
 import type { LedgerFollower, Subscription } from '../../ports.ts';
 import type { SimulatedBus } from './bus.ts';
@@ -11,7 +11,7 @@ import type { SimulatedProcess } from '../engine/process.ts';
 import type { Consumer, StoredEntry } from './stream.ts';
 
 const LATE_MS = { min: 1, max: 5_000 };
-/** A consumer that says nothing, not even a heartbeat, for so long is replaced. */
+/** A consumer that is silent for this long, heartbeats included, is replaced. */
 const SILENCE_MS = 2_500;
 
 export class SimulatedFollower implements Subscription {
@@ -21,7 +21,7 @@ export class SimulatedFollower implements Subscription {
   readonly #queries: LedgerFollower;
   readonly #status: Subscription;
   #next: number;
-  /** What an earlier consumer still sends is not listened to. */
+  /** The current consumer. Messages from earlier ones are ignored. */
   #consumer: Consumer | null = null;
   #isClosed = false;
 
@@ -76,7 +76,7 @@ export class SimulatedFollower implements Subscription {
     });
   }
 
-  /** The broker's side of it. */
+  /** Creates the broker's side of a consumer. */
   #consumerOn(link: Link): Consumer {
     const { scheduler, faults } = this.#process.laws;
     let lateUntilMs = -1;

@@ -1,26 +1,26 @@
-/** What may befall a request on its way to one of the broker's streams, and its answer: the same for entries and snapshots. */
+/** Fault injection for stream requests and their replies, shared by the ledger and the snapshot store. */
 import type { Unavailable } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
 import type { SeededRandom } from '../engine/random.ts';
 import type { Stream } from './stream.ts';
 
-/** undefined: any host. */
+/** A host id, or undefined for any host. */
 export type Whose = string | undefined;
 
 interface HazardsOptions {
-  /** Names its chance, and its lines in the trace. */
+  /** Labels the random generator and the trace lines. */
   readonly label: string;
   readonly laws: Laws;
-  /** Nobody answers while this has no leader. */
+  /** Requests fail while this stream has no leader. */
   readonly stream: Stream;
-  /** The reason that is given then. */
+  /** The failure reason in that case. */
   readonly leaderless: string;
 }
 
 const LANDS_LATE_MS = { min: 500, max: 60_000 };
 
 export class Hazards {
-  /** Whose next acknowledgements are lost. */
+  /** Hosts whose next acknowledgement is dropped. */
   readonly swallows: Whose[] = [];
   readonly #options: HazardsOptions;
   readonly #random: SeededRandom;
@@ -30,7 +30,7 @@ export class Hazards {
     this.#random = options.laws.random.fork(options.label);
   }
 
-  /** A write is lost, lands late, finds nobody to store it, or lands. */
+  /** Decides whether a write is lost, delayed, rejected as not stored, or applied. */
   write(what: string, on: { readonly land: () => void; readonly notStored: () => void }): void {
     const { faults, scheduler } = this.#options.laws;
     if (faults.strikes('appendLost')) this.record(`lost ${what}`);
@@ -51,7 +51,7 @@ export class Hazards {
     return stream.isSilent || laws.faults.strikes('readUnavailable') ? this.nobody() : look();
   }
 
-  /** Under a fault it is done or not, and either way nobody is told. */
+  /** Under a fault, the removal may or may not be applied, and the caller cannot tell which. */
   remove<T>(change: () => T): T | Unavailable | null {
     const { stream, laws } = this.#options;
     if (stream.isSilent) return this.nobody();
@@ -60,7 +60,7 @@ export class Hazards {
     return this.nobody();
   }
 
-  /** Without a leader nobody subscribes to the stream's subjects, or somebody does who says nothing: null. */
+  /** The reply of a leaderless stream: randomly "no responders" or silence (null). */
   nobody(): Unavailable | null {
     return this.#random.next() < 0.5 ? { kind: 'unavailable', reason: this.#options.leaderless } : null;
   }
@@ -70,7 +70,7 @@ export class Hazards {
   }
 }
 
-/** Removes the first that fits this host. False: there is none. */
+/** Removes the first element that matches the host. Returns false if there is none. */
 export function take(whose: Whose[], hostId: string): boolean {
   const place = whose.findIndex((one) => one === undefined || one === hostId);
   if (place >= 0) whose.splice(place, 1);

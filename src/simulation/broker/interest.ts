@@ -1,13 +1,13 @@
-/** Who subscribes to what: a trie over the tokens of subjects. `*` stands for one token, `>` at the end for one or more. */
+/** The subscription index, a trie over subject tokens. `*` matches one token, and a final `>` one or more. */
 
 export interface Interested {
-  /** Order of subscribing; who came first hears first. */
+  /** Subscription order, which is also delivery order. */
   readonly number: number;
   readonly subject: string;
 }
 
 export class Interest<T extends Interested> {
-  /** Those whose subject ends here. */
+  /** Subscriptions whose subject ends at this node. */
   readonly #here = new Set<T>();
   readonly #below = new Map<string, Interest<T>>();
 
@@ -27,7 +27,7 @@ export class Interest<T extends Interested> {
     if (next.#here.size + next.#below.size === 0) this.#below.delete(token);
   }
 
-  /** In order of subscribing. */
+  /** The matching subscriptions, in subscription order. */
   match(subject: string): readonly T[] {
     const tokens = subject.split('.');
     const found: T[] = [];

@@ -1,4 +1,4 @@
-/** The Ledger port of one process: opens connections over links of their own, and follows on the bus's. */
+/** The Ledger port of one process. Each ledger connection has its own link; followers use the bus's. */
 import type { Broker } from '../../domain/health/durability.ts';
 import type { Ledger, LedgerFollower, OpenOutcome, Subscription } from '../../ports.ts';
 import type { SimulatedBus } from './bus.ts';
@@ -26,7 +26,7 @@ export class LedgerClient implements Ledger {
     return this.#broker;
   }
 
-  /** The real one finds it out when a consumer stays silent. */
+  /** The real adapter detects this through a silent consumer. */
   get trouble(): string | null {
     return this.#parts.ledger.stream.isSilent ? 'the stream has no leader' : null;
   }
@@ -74,7 +74,7 @@ export class LedgerClient implements Ledger {
     return follower;
   }
 
-  /** Closes every follower and every connection; one that is being opened ends as unavailable. */
+  /** Closes every follower and connection. A connection that is still opening ends as `unavailable`. */
   close(): void {
     this.#isClosed = true;
     for (const one of this.#open) one.close();

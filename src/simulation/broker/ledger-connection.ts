@@ -1,6 +1,6 @@
 /**
- * The LedgerConnection port over a link of its own. When that link is lost or closed, every append that waits
- * ends as `unknown`: its bytes may have left, and may land later.
+ * The LedgerConnection port over a dedicated link. When the link is lost or closed, pending appends end as `unknown`, because
+ * they may already have been sent and may still be stored.
  */
 import type {
   AppendOutcome,
@@ -28,7 +28,7 @@ export interface ConnectionParts extends Pick<Ports, 'clock' | 'random'> {
   readonly ledger: SimulatedLedger;
 }
 
-/** What the broker does with a question. An answer of null is never sent. */
+/** The broker's handling of a request. A null outcome means no reply. */
 type Arrive<T> = (answer: (outcome: T | null) => void) => void;
 
 interface Waiting {
@@ -78,7 +78,7 @@ export class SimulatedLedgerConnection implements LedgerConnection {
       },
       failed: (reason) => ({ kind: 'unknown', reason }),
       arrive: (answer) => {
-        // The broker closes on a message that it does not take: no answer, and nothing stored.
+        // An oversized message is neither stored nor answered. A real broker closes the connection.
         if (data.length <= this.#process.laws.constants.payloadBytesMax) {
           this.#ledger.receive({ hostId, data, expectedLast, answer });
         }
@@ -118,7 +118,7 @@ export class SimulatedLedgerConnection implements LedgerConnection {
     this.#process.runSoon(() => this.#end('the connection is closed'));
   }
 
-  /** The link is gone. Runs in the process. */
+  /** Handles the loss of the link. Runs in the simulated process. */
   lost(reason: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -165,7 +165,7 @@ export class SimulatedLedgerConnection implements LedgerConnection {
     this.#ask<T | Unavailable>({ timeoutMs, done, failed, arrive });
   }
 
-  /** Sends a question; `done` hears the first answer, or what `failed` makes of a timeout or a lost link. */
+  /** Sends a request. `done` gets the first reply, or the result of `failed` after a timeout or a lost link. */
   #ask<T>(question: {
     readonly timeoutMs: number;
     readonly done: (outcome: T) => void;

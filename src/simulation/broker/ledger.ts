@@ -1,7 +1,7 @@
 /**
- * One fleet's ledger as the world and its tests see it: what lies between the connections and the stream (lost,
- * late and held appends, lost acknowledgements, refused reads), and the verbs with which a test plays them.
- * The verbs of a test strike once each, first come first struck, and go before the faults by rate.
+ * One fleet's simulated ledger. It injects faults between the connections and the stream (lost, late and held appends, lost
+ * acknowledgements, failed reads), and lets tests script them. A scripted fault applies once, in the order requested, and
+ * takes precedence over random faults.
  */
 import type { Broker } from '../../domain/health/durability.ts';
 import { ConclaveError } from '../../domain/model/errors.ts';
@@ -18,7 +18,7 @@ export interface AppendRequest extends Append {
 export class SimulatedLedger {
   readonly fleet: string;
   readonly stream: Stream;
-  /** The fleet's snapshots; without a leader of the stream nobody answers for them either. */
+  /** The fleet's snapshot store. It is also unavailable while the stream has no leader. */
   readonly snapshots: SnapshotShelf;
   readonly #laws: Laws;
   readonly #hazards: Hazards;
@@ -42,7 +42,7 @@ export class SimulatedLedger {
     });
   }
 
-  /** False until somebody has opened a connection: opening creates the stream. */
+  /** False until the first connection is opened, which creates the stream. */
   get exists(): boolean {
     return this.#exists;
   }
@@ -51,7 +51,7 @@ export class SimulatedLedger {
     return this.#laws.constants.ledgerReplicas;
   }
 
-  /** The simulated broker keeps what it acknowledges, unless a fault says otherwise. */
+  /** The simulated broker is durable unless a fault is injected. */
   get broker(): Broker {
     const fsync = { policy: 'always', source: 'started' } as const;
     const { replicas } = this;
@@ -79,22 +79,22 @@ export class SimulatedLedger {
     return this.stream.bytes;
   }
 
-  /** What is stored now, in order of sequence. */
+  /** The stored entries, in sequence order. */
   get entries(): readonly StoredEntry[] {
     return this.stream.stored;
   }
 
-  /** How many appends are held back now. */
+  /** Number of appends currently held. */
   get held(): number {
     return this.#held.length;
   }
 
-  /** The next append (of that host) waits at the broker's door until `releaseHeld`. */
+  /** Holds the next append (from `hostId`, if given) at the broker until `releaseHeld`. */
   holdNextAppend(hostId?: string): void {
     this.#holds.push(hostId);
   }
 
-  /** Held appends reach the stream now, in order; compare-and-set decides. Says how many there were. */
+  /** Passes the held appends to the stream in order, where compare-and-set applies. Returns their number. */
   releaseHeld(): number {
     const held = this.#held;
     this.#held = [];
@@ -102,7 +102,7 @@ export class SimulatedLedger {
     return held.length;
   }
 
-  /** The next append (of that host) that is stored is not acknowledged. */
+  /** Drops the acknowledgement of the next stored append (from `hostId`, if given). */
   swallowNextAck(hostId?: string): void {
     this.#hazards.swallows.push(hostId);
   }
@@ -112,22 +112,22 @@ export class SimulatedLedger {
     this.stream.purgeBelow(sequence);
   }
 
-  /** The stream's leader fails: nobody answers for `forMs` (4–10 s by seed), and what is in flight dies. */
+  /** Fails the stream's leader: appends in flight are lost, and the stream is unavailable for `forMs` (default 4–10 s, by seed). */
   failOver(forMs?: number): void {
     this.stream.failOver(forMs);
   }
 
-  /** The newest entries vanish although they were acknowledged: a power cut of a broker that does not fsync. */
+  /** Drops the newest entries although they were acknowledged, as a power cut does on a broker without fsync. */
   loseTail(count: number): void {
     this.stream.loseTail(count);
   }
 
-  /** Somebody deletes the stream and makes it again. */
+  /** Deletes the stream and recreates it empty. */
   recreate(): void {
     this.stream.recreate();
   }
 
-  /** Appends beyond this size are refused in a way that proves nothing, as NATS does. */
+  /** Limits the stream's size. An append beyond the limit ends as `unknown`, as on NATS. */
   limitBytes(bytesMax: number): void {
     this.stream.limitBytes(bytesMax);
   }
@@ -143,7 +143,7 @@ export class SimulatedLedger {
     this.stream.limitBytes(this.#laws.constants.ledgerBytesMax);
   }
 
-  /** Opening a connection fails for good until `repair`. */
+  /** Makes opening a connection fail with `LEDGER_MISCONFIGURED` until `repair`. */
   misconfigure(field: string): void {
     const message = `stream ${this.fleet}: ${field} is not what the ledger needs`;
     this.#broken = new ConclaveError('LEDGER_MISCONFIGURED', message, { fields: [{ field, message }] });
@@ -161,7 +161,7 @@ export class SimulatedLedger {
     return 'ready';
   }
 
-  /** An append arrives from a connection. */
+  /** Handles an append from a connection. */
   receive(append: AppendRequest): void {
     if (take(this.#holds, append.hostId)) {
       this.#hazards.record(`holds an append of ${append.hostId}`);
@@ -174,7 +174,7 @@ export class SimulatedLedger {
     }
   }
 
-  /** null: no answer will ever come. */
+  /** Null means that no reply is sent. */
   readSlot(sequence: number): SlotOutcome | null {
     return this.#hazards.read(() => this.stream.slot(sequence));
   }
@@ -183,12 +183,12 @@ export class SimulatedLedger {
     return this.#hazards.read(() => this.stream.bounds());
   }
 
-  /** Finds only what a broker says without writing. */
+  /** Detects only the faults that a broker reports without storing anything. */
   rehearse(): { readonly kind: 'stores' } | Unavailable | null {
     return this.#hazards.read(() => ({ kind: 'stores' }));
   }
 
-  /** Removes the entries up to `upTo`, never the last; done or not, the answer may be lost. */
+  /** Removes the entries up to `upTo`, but never the last one. The reply may be lost whether or not the purge happened. */
   purge(upTo: number): PurgeOutcome | null {
     return this.#hazards.remove<PurgeOutcome>(() => {
       const { last } = this.stream;

@@ -1,6 +1,6 @@
 /**
- * Requests of one bus that wait for their answer: one inbox for all, the last token says which. Each ends
- * exactly once: answered, timed out, or forgotten by who asked.
+ * The pending requests of one bus. They share an inbox and are keyed by the last token of the reply subject. Each ends exactly
+ * once, by reply, timeout or cancellation.
  */
 import type { RequestOutcome } from '../../ports.ts';
 import type { Message } from './broker.ts';
@@ -23,18 +23,18 @@ export class Requests {
     this.#inbox = of.inbox;
   }
 
-  /** What the bus subscribes to. */
+  /** The inbox subject that the bus subscribes to. */
   get subject(): string {
     return `${this.#inbox}*`;
   }
 
-  /** Where the answer to the next request goes. */
+  /** Allocates a reply subject. */
   nextReply(): string {
     this.#count += 1;
     return this.#inbox + this.#count.toString(36);
   }
 
-  /** Unless something else ends it first, it ends with `outcome` after `afterMs`. Returns how to forget it. */
+  /** Registers a request that ends with `outcome` after `afterMs` unless it ends earlier. Returns a function that cancels it. */
   wait(of: {
     readonly replyTo: string;
     readonly afterMs: number;
@@ -54,7 +54,7 @@ export class Requests {
     this.#end(subject, message.isNoResponders ? { kind: 'noResponders' } : { kind: 'reply', data, headers });
   }
 
-  /** Ends every request that waits, behind what is already due. */
+  /** Ends all pending requests, after the events that are already due. */
   endAll(outcome: RequestOutcome): void {
     for (const replyTo of this.#waiting.keys()) this.#process.runSoon(() => this.#end(replyTo, outcome));
   }

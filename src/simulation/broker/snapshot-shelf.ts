@@ -1,9 +1,9 @@
 /**
- * A fleet's store of snapshots at the broker: chunks and manifests by name, what may befall them on the way in, and
- * the verbs with which a test plays it. A chunk that is stored is under the same faults as an append.
+ * A fleet's simulated snapshot store: chunks and manifests by name, with random and scripted faults. Storing a chunk is
+ * subject to the same faults as an append.
  *
- * Invariants: a part is stored once; a snapshot is complete when its manifest and every chunk are there; the bytes
- * of all parts stay within the limit.
+ * Invariants: a part is stored at most once; a snapshot is complete when its manifest and all chunks are present; the total
+ * size stays within the limit.
  */
 import type { StoredSnapshot, Unavailable } from '../../ports.ts';
 import { chunkCount, decodeManifest } from '../../snapshots/manifest.ts';
@@ -27,11 +27,11 @@ export class SnapshotShelf {
   readonly #laws: Laws;
   readonly #stream: Stream;
   readonly #hazards: Hazards;
-  /** By name, then chunk; no name is without parts. */
+  /** Parts by snapshot name, then by chunk. A name without parts is removed. */
   readonly #held = new Map<string, Map<SnapshotPart['chunk'], StoredPart>>();
   #bytes = 0;
 
-  /** `stream`: that of the ledger. */
+  /** `stream` is the ledger's stream. */
   constructor(stream: Stream, laws: Laws) {
     this.#laws = laws;
     this.#stream = stream;
@@ -43,17 +43,17 @@ export class SnapshotShelf {
     return this.#bytes;
   }
 
-  /** Complete or not. */
+  /** Names of all snapshots, complete or not. */
   get names(): readonly string[] {
     return [...this.#held.keys()];
   }
 
-  /** Chunks and manifests stored now. */
+  /** Number of stored chunks and manifests. */
   get parts(): number {
     return [...this.#held.values()].reduce((count, { size }) => count + size, 0);
   }
 
-  /** By sequence, then name. */
+  /** The complete snapshots, sorted by sequence, then name. */
   get complete(): readonly StoredSnapshot[] {
     const complete: StoredSnapshot[] = [];
     for (const [name, parts] of this.#held) {
@@ -70,12 +70,12 @@ export class SnapshotShelf {
     return this.complete.some((snapshot) => snapshot.name === name);
   }
 
-  /** The next part (of that host) that is stored is not acknowledged. */
+  /** Drops the acknowledgement of the next stored part (from `hostId`, if given). */
   swallowNextAck(hostId?: string): void {
     this.#hazards.swallows.push(hostId);
   }
 
-  /** One byte of its first chunk is another from now on. */
+  /** Corrupts one byte of a snapshot's first chunk. */
   damage(name: string): void {
     const chunk = this.#held.get(name)?.get(0)?.data;
     if (chunk === undefined) throw new Error(`snapshot ${name} has no chunk to damage`);
@@ -83,7 +83,7 @@ export class SnapshotShelf {
     this.#hazards.record(`damaged ${name}`);
   }
 
-  /** A part arrives from a connection. */
+  /** Handles a part from a connection. */
   receive(request: PartRequest): void {
     this.#hazards.write(`a part of ${request.name}`, {
       land: () => this.#store(request),
@@ -91,7 +91,7 @@ export class SnapshotShelf {
     });
   }
 
-  /** Removes all of one, or its manifest. The answer may be lost, before or after it was done. */
+  /** Removes a whole snapshot or only its manifest. The reply may be lost whether or not the removal happened. */
   remove(name: string, which: 'manifest' | 'all' = 'all'): PartOutcome | null {
     return this.#hazards.remove<PartOutcome>(() => {
       const parts = this.#held.get(name);
@@ -106,12 +106,12 @@ export class SnapshotShelf {
     });
   }
 
-  /** Reads for a connection; null: no answer will ever come. */
+  /** Serves a read. Null means that no reply is sent. */
   read<T>(look: () => T): T | Unavailable | null {
     return this.#hazards.read(look);
   }
 
-  /** The parts of one snapshot, or of all, as a reader is told of them. */
+  /** Lists the parts of one snapshot or of all. The list may be stale. */
   find(only?: string): PartsFound {
     const lacking = this.#lacking();
     const parts = [...this.#held]
@@ -120,14 +120,17 @@ export class SnapshotShelf {
     return { parts, nowMs: this.#laws.scheduler.now };
   }
 
-  /** A copy for a reader; null when it is not there. Chunks are read where their manifest was found. */
+  /**
+   * A copy of a part, or null if it is missing. Stale reads hide only manifests: chunks come from the server that had the
+   * manifest.
+   */
   part({ name, chunk }: SnapshotPart): StoredPart | null {
     const stored = this.#held.get(name)?.get(chunk);
     if (stored === undefined || (chunk === null && name === this.#lacking())) return null;
     return { ...stored, data: stored.data.slice() };
   }
 
-  /** A former leader lacks the newest snapshot. */
+  /** The snapshot that a stale read omits: a former stream leader lacks the newest one. */
   #lacking(): string | undefined {
     return this.#laws.faults.strikes('readStale') ? this.complete.at(-1)?.name : undefined;
   }

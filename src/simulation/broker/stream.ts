@@ -1,9 +1,8 @@
 /**
- * A fleet's ledger stream at the broker: what is stored, what is in flight, and who may append.
+ * A fleet's ledger stream on the broker: stored entries, appends in flight, and compare-and-set.
  *
- * Invariants: sequences are contiguous from `first` to `last`; an append is accepted exactly when it expects
- * the last sequence including what is in flight; proposals are stored in order, and when one dies those behind
- * it die with it.
+ * Invariants: sequences are contiguous from `first` to `last`; an append is accepted only if it expects the last sequence,
+ * counting appends in flight; accepted appends are stored in order, and when one is lost, so are all after it.
  */
 import type { AppendOutcome, BoundsOutcome, SlotOutcome } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
@@ -19,17 +18,17 @@ export interface StoredEntry {
 export interface Append {
   readonly data: Uint8Array;
   readonly expectedLast: number;
-  /** Told at most once; not at all when the stream's leader dies first. */
+  /** Called at most once, and never if the stream's leader fails first. */
   readonly answer: (outcome: AppendOutcome) => void;
 }
 
-/** Hears of every entry as it is stored, until the stream itself is replaced. */
+/** Receives each entry as it is stored, until the stream is recreated or loses its tail. */
 export interface Consumer {
   readonly hear: (entry: StoredEntry) => void;
   readonly gone: () => void;
 }
 
-/** Accepted, and not yet stored. */
+/** An append that is accepted but not yet stored. */
 interface Proposal {
   readonly sequence: number;
   readonly append: Append;
@@ -50,7 +49,7 @@ export class Stream {
   #bytes = 0;
   #bytesMax: number;
   #proposals: Proposal[] = [];
-  /** Until when nobody leads the stream. */
+  /** The stream has no leader until this time. */
   #silentUntilMs = -1;
   readonly #consumers = new Set<Consumer>();
 
@@ -109,13 +108,13 @@ export class Stream {
     return { kind: 'bounds', first: this.#first, last, bytes: this.#bytes, bytesMax: this.#bytesMax };
   }
 
-  /** How many of the newest entries who answers does not have: a server that led the stream until a moment ago. */
+  /** How many of the newest entries a read misses, as when a former stream leader answers. */
   #lag(): number {
     const { faults } = this.#laws;
     return faults.strikes('readStale') ? Math.round(faults.within('readStale', LAG_ENTRIES)) : 0;
   }
 
-  /** The consumer hears what is stored from `from` on at once, then each later entry. */
+  /** Delivers the stored entries from `from` at once, then each new entry. */
   consume(from: number, consumer: Consumer): void {
     this.#consumers.add(consumer);
     for (const entry of this.#entries.slice(Math.max(0, from - this.#first))) {
@@ -127,7 +126,7 @@ export class Stream {
     this.#consumers.delete(consumer);
   }
 
-  /** The stream's leader is gone; what it had in flight dies, and nobody answers for a while. */
+  /** Fails the stream's leader: appends in flight are lost, and the stream is unavailable for `forMs`. */
   failOver(forMs = this.#random.within(FAIL_OVER_MS)): void {
     this.#record(`fail-over ${forMs.toFixed(0)} ms`);
     this.#silentUntilMs = this.#laws.scheduler.now + forMs;
@@ -142,7 +141,7 @@ export class Stream {
     this.#record(`purged below ${until}`);
   }
 
-  /** Forgets its newest entries, as after a power cut without fsync. */
+  /** Drops the newest entries, as after a power cut without fsync. */
   loseTail(count: number): void {
     this.#dieFrom(0);
     const kept = Math.max(0, this.#entries.length - count);
@@ -151,7 +150,7 @@ export class Stream {
     this.#dropConsumers();
   }
 
-  /** Deleted and made again: empty, from 1 on. */
+  /** Recreates the stream empty, starting at sequence 1. */
   recreate(): void {
     this.#dieFrom(0);
     this.#entries = [];

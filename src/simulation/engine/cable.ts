@@ -1,14 +1,14 @@
 /**
- * The network between one host and the broker: it opens connections and can be cut, in either direction.
- * A cut is silent. Only the ends' pings notice, each on its own after 2–4 s: the client in either case, the
- * broker when it hears nothing from the client. A shorter cut loses nothing and delivers everything late.
+ * The network between one host and the broker. It opens connections, and can be cut in either direction. A cut is silent: each
+ * end detects it separately by ping timeout after 2–4 s, the client for either direction and the broker only if the client's
+ * traffic is cut. A shorter cut delays messages but loses none.
  */
 import type { Laws } from './laws.ts';
 import { Link, type LinkOwner } from './link.ts';
 import type { SimulatedProcess } from './process.ts';
 import type { SeededRandom } from './random.ts';
 
-/** Where connections end: the broker. */
+/** The broker's side of new connections. */
 export interface Acceptor {
   readonly isUp: boolean;
   accept(link: Link): void;
@@ -22,7 +22,7 @@ export class Cable {
   #opened = 0;
   #isInCut = false;
   #isOutCut = false;
-  /** Counts heals: a ping that was missed in an earlier cut does not count in this one. */
+  /** Incremented by each heal, so that a ping timeout from an earlier cut is ignored. */
   #epoch = 0;
 
   constructor(of: { laws: Laws; random: SeededRandom; acceptor: Acceptor }) {
@@ -66,7 +66,7 @@ export class Cable {
     for (const link of [...this.#links]) link.heal();
   }
 
-  /** The process has died. Its connections are reset; what was in its sockets arrives, or not. */
+  /** Resets the connections of a dead process. Unless `bytesAreLost`, data that it had already sent still arrives. */
   reset(process: SimulatedProcess, bytesAreLost: boolean): void {
     for (const link of this.#links) {
       if (link.process !== process) continue;

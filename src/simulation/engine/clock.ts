@@ -1,6 +1,6 @@
 /**
- * The clock of one process in virtual time. Each process has an origin of its own, as real monotonic clocks
- * do: code that compares the monotonic times of two processes fails here first.
+ * The virtual clock of one process. Each process has its own origin, as real monotonic clocks do, which exposes code that
+ * compares monotonic times across processes.
  */
 import type { Clock, TimerHandle } from '../../ports.ts';
 import type { SimulatedProcess } from './process.ts';
@@ -42,7 +42,7 @@ export class SimulatedClock implements Clock {
   }
 }
 
-/** Stays clearable between falling due and running: a stopped process runs it later. */
+/** Can still be cleared after it is due, because a paused process runs it later. */
 class Timer {
   #run: (() => void) | null;
   scheduled: Scheduled | null = null;

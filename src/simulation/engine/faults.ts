@@ -1,50 +1,50 @@
 /**
- * Which faults strike and how hard. Every fault has a rate (the chance that it strikes where it can) and a
- * generator of its own, so setting one rate does not move the others. All rates are 0 until somebody sets them.
+ * Random fault injection. Each fault has a rate (its probability per opportunity) and its own random generator, so changing
+ * one rate does not affect the others. All rates default to 0.
  */
 import type { Range, SeededRandom } from './random.ts';
 
 /**
- * Chances in [0, 1]. The first four strike copies of core messages, never ledger traffic. What strikes an append or
- * its acknowledgement strikes a chunk of a snapshot too; what strikes a read also strikes a purge and a removal, which
- * is then done or not.
+ * Probabilities in [0, 1]. The first four apply to each delivery of a core message, never to ledger traffic. Faults of appends
+ * and acknowledgements also apply to snapshot chunks. `readUnavailable` also applies to purges and removals, which then may or
+ * may not take effect.
  */
 export interface FaultRates {
-  /** A copy is never delivered. */
+  /** A message is never delivered. */
   readonly drop: number;
-  /** A copy is delivered twice. */
+  /** A message is delivered twice. */
   readonly duplicate: number;
-  /** A copy, and all behind it on that connection, arrives up to 2 s late. */
+  /** A message, and all later ones on that connection, arrives up to 2 s late. */
   readonly delay: number;
-  /** A copy is overtaken by messages of other connections for up to 200 ms. */
+  /** A message is overtaken by messages from other connections for up to 200 ms. */
   readonly reorder: number;
-  /** The append vanishes: not stored, no answer. */
+  /** An append is neither stored nor answered. */
   readonly appendLost: number;
-  /** The append reaches the stream 0.5–60 s late, then compare-and-set decides. */
+  /** An append reaches the stream 0.5–60 s late, and is then subject to compare-and-set. */
   readonly appendDelayed: number;
-  /** Stored, but the acknowledgement vanishes. */
+  /** An append is stored, but its acknowledgement is lost. */
   readonly ackLost: number;
-  /** Nobody was there to store it: 503. */
+  /** An append gets "no responders" (503) and is not stored. */
   readonly notStored: number;
-  /** In flight for 1–6 s before it is stored; until then other copies are refused and the slot is absent. */
+  /** An append is in flight for 1–6 s before it is stored. Meanwhile retries are refused and its sequence reads as absent. */
   readonly commitSlow: number;
-  /** In flight for 1–6 s, then it dies with its stream leader: never stored, never answered. */
+  /** An append is in flight for 1–6 s and is then lost with the stream leader: never stored, never answered. */
   readonly commitDies: number;
   /** The stream leader fails: 4–10 s of silence, or 503, before the stream answers again. */
   readonly failOver: number;
   /** A re-send of a stored entry is answered `stored` with its sequence, and not `refused`. */
   readonly ackRepeated: number;
-  /** A read is not answered, or says that it cannot be. */
+  /** A read gets no reply, or fails as unavailable. */
   readonly readUnavailable: number;
-  /** A read is answered by a former stream leader that lacks the newest entry. */
+  /** A read is answered by a former stream leader that lacks the newest entries. */
   readonly readStale: number;
   /** Opening a ledger connection fails. */
   readonly connectUnavailable: number;
-  /** A follower ends at some entry and has to be started again. */
+  /** A follower stops at some entry and must be restarted. */
   readonly followerStops: number;
-  /** A follower hears an entry, and all after it, up to 5 s late. */
+  /** A follower receives an entry, and all after it, up to 5 s late. */
   readonly followerLate: number;
-  /** Bytes that a cut held back arrive on heal although their sender has given up that connection. */
+  /** Bytes held back by a cut arrive after the heal, although their sender has closed the connection. */
   readonly bytesLinger: number;
 }
 
@@ -84,7 +84,7 @@ export class Faults {
     return this.#rates;
   }
 
-  /** The rates given, and 0 for all others. */
+  /** Sets the given rates, and all others to 0. */
   set(rates: Partial<FaultRates>): void {
     this.#rates = { ...none, ...rates };
   }
@@ -94,7 +94,7 @@ export class Faults {
     return rate > 0 && this.#generator(fault).next() < rate;
   }
 
-  /** How hard: drawn from the generator of that fault. */
+  /** Draws a fault's magnitude from that fault's generator. */
   within(fault: Fault, range: Range): number {
     return this.#generator(fault).within(range);
   }

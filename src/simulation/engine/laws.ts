@@ -1,11 +1,11 @@
-/** What every part of one simulated world shares: its time, its chance, its faults, its trace and its constants. */
+/** The state that all parts of a simulated world share: time, randomness, faults, trace and constants. */
 import { snapshotBytesMax } from '../../snapshots/manifest.ts';
 import type { Faults } from './faults.ts';
 import type { Range, SeededRandom } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { Trace } from './trace.ts';
 
-/** Code under simulation threw, or did not get there. Says when, and under which seed to see it again. */
+/** Simulated code threw, or a condition was not reached in time. The message gives the virtual time and the seed. */
 export class SimulationFailed extends Error {
   override readonly name = 'SimulationFailed';
 }
@@ -17,29 +17,29 @@ export interface Laws {
   readonly faults: Faults;
   readonly trace: Trace;
   readonly constants: Constants;
-  /** A callback of a process threw. */
+  /** Called when a callback of a simulated process throws. */
   readonly onError: (error: SimulationFailed) => void;
 }
 
 export interface Constants {
-  /** One way between a host and the broker, drawn for each message. */
+  /** One-way latency between a host and the broker, drawn for each message. */
   readonly latencyMs: Range;
-  /** From accepting an append to having stored it. */
+  /** Time from accepting an append to storing it. */
   readonly commitMs: Range;
-  /** Silence after which either end of a connection gives it up. */
+  /** Silence after which either end closes a connection. */
   readonly pingTimeoutMs: Range;
-  /** Between two attempts of a bus to reconnect. */
+  /** Delay between a bus's reconnect attempts. */
   readonly reconnectMs: Range;
-  /** How long a ledger connection tries to open, and how long it waits for a read. */
+  /** Timeout for opening a ledger connection, and for a read. */
   readonly answerTimeoutMs: number;
   readonly payloadBytesMax: number;
-  /** Bytes after which a ledger refuses to grow, and its store of snapshots too. */
+  /** Size limit of a ledger, and separately of its snapshot store. */
   readonly ledgerBytesMax: number;
-  /** The largest snapshot. */
+  /** Size limit of one snapshot. */
   readonly snapshotBytesMax: number;
-  /** Small, so that a snapshot has many chunks between which something can happen. */
+  /** Small, so that a snapshot has many chunks and faults can occur between them. */
   readonly snapshotChunkBytes: number;
-  /** Copies of each stream, as a ledger connection says. */
+  /** The replica count that a ledger connection reports. */
   readonly ledgerReplicas: number;
   /** Wall clock at the start of the world, milliseconds since 1970. */
   readonly wallStartMs: number;

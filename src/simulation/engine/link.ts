@@ -1,19 +1,18 @@
 /**
- * One TCP connection between a process and the broker, with the two views that its ends have of it: either
- * may believe it open while the other has given it up. Bytes that have left arrive, whatever becomes of the
- * end that sent them, unless the receiving end is gone.
+ * One TCP connection between a process and the broker. Each end has its own state, so the connection can be half-open. Sent
+ * bytes arrive even if the sender closes, unless the receiver has closed.
  */
 import type { Laws } from './laws.ts';
 import { Pipe } from './pipe.ts';
 import type { SimulatedProcess } from './process.ts';
 import type { SeededRandom } from './random.ts';
 
-/** The owner of the client's end, in the process. */
+/** The client's side of a link. */
 export interface LinkOwner {
   readonly process: SimulatedProcess;
-  /** The connection is gone, and not because the owner closed it. */
+  /** Called when the connection is lost, but not when the owner closes it. */
   readonly lost: (reason: string) => void;
-  /** The broker will close it soon. */
+  /** Called when the broker enters lame duck mode. */
   readonly warned?: () => void;
 }
 
@@ -26,7 +25,7 @@ export class Link {
   #owner: LinkOwner | null;
   #isBrokerOpen = true;
   #isOutCut = false;
-  /** The broker's end closed: subscriptions and consumers of this connection end. */
+  /** Called when the broker's end closes, to end this connection's subscriptions and consumers. */
   onBrokerClosed: (link: Link) => void = () => undefined;
 
   constructor(of: { number: number; owner: LinkOwner; random: SeededRandom }) {
@@ -44,12 +43,12 @@ export class Link {
     return this.#isBrokerOpen;
   }
 
-  /** Neither end will ever hear of it again. */
+  /** Both ends are closed and nothing is in transit. */
   get isOver(): boolean {
     return this.#owner === null && !this.#isBrokerOpen && this.toBroker.isEmpty;
   }
 
-  /** From the client. Nothing leaves an end that is closed, though its process may still be running code. */
+  /** Sends from the client. Ignored once the client's end is closed, even if its process is still running. */
   send(arrival: () => void): void {
     if (this.#owner !== null) this.toBroker.send(arrival);
   }
@@ -64,11 +63,11 @@ export class Link {
     this.#isOutCut = false;
     this.toClient.heal();
     this.toBroker.heal();
-    // The end of a connection that the client gave up meanwhile gets through at last.
+    // A close by the client during the cut now reaches the broker.
     if (this.#owner === null) this.#closeAtBroker();
   }
 
-  /** The process closes it, gives it up, or dies. */
+  /** Closes the client's end: on purpose, after a timeout, or because the process died. */
   closeByClient(): void {
     if (this.#owner === null) return;
     this.#owner = null;
@@ -77,7 +76,7 @@ export class Link {
     else if (!this.#laws.faults.strikes('bytesLinger')) this.toBroker.discard();
   }
 
-  /** The broker closes it; the client hears of that behind what is under way to it. */
+  /** Closes the broker's end. The client learns of it after the data already in transit. */
   closeByBroker(reason: string): void {
     if (!this.#isBrokerOpen) return;
     this.#closeAtBroker();
@@ -85,7 +84,7 @@ export class Link {
     this.toClient.send(() => this.lose(reason));
   }
 
-  /** The client notices that it is gone. Runs in the process. */
+  /** The client detects the loss. Runs in the simulated process. */
   lose(reason: string): void {
     const owner = this.#owner;
     if (owner === null) return;

@@ -1,13 +1,13 @@
 /**
- * One direction of one TCP connection: what goes in comes out later, in order. While it is cut nothing comes
- * out and nothing is lost: it comes out after the heal. Once discarded it swallows everything.
+ * One direction of a TCP connection: delivers in order, after a latency. A cut delays delivery until the heal and loses
+ * nothing. After `discard`, everything is dropped.
  */
 import type { Laws } from './laws.ts';
 import type { SeededRandom } from './random.ts';
 
 type Arrival = () => void;
 
-/** So many handed over are forgotten at once. */
+/** Delivered items are removed from the queue in batches of this size. */
 const TRIM_AT = 1_024;
 
 export class Pipe {
@@ -16,7 +16,7 @@ export class Pipe {
   readonly #hand: (arrival: Arrival) => void;
   #queue: Arrival[] = [];
   #head = 0;
-  /** Arrivals that fell due while cut. */
+  /** Number of arrivals that came due during a cut. */
   #stalled = 0;
   #isCut = false;
   #isDiscarded = false;
@@ -38,7 +38,7 @@ export class Pipe {
     this.#schedule();
   }
 
-  /** Everything sent from now on comes out at least this late. */
+  /** Holds everything sent from now on until at least `ms` from now. */
   stall(ms: number): void {
     this.#lastAtMs = Math.max(this.#lastAtMs, this.#laws.scheduler.now + ms);
   }
@@ -64,7 +64,7 @@ export class Pipe {
     this.#laws.scheduler.at(this.#lastAtMs, this.#arrive);
   }
 
-  /** One falls due for each one sent; which one comes out is decided by the order of sending. */
+  /** Each send schedules one call, which delivers the oldest queued item. */
   readonly #arrive = (): void => {
     if (this.#isDiscarded) return;
     if (this.#isCut) {

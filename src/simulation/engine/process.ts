@@ -1,16 +1,16 @@
 /**
- * One life of a simulated process. Everything that the world does to it (a message, a timer, an answer) goes
- * through `run`: after its death nothing runs, while it is stopped everything waits, in order.
+ * One simulated process, from start to death. Every message, timer and reply is dispatched through `run`. Callbacks are
+ * dropped after death, and queued in order while the process is paused.
  */
 import { SimulationFailed, type Laws } from './laws.ts';
 import type { Processor } from './processor.ts';
 
 export class SimulatedProcess {
   readonly hostId: string;
-  /** Counts the lives of one host from 1. */
+  /** Counts the processes of one host, from 1. */
   readonly life: number;
   readonly laws: Laws;
-  /** Null: it has all the time that it needs. */
+  /** If null, callbacks take no virtual time. */
   processor: Processor | null = null;
   #isAlive = true;
   #isPaused = false;
@@ -48,7 +48,7 @@ export class SimulatedProcess {
     }
   }
 
-  /** Runs it behind everything that is already due: answers are never given within the call that asked. */
+  /** Runs a callback after the events that are already due, so that a reply never arrives within the requesting call. */
   runSoon(callback: () => void): void {
     this.laws.scheduler.after(0, () => this.run(callback));
   }

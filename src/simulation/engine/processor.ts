@@ -1,7 +1,6 @@
 /**
- * One core that several simulated processes share. Without one, a process does everything at once, however much there
- * is. With one, whatever happens in a process (a message, a timer, an answer) takes a while, and what comes meanwhile
- * waits its turn: so a crowd of agents can keep itself from beating in time.
+ * A CPU core shared by simulated processes. Without one, callbacks take no virtual time. With one, each callback takes a fixed
+ * time and later ones queue, so many agents on one core can delay their own heartbeats.
  */
 import type { Scheduler } from './scheduler.ts';
 
@@ -14,7 +13,7 @@ export class Processor {
     this.#callbackMs = callbackMs;
   }
 
-  /** Runs it as soon as everything that came before it is done. */
+  /** Runs a callback once all earlier ones are done. */
   take(scheduler: Scheduler, run: () => void): void {
     const startsAtMs = Math.max(scheduler.now, this.#freeAtMs);
     this.#freeAtMs = startsAtMs + this.#callbackMs;

@@ -1,7 +1,7 @@
 /**
- * Chance under a seed: sfc32 (Chris Doty-Humphrey, PractRand), seeded from a string by xmur3.
- * A fork depends on the seed and its own label only, never on what was drawn before: one more draw in one
- * place shifts nothing elsewhere, so a changed test still meets the same faults.
+ * A seeded random generator: sfc32 (Chris Doty-Humphrey, PractRand), seeded from a string by xmur3. A fork depends only on the
+ * seed and its label, not on earlier draws. An extra draw in one place therefore changes nothing elsewhere, and an edited test
+ * still meets the same faults.
  */
 import type { Random } from '../../ports.ts';
 
@@ -24,7 +24,7 @@ export class SeededRandom implements Random {
     for (let round = 0; round < 12; round += 1) this.next();
   }
 
-  /** A generator of its own for one concern. The same label gives the same numbers. */
+  /** An independent generator. The same label gives the same numbers. */
   fork(label: string): SeededRandom {
     return new SeededRandom(`${this.#seed}/${label}`);
   }

@@ -23,7 +23,7 @@ export class Scheduler {
     return this.#nowMs;
   }
 
-  /** How many events were scheduled so far. */
+  /** Number of events scheduled so far. */
   get scheduled(): number {
     return this.#order;
   }
@@ -32,7 +32,7 @@ export class Scheduler {
     return this.at(this.#nowMs + (delayMs > 0 ? delayMs : 0), run);
   }
 
-  /** Rounds up to the next tick. A time that has passed means now, behind what is already due. */
+  /** Rounds up to the next tick. A time in the past means now, after the events that are already due. */
   at(atMs: number, run: () => void): Scheduled {
     const roundedMs = Math.ceil(atMs * TICKS_PER_MS) / TICKS_PER_MS;
     this.#order += 1;
@@ -64,7 +64,7 @@ export class Scheduler {
     }
   }
 
-  /** Lets time pass to `atMs` when nothing is due before it. */
+  /** Advances time to `atMs`. No event may be due before then. */
   skipTo(atMs: number): void {
     this.#nowMs = Math.max(this.#nowMs, Math.ceil(atMs * TICKS_PER_MS) / TICKS_PER_MS);
   }

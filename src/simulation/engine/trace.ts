@@ -1,6 +1,6 @@
 /**
- * What happened, one line an event, and a running hash over all lines: two runs with the same seed have the
- * same lines byte for byte, hence the same hash. Lines go to `sink` when there is one; the hash is always kept.
+ * The event trace, one line per event, with a running hash. Runs with the same seed produce identical lines, and so the same
+ * hash. Lines go to `sink` if it is set; the hash is always updated.
  */
 import type { Scheduler } from './scheduler.ts';
 
@@ -53,7 +53,7 @@ export class Trace {
   }
 }
 
-/** A short name for bytes: their length and FNV-1a hash. */
+/** A short fingerprint of bytes: their length and FNV-1a hash. */
 export function digest(data: Uint8Array): string {
   let hash = 0x811c9dc5 | 0;
   for (let place = 0; place < data.length; place += 1) {
