@@ -1,6 +1,6 @@
 /**
- * One process's part in elections: when it stands, what it says to the others, and when it claims. Interprets the `election`
- * chart; what its steps mean is said there. How the process compares with its rivals is worked out in `candidacy.ts`.
+ * One process's part in elections: when it campaigns, what it sends to other candidates, and when it claims the ledger.
+ * Interprets the `election` chart, which documents the steps. `candidacy.ts` ranks the process against its rivals.
  */
 import { createActor, type ActorRefFrom } from 'xstate';
 import type { ElectionEvent, electionMachine } from '../../../actors/election.ts';
@@ -14,9 +14,9 @@ import type { LeaderWatch } from './leader-watch.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
 import type { ElectionMessage } from '../../wire/messages.ts';
 
-/** How long a candidate that does not know every score waits for a better one to answer. */
+/** How long a candidate that does not know every score waits for a higher-ranked one to answer. */
 const ANSWER_WINDOW_MS = 250;
-/** How long it waits for a better one, which has answered, to take the lead. */
+/** How long it then waits for that candidate to start a term. */
 const CLAIM_WINDOW_MS = 1_000;
 
 export interface CampaignOptions extends CoordinatorParts {
@@ -24,18 +24,18 @@ export interface CampaignOptions extends CoordinatorParts {
   readonly coordinator: Coordinator;
   readonly watch: LeaderWatch;
   readonly replica: Replica;
-  /** It has caught up, can append, and may stand. */
+  /** Whether the process has caught up, can append, and may campaign. */
   readonly canLead: () => boolean;
   readonly onSleep: () => void;
   readonly onWake: () => void;
 }
 
 export class Campaign {
-  /** Open while this process stands by. */
+  /** Open while this process is awake. */
   readonly messages: ElectionMessages;
   readonly #options: CampaignOptions;
   readonly #actor: ActorRefFrom<typeof electionMachine>;
-  /** Who asked for the election that is under way or next; null: nobody who is known. */
+  /** Who requested the current or next election, or null if unknown. */
   askedBy: string | null = null;
 
   constructor(options: CampaignOptions) {
@@ -45,7 +45,7 @@ export class Campaign {
     options.inspector.show('election', this.#actor);
   }
 
-  /** State of the chart, for people. */
+  /** The chart's state, for display. */
   get state(): string {
     return nameOf(this.#actor.getSnapshot().value);
   }
@@ -59,7 +59,7 @@ export class Campaign {
     this.#actor.send(event);
   }
 
-  /** Said with each entry and each probe, thousands of times a minute: only who stands has to know. */
+  /** Called for every entry and probe, thousands of times a minute, so it skips the chart in the `follower` state. */
   leaderIsAlive(): void {
     this.askedBy = null;
     if (this.#actor.getSnapshot().value !== 'follower') this.tell({ type: 'leader.alive' });
@@ -93,7 +93,7 @@ export class Campaign {
         },
         announceVictory: () => {
           const { term, fencingToken: sequence } = replica.state;
-          // Who has begun to hand over says nothing more.
+          // Do not announce victory if a handover has already begun.
           if (coordinator.leader?.phase === 'leading')
             this.messages.say({ kind: 'victory', incarnation, term, sequence });
         },
@@ -116,7 +116,7 @@ export class Campaign {
 
   #rivalStands(rival: Candidate): void {
     const { clock, candidacy, watch } = this.#options;
-    // Whether the leader is gone is for each to find out; a candidacy is only a reason to look now.
+    // Each process verifies for itself that the leader is gone. A rival's candidacy only prompts an immediate probe.
     watch.look(true);
     const isBetter = candidacy.yieldsTo(rival);
     this.tell({ type: 'candidacy', from: rival.id, isBetter, now: clock.now() });

@@ -1,6 +1,6 @@
 /**
- * How a process stands in an election: who its rivals are, with scores, whether it comes first, and how long it lets
- * the better ones go before it. Nothing here is binding; whoever claims still has to win the ledger.
+ * Ranks a process in an election: its rivals and their scores, whether it comes first, and how long it waits for higher-ranked
+ * candidates. The ranking is only advisory; a claim must still win the compare-and-set on the ledger.
  */
 import type { Candidate, ElectionCause } from '../../domain/model/events.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -15,23 +15,23 @@ type Shared = 'clock' | 'id' | 'incarnation' | 'roster' | 'score';
 export interface CandidacyOptions extends Pick<LeaderParts, Shared> {
   readonly ledgerTime: LedgerTime;
   readonly state: () => FleetState;
-  /** What a leader ordered last. */
+  /** The latest leader orders. */
   readonly orders: () => OrdersMessage | null;
-  /** Order in which candidates stand; the tests shuffle it. */
+  /** Overrides the order of candidates. Tests use it to shuffle them. */
   readonly rank?: ((candidates: readonly Candidate[]) => readonly Candidate[]) | undefined;
 }
 
-/** The time between two claims out of suspicion. It doubles each time, and begins anew after a quiet time of the longest. */
+/** Initial delay between claims based on suspicion. It doubles with each claim, and resets after `BACKOFF_MS_MAX` without one. */
 const BACKOFF_MS = 250;
 const BACKOFF_MS_MAX = 30_000;
-/** How long a candidate waits for each better one: its announcement arrives sooner. */
+/** Delay per higher-ranked candidate: long enough for that candidate's announcement to arrive. */
 const STEP_MS = 100;
-/** How long an agent that should not lead lets others go first. */
+/** Extra delay for an agent that should not lead, so that others go first. */
 export const HANDOVER_PATIENCE_MS = 1_000;
 
 export class Candidacy {
   readonly #options: CandidacyOptions;
-  /** Own claims out of suspicion keep a growing distance. */
+  /** Earliest time of the next claim, after backoff. */
   #nextClaimAt = 0;
   #backoffMs = BACKOFF_MS;
 
@@ -39,16 +39,16 @@ export class Candidacy {
     this.#options = options;
   }
 
-  /** Now; a process that has caught up and can append. */
+  /** Whether the process may campaign now, given that it has caught up and can append. */
   mayStand(isLeaderAlive: boolean): boolean {
     const { clock, id, incarnation, state } = this.#options;
     if (clock.now() < this.#nextClaimAt || !this.#knowsTheTime()) return false;
     if (state().removed.has(incarnation)) return false;
-    // Not (yet) a member, or draining: only while nobody leads (rule 1).
+    // A non-member or draining agent may campaign only while there is no leader (ledger rule 1 in docs/internals/design.md).
     return !isLeaderAlive || (this.#isMember() && state().members.get(id)?.status === 'alive');
   }
 
-  /** Everybody who may stand, with scores: the living that were heard lately, and ourselves. */
+  /** The ranked candidates: this process and the standbys heard recently. Another leader counts only after a `trigger`. */
   candidates(): Candidate[] {
     const { id, score, roster, state } = this.#options;
     const { leader, handover } = state();
@@ -63,13 +63,13 @@ export class Candidacy {
     return patience + this.#rank() * STEP_MS;
   }
 
-  /** Whether it lets this one go first. */
+  /** Whether this process lets that candidate go first. */
   yieldsTo(from: Candidate): boolean {
     const { id, score } = this.#options;
     return this.#isReluctant() || outranks(from, { id, score: score() });
   }
 
-  /** Knows the score of everybody who may stand, and comes first. */
+  /** Whether this process knows every rival's score and ranks first. */
   isKnownBest(): boolean {
     const { roster } = this.#options;
     if (roster.listeningMs < 2 * roster.intervalMs) return false;
@@ -78,7 +78,7 @@ export class Candidacy {
     return this.#isMember() && this.#rank() === 0;
   }
 
-  /** Before a claim. */
+  /** Call before each claim. */
   backOff(cause: ElectionCause): void {
     if (cause !== 'leader.gone' && cause !== 'leader.silent') return;
     const now = this.#options.clock.now();
@@ -87,7 +87,7 @@ export class Candidacy {
     this.#nextClaimAt = now + this.#backoffMs;
   }
 
-  /** The living that may stand as far as the ledger knows, without those whom the last leader let sleep. */
+  /** The live electable members in the ledger, except the last leader and those that it ordered to sleep. */
   *#rivals(): Iterable<AgentId> {
     const { state, orders } = this.#options;
     const { members, leader, term } = state();
@@ -104,7 +104,7 @@ export class Candidacy {
     return presentMember(this.#options.state(), this.#options) !== undefined;
   }
 
-  /** Has it from the ledger or from the others; or nobody is there to ask, and the wall clock has to do. */
+  /** True if ledger time is known from the fleet, or if no other agent can supply it and the wall clock must do. */
   #knowsTheTime(): boolean {
     const { roster, ledgerTime, state } = this.#options;
     const isFirst = state().sequence === 0;
@@ -112,7 +112,7 @@ export class Candidacy {
     return roster.listeningMs > 1.5 * roster.intervalMs;
   }
 
-  /** Draining, or handed over because it should not lead: whatever its score, the others go first (rule 10). */
+  /** An agent that is draining, or handed over other than on `trigger`, lets others go first whatever its score (ledger rule 10). */
   #isReluctant(): boolean {
     const { id, incarnation, state } = this.#options;
     const { leader, handover, members } = state();
@@ -128,7 +128,7 @@ export class Candidacy {
   }
 }
 
-/** The last agent has left in order: nobody is there who could say what time it is (ADR 0009). */
+/** Every agent has left gracefully, so none can supply ledger time. */
 function isDeserted({ handover, members }: FleetState): boolean {
   return handover === 'leave' && [...members.values()].every(({ status }) => status === 'left');
 }

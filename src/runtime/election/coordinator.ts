@@ -1,6 +1,6 @@
 /**
- * Runs the `coordinator` chart: reads what is missing, appends the term-start, creates the `Leader` when the slot is known
- * to hold it, and closes it when the term is over.
+ * Runs the `coordinator` chart: catches up with the ledger, appends the term-start, creates the `Leader` once the term-start is
+ * known to be stored, and closes it when the term ends.
  */
 import { createActor, type ActorRefFrom } from 'xstate';
 import type { Claim, coordinatorMachine } from '../../../actors/coordinator.ts';
@@ -30,7 +30,7 @@ export interface Machines {
 
 export interface CoordinatorParts extends LeaderParts {
   readonly machines: Machines;
-  /** The ledger cannot be used until somebody changes something. */
+  /** The ledger is unusable until an operator intervenes. */
   readonly onBroken: (error: Error) => void;
 }
 
@@ -46,9 +46,9 @@ export interface CoordinatorOptions extends CoordinatorParts {
   readonly onTermOver: (isSettled: boolean) => void;
 }
 
-/** Slots that a claim reads itself; further behind than that, it is not caught up. */
+/** Maximum entries that a claim reads one by one. If the replica is further behind, the claim fails. */
 const CATCH_UP_MAX = 1_000;
-/** Without a connection to append on for this long, a leader says that it does not lead. */
+/** After this long without an append connection, a leader answers probes with "not leading". */
 const UNFIT_MS = 1_000;
 
 export class Coordinator {
@@ -59,7 +59,7 @@ export class Coordinator {
   #leader: Leader | null = null;
   #isNeedless: () => boolean = () => false;
   #service: Subscription | null = null;
-  /** Our latest claim. */
+  /** The term-start of the latest claim. */
   #termStart: { readonly entry: Entry; readonly slot: number } | null = null;
 
   constructor(options: CoordinatorOptions) {
@@ -78,47 +78,47 @@ export class Coordinator {
     this.#actor.start();
   }
 
-  /** Whoever sits on it now; null: this process does not lead. */
+  /** The active leader, or null if this process does not lead. */
   get leader(): Leader | null {
     return this.#leader;
   }
 
-  /** State of the chart, for people. */
+  /** The chart's state, for display. */
   get state(): string {
     return nameOf(this.#actor.getSnapshot().value);
   }
 
-  /** Leads, and can prove it by appending; or nobody could, as while the servers that hold the copies elect. */
+  /** Whether this process leads and can append. Also true during a possible broker fail-over, when no other process could. */
   get isLeading(): boolean {
     if (this.#leader?.phase !== 'leading') return false;
     return this.#appender.mayFailOver || this.#appender.disconnectedMs() < UNFIT_MS;
   }
 
-  /** Why the ledger takes no entry from here, or cannot be followed; null: it does, as far as is known. */
+  /** Why this process cannot append to or follow the ledger, or null if no fault is known. */
   get trouble(): string | null {
     const { replica, ledger } = this.#options;
-    // Who leads does not follow.
+    // A leader does not follow the ledger, so only write faults apply.
     if (this.#leader !== null) return this.#leader.trouble;
     return replica.shortage ?? this.#appender.trouble ?? ledger.trouble;
   }
 
-  /** A term-start is under way: nothing may be applied past its slot. */
+  /** While a claim is in progress, nothing may be applied past the claimed sequence. */
   get isClaiming(): boolean {
     return this.#actor.getSnapshot().matches('claiming');
   }
 
-  /** `isNeedless` is asked once more before the term-start is appended. */
+  /** `isNeedless` is checked again just before the term-start is appended, and cancels the claim if true. */
   claim(claim: Claim, isNeedless: () => boolean): void {
     this.#isNeedless = isNeedless;
     this.#actor.send({ type: 'claim', claim });
   }
 
-  /** Hands over, if it leads: somebody wants it to, or the leader itself thinks that another should lead. */
+  /** Hands over, if this process leads. */
   resign(reason: HandoverReason): void {
     this.#actor.send({ type: 'resign', reason });
   }
 
-  /** Calls back when nobody sits on it any more. */
+  /** Calls `done` once this process no longer leads. */
   onceEmpty(done: () => void): void {
     if (this.#leader === null) {
       done();
@@ -131,7 +131,7 @@ export class Coordinator {
     });
   }
 
-  /** Asks the stream's leader for its last sequence, again until it is told, and no snapshot speaks against it. */
+  /** Asks the stream leader for its last sequence, retrying until it answers and the truncation check passes. */
   measure(done: (last: number) => void): void {
     const { clock, settings } = this.#options;
     const again = (): void => {
@@ -189,7 +189,7 @@ export class Coordinator {
     });
   }
 
-  /** Rule 1: what the stream has and we have not, read from its leader. */
+  /** Reads the missing entries from the stream leader (ledger rule 1 in docs/internals/design.md). */
   #catchUp(): void {
     const { term } = this.#options.replica.state;
     const fail = (): void => {
@@ -229,7 +229,7 @@ export class Coordinator {
   #appendTermStart(claim: Claim): void {
     const { clock, random, id, incarnation } = this.#options;
     const { state } = this.#options.replica;
-    // What we learn about this slot must come from the appender, not from reading our own id in the ledger.
+    // Only the appender may decide whether the claim won. Reading our own id in the ledger is not proof.
     this.#options.replica.pause();
     const slot = state.sequence + 1;
     const at = Math.max(state.at, this.#options.ledgerTime.now());
@@ -245,12 +245,12 @@ export class Coordinator {
       events: [
         {
           type: 'term.started',
-          // Word that the leader is gone may have come before its handover: the ledger knows better why.
+          // The leader may have been found gone before its handover was read, so prefer the cause in the ledger.
           cause: state.handover === null ? claim.cause : causeOf(state.handover),
           candidates: claim.candidates,
           durationMs,
           ...(claim.by === null ? {} : { by: claim.by }),
-          // A leader wrote an entry, or answered.
+          // Time since the last leader wrote an entry or answered a probe.
           vacancyMs:
             state.leader === null
               ? durationMs
@@ -263,15 +263,15 @@ export class Coordinator {
     const data = encodeEntry(entry);
     this.#appender.write(data, slot, (outcome: WriteOutcome) => {
       if (outcome === 'committed') this.#options.replica.receive(slot, data);
-      // Ours is in the ledger, and so may be what follows it: then that term is over already.
+      // If the replica has already moved past our term-start, that term is over.
       const isOver = outcome === 'committed' && this.#options.replica.state.sequence !== slot;
       this.#actor.send({ type: `append.${isOver ? 'foreign' : outcome}` });
     });
   }
 
   /**
-   * A new fleet starts in the newest format that its first leader allows. So does one that comes from format 1: it has no way back,
-   * and the event stops a leftover process of release 0.1.0 before it misreads newer entries.
+   * A new fleet starts in the newest format that its first leader allows. So does a fleet upgraded from format 1: it cannot roll
+   * back, and the event stops a leftover process of release 0.1.0 before it misreads newer entries.
    */
   #initialFormat(): LedgerEvent[] {
     const { replica, settings } = this.#options;

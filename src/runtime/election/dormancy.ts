@@ -1,10 +1,11 @@
 /**
- * The sleep of an electable agent that does not stand by: it follows no ledger, hears no heartbeats, probes nobody and holds no
- * connection to append on, so it costs the fleet no more than an agent that cannot lead. Every electable agent begins so. It
- * wakes when a leader names it, or when nobody seems to lead: the broker says so, no orders come, or somebody asks for an
- * election in vain. To wake for nothing does no harm, unless everybody does it: whoever wakes says so, and who knows of
- * enough better ones that have woken sleeps on. Whoever is awake and cannot lead for the ledger's sake says it again and
- * again, or all would be awake in the end.
+ * The sleep of an electable agent that is not a standby. It does not follow the ledger, receive heartbeats, send probes or hold
+ * an append connection, so it costs no more than an agent that cannot lead. Every electable agent starts asleep.
+ *
+ * It wakes when a leader names it as a standby, or when there seems to be no leader: the broker reports no responders, leader
+ * orders stop, or an election is requested while they are late. Waking needlessly is harmless unless all agents do it, so a
+ * waking agent announces itself, and one that hears from enough higher-ranked agents stays asleep. An awake agent that cannot
+ * lead because of a ledger fault repeats its announcement; otherwise all agents would eventually wake.
  */
 import type { Candidate } from '../../domain/model/events.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -22,37 +23,37 @@ export interface DormancyOptions extends AgentSurroundings {
   readonly random: Random;
   readonly score: () => number;
   readonly orders: Pick<OrderWatch, 'patienceMs' | 'isLate'>;
-  /** Whether the other one would win against this one. */
+  /** Whether the other agent outranks this one. */
   readonly yieldsTo: (other: Candidate) => boolean;
   readonly onDoubt: () => void;
-  /** Nobody leads, and nobody could: the ledger takes nothing. */
+  /** Whether there is no leader and a ledger fault prevents electing one. */
   readonly isInVain: () => boolean;
 }
 
 const door = doorFor(AwakeSchema);
 const headers = { 'Content-Type': contentTypes.json };
-/** When the broker says that nobody leads, everybody who sleeps wakes within this time, until enough have. */
+/** When there seems to be no leader, sleepers wake at random times within this window, until enough are awake. */
 const SOON_MS = 100;
 /**
- * A process that is late by itself hears late, too, who has woken, and those make it later still: then the crowd takes so many
- * times as long, up to a limit. That delays follow how long it takes to hear one another is from Floyd and others, "A Reliable
- * Multicast Framework", SIGCOMM 1995.
+ * An overloaded process also hears late who has woken, and each waking agent adds load. So when its timer fires late, the window
+ * grows to this multiple of the lateness, up to a limit. Scaling the delay with the latency between peers follows Floyd et al.,
+ * "A Reliable Multicast Framework", SIGCOMM 1995.
  */
 const SPREAD_PER_LATENESS = 40;
 const LONGEST_SPREAD_MS = 3_000;
-/** Late by more than this share of the time, it draws anew. */
+/** If the timer is late by more than this fraction of the window, a new delay is drawn. */
 const LATE_SHARE = 1 / 20;
-/** So many can find out whether a leader is needed, and be it. */
+/** Number of awake agents that suffices to check for a leader and replace it. */
 const ENOUGH = 2;
-/** How often whoever is awake in vain says so in the time after which those who sleep would wake. */
+/** Announcements per `patienceMs` from an agent that is awake but cannot lead. */
 const REMINDERS = 3;
 
 export class Dormancy {
   readonly #options: DormancyOptions;
-  /** Better ones that have woken since a leader was heard last. */
+  /** Higher-ranked agents that have woken since a leader was last heard. */
   readonly #awake = new Set<AgentId>();
   readonly #alarm: Timeout;
-  /** The alarm is set for soon. */
+  /** The alarm is set for the short window. */
   #isHurried = false;
   #ears: Subscription[] = [];
 
@@ -72,11 +73,11 @@ export class Dormancy {
       hear(this.#options, 'awake', door, ({ score }, id) => {
         this.#otherWoke({ id, score });
       }),
-      // Standbys alone hear who asks for an election; if there are none any more, those who sleep do.
+      // An election request must wake sleepers too, in case no standby is left to act on it.
       bus.subscribe(subjects.api('trigger'), () => {
         this.nobodyLeads();
       }),
-      // Nobody was heard while it was cut off, which says nothing about them.
+      // Restart the timeout: silence during a disconnect says nothing about the leader.
       bus.onStatus((status) => {
         if (status === 'online') this.ordered();
       }),
@@ -84,19 +85,19 @@ export class Dormancy {
     this.ordered();
   }
 
-  /** A leader was heard; or nothing could be heard until now. */
+  /** Restarts the timeout. Call when a leader is heard, or when listening starts. */
   ordered(): void {
     this.#awake.clear();
     this.#sleepOn();
   }
 
-  /** Somebody asked for the leader, and nobody answers for the fleet. */
+  /** Call when there is a sign that the fleet has no leader. */
   nobodyLeads(): void {
     const { orders } = this.#options;
     if (this.isAsleep && !this.#isHurried && orders.isLate && this.#awake.size < ENOUGH) this.#wakeSoon();
   }
 
-  /** It stands by. */
+  /** Ends the sleep on becoming a standby. */
   wake(): void {
     this.end();
     this.#remindLater();
@@ -111,7 +112,7 @@ export class Dormancy {
 
   #otherWoke(other: Candidate): void {
     if (!this.#options.yieldsTo(other)) {
-      // As in any election: a better one stands too.
+      // As in an election, a higher-ranked agent responds by competing too.
       this.nobodyLeads();
       return;
     }
@@ -143,7 +144,7 @@ export class Dormancy {
 
   #doubt(): void {
     const { bus, onDoubt } = this.#options;
-    // Who is cut off learns nothing from silence.
+    // Silence means nothing while disconnected.
     if (!bus.isOnline) return;
     this.#sayAwake();
     onDoubt();

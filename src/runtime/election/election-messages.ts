@@ -1,4 +1,4 @@
-/** What candidates say to each other: `conclave.<fleet>.agent.election.<id>`, JSON. Nothing here is binding. */
+/** Messages between candidates, as JSON on `conclave.<fleet>.agent.election.<id>`. They are only advisory. */
 import type { AgentId } from '../../domain/model/ids.ts';
 import type { Subscription } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
@@ -8,7 +8,7 @@ import { hear } from '../messaging/hearing.ts';
 import type { AgentSurroundings } from '../messaging/surroundings.ts';
 
 export interface ElectionMessagesOptions extends AgentSurroundings {
-  /** What another has said, unless it is late. */
+  /** Called for each message from another candidate, unless its term is stale. */
   readonly onSaid: (said: ElectionMessage, from: AgentId) => void;
 }
 
@@ -18,14 +18,14 @@ const headers = { 'Content-Type': contentTypes.json };
 export class ElectionMessages {
   readonly #options: ElectionMessagesOptions;
   #subscription: Subscription | null = null;
-  /** Highest term that anybody spoke of: what names a lower one is late. */
+  /** Highest term seen in a message. Messages with a lower term are stale. */
   #term = 0;
 
   constructor(options: ElectionMessagesOptions) {
     this.#options = options;
   }
 
-  /** Hears the others until `close`. */
+  /** Subscribes until `close`. */
   open(): void {
     const { id, onSaid } = this.#options;
     this.#subscription ??= hear(this.#options, 'election', door, (said, from) => {

@@ -1,6 +1,6 @@
 /**
- * The part of an electable agent that may lead: it follows the ledger, watches the leader, stands for election and leads,
- * or sleeps while others stand by. It brings the parts together that do this, and decides what one's news means for the others.
+ * The part of an electable agent that can lead. It follows the ledger, watches the leader, campaigns and leads, or sleeps while
+ * others are standbys. This class wires those parts together and routes events between them.
  */
 import type { ElectionCause } from '../../domain/model/events.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -24,12 +24,12 @@ export interface ElectorOptions extends CoordinatorParts {
   readonly ports: Ports;
   readonly rank?: CandidacyOptions['rank'];
   readonly orderWatch: OrderWatch;
-  /** A member, as far as this process knows. */
+  /** Whether the agent is an active member, as far as this process knows. */
   readonly hasJoined: () => boolean;
   readonly onTerm: (term: number) => void;
-  /** It could lead from now on, or could no more: others should know before they need it. */
+  /** The process became or ceased to be a standby. Other agents should learn this before the next election. */
   readonly onStandby: () => void;
-  /** From now on others may ask whether it is there. */
+  /** The process became leader, so others will probe it from now on. */
   readonly onLeading: () => void;
 }
 
@@ -47,7 +47,7 @@ export class Elector {
   readonly #dormancy: Dormancy;
   #leaderlessEndpoints: Subscription | null = null;
   #isWithdrawn = false;
-  /** The latest that was in the ledger; the replica may have to read it anew. */
+  /** The latest term seen in the ledger. Unlike the replica's, it survives a replay. */
   #term = 0;
 
   constructor(options: ElectorOptions) {
@@ -92,24 +92,24 @@ export class Elector {
     });
   }
 
-  /** Asleep: it follows the ledger when a leader wants it to, or when nobody leads. */
+  /** Starts asleep. The process follows the ledger once a leader names it, or there is no leader. */
   start(): void {
     this.#campaign.start();
     this.#coordinator.start();
     this.snapshotter.start();
   }
 
-  /** Nobody answers for the fleet. */
+  /** Call when no leader answers the agent's requests. */
   nobodyLeads(): void {
     this.#dormancy.nobodyLeads();
   }
 
-  /** A leader answered: somebody leads. */
+  /** Call when a leader has answered. */
   led(): void {
     if (this.#dormancy.isAsleep) this.#dormancy.ordered();
   }
 
-  /** What the leader orders: to stand by, or to let others. */
+  /** Applies leader orders: become a standby, or sleep. */
   obey(orders: OrdersMessage, from: AgentId): void {
     const { id, hasJoined } = this.#options;
     const { term, leader } = this.replica.state;
@@ -117,28 +117,28 @@ export class Elector {
     this.#watch.isNamed = isNamed;
     if (this.#dormancy.isAsleep && isNamed) this.#campaign.tell({ type: 'called' });
     else if (this.#dormancy.isAsleep) this.#dormancy.ordered();
-    // Only the leader that the ledger names can send somebody to sleep, and it may not know yet of who has just joined.
+    // Sleep only on orders from the leader in the ledger, and only after joining: earlier orders could not have named us.
     else if (!isNamed && !orders.hasRoom && hasJoined() && orders.term === term && from === leader?.id)
       this.#campaign.tell({ type: 'dismissed' });
   }
 
-  /** Leads, as far as it knows, and is not cut off from the ledger for long. */
+  /** Whether this process believes that it leads, and has not been cut off from the ledger for long. */
   get isLeading(): boolean {
     return this.#coordinator.isLeading;
   }
 
-  /** Follows the ledger, and could lead. */
+  /** Whether this process has caught up with the ledger and could lead. */
   get isStandby(): boolean {
     return this.#following.isCaughtUp && !this.#dormancy.isAsleep;
   }
 
-  /** Why nobody leads, or this process to no avail, if it is for the ledger; null: it is not, or somebody else leads. */
+  /** The ledger fault that prevents an election or keeps this leader from writing. Null if none, or if another process leads. */
   get trouble(): string | null {
     if (this.#dormancy.isAsleep) return null;
     return this.#coordinator.leader !== null || this.#isVacant() ? this.#coordinator.trouble : null;
   }
 
-  /** States of the two charts, for people. */
+  /** The states of the two charts, for display. */
   get states(): { readonly election: string; readonly coordinator: string } {
     return { election: this.#campaign.state, coordinator: this.#coordinator.state };
   }
@@ -147,7 +147,7 @@ export class Elector {
     return this.#coordinator.leader;
   }
 
-  /** Stands no more; hands over if it leads. `done` when it leads no longer. */
+  /** Stops campaigning, and hands over if leading. Calls `done` once it no longer leads. */
   withdraw(done: () => void): void {
     this.#isWithdrawn = true;
     this.#coordinator.onceEmpty(done);
@@ -169,7 +169,7 @@ export class Elector {
     this.replica.pause();
   }
 
-  /** What the replica holds is in the ledger, and it has caught up with it. */
+  /** Whether the replica has caught up and holds only committed events. */
   #isSettled(): boolean {
     if (!this.isStandby || this.replica.isBroken || this.#coordinator.isClaiming) return false;
     return this.#coordinator.leader === null || this.#coordinator.leader.committer.isSettled;
@@ -255,7 +255,7 @@ export class Elector {
         this.#campaign.leaderIsAlive();
       },
       onBehind: () => {
-        // While a claim is under way nothing may be applied past its slot.
+        // During a claim, nothing may be applied past the claimed sequence.
         if (this.#coordinator.isClaiming || this.#coordinator.leader !== null) return;
         this.replica.pause();
         this.replica.follow();
@@ -280,12 +280,12 @@ export class Elector {
     this.#campaign.messages.open();
     this.#options.roster.listen();
     this.#appender.wake();
-    // Whoever led when it fell asleep gets a full timeout.
+    // Give the last known leader a full timeout.
     this.#watch.reset();
     this.#follow();
   }
 
-  /** Follows the ledger, and whoever leads. */
+  /** Starts following the ledger and watching the leader. */
   #follow(): void {
     const { roster, id } = this.#options;
     this.#following.begin();
@@ -293,7 +293,7 @@ export class Elector {
     this.#leaderlessEndpoints = serveLeaderless({
       ...this.#options,
       replica: this.replica,
-      // Who has not read the ledger to its end knows of no leader, and of no fleet either.
+      // A replica that has not caught up cannot know whether there is a leader, or report the fleet's status.
       isVacant: () => this.isStandby && this.#isVacant(),
       trouble: () => this.trouble,
       isAlone: () => this.#coordinator.leader === null && roster.candidates().every((each) => each.id === id),
@@ -308,7 +308,7 @@ export class Elector {
 
   #isVacant(): boolean {
     if (this.#coordinator.leader !== null) return false;
-    // It may be this process that the ledger names, and it has lost its term.
+    // The ledger may still name this process although it has lost its term.
     const isOwn = this.replica.state.leader?.incarnation === this.#options.incarnation;
     return isOwn || !this.#watch.isLeaderAlive;
   }
@@ -331,7 +331,7 @@ export class Elector {
 
   #termOver(isSettled: boolean): void {
     this.#watch.reset();
-    // Until its replica is where the stream is now, it may not stand.
+    // The process may not campaign until its replica has caught up again.
     if (!isSettled) this.#following.beginAgain();
     this.#campaign.tell({ type: 'term.over' });
     const { handover } = this.replica.state;

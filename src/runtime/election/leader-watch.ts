@@ -1,7 +1,7 @@
 /**
- * A standby's eye on the leader (DESIGN §6): probes its inbox often and with short patience. "Nobody there" and
- * "not leading" are reported at once; silence only after the timeout. An entry of its term that comes well after
- * the suspicion proves it alive after all.
+ * A standby's failure detector for the leader. It probes the leader's inbox frequently, with a short timeout. No-responders and
+ * "not leading" are reported at once, silence only after `leaderSilenceMs`. An entry of the leader's term that arrives well after
+ * the suspicion clears it.
  */
 import type { ElectionCause, HandoverReason } from '../../domain/model/events.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
@@ -11,7 +11,7 @@ import { encode } from '../../wire/codec.ts';
 import type { InboxReply } from '../../wire/messages.ts';
 import { askInbox, type InboxCaller, type InboxOutcome } from '../messaging/inbox-call.ts';
 
-/** Why nobody leads after a handover, or after a leader who says that it leads no more. */
+/** The election cause after a handover, or after a leader has otherwise stopped leading. */
 export function causeOf(handover: HandoverReason | null): ElectionCause {
   return handover === 'trigger' ? 'trigger' : 'handover';
 }
@@ -20,20 +20,20 @@ export interface LeaderWatchOptions extends InboxCaller {
   readonly settings: Settings;
   readonly state: () => FleetState;
   readonly lastEntryAt: () => number;
-  /** False while we lead ourselves, stand by no more, or stand no more. */
+  /** False while this process leads, sleeps or has withdrawn. */
   readonly isWatching: () => boolean;
   readonly isSelf: (incarnation: string) => boolean;
   readonly onVacancy: (cause: ElectionCause) => void;
   readonly onAlive: () => void;
-  /** The ledger is ahead of us and nothing comes: follow anew. */
+  /** The ledger is ahead but no entries arrive, so following should be restarted. */
   readonly onBehind: () => void;
 }
 
-/** Entries that were under way when the leader was found gone prove nothing. */
+/** Entries that arrive this soon after the leader was found gone may have been in flight, and prove nothing. */
 const AFTERLIFE_MS = 100;
-/** A leader is asked so often by each who stands by, within the time that it has for an answer: of one that is gone, the next question tells, unless one waits. */
+/** Probes per `probeIntervalMs` from a named standby. The next probe detects a crash, unless one is still pending. */
 const ASKED_TIMES = 2.5;
-/** The leader is ahead for this many probes and no entry came: the follower is stuck. */
+/** Following is considered stuck after this many probes show the leader ahead with no entry arriving. */
 const BEHIND_PROBES = 4;
 const REFOLLOW_DOUBLINGS_MAX = 4;
 
@@ -43,16 +43,16 @@ export class LeaderWatch {
   #aliveAt: number;
   #answeredAt = -Infinity;
   #missingSince: number | null = null;
-  /** When the current term was heard of. */
+  /** When the current term was first seen. */
   #termAt = -Infinity;
   #lookedAt = 0;
   #isProbing = false;
   #behind = 0;
-  /** Times that following was restarted since an entry came, and when last. */
+  /** Restarts of following since the last entry, and the time of the latest. */
   #refollows = 0;
   #refollowedAt = -Infinity;
   #isClosed = false;
-  /** The leader has named it among those who stand by. There are few of them; of others a crowd may be awake. */
+  /** Whether the leader has named this process as a standby. Only those few probe at the higher rate; many others may be awake. */
   isNamed = false;
 
   constructor(options: LeaderWatchOptions) {
@@ -63,7 +63,7 @@ export class LeaderWatch {
   start(): void {
     const { clock, settings } = this.#options;
     const now = clock.now();
-    // While this process stood still it could not hear the leader.
+    // This process was stalled and could not have heard the leader, so restart the timeout.
     if (this.#timer !== null && now - this.#lookedAt > settings.leaderSilenceMs / 2) this.#aliveAt = now;
     if (this.#options.bus.isCongested) this.#aliveAt = now;
     this.#lookedAt = now;
@@ -76,19 +76,19 @@ export class LeaderWatch {
     );
   }
 
-  /** The leader of the latest term is there, as far as is known. */
+  /** Whether the leader of the latest term is believed to be alive. */
   get isLeaderAlive(): boolean {
     const { leader, handover } = this.#options.state();
     if (leader === null || handover !== null || this.#missingSince !== null) return false;
     return this.#silenceMs() < this.#options.settings.leaderSilenceMs;
   }
 
-  /** Monotonic time at which a leader answered last that it leads; -Infinity: none has. */
+  /** Monotonic time of the last probe reply that confirmed a leader, or -Infinity. */
   get answeredAt(): number {
     return this.#answeredAt;
   }
 
-  /** A new term: its leader gets a full timeout. */
+  /** Call on a new term, to give its leader a full timeout. */
   reset(): void {
     this.#aliveAt = this.#options.clock.now();
     this.#termAt = this.#aliveAt;
@@ -96,7 +96,7 @@ export class LeaderWatch {
     this.#behind = 0;
   }
 
-  /** An entry of the current term came. */
+  /** Call when an entry of the current term arrives. */
   entered(): void {
     const { clock, onAlive } = this.#options;
     const now = clock.now();
@@ -106,15 +106,15 @@ export class LeaderWatch {
     onAlive();
   }
 
-  /** A newer term was heard of that the ledger has not shown us yet. */
+  /** Call on hearing of a newer term that the replica has not reached yet. */
   expectTerm(): void {
     if (this.#options.isWatching()) this.#foundBehind();
   }
 
-  /** Probes the leader. `isUrgent`: also while another probe waits, which may have gone to a process as it died. */
+  /** Probes the leader. `isUrgent` probes even while another probe is pending, which may have reached a dying process. */
   look(isUrgent = false): void {
     const { bus, state, isWatching, isSelf, onVacancy, settings } = this.#options;
-    // Who is offline hears nothing, and can do nothing about it.
+    // Probing is pointless while offline.
     if (!isWatching() || this.#isClosed || !bus.isOnline) return;
     const { leader, handover, term } = state();
     if (leader === null || handover !== null || isSelf(leader.incarnation)) {
@@ -138,7 +138,7 @@ export class LeaderWatch {
     );
   }
 
-  /** Looks no more until `start`. */
+  /** Stops probing until `start`. */
   pause(): void {
     if (this.#timer !== null) this.#options.clock.clearTimeout(this.#timer);
     this.#timer = null;
@@ -195,7 +195,7 @@ export class LeaderWatch {
     if (this.#behind < BEHIND_PROBES) return;
     const { clock, lastEntryAt, settings, onBehind } = this.#options;
     this.#behind = 0;
-    // Following anew would send again what is still on its way over a slow link, so each time it waits longer.
+    // Back off, because restarting resends entries that may still be in transit over a slow link.
     const now = clock.now();
     if (lastEntryAt() >= this.#refollowedAt) this.#refollows = 0;
     const sinceMs = now - Math.max(lastEntryAt(), this.#refollowedAt);

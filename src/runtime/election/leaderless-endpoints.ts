@@ -1,6 +1,6 @@
 /**
- * What standbys answer while nobody leads: the status, and the wish for an election (SPEC E5). Who is alone and cannot read the
- * ledger has no status to show, and says why.
+ * The requests that standbys answer while there is no leader: `status` and `trigger`. A lone process that cannot read the ledger
+ * has no status to show, and replies with the reason.
  */
 import { problem } from '../../domain/model/errors.ts';
 import type { Incoming, Ledger, Subscription } from '../../ports.ts';
@@ -17,14 +17,14 @@ export interface LeaderlessEndpointsOptions extends Surroundings {
   readonly replica: Replica;
   readonly roster: Roster;
   readonly isVacant: () => boolean;
-  /** Why the ledger cannot be used; null: it can. */
+  /** Why the ledger is unusable, or null. */
   readonly trouble: () => string | null;
-  /** Nobody else leads or stands by, as far as is known. */
+  /** Whether no other leader or standby is known. */
   readonly isAlone: () => boolean;
-  /** The latest that was in the ledger. */
+  /** The latest term seen in the ledger. */
   readonly term: () => number;
   readonly canStand: () => boolean;
-  /** `by`: who asks, as far as that is known. */
+  /** Starts a campaign. `by` is the requester, if known. */
   readonly stand: (by: string | null) => void;
 }
 
@@ -45,7 +45,7 @@ export function serveLeaderless(options: LeaderlessEndpointsOptions): Subscripti
   });
   const status = bus.subscribe(subjects.api('status'), (message) => {
     const why = ledgerTrouble(trouble());
-    // Who led is what is asked next: it is said, asked for or not.
+    // Always include the terms: without a leader, the caller's next question is who led last.
     if (isForUs(message)) answer(message, { ...queries().status(), terms: queries().terms() }, voice());
     else if (why !== null && isAlone() && mayAnswer(message, null, options))
       refuse(message, problem('NO_LEADER', why), voice());
@@ -53,7 +53,7 @@ export function serveLeaderless(options: LeaderlessEndpointsOptions): Subscripti
   return asOne([trigger, status]);
 }
 
-/** Nobody leads, so hardly an entry comes: a reader is made for a sequence, and not kept in step. */
+/** Entries are rare without a leader, so `Queries` is rebuilt for each new sequence instead of being updated. */
 function queriesOf(options: LeaderlessEndpointsOptions): () => Queries {
   const { clock, ledger, subjects, replica, roster, trouble } = options;
   let made: { readonly queries: Queries; readonly sequence: number } | null = null;
@@ -67,7 +67,7 @@ function queriesOf(options: LeaderlessEndpointsOptions): () => Queries {
     ledgerNow: () => replica.state.at,
     hasLeader: () => false,
     broker: () => ledger.broker,
-    // Who has not tried to write may hear it from who has.
+    // A process that has not tried to write can learn of the fault from another's heartbeat.
     trouble: () => ledgerTrouble(trouble() ?? roster.trouble),
   };
   return () => {

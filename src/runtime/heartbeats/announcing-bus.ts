@@ -1,7 +1,7 @@
 /**
- * Heartbeats queue behind a large request, and on a slow link the silence would look like a death. So a heartbeat that
- * announces a longer interval goes ahead of the request, and an ordinary one follows it. On a fast link the second
- * arrives at once, and a failure is detected as quickly as ever.
+ * Heartbeats queue behind a large request, and on a slow link the silence would look like a death. So a heartbeat that announces
+ * a longer interval goes ahead of the request, and an ordinary one follows it. On a fast link the second arrives at once, so
+ * failure detection is not delayed.
  */
 import { LARGE_BYTES } from '../../lib/transfer-rate.ts';
 import type { Bus, Clock, BusRequest, RequestOutcome } from '../../ports.ts';
@@ -12,13 +12,13 @@ const ANNOUNCED_MS_MIN = 1_000;
 /** A leaf connection compresses what is written together into one block, which is readable only once all of it has arrived. */
 const HEAD_START_MS = 100;
 
-/** Beats now, and says from now on that the next beat may be this much later than usual. False if it sends no beats. */
+/** Sends a heartbeat now, announcing that the next may be this much later than usual. Returns false if none is sent. */
 export type Announce = (silenceMs: number) => boolean;
 
 export class AnnouncingBus extends BusDecorator {
   readonly #clock: Clock;
   readonly #announce: Announce;
-  /** Requests that wait for the announcement's head start, in their order. */
+  /** Requests held back, in order, to give the announcement its head start. */
   #held: (() => void)[] = [];
   #silenceMs = 0;
 

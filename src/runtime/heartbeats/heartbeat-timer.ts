@@ -1,7 +1,7 @@
 /**
- * When an agent beats: at the interval that a leader told it last, and sooner when something is to be said at once.
- * What is said often, like health, load and the progress of handlers, only brings the next beat forward, and keeps a
- * distance from the one before: however often it changes, there are at most so many beats.
+ * Schedules an agent's heartbeats: at the interval that a leader last prescribed, and immediately for urgent changes. Frequent
+ * changes, such as health, load and progress, only bring the next heartbeat forward and keep a minimum gap, which bounds the
+ * rate.
  */
 import { bearable } from '../../domain/members/pace.ts';
 import type { Clock } from '../../ports.ts';
@@ -9,13 +9,13 @@ import { Timeout } from '../messaging/timeout.ts';
 
 export interface HeartbeatTimerOptions {
   readonly clock: Clock;
-  /** A fleet's own interval: until it is told another, and while it leads. */
+  /** The configured interval. Used until a leader prescribes another, and while this process leads. */
   readonly ownIntervalMs: number;
   readonly isLeading: () => boolean;
   readonly beat: () => void;
 }
 
-/** From a beat to the one that is brought forward: this long, and a quarter of the interval. */
+/** The minimum gap before an early heartbeat is the larger of this and a quarter of the interval. */
 const HASTE_MS = 250;
 const HASTE_PARTS = 4;
 /** The lowest `suspectAfterIntervals` that a leader can have. */
@@ -39,23 +39,23 @@ export class HeartbeatTimer {
     this.#toldMs = options.ownIntervalMs;
   }
 
-  /** What a leader told last. */
+  /** The interval that a leader last prescribed. */
   get toldMs(): number {
     return this.#toldMs;
   }
 
-  /** A leader is one of many, and the one whom everybody watches: it does not save beats. */
+  /** A leader keeps the configured interval: every standby watches it, and slowing one agent would save little. */
   get intervalMs(): number {
     const { isLeading, ownIntervalMs } = this.#options;
     return isLeading() ? ownIntervalMs : this.#toldMs;
   }
 
-  /** From the next beat on: if all who hear it did so at once, they would all beat at once. */
+  /** Takes effect at the next heartbeat. Applied immediately, it would make all agents send at the same moment. */
   tell(intervalMs: number): void {
     this.#toldMs = bearable(intervalMs);
   }
 
-  /** How late the event loop was for the last beat that was due. */
+  /** Event-loop lag at the last scheduled heartbeat. */
   get lagMs(): number {
     return this.#lagMs;
   }
@@ -64,7 +64,7 @@ export class HeartbeatTimer {
     if (!this.#timer.isSet) this.#beat();
   }
 
-  /** Beats now and counts from here. */
+  /** Sends a heartbeat now and restarts the interval. */
   restart(): void {
     this.stop();
     this.#beat();
@@ -76,18 +76,18 @@ export class HeartbeatTimer {
     this.#dueAt = 0;
   }
 
-  /** Beats at once, if it beats at all. */
+  /** Sends a heartbeat now, if the timer is running. */
   now(): void {
     if (!this.#timer.isSet) return;
     this.#beatenAt = this.#options.clock.now();
-    // A beat announces when the next one is due at the latest: a longer interval ends here.
+    // The next heartbeat must come within the interval that this one announces, so cut a longer wait short.
     if (this.#dueAt > this.#beatenAt + this.intervalMs) this.#arm();
     this.#options.beat();
   }
 
   /**
-   * Beats at once, and says until the next call that the next beat may be this much later than usual. False if it does not
-   * beat, or leads: a leader is judged by probes instead.
+   * Sends a heartbeat now. Until the next call, heartbeats announce that the next may be this much later than usual. Returns
+   * false if the timer is stopped or this process leads, since a leader is monitored by probes.
    */
   announce(silenceMs: number): boolean {
     const isHeard = this.#timer.isSet && !this.#options.isLeading();
@@ -96,12 +96,12 @@ export class HeartbeatTimer {
     return isHeard;
   }
 
-  /** The interval for the beat that is being sent. */
+  /** The interval to announce in the heartbeat being sent. */
   get announcedMs(): number {
     return this.intervalMs + Math.ceil(this.#silenceMs / SUSPECT_INTERVALS_MIN);
   }
 
-  /** Beats sooner than it would. */
+  /** Brings the next heartbeat forward. */
   soon(): void {
     if (!this.#timer.isSet || this.#haste.isSet) return;
     const { clock } = this.#options;

@@ -1,6 +1,6 @@
 /**
- * An agent's ear for what its leader orders. It takes them from the latest term alone, and knows when they are late:
- * a leader says them all the time.
+ * Receives leader orders for an agent. Orders from an older term are ignored. A leader repeats its orders continually, so late
+ * orders suggest that it is gone.
  */
 import type { AgentId } from '../../domain/model/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
@@ -12,14 +12,14 @@ import type { Surroundings } from '../messaging/surroundings.ts';
 
 export interface OrderWatchOptions extends Surroundings {
   readonly settings: Pick<Settings, 'heartbeatIntervalMs' | 'suspectAfterIntervals' | 'deadAfterIntervals'>;
-  /** Highest term that this process has heard of. */
+  /** Highest term that this process has seen. */
   readonly term: () => number;
-  /** `from`: who says so; whether it leads, only the ledger knows. */
+  /** `from` is the sender. Only the ledger can confirm that it is the leader. */
   readonly onOrders: (orders: OrdersMessage, from: AgentId) => void;
 }
 
 const door = doorFor(OrdersSchema);
-/** A leader says them once in each interval: who has just come hears them within the first. */
+/** Intervals to wait for the first orders. A leader sends them once per interval. */
 const FIRST_INTERVALS = 2;
 
 export class OrderWatch {
@@ -34,17 +34,17 @@ export class OrderWatch {
     });
   }
 
-  /** The latest that were heard. */
+  /** The latest orders received. */
   get last(): OrdersMessage | null {
     return this.#last?.orders ?? null;
   }
 
-  /** Several repetitions were missed. */
+  /** Whether several repetitions were missed. */
   get isLate(): boolean {
     return this.#silenceMs() >= this.#options.settings.suspectAfterIntervals * this.#repeatMs();
   }
 
-  /** Silent for longer than this, whoever said them leads no more; if none were heard yet, nobody leads. */
+  /** How long orders may be absent before the fleet is presumed to have no leader. */
   get patienceMs(): number {
     const { deadAfterIntervals, heartbeatIntervalMs } = this.#options.settings;
     return this.#last === null
@@ -64,7 +64,7 @@ export class OrderWatch {
     return this.#last?.orders.repeatMs ?? 0;
   }
 
-  /** A later leader was heard since, and not just once: in the time of three of these it would have been heard again. */
+  /** Whether orders of a later term arrived recently. The time limit keeps one stray message from blocking the real leader. */
   #isOutdone({ term, repeatMs }: OrdersMessage): boolean {
     return (
       term < (this.last?.term ?? 0) &&

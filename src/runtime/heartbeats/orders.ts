@@ -1,7 +1,7 @@
 /**
- * What a leader orders of all agents: how often they beat, and which of them stand by (DESIGN §3, soft state). Nothing
- * of it is in the ledger. It is derived from the members and their beats, and said again and again: who missed it
- * hears it the next time, and who hears it no more knows that nobody leads.
+ * Leader orders: the heartbeat interval and the list of standbys, broadcast to all agents. They are soft state, derived from the
+ * members and their heartbeats and never stored in the ledger. They are repeated periodically, so an agent that misses them gets
+ * the next ones, and their absence shows that there is no leader.
  */
 import { FORMAT_BASE } from '../../domain/formats/format-numbers.ts';
 import type { AgentId, Incarnation } from '../../domain/model/ids.ts';
@@ -22,32 +22,32 @@ export interface OrdersOptions extends Surroundings {
   readonly state: FleetState;
   readonly roster: Pick<Roster, 'get'>;
   readonly author: { readonly term: number; readonly id: AgentId; readonly incarnation: Incarnation };
-  /** The interval that was ordered before. */
+  /** The interval prescribed before this term. */
   readonly presentMs: number;
   readonly ledgerNow: () => number;
   /** This leader's own score. */
   readonly score: () => number;
-  /** As the leader sees the member: alive, suspect, draining. */
+  /** The member's state as the leader sees it: alive, suspect, draining and so on. */
   readonly memberState: (id: AgentId) => string;
-  /** A better one could lead, and it is time to let it. */
+  /** A standby has outscored this leader for long enough that it should hand over. */
   readonly onOutscored: () => void;
 }
 
-/** Looks at who should stand by, per repetition. */
+/** How often the standbys are reviewed per repetition. */
 const LOOKS = 4;
 const headers = { 'Content-Type': contentTypes.json };
 
 export class Orders {
   readonly #options: OrdersOptions;
   #intervalMs: number;
-  /** Best first; null: not chosen yet in this term. */
+  /** Best first. Null until first chosen in this term. */
   #standbys: readonly Eligible[] | null = null;
   #reign: Reign;
   #looks = 0;
   /** Agents that have joined since the latest repetition. */
   #joins = 0;
   #isCrowded = false;
-  /** Agents that joined since the last look and have sent no heartbeat yet. */
+  /** Agents that joined since the last review and have sent no heartbeat yet. */
   readonly #unheard = new Set<AgentId>();
   readonly #timer: Timeout;
 
@@ -58,7 +58,7 @@ export class Orders {
     this.#reign = { since: options.clock.now(), outscored: 0 };
   }
 
-  /** How often agents are to beat. */
+  /** The heartbeat interval prescribed to agents. */
   get heartbeatIntervalMs(): number {
     return this.#intervalMs;
   }
@@ -68,7 +68,7 @@ export class Orders {
     this.#look();
   }
 
-  /** An agent has joined: if there is room, it stands by at once, as the leader may be gone the next moment. */
+  /** Fills a free standby place as soon as an agent joins, since the leader could fail at any moment. */
   joined(id: AgentId): void {
     this.#joins += 1;
     this.#isCrowded ||= isCrowd(this.#joins, false);
@@ -90,7 +90,7 @@ export class Orders {
     if (this.#standbys.length < this.#places) this.#appoint();
   }
 
-  /** Said at once when somebody has to begin or may stop; else only when it is time again. */
+  /** Publishes at once if the set of standbys changed, and otherwise once per repetition. */
   #look(): void {
     const isRepetition = this.#looks % LOOKS === 0;
     this.#looks += 1;
@@ -104,7 +104,7 @@ export class Orders {
     if (isRepetition) this.#yield(standbys);
   }
 
-  /** Chooses who stands by, and says so if that is news. */
+  /** Chooses the standbys, and publishes the orders if they changed or a repetition is due. */
   #appoint(isRepetition = false): readonly Eligible[] {
     const before = this.#standbys;
     const standbys = this.#choose();
@@ -113,7 +113,7 @@ export class Orders {
     return standbys;
   }
 
-  /** So many may stand by now. */
+  /** Number of standbys currently allowed. */
   get #places(): number {
     return placesFor(this.#isCrowded, this.#options.settings);
   }
@@ -125,13 +125,13 @@ export class Orders {
     return chooseStandbys(eligible, this.#places);
   }
 
-  /** `present`: who stands by so far; null: what their beats say, as the leader before ordered it. */
+  /** `present` holds the current standbys. If it is null, heartbeats show whom the previous leader named. */
   #eligible(member: Member, present: ReadonlySet<AgentId> | null): Eligible | null {
     const { author, memberState, state } = this.#options;
     const { id, profile } = member;
     if (!profile.electable || !isPresent(member) || id === author.id) return null;
     const seen = memberState(id);
-    // A busy process is suspect now and then: to call another one each time would make the busy ones busier.
+    // Keep a suspect standby: busy processes are often briefly suspect, and replacing them each time would add load.
     if (seen === 'suspect' && present?.has(id) !== true) return null;
     const beat = this.#beatOf(member);
     // An agent that cannot read the ledger would exit as soon as it followed it.
@@ -172,7 +172,7 @@ export class Orders {
     bus.publish({ subject: subjects.agent('orders', author.id), data: encode(orders, 'json'), headers });
   }
 
-  /** E6: only to one that says that it could lead at once. */
+  /** Preemption. Considers only standbys whose heartbeats say that they could lead at once. */
   #yield(standbys: readonly Eligible[]): void {
     const { clock, settings, score, state, onOutscored } = this.#options;
     const ready = standbys.filter(({ id, isDraining }) => {

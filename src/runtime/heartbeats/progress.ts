@@ -1,6 +1,6 @@
 /**
- * How far a running attempt is, as its handler says: soft state. It travels in the agent's heartbeats, decides nothing
- * and is never recorded (ADR 0012). What it adds to a beat is bounded; what does not fit is left out.
+ * The progress that a handler reports for a running attempt. It is soft state: it travels in heartbeats, affects no decision and
+ * is never stored. Its size per heartbeat is bounded, and what does not fit is omitted.
  */
 import { firstCharacters } from '../../lib/cut-text.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -14,21 +14,21 @@ export interface Progress {
   /** 0–1. */
   readonly share: number;
   readonly note: string | null;
-  /** Monotonic time at which the handler said so. */
+  /** Monotonic time at which the handler reported it. */
   readonly at: number;
 }
 
 export type RunningBeat = Heartbeat['running'][number];
 
-/** Most bytes of progress in one beat. */
+/** Maximum bytes of progress in one heartbeat. */
 const PROGRESS_BYTES_MAX = 32_768;
 
-/** The first characters of it, none of them torn: with half of one the whole beat would be refused. */
+/** Truncates without splitting a surrogate pair, which would make the whole heartbeat invalid. */
 export function cutNote(note: string): string {
   return firstCharacters(note, NOTE_LENGTH_MAX);
 }
 
-/** What runs, as a beat lists it: with as much progress as it can carry, first the shares, then the notes. */
+/** Lists the running attempts for a heartbeat with as much progress as fits: all shares first, then the notes. */
 export function listed(
   running: Iterable<{ readonly id: string; readonly attempt: number; readonly progress: Progress | null }>,
   now: number,
@@ -59,7 +59,7 @@ function takes(room: { bytes: number }, said: object): boolean {
   return true;
 }
 
-/** Progress of the task's current attempt, from the last beat of the process that runs it. `now`: monotonic. */
+/** Progress of the task's current attempt, from the last heartbeat of the process that runs it. `now` is monotonic. */
 export function progressOf(
   task: Task,
   { beat, now }: { readonly beat: (agent: AgentId) => Beat | undefined; readonly now: number },

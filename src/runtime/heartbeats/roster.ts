@@ -1,6 +1,6 @@
 /**
- * What heartbeats say: soft state, never in the ledger. Kept by whoever may have to act on it or show it, each for
- * itself; every value has an age.
+ * The latest heartbeat of each agent, with its arrival time. This is soft state and never in the ledger: each process that acts
+ * on it or displays it keeps its own copy.
  */
 import type { Candidate } from '../../domain/model/events.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -20,41 +20,41 @@ export interface Beat extends Heartbeat {
 }
 
 const door = doorFor(HeartbeatSchema);
-/** Agents whose beats are remembered. */
+/** Maximum number of agents remembered. */
 const BEATS_MAX = 20_000;
-/** Most beats that are heard from one agent: twice as many as the shortest interval makes. */
+/** Rate limit per agent: twice the rate of the shortest interval. */
 const BEATS_PER_SECOND_MAX = 200;
-/** Silent for so many intervals, an agent makes room for a new one: processes come with ever new names. */
+/** When the roster is full, agents silent for this many intervals are evicted. Processes may use a new id on every start. */
 const FORGOTTEN_INTERVALS = 10;
-/** Pings of a connection find out within so long that it is dead. */
+/** Time within which pings detect a dead connection. */
 const LOSS_NOTICED_MS = 4_000;
 
 export interface RosterOptions extends Surroundings {
-  /** How often agents beat, for all that is known before any is heard. */
+  /** The heartbeat interval to assume before any heartbeat arrives. */
   readonly presumedMs: () => number;
 }
 
 export class Roster {
   readonly #options: RosterOptions;
   readonly #rateLimiter: RateLimiter;
-  /** In the order in which they were heard last. */
+  /** Ordered by last arrival, oldest first. */
   readonly #beats = new Map<AgentId, Beat>();
-  /** The longest interval in them; null: it is to be looked up. */
+  /** Cache of the longest announced interval; null when stale. */
   #longestMs: number | null = null;
   readonly #listeners = new Set<(beat: Beat) => void>();
   readonly #status: Subscription;
   #subscription: Subscription | null = null;
   #startedAt = 0;
   #reconnectedAt = -Infinity;
-  /** When a beat was heard last, of whomever. */
+  /** Arrival time of the last heartbeat from any agent. */
   #heardAt = -Infinity;
-  /** Since when it is offline and hears nobody; null: it is not. */
+  /** When this process went offline; null while online. */
   #deafSince: number | null = null;
 
   constructor(options: RosterOptions) {
     this.#options = options;
     this.#rateLimiter = new RateLimiter(options.clock, { perSecondMax: BEATS_PER_SECOND_MAX });
-    // What was said while it was offline it has not heard.
+    // Heartbeats sent while this process was offline were missed, so listening starts over.
     this.#status = options.bus.onStatus((status) => {
       if (status === 'offline') this.#deafSince ??= this.#presumedLoss();
       if (status !== 'online') return;
@@ -64,7 +64,7 @@ export class Roster {
     });
   }
 
-  /** Hears everybody from now on. */
+  /** Subscribes to all heartbeats. */
   listen(): void {
     if (this.#subscription !== null) return;
     this.#startedAt = this.#options.clock.now();
@@ -74,7 +74,7 @@ export class Roster {
     });
   }
 
-  /** Hears nobody until `listen`, as at the beginning. What was heard is kept, and grows old. */
+  /** Unsubscribes until `listen`, which is also the initial state. Received heartbeats are kept and keep ageing. */
   rest(): void {
     this.#subscription?.close();
     this.#subscription = null;
@@ -84,28 +84,28 @@ export class Roster {
     return this.#beats.get(id);
   }
 
-  /** The longest interval that anybody announced: within twice of it everybody who is there was heard. */
+  /** The longest announced interval. Every live agent is heard within twice this time. */
   get intervalMs(): number {
     this.#longestMs ??= this.#longest();
     return Math.max(this.#options.presumedMs(), this.#longestMs);
   }
 
-  /** How long this process has been listening without a gap; 0: it does not; while it is offline, how long it had been. */
+  /** How long this process has listened without a gap, or 0 if unsubscribed. Does not advance while offline. */
   get listeningMs(): number {
     return this.#subscription === null ? 0 : this.#listenedUntil - this.#startedAt;
   }
 
-  /** How long ago this process found the broker again; Infinity: it has never lost it. */
+  /** Time since this process reconnected to the broker, or Infinity if it never disconnected. */
   get reconnectedMs(): number {
     return this.#options.clock.now() - this.#reconnectedAt;
   }
 
-  /** How long it has listened in vain for the next beat: what was said while it was offline it could not hear. */
+  /** Time since this heartbeat, counting only the current period of uninterrupted listening. */
   silenceMs({ heardAt }: Beat): number {
     return Math.min(this.#listenedUntil - heardAt, this.listeningMs);
   }
 
-  /** The NATS server that it was connected to when it was heard last; null: not known. */
+  /** The NATS server named in the agent's last heartbeat, or null. */
   serverOf(id: AgentId): string | null {
     return this.#beats.get(id)?.server ?? null;
   }
@@ -120,13 +120,13 @@ export class Roster {
     return this.#beats.get(id)?.health ?? 1;
   }
 
-  /** Load that the author set; 0 when it was not set. */
+  /** The load set by the application, or 0 if it set none. */
   setLoadOf(id: AgentId): number {
     const beat = this.#beats.get(id);
     return beat?.isLoadSet === true ? beat.load : 0;
   }
 
-  /** Agents that could stand for election and were heard within two of their intervals, with their scores. */
+  /** The standbys heard within two of their intervals, with their scores. */
   candidates(): Candidate[] {
     const now = this.#options.clock.now();
     return [...this.#beats.values()]
@@ -134,7 +134,7 @@ export class Roster {
       .map((beat) => ({ id: beat.id, score: scoreOf(beat) }));
   }
 
-  /** Why the ledger takes nothing, as somebody says who was heard lately; null: nobody says so. */
+  /** A ledger fault reported in a recent heartbeat, or null. */
   get trouble(): string | null {
     const now = this.#options.clock.now();
     for (const { trouble, heardAt, intervalMs } of this.#beats.values())
@@ -164,7 +164,7 @@ export class Roster {
     return longest;
   }
 
-  /** A link that is silently dead is found out after a while, in which nobody was heard. */
+  /** Estimates when the connection failed: a silently dead link is detected only after a delay. */
   #presumedLoss(): number {
     return Math.max(this.#heardAt, this.#startedAt, this.#options.clock.now() - LOSS_NOTICED_MS);
   }
@@ -180,7 +180,7 @@ export class Roster {
     if (this.#beats.size >= BEATS_MAX) this.#makeRoom();
     if (this.#beats.size >= BEATS_MAX) return;
     this.#heardAt = this.#options.clock.now();
-    // On Node 20, a literal that begins with a spread takes ten times as long for each name that it adds.
+    // On Node 20, a literal that begins with a spread takes ten times as long for each property that it adds.
     const beat = Object.assign({}, unsaid, said, { id, heardAt: this.#heardAt });
     this.#beats.set(id, beat);
     for (const listen of this.#listeners) listen(beat);
@@ -195,7 +195,7 @@ export class Roster {
   }
 }
 
-/** Not later than what the same process has said: bytes of a link that was given up may come behind those of a new one. */
+/** Detects reordering: a heartbeat sent on an abandoned connection can arrive after one sent on the new connection. */
 function isOld(said: HeartbeatMessage, known: Beat | undefined): boolean {
   if (said.number === undefined || known?.number === undefined) return false;
   return said.incarnation === known.incarnation && said.number <= known.number;

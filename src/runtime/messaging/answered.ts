@@ -1,6 +1,6 @@
 /**
- * What came of a request to the leader: its answer, checked at the door; its refusal, told by the micro service's error
- * header; or no answer. What is neither an answer nor a refusal is counted, and is no answer either.
+ * Classifies the outcome of a request to the leader: a validated reply, a refusal (marked by the micro service error header), or
+ * no reply. An invalid reply is counted as rejected and reported as `unusable`.
  */
 import { explainFormat1Leader } from '../../compat/format-1/leader.ts';
 import type { Problem } from '../../domain/model/errors.ts';
@@ -12,13 +12,13 @@ import type { Rejections } from './rejections.ts';
 export type Answered<T> =
   | { readonly kind: 'answer'; readonly value: T }
   | { readonly kind: 'refused'; readonly problem: Problem }
-  /** Something came at once that is not to be heeded. `why`: what is wrong with it. */
+  /** A reply arrived but failed validation. */
   | { readonly kind: 'unusable'; readonly why: Problem }
   | Exclude<RequestOutcome, { readonly kind: 'reply' }>;
 
 export interface AnswerCheck<T> {
   readonly door: Door<T>;
-  /** What was asked: it names the answer in the log. */
+  /** The request's subject, for the log. */
   readonly subject: string;
   readonly rejections: Rejections;
 }

@@ -1,4 +1,4 @@
-/** How one live statechart moved lately, and what it remembers: a bounded list, for whoever asks. */
+/** A bounded history of one live statechart's transitions, and a summary of its context, for inspection. */
 import type { AnyActorRef, AnyEventObject, AnyTransitionDefinition, InspectedMicrostepEvent } from 'xstate';
 import { MOVES_MAX, type ChartsMessage, type MoveView } from '../../wire/machines.ts';
 
@@ -11,14 +11,14 @@ export class ChartRecord {
   #state: string;
   #since: number;
 
-  /** `at`: wall clock, as in all of these. */
+  /** `at` is wall-clock time, as everywhere in this class. */
   constructor(actor: AnyActorRef, at: number) {
     this.#actor = actor;
     this.#state = stateOf(actor.getSnapshot());
     this.#since = at;
   }
 
-  /** The move, if the chart has changed its state. */
+  /** Records and returns the transition, or returns null if the state did not change. */
   hear(
     { event, snapshot, _transitions: [transition] }: InspectedMicrostepEvent,
     at: number,
@@ -56,7 +56,7 @@ export function nameOf(value: unknown): string {
     .join(' ');
 }
 
-/** As charts name it: XState has names of its own for delays and for steps without an event. */
+/** Translates XState's internal names for delayed, eventless and done transitions into those that the charts use. */
 export function eventNameOf(type: string): string {
   if (type === '') return 'always';
   return type
@@ -77,7 +77,7 @@ function whyOf(
   return { event: eventNameOf(event.type), detail: details.length === 0 ? null : details.join(', ') };
 }
 
-/** Names alone: times and records mean nothing outside. */
+/** Keeps only strings: monotonic times and records mean nothing outside this process. */
 function memoryOf(context: unknown): Standing['memory'] {
   return Object.entries(context ?? {}).flatMap(([name, value]: [string, unknown]) => {
     const values = value === null ? [] : Array.isArray(value) ? (value as unknown[]) : [value];

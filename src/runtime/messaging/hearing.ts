@@ -1,6 +1,6 @@
 /**
- * Hears what all agents say on one of their subjects. Each message is checked at the door, once, and comes with its
- * sender, who is read from the subject; what is refused, and what is above the sender's rate limit, is counted.
+ * Subscribes to one kind of message from all agents. Each message is validated once and delivered with its sender, which is taken
+ * from the subject. Invalid and rate-limited messages are counted as rejected.
  */
 import type { AgentId } from '../../domain/model/ids.ts';
 import type { Subscription } from '../../ports.ts';
@@ -10,7 +10,7 @@ import type { RateLimiter } from './rate-limiter.ts';
 import type { Surroundings } from './surroundings.ts';
 
 export interface HearingOptions extends Omit<Surroundings, 'clock'> {
-  /** Default: all is looked at. */
+  /** Default: no rate limit. */
   readonly rateLimiter?: RateLimiter;
 }
 
@@ -35,7 +35,7 @@ export function hear<T>(
   });
 }
 
-/** Closes them all, in this order. */
+/** Combines subscriptions into one that closes them in order. */
 export function asOne(subscriptions: readonly Subscription[]): Subscription {
   return { close: () => subscriptions.forEach((each) => each.close()) };
 }

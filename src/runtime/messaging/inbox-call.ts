@@ -1,7 +1,8 @@
 /**
- * A message to an agent's inbox, and what came of it. What is no answer of an agent is counted, and stands for silence.
- * `noResponders`, by which a death is known at once, also comes where somebody watches everything and the broker has
- * whom to give the message to: when nobody answers soon, the broker is asked who subscribes.
+ * Sends a request to an agent's inbox. An invalid reply is counted and treated as a timeout.
+ *
+ * `noResponders` reveals a death at once, but a wildcard subscriber keeps the broker from sending it. So if no reply comes soon,
+ * the broker is asked who subscribes to the inbox, and an absent agent is reported as `noResponders` too.
  */
 import { inboxReplyHeaders } from '../../compat/wire.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -16,13 +17,13 @@ export type InboxOutcome =
   | Exclude<RequestOutcome, { readonly kind: 'reply' }>;
 
 export interface InboxCaller extends Surroundings {
-  /** The NATS server that the agent was connected to when it was heard last; null: not known. */
+  /** The NATS server named in the agent's last heartbeat, or null. */
   readonly serverOf: (id: AgentId) => string | null;
 }
 
-/** A message to an agent that has no answer after this long is sent again. Agents repeat theirs in steps of it, too. */
+/** A message to an agent is resent after this long without a reply. Agents derive their retry intervals from it too. */
 export const RESEND_MS = 500;
-/** Whoever is there and not busy has answered by then. */
+/** A live agent that is not busy replies within this time. */
 const DOUBT_MS = 125;
 const door = doorFor(InboxReplySchema);
 

@@ -1,7 +1,10 @@
 /**
- * Shows the live statecharts of one process: a log line per transition at debug level; their latest moves to whoever asks
- * on `conclave.<fleet>.charts.<id>`; and, while somebody watches, a snapshot per step on `conclave.<fleet>.inspect.<id>`. A
- * watcher says so on `conclave.<fleet>.inspect`, and again before its time is up; without one no snapshot is composed or sent.
+ * Exposes the live statecharts of one process:
+ * - a debug log line per transition;
+ * - the latest transitions, on request at `conclave.<fleet>.charts.<id>`;
+ * - while a watcher is present, a snapshot per step on `conclave.<fleet>.inspect.<id>`.
+ *
+ * A watcher registers on `conclave.<fleet>.inspect` and renews before its time expires. Without one, no snapshot is built.
  */
 import type { AnyActorRef, InspectionEvent } from 'xstate';
 import type { Incoming, Subscription } from '../../ports.ts';
@@ -21,14 +24,14 @@ import { Timeout } from './timeout.ts';
 
 interface Shown {
   readonly chart: ProcessChart | 'member';
-  /** Whose life it is, when it is not this agent's own: a member's. */
+  /** The agent that the chart describes: a member, or this agent itself. */
   readonly of: string;
   readonly actor: AnyActorRef;
   readonly record: ChartRecord;
 }
 
 const WATCH_MS = 10_000;
-/** In one second; what is above it is counted, and the next snapshot says how many it stands for. */
+/** Maximum snapshots per second. The next snapshot reports how many were skipped. */
 const SNAPSHOTS_MAX = 200;
 const SECOND_MS = 1_000;
 const door = doorFor(WatchSchema);
@@ -59,7 +62,7 @@ export class Inspector {
     ];
   }
 
-  /** Shows an actor until it is closed. `of`: whose life it is; default: this agent's. */
+  /** Exposes an actor until the subscription is closed. `of` is the agent that it describes, by default this one. */
   show(chart: Shown['chart'], actor: AnyActorRef, of?: string): Subscription {
     const record = new ChartRecord(actor, this.#options.clock.wallNow());
     const shown: Shown = { chart, of: of ?? this.#options.id, actor, record };
@@ -75,12 +78,12 @@ export class Inspector {
     };
   }
 
-  /** Somebody watches now. */
+  /** Whether a watcher is present. */
   get isWatched(): boolean {
     return this.#end.isSet;
   }
 
-  /** Calls back when somebody watches, before anything is shown: charts that are made only when they are needed are needed now. */
+  /** Calls `make` when a watcher registers, before any snapshot is sent, so that lazily created charts can be created. */
   onWatch(make: () => void): Subscription {
     this.#makers.add(make);
     return { close: () => this.#makers.delete(make) };
@@ -105,7 +108,7 @@ export class Inspector {
     log.debug({ chart, ...(of === id ? {} : { of }), from, to }, 'transition');
   }
 
-  /** How this process's own charts stand. */
+  /** Replies with the states of this process's own charts. */
   #answer(message: Incoming): void {
     if (!mayAnswer(message, null, this.#options)) return;
     const charts = [...this.#shown].flatMap(({ chart, record }) => {
@@ -141,7 +144,7 @@ export class Inspector {
     bus.publish({ subject: subjects.inspect(id), data: encode(said, 'json'), headers });
   }
 
-  /** Within what one second allows. */
+  /** Counts one snapshot against the per-second limit, and returns whether it may be sent. */
   #hasRoom(): boolean {
     const second = Math.floor(this.#options.clock.now() / SECOND_MS);
     if (second !== this.#second) this.#sent = 0;

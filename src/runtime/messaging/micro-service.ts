@@ -1,7 +1,7 @@
 /**
- * A NATS micro service (ADR-32 of NATS), so that `nats micro` finds it and shows its endpoints and figures. The client library
- * makes such services too. It invents the ids of instances, needs nine subscriptions for what three can hear, and ends the
- * whole service with any one of them.
+ * Implements the NATS micro service protocol, so that `nats micro` finds the service and shows its endpoints and metrics. The
+ * client library's implementation is not used: it generates the instance ids, needs nine subscriptions where three suffice, and
+ * stops the whole service when any one of them ends.
  */
 import type { Clock, Endpoint, Headers, Incoming, Subscription } from '../../ports.ts';
 import { encode } from '../../wire/codec.ts';
@@ -9,26 +9,26 @@ import { mayAnswer } from './respond.ts';
 import type { Surroundings } from './surroundings.ts';
 import { asOne } from './hearing.ts';
 
-/** All of it is for display, and proves nothing of who says it. */
+/** All fields are for display only, and none is authenticated. */
 export interface MicroService {
-  /** `[A-Za-z0-9_-]`, as the id. Instances of one name are listed together. */
+  /** `[A-Za-z0-9_-]`, like the id. Instances with the same name are listed together. */
   readonly name: string;
-  /** Another name that it answers to when asked by name. It is not listed under it. */
+  /** A second name that it answers to when addressed by name. It is not listed under this name. */
   readonly alias?: string;
   /** Unique among the instances. */
   readonly id: string;
   /** Semantic version. */
   readonly version: string;
-  /** Different for each instance: `nats micro ls` leaves out a text that equals the one above it. */
+  /** Should differ between instances: `nats micro ls` omits a description that equals the one above it. */
   readonly description: string;
-  /** The same for as long as it is open. */
+  /** Constant while the service is open. */
   readonly metadata: Readonly<Record<string, string>>;
   readonly endpoints: readonly Endpoint[];
-  /** JSON, shown with the first endpoint. */
+  /** Metrics as JSON, shown with the first endpoint. */
   readonly figures: () => object;
 }
 
-/** Answers at the endpoints and to whoever looks for services, until it is closed. */
+/** Serves the endpoints and service discovery until closed. */
 export function openMicroService(host: Surroundings, service: MicroService): Subscription {
   const { bus, clock } = host;
   const { name, alias, id, version, description, metadata, figures } = service;
@@ -79,7 +79,7 @@ class CountedEndpoint {
 
   get place() {
     const { name, subject } = this.#endpoint;
-    // No group: every process that serves hears every request, and whoever leads answers.
+    // No queue group: every serving process receives every request, so a frozen former leader cannot swallow any.
     return { name, subject, queue_group: '' };
   }
 
@@ -108,7 +108,7 @@ class CountedEndpoint {
   }
 }
 
-/** Tells when it is answered with an error. */
+/** Wraps a request to report error replies. */
 class CountedMessage implements Incoming {
   readonly #message: Incoming;
   readonly #failed: (error: string) => void;

@@ -1,18 +1,19 @@
 /**
- * How much of what one sender says is looked at within a second: so many messages, and so much of this process's time.
- * What is beyond it is turned away unread, so that whoever floods takes from the others no more than it costs to receive
- * its messages. Agents are told apart by subjects, which permissions pin: nobody can use up the limit of another.
- * Clients are told apart by where they want their answers, which nobody pins; so there is a bound for all of them too.
+ * Limits each sender's messages and processing time per second. Excess messages are rejected unparsed, so a flood costs only the
+ * work of receiving it.
+ *
+ * Agents are identified by subject, which permissions enforce, so none can use up another's limit. Clients are identified by
+ * reply subject, which they choose freely, so all clients together have a limit too.
  */
 import type { Clock } from '../../ports.ts';
 
-/** hear: as any other. refuse: too much, and worth an answer. ignore: so much that answers would be a flood, too. */
+/** `hear`: process it. `refuse`: over the limit, reply with an error. `ignore`: so far over that replies would be a flood too. */
 export type RateVerdict = 'hear' | 'refuse' | 'ignore';
 
 export interface RateLimits {
-  /** Messages of one sender. */
+  /** Messages per sender. */
   readonly perSecondMax: number;
-  /** Time for all senders together. Default: no bound. */
+  /** Processing time per second for all senders together. Default: unlimited. */
   readonly busyMsMax?: number;
 }
 
@@ -23,11 +24,11 @@ interface Used {
 }
 
 const WINDOW_MS = 1_000;
-/** Time that one sender's messages may take in each window. */
+/** Processing time per sender per window. */
 const SENDER_MS_MAX = 500;
-/** Answers that say so, to one sender. */
+/** Refusal replies per sender per window. */
 const REFUSALS_MAX = 1_000;
-/** Senders that are told apart in a window; the others have to wait for the next. */
+/** Distinct senders per window. Further senders are ignored until the next window. */
 const SENDERS_MAX = 20_000;
 
 export class RateLimiter {
@@ -42,7 +43,7 @@ export class RateLimiter {
     this.#limits = limits;
   }
 
-  /** What becomes of one more message. null: of nobody in particular. */
+  /** Counts a message and returns its verdict. `from` is null for an unidentified sender. */
   take(from: string | null): RateVerdict {
     const used = this.#usedBy(from);
     if (used === null) return 'ignore';
@@ -55,7 +56,7 @@ export class RateLimiter {
     return used.refused <= REFUSALS_MAX ? 'refuse' : 'ignore';
   }
 
-  /** Looks at a message that was let in: the time that it takes is the sender's. */
+  /** Processes an admitted message, and charges the elapsed time to its sender. */
   charge(from: string | null, look: () => void): void {
     const startedAt = this.#clock.now();
     look();

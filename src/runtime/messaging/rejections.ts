@@ -1,4 +1,4 @@
-/** Counts inbound messages that were refused at the door, and logs at most one a second. */
+/** Counts rejected inbound messages, and logs at most one per second. */
 import type { Problem } from '../../domain/model/errors.ts';
 import type { Clock, Incoming } from '../../ports.ts';
 import type { Log } from './log.ts';
@@ -21,7 +21,7 @@ export class Rejections {
     return this.#total;
   }
 
-  /** What the message says; null: the door has refused it, and it is counted. */
+  /** Validates and returns the message's body. Counts an invalid message and returns null. */
   admit<T>(
     door: Door<T>,
     { subject, data, headers }: Pick<Incoming, 'subject' | 'data' | 'headers'>,

@@ -1,7 +1,7 @@
 /**
- * Answers to requests: in the format of the request, JSON when it does not say; errors with the micro service's
- * headers and a problem as body. Every answer says in which term it was given, so that a late one of an old leader
- * is known for what it is, and up to which sequence of the ledger what it says can be seen.
+ * Sends replies. A reply uses the request's format, JSON by default. An error has the micro service error headers and a problem
+ * as its body. Every reply carries its term, so that a former leader's late reply is recognised, and the ledger sequence at which
+ * its content is visible.
  */
 import { errorKinds, problem, type Problem } from '../../domain/model/errors.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -10,10 +10,10 @@ import { contentTypes, encode, encodeWithin, formatOf, type Encoded, type Format
 import { answerHeaders } from '../../wire/messages.ts';
 import type { Surroundings } from './surroundings.ts';
 
-/** Room for our headers: the broker counts them as part of a message. */
+/** Space reserved for our headers, which the broker counts towards the message size. */
 export const HEADER_BYTES = 500;
 
-/** Where in the ledger whoever answers stands. */
+/** The responder's position in the ledger, sent in the reply headers. */
 export interface Voice {
   readonly term: number;
   readonly sequence: number;
@@ -41,7 +41,7 @@ export function refuse(message: Incoming, problem: Problem, voice: Voice): void 
   });
 }
 
-/** False for a request whose answer would go where answers do not belong: it is counted, and not looked at. */
+/** Whether the reply subject is permitted for this sender. If not, the request is counted as rejected and must be ignored. */
 export function mayAnswer(
   message: Incoming,
   from: AgentId | null,
@@ -57,7 +57,7 @@ function said({ term, sequence }: Voice): Headers {
   return { [answerHeaders.term]: String(term), [answerHeaders.sequence]: String(sequence) };
 }
 
-/** An answer is written as its question. */
+/** A reply uses the format of its request. */
 export function answerFormat(message: Incoming): Format {
   return message.data.length === 0 ? 'json' : formatOf(message.data, message.headers);
 }

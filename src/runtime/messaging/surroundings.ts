@@ -1,4 +1,4 @@
-/** What nearly every part of a process needs in order to speak with its fleet. A part's options add what is its own. */
+/** The dependencies that nearly every part of a process needs to communicate with its fleet. Each part's options extend them. */
 import type { AgentId, Incarnation } from '../../domain/model/ids.ts';
 import type { Bus, Clock } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
@@ -12,7 +12,7 @@ export interface Surroundings {
   readonly rejections: Rejections;
 }
 
-/** For a part that speaks in an agent's name. */
+/** Dependencies of a part that sends as an agent. */
 export interface AgentSurroundings extends Surroundings {
   readonly id: AgentId;
   readonly incarnation: Incarnation;

@@ -1,4 +1,4 @@
-/** A timer that is set again and again: at most one call is pending. */
+/** A resettable timer with at most one pending callback. */
 import type { Clock, TimerHandle } from '../../ports.ts';
 
 export class Timeout {
@@ -9,12 +9,12 @@ export class Timeout {
     this.#clock = clock;
   }
 
-  /** False again by the time that its call runs. */
+  /** Already false when the callback runs. */
   get isSet(): boolean {
     return this.#handle !== null;
   }
 
-  /** Takes the place of the call that is pending. */
+  /** Replaces any pending callback. */
   set(ms: number, run: () => void): void {
     this.clear();
     this.#handle = this.#clock.setTimeout(() => {
