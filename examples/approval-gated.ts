@@ -1,6 +1,5 @@
 /**
- * A task that nobody runs until it is approved: by the fleet, whose agents vote, or by people, who alone decide. It waits in
- * `awaiting_approval`.
+ * A task that waits in `awaiting_approval` until it is approved, either by a vote of the agents or by named people alone.
  * Needs a nats-server with JetStream at NATS_URL, or on this machine.
  */
 import { connectFleet, defineTask, joinFleet } from 'conclave';
@@ -10,7 +9,7 @@ const servers = process.env['NATS_URL'];
 const fleetName = 'approval_gated';
 const finding = z.object({ host: z.string(), confidence: z.number() });
 const isolateHost = defineTask('isolate_host', { payload: finding, result: z.string() });
-/** What is voted on is the task: its type, its target, its payload. */
+/** The proposal's data is the task: its type, target and payload. */
 const question = z.object({ payload: finding });
 const join = (id: string) =>
   joinFleet({
@@ -33,7 +32,7 @@ const unsure = await isolate('10.0.0.8', 0.4);
 const { status, error, attempt } = await unsure.outcome();
 console.log(`10.0.0.8 is left alone: ${status}, ${error?.code ?? ''}, after ${attempt} attempts`);
 
-// Who voted what stays with the proposal.
+// The proposal records every ballot.
 const { proposal } = await fleet.task(unsure.id);
 const { ballots } = await fleet.proposal(proposal ?? '');
 console.log(
@@ -43,8 +42,8 @@ console.log(
     .join(', '),
 );
 
-// Work that waits for a person: either of them may allow it, one reject ends it, and no agent has a say. They answer with
-// `conclave vote ID reject --as alice`, over HTTP, with a plain `nats req`, or through a program that logs in as them.
+// A task that waits for a person: one approval is enough, one rejection ends it, and agents do not vote. People vote with
+// `conclave vote ID reject --as alice`, over HTTP, with `nats req`, or through a program that logs in as them.
 const mail = await fleet.submit(
   isolateHost,
   { host: '10.0.0.9', confidence: 0.8 },

@@ -1,5 +1,5 @@
 /**
- * The fleet decides: votes of equal weight, votes weighed by priority, and outside voters beside the agents.
+ * Votes with equal weights, with weights by priority, and with external voters alongside the agents.
  * Needs a nats-server with JetStream at NATS_URL, or on this machine.
  */
 import { connectFleet, joinFleet, type Decision, type ProposalResult } from 'conclave';
@@ -15,7 +15,7 @@ const agents = [
   await voter('junior_2', 1, 'reject'),
 ];
 const fleet = await connectFleet({ servers, fleet: fleetName });
-// Everybody must take part.
+// A quorum of 1 requires every voter to take part.
 const question = { type: 'block_subnet', data: { subnet: '10.1.0.0/16' }, quorum: 1 };
 
 // One vote each: two against one.
@@ -24,8 +24,8 @@ show('equal   ', await fleet.propose({ ...question, weighting: 'equal' }));
 // By priority: five against two.
 show('priority', await fleet.propose({ ...question, weighting: 'priority' }));
 
-// The vote is open until carol and dave have voted too, or until the deadline. Theirs are ballots among many, and agents may
-// outvote them. Where a person must approve, ask them as `people`: see approval-gated.ts.
+// The vote stays open until carol and dave have voted too, or until the deadline. Agents can outvote them. To require a
+// person's approval, use `people` instead: see approval-gated.ts.
 const id = await fleet.openProposal({ ...question, voters: ['carol', 'dave'], timeoutMs: 60_000 });
 await fleet.vote({ proposal: id, voter: 'carol', decision: 'approve', reason: 'seen it in the logs' });
 await fleet.vote({ proposal: id, voter: 'dave', decision: 'approve' });
@@ -39,7 +39,7 @@ console.log(
     .join(', '),
 );
 
-// A vote is for ever: the same again changes nothing, another one is refused.
+// A ballot is final: repeating it changes nothing, and a different one is rejected.
 const second = fleet.vote({ proposal: id, voter: 'carol', decision: 'reject' });
 await second.catch((error: unknown) => console.log('again   ', String(error)));
 

@@ -1,5 +1,5 @@
 /**
- * Everything that a coordinator is asked for, once: agents, an election, a task, a vote, a leader that leaves, figures.
+ * A tour of the SDK: agents, an election, a task, a vote, a leader that leaves, and metrics.
  * Needs a nats-server with JetStream at NATS_URL, or on this machine.
  */
 import { connectFleet, defineTask, joinFleet } from 'conclave';
@@ -25,7 +25,7 @@ const join = (id: string, priority: number) =>
     settings: { heartbeatIntervalMs: 500, maxRetries: 3 },
   });
 
-// The first one founds the fleet and leads it; a better one does not depose it, but wins the next election.
+// The first agent creates the fleet and leads it. One with a higher priority does not depose it, but wins the next election.
 const agents = [await join('agent_002', 5), await join('agent_001', 10), await join('agent_003', 1)];
 const fleet = await connectFleet({ servers });
 
@@ -53,7 +53,7 @@ const { approved, approve, reject, abstain } = await fleet.propose({
 });
 console.log('vote    ', { approved, approve, reject, abstain });
 
-// The leader goes; another one takes over, and nothing that was acknowledged is lost.
+// The leader leaves and another agent takes over. Nothing that was acknowledged is lost.
 await agents[1]?.leave();
 await (await fleet.submit(scan, { host: '10.0.0.2' })).result();
 

@@ -1,4 +1,4 @@
-/** A typed task that is tried again when it fails, and a test for it, with no NATS and no waiting. */
+/** A typed task that is retried when it fails, and a test for it that needs no NATS and no real time. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineTask } from 'conclave';

@@ -1,7 +1,7 @@
 /**
- * Leadership changes hands: because the leader leaves, and because somebody asks. And how a handler protects something
- * outside the fleet from a leader of the past: with the fencing token, which grows with every term. To refuse a stale
- * attempt under the same leader as well, use `attemptToken`: see safe-effects.test.ts.
+ * Two changes of leader, by leaving and by a requested election. A handler protects an external resource from a former leader
+ * with the fencing token, which increases with every term. To also reject a stale attempt under the same leader, use
+ * `attemptToken`: see safe-effects.test.ts.
  * Needs a nats-server with JetStream at NATS_URL, or on this machine.
  */
 import { connectFleet, defineTask, DoNotRetry, joinFleet } from 'conclave';
@@ -9,10 +9,10 @@ import { z } from 'zod';
 
 const servers = process.env['NATS_URL'];
 const fleetName = 'hand_over';
-/** Takes a firewall rule, and answers with the token under which it was written. */
+/** Adds a firewall rule, and returns the token that it was written with. */
 const addRule = defineTask('add_rule', { payload: z.string(), result: z.number() });
 
-/** The outside resource: it takes a write only under a token that is not lower than any it has seen. */
+/** The external resource. It rejects a write whose token is lower than the highest it has seen. */
 const firewall = {
   highestToken: 0,
   rules: [] as string[],
@@ -30,7 +30,7 @@ const join = (id: string, priority: number) =>
     id,
     priority,
     tasks: [
-      // The token is that of the term in which the task was assigned.
+      // The token belongs to the term in which the task was assigned.
       addRule.handle(({ payload, fencingToken }) => {
         firewall.write(payload, fencingToken);
         return fencingToken;
@@ -46,13 +46,13 @@ const add = async (rule: string) => (await fleet.submit(addRule, rule)).result()
 const tokens = [await add('drop 10.0.0.7')];
 console.log(`${(await fleet.election()).leader ?? 'nobody'} leads`);
 
-// The leader leaves: its last entry hands over, and the best of the others claims at once.
+// The leader leaves: its last entry is a handover, so the best remaining agent takes over at once.
 await ada.leave();
 tokens.push(await add('drop 10.0.0.8'));
 const { leader, cause } = await fleet.election();
 console.log(`${leader ?? 'nobody'} leads after a ${cause ?? ''}`);
 
-// Somebody asks for an election: the term grows even if the same agent wins.
+// A requested election increases the term, even if the same agent wins.
 const { term } = await fleet.election();
 const next = await fleet.elect();
 tokens.push(await add('drop 10.0.0.9'));

@@ -1,13 +1,13 @@
 /**
- * Agents in a program that talks over NATS already: they use its connection. The ledger has one of its own that must
- * never reconnect by itself; `connect` opens it, with the program's credentials.
+ * Agents that share a program's existing NATS connection. The ledger needs a separate connection that never reconnects by
+ * itself; `connect` opens it with the program's credentials.
  * Needs a nats-server with JetStream at NATS_URL, or on this machine.
  */
 import { connect, StringCodec, type ConnectionOptions } from 'nats';
 import { connectFleet, defineTask, joinFleet } from 'conclave';
 import { z } from 'zod';
 
-/** How this program logs in, whatever that takes. */
+/** The program's own connection options, including any credentials. */
 const mine: ConnectionOptions = {
   servers: process.env['NATS_URL'] ?? 'nats://127.0.0.1:4222',
   name: 'my-program',
@@ -25,7 +25,7 @@ const agent = await joinFleet({
   id: 'ada',
   tasks: [shout.handle(({ payload }) => payload.toUpperCase())],
 });
-// A client needs no ledger, so the connection alone will do.
+// A client does not read the ledger, so it needs no `connect`.
 const fleet = await connectFleet({ connection, fleet: fleetName });
 
 const task = await fleet.submit(shout, 'over my own connection');
@@ -34,7 +34,7 @@ console.log(await task.result());
 await fleet.close();
 await agent.leave();
 
-// It is the program's, so it is still open.
+// Conclave does not close the program's connection.
 const text = StringCodec();
 const heard = connection.subscribe('my.subject', { max: 1 });
 connection.publish('my.subject', text.encode('still open'));

@@ -1,6 +1,6 @@
 /**
- * The recipes of docs/guides/tasks.md against the fault that they are for: an agent freezes in the middle of a task, another agent
- * completes the task, and the first one wakes up and carries on. Run it with `npx vitest run examples`.
+ * Tests the recipes of docs/guides/tasks.md against the fault that they guard against: an agent freezes during a task, another
+ * agent completes the task, and the first one resumes and carries on. Run it with `npx vitest run examples`.
  */
 import { expect, test } from 'vitest';
 import { DoNotRetry, type Fleet, type Handler, type RunningTask } from 'conclave';
@@ -23,7 +23,10 @@ class Database {
   }
 }
 
-/** Runs one task twice. The first attempt has its effect last. `isLeaderReplaced`: the second one is assigned by a new leader. */
+/**
+ * Runs one task twice, with the first attempt's effect coming last. `isLeaderReplaced`: a new leader assigns the second
+ * attempt.
+ */
 async function runWithFrozenAgent(
   effect: (task: RunningTask, fleet: Fleet) => unknown,
   { isLeaderReplaced = false } = {},

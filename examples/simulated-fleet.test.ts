@@ -1,6 +1,6 @@
 /**
- * A test of a user's own agents, without NATS and without waiting: the same calls, in a simulated world. Virtual time
- * passes while a call is awaited, and one seed tells one story. Run it with `npx vitest run examples`.
+ * Tests a user's own agents in a simulated world, with the same SDK calls but no NATS and no real time. Virtual time passes
+ * while a call is awaited, and the same seed gives the same run. Run it with `npx vitest run examples`.
  */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
@@ -35,7 +35,7 @@ test('scanners vote for a threshold that is high enough, and for no other', asyn
 test('a scan whose machine crashes is done by another one', async () => {
   const { joinFleet, connectFleet, hostOf, sleep } = simulateFleet({ seed: 7 });
   await joinFleet(scanner('leader'));
-  // A machine that never gets done, and that everything of its own capability goes to.
+  // An agent that never finishes, and at first the only one with its capability.
   const frozen = {
     ...scanner('frozen'),
     capabilities: ['malware_analysis'],

@@ -19,7 +19,7 @@ app.get<{ Params: { text: string } }>('/shout/:text', async ({ params }) => {
 });
 app.addHook('onClose', () => fleet.close());
 
-// The agents are other processes, as a rule. Here is one, and a browser.
+// Agents normally run in other processes. This example starts one here, and plays the browser too.
 const agent = await joinFleet({
   servers,
   fleet: fleetName,

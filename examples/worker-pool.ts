@@ -1,6 +1,6 @@
 /**
- * A pool of worker processes, a batch of work, and one worker killed in the middle of it. Every result arrives: what
- * the dead one held is given to the others. Needs a nats-server with JetStream at NATS_URL, or on this machine.
+ * A pool of worker processes runs a batch, and one worker is killed midway. Its tasks are reassigned, so every result arrives.
+ * Needs a nats-server with JetStream at NATS_URL, or on this machine.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -42,7 +42,7 @@ async function main(): Promise<void> {
   const numbers = Array.from({ length: 160 }, (_, n) => n);
   const batch = await fleet.submitMany(square, numbers);
 
-  // One of its tasks is under way when the worker dies: no word of farewell, no clean-up.
+  // Kill a worker while it holds a task, with no chance to clean up.
   const { agent: victim } = (await batch[40]?.assigned()) ?? { agent: '' };
   pool.find((worker) => worker.spawnargs.includes(victim))?.kill('SIGKILL');
 

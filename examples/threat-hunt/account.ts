@@ -1,6 +1,6 @@
 /**
- * The account of the hunt, drawn up from the ledger alone: what was submitted, who did what, and what came of it.
- * Fed with every entry in order. It does not judge; report.ts does.
+ * Builds a record of the hunt from the ledger alone: what was submitted, which agent ran it, and the outcome. It is fed every
+ * event in order. report.ts evaluates it.
  */
 import { join } from 'node:path';
 import { verifyLedger, type ConnectOptions, type HistoryReport, type VerifyOptions } from 'conclave';
@@ -24,7 +24,7 @@ export class Account {
   readonly #agents = new Map<string, string>();
   /** Task → `completed`, `failed` or `cancelled`, by its last outcome. */
   readonly outcomes = new Map<string, string>();
-  /** Tasks that failed because the fleet did not approve them: nobody has run them. */
+  /** Tasks that failed, without running, because the fleet did not approve them. */
   readonly unapproved = new Set<string>();
   readonly shares = new Map<string, Share>();
   /** Path → what its hashing task found. */
@@ -33,7 +33,7 @@ export class Account {
   readonly skipped: Skipped[] = [];
   /** Files that were hashed, but gone when they were to be searched. */
   readonly unmatched: Skipped[] = [];
-  /** Agent → attempts that ended with it. */
+  /** Agent → number of attempts lost with it. */
   readonly lostAttempts = new Map<string, number>();
 
   /** Every task that the ledger holds. */
@@ -86,7 +86,7 @@ export class Account {
     });
   }
 
-  /** The files that the task hashed. */
+  /** Records a task's files, and returns those that it hashed. */
   #keepFiles({ id, result }: Extract<LedgerEvent, { type: 'task.completed' }>): readonly HashedFile[] {
     const task = this.#tasks.get(id);
     if (task?.type === 'match') {
@@ -106,7 +106,7 @@ function pathsIn(directory: string, skipped: readonly Skipped[]): Skipped[] {
   return skipped.map(({ name, why }) => ({ name: join(directory, name), why }));
 }
 
-/** Reads the whole ledger, has it checked, and draws up the account. */
+/** Reads and verifies the whole ledger, and builds the account. */
 export async function settle(where: ConnectOptions): Promise<{ account: Account; history: HistoryReport }> {
   const account = new Account();
   const history = await verifyLedger({

@@ -21,7 +21,7 @@ const agent = await joinFleet({
   labels: { pid: String(process.pid) },
   tasks: handlersFor({ capabilities, indicators, scratch }),
   vote: (proposal) => judge(readFinding(proposal.data), indicators),
-  // The account at the end is taken from the whole ledger: nothing of it may go.
+  // The final account reads the whole ledger, so nothing may be purged.
   settings: {
     snapshotEntries: 1e9,
     endedTasksMax: 900_000,

@@ -1,6 +1,6 @@
 /**
- * Kills the leader with SIGKILL once enough tasks are completed, and tells nobody until it is done. A client of the
- * fleet like any other: it counts outcomes, asks who leads, and finds the leader's process in the agent's labels.
+ * Kills the leader with SIGKILL once enough tasks have completed, and reports it only afterwards. It is an ordinary client: it
+ * counts completions, asks who leads, and reads the leader's pid from the agent's labels.
  */
 import { connectFleet, type Fleet } from 'conclave';
 import { machineNow } from './machine-clock.ts';
@@ -11,7 +11,7 @@ dieWithParent();
 
 const fleet = await connectFleet({ servers: orders.servers, fleet: orders.fleet });
 const completed = enoughCompleted(fleet, orders.afterCompleted);
-// Once this is answered, the broker knows the subscription too.
+// This round trip ensures that the broker has registered the subscription.
 await fleet.status();
 tell({ kind: 'ready' });
 await completed;

@@ -1,4 +1,4 @@
-/** The processes that main starts: each is waited for until it is ready, and ended by its own id. */
+/** Starts the demo's child processes, waits until each is ready, and stops them. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { extname } from 'node:path';
@@ -18,12 +18,12 @@ export class Children {
   readonly #logFile: number;
   readonly #children = new Set<ChildProcess>();
 
-  /** What they write goes to an open file. */
+  /** `logFile` is the file descriptor for the children's output. */
   constructor(logFile: number) {
     this.#logFile = logFile;
   }
 
-  /** Runs `./<name>` and resolves when it says that it is ready. Throws when it ends before, or when aborted. */
+  /** Runs `./<name>` and resolves when it reports ready. Throws if it exits first, or on abort. */
   async start(name: string, orders: object, { signal, onTold }: StartOptions): Promise<void> {
     signal.throwIfAborted();
     const file = fileURLToPath(new URL(`./${name}${extension}`, import.meta.url));
@@ -45,12 +45,12 @@ export class Children {
     });
   }
 
-  /** Asks all to end, and makes those end who do not. */
+  /** Sends SIGTERM to all, and kills those that do not exit in time. */
   async dismiss(): Promise<void> {
     await Promise.all([...this.#children].map((child) => end(child, 'SIGTERM')));
   }
 
-  /** Ends all at once. */
+  /** Kills all at once. */
   async close(): Promise<void> {
     await Promise.all([...this.#children].map((child) => end(child, 'SIGKILL')));
   }

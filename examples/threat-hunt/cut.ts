@@ -1,6 +1,6 @@
 /**
- * Walks a directory tree and cuts it into hashing tasks: one per directory, several for a large one. Follows no
- * symbolic link. What it cannot list it reports, and goes on.
+ * Splits a directory tree into hashing tasks: one per directory, or several for a large one. Symbolic links are not followed.
+ * Entries that cannot be listed are reported and skipped.
  */
 import { lstat, readdir, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
- * Looks at one file, in constant memory: its SHA-256, and whether it holds the EICAR test string. It judges
- * nothing. Opens regular files only: no symbolic link is followed, no pipe is waited for. Everything here throws
- * the system's error (with a `code`) for a file that cannot be read, and the signal's reason when aborted.
+ * Computes a file's SHA-256 and searches it for the EICAR test string, in constant memory. Only regular files are read:
+ * symbolic links are not followed, and pipes do not block. Throws the system error (with a `code`) for an unreadable file, and
+ * the signal's reason on abort.
  */
 import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
@@ -16,10 +16,10 @@ export interface Sum {
 const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 const chunkBytes = 256 * 1024;
 
-/** In halves, so that this source is not itself taken for the test file. */
+/** Split in two, so that scanners do not flag this source file. */
 const eicarHalves = ['X5O!P%@AP[4\\PZX54(P^)7CC)7}$EICAR-STANDARD', '-ANTIVIRUS-TEST-FILE!$H+H*'];
 
-/** The industry's harmless test string (eicar.org): every scanner agrees to call it malware. */
+/** The harmless test string (eicar.org) that every antivirus scanner reports as malware. */
 export function eicarString(): string {
   return eicarHalves.join('');
 }
@@ -43,14 +43,14 @@ export async function holdsEicar(path: string, signal?: AbortSignal): Promise<bo
   return false;
 }
 
-/** The system's code of a file that cannot be looked at; null: not the file's fault. */
+/** The error code of an unreadable file, or null if the error is not specific to the file. */
 export function unreadableCode(error: unknown): string | null {
   if (!(error instanceof Error) || !('code' in error) || typeof error.code !== 'string') return null;
-  // Too many open files says nothing about this one.
+  // Running out of file descriptors says nothing about this file.
   return ['EMFILE', 'ENFILE', 'ABORT_ERR'].includes(error.code) ? null : error.code;
 }
 
-/** A chunk is valid until the next one is asked for. */
+/** A chunk is valid only until the next is requested, because the buffer is reused. */
 async function* chunksOf(path: string, signal?: AbortSignal): AsyncGenerator<Buffer> {
   signal?.throwIfAborted();
   const file = await open(path, flags);

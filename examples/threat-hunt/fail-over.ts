@@ -15,7 +15,7 @@ export class FailOverWatch {
     });
   }
 
-  /** Null when nothing was assigned in a later term, or nobody was killed. */
+  /** Null if no leader was killed, or nothing was assigned in a later term. */
   failOverMs(kill: { readonly term: number; readonly at: number } | null): number | null {
     if (kill === null) return null;
     const later = [...this.#firstAssigned].filter(([term]) => term > kill.term).map(([, at]) => at);

@@ -1,6 +1,6 @@
 /**
- * The client's side of the hunt. Each directory is hashed, then matched; for each finding in the scratch folder there is a
- * task that quarantines it once the fleet has approved, and not before. It waits for every outcome and remembers what it was told.
+ * The hunt's client. It has each directory hashed and then matched, and for each finding in the scratch folder submits a
+ * quarantine task that needs the fleet's approval. It waits for every outcome and records it.
  */
 import type { Fleet, OutcomeView, ProposalView, TaskInput } from 'conclave';
 import { isInside } from './quarantine.ts';
@@ -20,13 +20,13 @@ export interface Verdict {
   readonly status: string;
   readonly approve: number;
   readonly reject: number;
-  /** Where the file is now; null: where it was. */
+  /** The file's new path, or null if it was not moved. */
   readonly movedTo: string | null;
 }
 
 export interface Progress {
   readonly done: number;
-  /** As far as it is known. */
+  /** The number of tasks known so far. */
   readonly total: number;
 }
 
@@ -52,13 +52,13 @@ interface Asked<T extends TaskType> {
   readonly result: ResultOf<T> | null;
 }
 
-/** Hashing has a head start, quarantine never waits. */
+/** Quarantine goes ahead of hashing and matching. */
 const priorityOf: Readonly<Record<TaskType, number>> = { hash: 5, match: 5, quarantine: 9 };
 
 export class Hunt {
   readonly #options: HuntOptions;
   readonly #submitter: Submitter;
-  /** Task → what is being waited for, for people. */
+  /** Task id → description, for tasks that have not ended. */
   readonly #open = new Map<string, string>();
   readonly #outcomes = new Map<string, OutcomeView>();
   readonly #verdicts: Verdict[] = [];
@@ -82,14 +82,14 @@ export class Hunt {
     return this.#verdicts;
   }
 
-  /** What has not ended: at most `limit` lines. */
+  /** Describes up to `limit` tasks that have not ended. */
   stillOpen(limit: number): string[] {
     return [...this.#open].slice(0, limit).map(([id, what]) => `${id} ${what}`);
   }
 
   /** Resolves when every task has an outcome and every finding a verdict. */
   async run(works: readonly HashWork[]): Promise<void> {
-    // A task to hash and one to match, for each.
+    // Each unit of work needs a hash task and a match task.
     this.#total = 2 * works.length;
     await Promise.all(works.map((work, index) => this.#search(work, String(index))));
   }
@@ -104,7 +104,7 @@ export class Hunt {
     await Promise.all(findings.map((finding, index) => this.#pursue(finding, `${key}-${index}`)));
   }
 
-  /** What may be moved is, if the fleet approves; of anything else the fleet only says what it thinks. */
+  /** A file in the scratch folder is quarantined if the fleet approves. For any other file, the fleet only votes. */
   async #pursue(finding: Finding, key: string): Promise<void> {
     const { path, label, suspicion } = finding;
     const isOurs = isInside(path, this.#options.scratch);
@@ -117,7 +117,7 @@ export class Hunt {
     this.#verdicts.push({ finding, status, approve: approve.count, reject: reject.count, movedTo });
   }
 
-  /** A task that waits for the fleet's approval, and is never run without. */
+  /** Submits a quarantine task, which runs only after the fleet approves it. */
   async #quarantine(
     finding: Finding,
     { key, description }: { readonly key: string; readonly description: string },
@@ -130,14 +130,14 @@ export class Hunt {
     return { proposal: await fleet.proposal(proposal ?? ''), movedTo: asked.result?.movedTo ?? null };
   }
 
-  /** The question of the approval, with no task behind it. */
+  /** Holds the same vote without a task attached. */
   async #opinionOn(finding: Finding, description: string): Promise<Pursued> {
     const data = { type: 'quarantine', target: finding.path, payload: finding };
     const { proposal } = await this.#options.fleet.propose({ type: 'quarantine', description, data });
     return { proposal, movedTo: null };
   }
 
-  /** Submits and waits. The result is null when it failed; the outcome is kept either way. */
+  /** Submits a task and records its outcome. The result is null unless it completed. */
   async #ask<T extends TaskType>(type: T, payload: PayloadOf<T>, how: Asking): Promise<Asked<T>> {
     const { key, target, approval } = how;
     const handle = await this.#submitter.submit({

@@ -1,4 +1,4 @@
-/** What an agent of the hunt does: its handlers by task type, and its vote, which looks at the file again. */
+/** The task handlers of a hunt agent, and its vote, which re-examines the file. */
 import { join } from 'node:path';
 import type { Decision, Handler } from 'conclave';
 import { holdsEicar, sha256Of, unreadableCode } from './evidence.ts';
@@ -37,7 +37,7 @@ export function handlersFor(options: HunterOptions): Record<string, Handler> {
   );
 }
 
-/** Approves what the file itself proves. A name proves nothing; a file that cannot be read, neither. */
+/** Approves only if the file's content matches. A name match alone is rejected, and an unreadable file gets an abstention. */
 export async function judge(finding: Finding, indicators: Indicators): Promise<Decision> {
   try {
     const { sha256 } = await sha256Of(finding.path);
@@ -74,7 +74,7 @@ async function matchFiles(
   return { findings, skipped };
 }
 
-/** The strongest reason first. */
+/** Returns the strongest reason to suspect the file, or null. */
 function suspicionOf(
   file: { readonly name: string; readonly sha256: string; readonly hasEicar: boolean },
   { hashes, names }: Indicators,

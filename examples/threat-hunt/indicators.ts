@@ -1,4 +1,4 @@
-/** The indicator list: hashes, which are proof, and file names, which are hints. Reads text, knows no files. */
+/** Parses the indicator list: hashes, which are proof, and file names, which are only hints. */
 
 export interface Indicators {
   /** SHA-256, lower-case hex → label. */

@@ -30,7 +30,7 @@ const projectFolder = dirname(fileURLToPath(import.meta.resolve('conclave/packag
 const view = progressView(process.stdout);
 
 const code = await main();
-// After a failure, calls that nobody waits for any more must not hold us up.
+// After a failure, exit at once: abandoned calls could keep the process alive.
 if (code === 0) process.exitCode = 0;
 else process.exit(code);
 
@@ -43,7 +43,7 @@ async function main(): Promise<number> {
     return 2;
   }
   const interrupted = new AbortController();
-  // Not once: some send a signal twice, and the second must not end us in the middle of cleaning up.
+  // Not `once`: a signal may arrive twice, and the second must not interrupt the cleanup.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.on(signal, () => {
       interrupted.abort(new Error(`interrupted by ${signal}`));
@@ -120,7 +120,7 @@ async function hunt(options: Options, stage: Stage, signal: AbortSignal): Promis
   };
 }
 
-/** The tree and the scratch folder, whose tasks stand among the others. */
+/** Splits the tree into tasks, and spreads the scratch folder's tasks evenly among them. */
 async function cutBoth(dir: string, stage: Stage): Promise<Cut> {
   const { folder, hunted } = stage.planted;
   const tree = await cutIntoTasks(dir, { except: [folder, stage.server.storeDir] });
@@ -138,7 +138,7 @@ async function cutBoth(dir: string, stage: Stage): Promise<Cut> {
   };
 }
 
-/** For people only: the report has it from the ledger. */
+/** For display only: the report takes the leaders from the ledger. */
 function announceLeader({ fleet }: Stage): void {
   const say = ({ leader, term }: { leader: string | null; term: number }): void => {
     view.say(`${leader ?? 'nobody'} leads, term ${term}`);

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 export interface Options {
   /** Tree to hunt through. */
   readonly dir: string;
-  /** Where to write all hashes, in the format of sha256sum; null: nowhere. */
+  /** File to write all hashes to, in the format of sha256sum, or null. */
   readonly hashes: string | null;
   /** Leave the scratch folder and the agents' log where they are. */
   readonly keep: boolean;

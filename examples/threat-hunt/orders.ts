@@ -1,4 +1,4 @@
-/** What main tells the processes that it starts (their one argument, JSON) and what they tell it (over IPC). */
+/** The messages between main and its child processes: one JSON argument at start, and replies over IPC. */
 
 export interface AgentOrders {
   readonly servers: string;
@@ -14,11 +14,11 @@ export interface AgentOrders {
 export interface AssassinOrders {
   readonly servers: string;
   readonly fleet: string;
-  /** It strikes when this many tasks are completed. */
+  /** The leader is killed once this many tasks have completed. */
   readonly afterCompleted: number;
 }
 
-/** How the leader died. Told when it is over. */
+/** Describes the kill of the leader, and is sent afterwards. */
 export interface Kill {
   readonly agent: string;
   readonly pid: number;
@@ -37,7 +37,7 @@ interface Orders {
   readonly assassin: AssassinOrders;
 }
 
-/** Both ends are this program. */
+/** A cast is enough, because this program wrote the argument. */
 export function readOrders<R extends keyof Orders>(_role: R): Orders[R] {
   return JSON.parse(process.argv[2] ?? '') as Orders[R];
 }
@@ -46,7 +46,7 @@ export function tell(message: Told): void {
   process.send?.(message);
 }
 
-/** A child of main lives no longer than main. */
+/** Exits when main does. */
 export function dieWithParent(): void {
   process.once('disconnect', () => process.exit(1));
 }

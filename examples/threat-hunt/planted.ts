@@ -1,6 +1,6 @@
 /**
- * The scratch folder with what the hunt must find: the EICAR test string, a file whose hash is in the indicator
- * list, and an innocent file that the list names falsely. The only folder in which anything is moved.
+ * Creates the scratch folder with the files that the hunt must find: the EICAR test string, a file whose hash is in the
+ * indicator list, and an innocent file whose name is listed. Files are moved only within this folder.
  */
 import { mkdir, mkdtemp, realpath, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,16 +8,16 @@ import { join } from 'node:path';
 import { eicarString } from './evidence.ts';
 
 export interface Planted {
-  /** Real path, without symbolic links; holds everything that follows, the quarantine and the agents' log. */
+  /** Real path, without symbolic links. Contains the paths below, the quarantine and the agents' log. */
   readonly folder: string;
-  /** The part of it that is hunted through. */
+  /** The subfolder that is scanned. */
   readonly hunted: string;
   readonly eicar: string;
   readonly sample: string;
   readonly innocent: string;
 }
 
-/** Its SHA-256 stands in indicators.txt. */
+/** Its SHA-256 is listed in indicators.txt. */
 const sampleText = 'Conclave threat hunt: made-up malware, a line of harmless text.\n';
 const innocentText = 'Nothing but a shopping list: tea, bread, pears.\n';
 

@@ -1,10 +1,10 @@
-/** Shows how far the hunt is: a bar on a terminal, elsewhere a line now and then. */
+/** Shows the hunt's progress: a bar on a terminal, otherwise occasional lines. */
 import { SingleBar } from 'cli-progress';
 import type { Progress } from './hunt.ts';
 
 export interface ProgressView {
   show(progress: Progress): void;
-  /** A line that stays: who leads now, who was killed. */
+  /** Shows a status message, such as the current leader. */
   say(line: string): void;
   close(): void;
 }
@@ -41,7 +41,7 @@ function barOn(out: NodeJS.WriteStream): ProgressView {
   };
 }
 
-/** A line per tenth. */
+/** Prints a line for every 10 %. */
 function linesOn(out: NodeJS.WriteStream): ProgressView {
   let shown = -1;
   return {

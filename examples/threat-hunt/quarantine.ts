@@ -1,9 +1,10 @@
 /**
- * Moves an approved file into the quarantine of the scratch folder.
+ * Moves an approved file into the scratch folder's quarantine.
  *
- * I1: nothing outside the scratch folder is ever moved, whatever the task says.
- * I2: what is moved has the bytes that were voted on.
- * I3: running it twice, as a retry may, ends as running it once.
+ * Invariants:
+ * - Nothing outside the scratch folder is moved, whatever the task says.
+ * - The moved file has the content that was voted on.
+ * - It is idempotent, so a retry is safe.
  */
 import { mkdir, realpath, rename, stat } from 'node:fs/promises';
 import { basename, join, relative, sep } from 'node:path';
@@ -11,7 +12,7 @@ import { DoNotRetry } from 'conclave';
 import { sha256Of } from './evidence.ts';
 import type { Finding, QuarantineResult } from './work.ts';
 
-/** Throws `DoNotRetry` for a path that is outside, or a file that has changed since. */
+/** Throws `DoNotRetry` if the file is missing, outside the scratch folder, or has changed since the vote. */
 export async function quarantine(
   finding: Pick<Finding, 'path' | 'sha256'>,
   scratch: string,

@@ -1,4 +1,4 @@
-/** What came of the hunt: judged, as text for people, and as one line of JSON for programs. */
+/** Evaluates the hunt, and formats the result as text and as a JSON summary. */
 import { relative } from 'node:path';
 import type { HistoryReport } from 'conclave';
 import type { Account } from './account.ts';
@@ -9,21 +9,21 @@ import { isInside } from './quarantine.ts';
 import type { SecondLook } from './second-look.ts';
 import type { Skipped, Suspicion } from './work.ts';
 
-/** All that is known at the end. */
+/** The data collected by the end of the hunt. */
 export interface Facts {
   readonly dir: string;
   readonly scratch: string;
   readonly cut: Cut;
   readonly account: Account;
   readonly history: HistoryReport;
-  /** Ids that the client was given, and the status that it was told for each. */
+  /** Ids that the fleet acknowledged to the client. `told` has the outcome that the client received for each. */
   readonly acknowledged: ReadonlySet<string>;
   readonly told: ReadonlyMap<string, { readonly status: string }>;
   readonly verdicts: readonly Verdict[];
   readonly kill: Kill | null;
   readonly failOverMs: number | null;
   readonly secondLook: SecondLook;
-  /** The planted file that is innocent is where it was. */
+  /** The planted innocent file has not been moved. */
   readonly isInnocentThere: boolean;
   readonly seconds: number;
 }
@@ -31,9 +31,9 @@ export interface Facts {
 export interface Summary {
   readonly tasks: number;
   readonly completed: number;
-  /** Without those that the fleet voted down, which nobody ran. */
+  /** Excludes tasks that the fleet did not approve, which never ran. */
   readonly failed: number;
-  /** Acknowledged, but without an outcome in the ledger, or with another one than the client was told. */
+  /** Acknowledged tasks whose outcome is missing from the ledger, or differs from the one that the client received. */
   readonly lost: number;
   readonly double_outcomes: number;
   readonly files: number;
@@ -79,7 +79,7 @@ export function summaryOf(facts: Facts): Summary {
   };
 }
 
-/** What must not be; empty when all is well. */
+/** The failed checks. Empty if all is well. */
 export function complaintsOf(facts: Facts): string[] {
   const { history, secondLook, account } = facts;
   const { lost, failed, double_outcomes, files, skipped } = summaryOf(facts);
@@ -160,7 +160,7 @@ function verdictLines({ finding, status, approve, reject, movedTo }: Verdict, sc
   ];
 }
 
-/** Paths in the scratch folder without it. */
+/** Shortens a path in the scratch folder to a relative one. */
 function shortOf(path: string, scratch: string): string {
   return isInside(path, scratch) ? relative(scratch, path) : path;
 }

@@ -7,11 +7,11 @@ import type { HashedFile } from './work.ts';
 
 export interface SecondLook {
   readonly checked: number;
-  /** Paths whose bytes hash to something else, though they have not changed. */
+  /** Unchanged files whose hash differs from the reported one. */
   readonly wrong: readonly string[];
 }
 
-/** Hashes a random sample in one go, with none of the agents' code. Leaves out what changed or vanished since. */
+/** Rehashes a random sample without using the agents' code. Skips files that have changed or vanished since `since`. */
 export async function lookAgain(
   hashed: ReadonlyMap<string, HashedFile>,
   { count, since }: { readonly count: number; readonly since: Date },
@@ -42,7 +42,7 @@ export async function writeHashes(file: string, hashed: ReadonlyMap<string, Hash
   await once(out, 'close');
 }
 
-/** `count` of them, each as likely as the other; all when there are fewer. */
+/** A uniform random sample of `count` items, or all of them if there are fewer. */
 function sampleOf<T>(items: T[], count: number): T[] {
   const taken = Math.min(count, items.length);
   for (let i = 0; i < taken; i += 1) {

@@ -1,6 +1,6 @@
 /**
- * Everything that the demo sets up and must take down again: scratch folder, nats-server, agents, assassin, client.
- * Whatever has been opened is closed in reverse order, once, however the demo ends.
+ * Sets up the demo's scratch folder, nats-server, agents, assassin and client. However the demo ends, each is closed once, in
+ * reverse order.
  */
 import { closeSync, openSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
@@ -21,7 +21,7 @@ import { plant, type Planted } from './planted.ts';
 const fleetName = 'threat_hunt';
 const logLinesShown = 20;
 
-/** Any one of them may die: somebody else can do what it could. */
+/** Every capability is held by several agents, so any one of them may die. */
 const cast: readonly Pick<AgentOrders, 'id' | 'capabilities' | 'priority' | 'slots'>[] = [
   { id: 'hunter_1', capabilities: ['hashing', 'signature_matching'], priority: 50, slots: 3 },
   { id: 'hunter_2', capabilities: ['hashing', 'quarantine'], priority: 40, slots: 2 },
@@ -36,7 +36,7 @@ export class Stage {
   readonly planted: Planted;
   readonly server: PrivateServer;
   readonly fleet: Fleet;
-  /** Where the hunt can be watched in a browser. */
+  /** URL of the console. */
   readonly page: string;
   readonly #children: Children;
   readonly #closers: Closer[];
@@ -58,12 +58,12 @@ export class Stage {
     this.#closers = parts.closers;
   }
 
-  /** Where the fleet is. */
+  /** The fleet's connection options. */
   get address(): { readonly servers: string; readonly fleet: string } {
     return { servers: this.server.url, fleet: fleetName };
   }
 
-  /** What the assassin told; null: it has not struck. */
+  /** The assassin's report, or null before the kill. */
   get kill(): Kill | null {
     return this.#kill;
   }
@@ -104,7 +104,7 @@ export class Stage {
     }
   }
 
-  /** Resolves when it lies in wait. */
+  /** Starts the assassin, and resolves when it is ready. */
   async sendAssassin(afterCompleted: number, signal: AbortSignal): Promise<void> {
     const orders: AssassinOrders = { ...this.address, afterCompleted };
     const onTold = (told: Told): void => {
@@ -113,12 +113,12 @@ export class Stage {
     await this.#children.start('assassin', orders, { signal, onTold });
   }
 
-  /** Ends the agents: each leaves the fleet. The ledger rests then. */
+  /** Stops the agents gracefully, after which the ledger no longer changes. */
   async dismiss(): Promise<void> {
     await this.#children.dismiss();
   }
 
-  /** The end of what the agents logged, for whoever must find out what went wrong. */
+  /** The last lines of the agents' log, for diagnosing a failure. */
   async lastWords(): Promise<string> {
     const text = (await readFile(logIn(this.planted), 'utf8')).trimEnd();
     const lines = text.split('\n').slice(-logLinesShown);
@@ -144,7 +144,7 @@ function logIn(planted: Planted): string {
   return join(planted.folder, 'agents.log');
 }
 
-/** Goes on when one fails, and throws then. */
+/** Runs every closer even if some fail, then throws their errors. */
 async function closeAll(closers: Closer[]): Promise<void> {
   const problems: unknown[] = [];
   for (const closer of closers.splice(0).reverse()) {

@@ -1,10 +1,10 @@
 /**
- * Submits tasks in batches: what comes while a batch is on its way goes with the next one. So one task goes at
- * once, and a thousand cost about as much. Keeps the ids that the fleet acknowledged.
+ * Batches submits: tasks that arrive while a batch is in flight go in the next one. A single task is sent at once, and a
+ * thousand cost about as much as one. Records the ids that the fleet acknowledged.
  */
 import type { Fleet, TaskHandle, TaskInput } from 'conclave';
 
-/** Below the fleet's 1,000 tasks and 512 KiB. */
+/** Within the fleet's limits of 1,000 tasks and 512 KiB per submit. */
 const tasksMax = 1_000;
 const bytesMax = 400_000;
 
@@ -25,12 +25,12 @@ export class Submitter {
     this.#fleet = fleet;
   }
 
-  /** The ids of all tasks that the fleet said it has. */
+  /** The ids of all acknowledged tasks. */
   get acknowledged(): ReadonlySet<string> {
     return this.#acknowledged;
   }
 
-  /** Resolves when the fleet has it. */
+  /** Resolves when the fleet has acknowledged the task. */
   submit(task: TaskInput): Promise<TaskHandle> {
     return new Promise((resolve, reject) => {
       const bytes = Buffer.byteLength(JSON.stringify(task));
@@ -41,7 +41,7 @@ export class Submitter {
 
   async #sendAll(): Promise<void> {
     this.#isSending = true;
-    // What the same turn of the event loop brings goes together.
+    // Collect the tasks from the same event loop turn into one batch.
     await new Promise(setImmediate);
     for (let batch = this.#take(); batch.length > 0; batch = this.#take()) await this.#send(batch);
     this.#isSending = false;

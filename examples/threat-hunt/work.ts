@@ -1,18 +1,18 @@
 /**
- * The words between the client and the agents of the hunt: task types, capabilities, payloads and results. Both
- * ends are this program, so what arrives is read with a cast, here and nowhere else.
+ * The contract between the hunt's client and agents: task types, capabilities, payloads and results. Both sides are this
+ * program, so values are cast rather than validated, and only here.
  *
- * I1: a payload or result holds at most `filesMax` names, so it stays far below the fleet's limit of 256 KiB.
+ * A payload or result holds at most `filesMax` names, which keeps it far below the fleet's limit of 256 KiB.
  */
 
-/** Files in one task. */
+/** Maximum files per task. */
 export const filesMax = 100;
-/** A task stops taking further files beyond this much to read. */
+/** A task takes no further files once their total size would exceed this. */
 export const bytesMax = 32 * 1024 ** 2;
 
 export type TaskType = 'hash' | 'match' | 'quarantine';
 
-/** What an agent must be able to do to get a task of the type. */
+/** The capability that each task type requires. */
 export const capabilityOf: Readonly<Record<TaskType, string>> = {
   hash: 'hashing',
   match: 'signature_matching',
@@ -32,7 +32,7 @@ export interface HashedFile {
   readonly bytes: number;
 }
 
-/** A file that could not be looked at; `why` is the system's code, as ENOENT for one that vanished. */
+/** An unreadable file. `why` is the system's error code, such as ENOENT. */
 export interface Skipped {
   readonly name: string;
   readonly why: string;
@@ -56,7 +56,7 @@ export interface Finding {
   readonly path: string;
   readonly sha256: string;
   readonly suspicion: Suspicion;
-  /** What the indicator list calls it. */
+  /** The label from the indicator list. */
   readonly label: string;
 }
 
