@@ -1,4 +1,4 @@
-/** The door of the package. `conclave/testing` is the other one. */
+/** The package's main entry point. The other one is `conclave/testing`. */
 export { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from './domain/model/errors.ts';
 export type { Decision, Entry, Profile, Weighting } from './domain/model/events.ts';
 export type { FsyncPolicy } from './domain/health/durability.ts';

@@ -1,9 +1,8 @@
 /**
- * The four ports between the protocol and the world: Clock, Random, Bus, Ledger. Interfaces only.
+ * The four ports between the protocol and its environment: Clock, Random, Bus and Ledger. Interfaces only.
  *
- * Everything is callbacks, not promises: a protocol outcome is an event that an actor handles, and a
- * simulation that runs callbacks in virtual time is deterministic without draining microtasks.
- * Every `done` is called at most once and never before the call that took it has returned.
+ * They use callbacks instead of promises: an outcome is an event that an actor handles, and a simulation that runs callbacks in
+ * virtual time is deterministic without draining microtasks. Each `done` is called at most once, and never synchronously.
  */
 import type { Broker } from './domain/health/durability.ts';
 import type { Problem } from './domain/model/errors.ts';
@@ -13,9 +12,9 @@ export type TimerHandle = object | number;
 export interface Clock {
   /** Monotonic milliseconds since an arbitrary origin; the only time that protocol code reads. */
   now(): number;
-  /** Wall clock, milliseconds since 1970. Read by a cold start, for people, and where a suspended machine must notice. */
+  /** Unix milliseconds. Used only at a cold start, for display, and to detect that the machine was suspended. */
   wallNow(): number;
-  /** 0 ms means: after the input that is already waiting. */
+  /** A delay of 0 runs after the input that is already pending. */
   setTimeout(run: () => void, ms: number): TimerHandle;
   clearTimeout(timer: TimerHandle): void;
 }
@@ -36,11 +35,11 @@ export interface Outgoing {
 }
 
 export interface BusRequest extends Outgoing {
-  /** For a small message on a fast network. A bus on a slow link waits longer. */
+  /** The timeout for a small message on a fast network. The bus extends it on a slow link. */
   readonly timeoutMs: number;
-  /** It waits no longer than this, however slow the link is. Default: five minutes more than `timeoutMs`. */
+  /** Upper bound on the extended timeout. Default: `timeoutMs` plus five minutes. */
   readonly timeoutMsMax?: number;
-  /** May be called once after `timeout`, if the reply still arrives and the request has not been forgotten. */
+  /** May be called once after a `timeout`, if the reply arrives late and the request has not been abandoned. */
   readonly onLateReply?: (reply: Extract<RequestOutcome, { readonly kind: 'reply' }>) => void;
 }
 
@@ -48,7 +47,7 @@ export interface Incoming {
   readonly subject: string;
   readonly data: Uint8Array;
   readonly headers: Headers;
-  /** Where an answer would go; null when none is wanted. */
+  /** The reply subject, or null if no reply is expected. */
   readonly replyTo: string | null;
   /** Answers the request. False when it could not be sent (no reply subject, or offline). */
   respond(data: Uint8Array, headers?: Headers): boolean;
@@ -56,22 +55,22 @@ export interface Incoming {
 
 export type RequestOutcome =
   | { readonly kind: 'reply'; readonly data: Uint8Array; readonly headers: Headers }
-  /** The broker says that nobody subscribes to the subject. */
+  /** The broker reported that the subject has no subscriber. */
   | { readonly kind: 'noResponders' }
-  /** `why`: the broker's own word, if it refused to pass the request on. */
+  /** `why` is the broker's error, if it refused to forward the request. */
   | { readonly kind: 'timeout'; readonly why?: string }
   /** Not sent: the connection was down. */
   | { readonly kind: 'offline' };
 
 /**
- * Whether somebody subscribes to a subject by its whole name. Who hears it through a wildcard does not count, though the broker
- * says `noResponders` no more while there is one.
+ * Whether a subject has a literal subscriber. Wildcard subscribers do not count, although they stop the broker from reporting
+ * `noResponders`.
  */
 export type SubscriberPresence = 'there' | 'gone' | 'unknown';
 
 export interface PresenceQuestion {
   readonly subject: string;
-  /** `serverId` of the subscriber's bus, as it said last: `gone` is said on the word of that server alone. */
+  /** The `serverId` that the subscriber last reported. Only that server's reply can establish `gone`. */
   readonly serverId: string;
   readonly timeoutMs: number;
 }
@@ -93,38 +92,39 @@ export type BusStatus = 'online' | 'offline' | 'lameDuck' | 'closed';
 /** Publish, request and subscribe on NATS core. Reconnects by itself; buffers nothing while offline. */
 export interface Bus {
   readonly isOnline: boolean;
-  /** The server that it is connected to, for others to ask about it; null: offline. */
+  /** Id of the connected server, which others pass to `findSubscriber`; null while offline. */
   readonly serverId: string | null;
   /** Largest message the broker takes, bytes, headers included. */
   readonly payloadBytesMax: number;
-  /** Messages queue on this process's connection, so silence says nothing about their senders. */
+  /** Messages are queueing on this process's connection, so silence is no evidence that a sender has failed. */
   readonly isCongested: boolean;
-  /** False, and nothing is sent or kept, when offline. At most once. */
+  /** At-most-once delivery. While offline, returns false and neither sends nor buffers the message. */
   publish(message: Outgoing): boolean;
-  /** Sends and waits for the first answer. Returns a function that forgets the request: `done` is then never called. */
+  /** Sends a request and waits for the first reply. Returns a function that abandons it; `done` is then never called. */
   request(message: BusRequest, done: (outcome: RequestOutcome) => void): () => void;
-  /** How long this request may take to arrive, beyond what a small one does. */
+  /** The extra transfer time to allow for this request, compared with a small one. */
   transferMs(message: BusRequest): number;
   /**
-   * Asks the broker: dear for a large one, so only where a request stayed silent. `unknown`: it did not answer in time, may not
-   * be asked, or is asked too much at once. Returns a function that forgets the question.
+   * Asks the broker whether the subscriber exists. This is expensive on a large broker, so use it only after a request went
+   * unanswered. The result is `unknown` on a timeout, without permission, or with too many concurrent queries. Returns a function
+   * that abandons the query.
    */
   findSubscriber(question: PresenceQuestion, done: (presence: SubscriberPresence) => void): () => void;
   /** Subject may hold wildcards. Survives reconnects. Messages are handled in order of arrival. */
   subscribe(subject: string, handle: (message: Incoming) => void): Subscription;
   onStatus(listen: (status: BusStatus) => void): Subscription;
-  /** The broker has dropped a subscription without saying which, now or earlier. */
+  /** Reports that the broker has dropped an unidentified subscription, even if that happened before this call. */
   onImpaired(listen: (problem: Problem) => void): Subscription;
 }
 
 export type AppendOutcome =
   /** The broker acknowledged, at this sequence. */
   | { readonly kind: 'stored'; readonly sequence: number }
-  /** The expected last sequence was wrong: the slot is used, or a copy is in flight. */
+  /** The expected last sequence was wrong: the next sequence is taken, or a copy of this append is in flight. */
   | { readonly kind: 'refused' }
-  /** Proven not stored: nobody was there to store it. */
+  /** Certainly not stored: the broker reported no responders. */
   | { readonly kind: 'notStored' }
-  /** No answer, or one that proves nothing: it may be stored, and it may still be stored later. */
+  /** No conclusive reply. The entry may be stored already, or later (ledger rule 5 in docs/internals/design.md). */
   | { readonly kind: 'unknown'; readonly reason: string };
 
 export type SlotOutcome =
@@ -135,7 +135,7 @@ export type SlotOutcome =
   | { readonly kind: 'compacted' }
   | Unavailable;
 
-/** The broker gave no answer that can be used. */
+/** The broker gave no usable reply. */
 export interface Unavailable {
   readonly kind: 'unavailable';
   readonly reason: string;
@@ -147,23 +147,23 @@ export type BoundsOutcome =
       readonly first: number;
       readonly last: number;
       readonly bytes: number;
-      /** The most that the stream takes, bytes; beyond it nothing is stored. */
+      /** The stream's byte limit. Appends beyond it are rejected. */
       readonly bytesMax: number;
     }
-  /** `isMissing`: the broker says that there is no such stream. A broker that has just started may be wrong in that. */
+  /** `isMissing`: the broker reported that the stream does not exist. A broker that has just started may be wrong. */
   | { readonly kind: 'unavailable'; readonly reason: string; readonly isMissing?: true };
 
 export type PurgeOutcome =
-  /** Nothing at or below `upTo` is left; `first` is the first sequence that is. */
+  /** No entry at or below `upTo` remains. `first` is the new first sequence. */
   | { readonly kind: 'purged'; readonly first: number }
   /** It would have removed the last entry; nothing was removed. */
   | { readonly kind: 'refused'; readonly last: number }
-  /** No answer that proves anything: it may have been done, and may still be. To ask again is harmless. */
+  /** No conclusive reply: the purge may have happened, or may still happen. Retrying is safe. */
   | Unavailable;
 
 /** A complete snapshot in the store. */
 export interface StoredSnapshot {
-  /** `<sequence>-<random>`: two writers of one sequence have two names. */
+  /** `<sequence>-<random>`, so that two writers of the same sequence do not collide. */
   readonly name: string;
   /** Sequence of the last entry that it covers. */
   readonly sequence: number;
@@ -173,67 +173,66 @@ export interface StoredSnapshot {
 }
 
 export type SaveOutcome =
-  /** Every byte is stored, and was seen to be there after it had become visible. */
+  /** The snapshot is visible, and all of it was then confirmed to be stored. */
   | { readonly kind: 'saved'; readonly name: string; readonly hash: string }
-  /** Larger than a snapshot may be; nothing was stored. */
+  /** The snapshot exceeds the size limit. Nothing was stored. */
   | { readonly kind: 'tooLarge'; readonly bytesMax: number }
-  /** Not known to be saved: no answer, a full store, or one that is not as it must be. It may be visible, and is then complete. */
+  /** Not confirmed: there was no reply, or the store is full or misconfigured. If the snapshot is visible, it is complete. */
   | Unavailable;
 
 export type ListOutcome =
-  /** By sequence, then name; empty also when there is no store yet. */
+  /** Sorted by sequence, then name. Empty if the store does not exist yet. */
   { readonly kind: 'snapshots'; readonly snapshots: readonly StoredSnapshot[] } | Unavailable;
 
 export type LoadOutcome =
-  /** The bytes, and their hash is the one that they were saved under. */
+  /** The bytes, verified against the hash that they were saved with. */
   | { readonly kind: 'snapshot'; readonly data: Uint8Array }
-  /** No complete snapshot has that name: never saved, dropped, or newer than what a former stream leader knows. */
+  /** No complete snapshot has that name: it was never saved, was dropped, or is unknown to a stale stream leader. */
   | { readonly kind: 'missing' }
-  /** Something of it is gone or was changed. It stays so: drop it, and take another. */
+  /** Part of the snapshot is missing or altered. This is permanent: drop it and use another. */
   | { readonly kind: 'corrupt'; readonly reason: string }
   | Unavailable;
 
 export type DropOutcome =
-  /** Nothing of that name is left; also when there was nothing. */
+  /** Nothing with that name remains, whether or not it existed. */
   | { readonly kind: 'dropped' }
-  /** It may be gone, whole or in part; what is left of it is not listed, or is whole. To ask again is harmless. */
+  /** The snapshot may be wholly or partly removed. If it is still listed, it is complete. Retrying is safe. */
   | Unavailable;
 
 /**
- * Snapshots of the fleet's state, beside the ledger: immutable, in one store for each fleet, which the first save
- * creates. A snapshot is cut into chunks; a manifest, stored last, makes it visible. A writer that dies on the way
- * leaves chunks that nobody sees; one that fails drops them, but never a snapshot whose manifest it has sent, as others may
- * count on it by then, whatever the writer heard. Each save first removes such leftovers: those older than any save may take, and
- * those of a sequence below the second newest complete snapshot.
+ * The store of a fleet's immutable snapshots, created by the first save. A snapshot is split into chunks and becomes visible when
+ * its manifest is stored, last. A writer that crashes leaves invisible chunks. A writer that fails removes its chunks, unless it
+ * has sent the manifest: others may already rely on that snapshot, even without an acknowledgement. Each save first removes
+ * orphaned chunks that are older than any save can take, or whose sequence is below the second newest complete snapshot.
  *
- * Everything ends within a bounded time. Chunks are large: a connection that appends entries is held up by them,
- * so open another one for snapshots where that matters.
+ * Every operation ends in bounded time. Chunks are large and delay appends on the same connection, so use a separate connection
+ * where that matters.
  */
 export interface Snapshots {
   /**
-   * Stores a snapshot under a fresh name: a repeat is another snapshot. `data` is not to be changed until `done`.
-   * `sequence`: of the last entry that it covers.
+   * Stores a snapshot under a fresh name, so a retry creates a second snapshot. `sequence` is the last entry that it covers. Do
+   * not modify `data` until `done` is called.
    */
   saveSnapshot(
     snapshot: { readonly sequence: number; readonly data: Uint8Array },
     done: (outcome: SaveOutcome) => void,
   ): void;
   /**
-   * The complete ones: those whose manifest and every chunk are there. Does not read the chunks. A former stream leader
-   * may not know the newest.
+   * Lists the snapshots whose manifest and chunks all exist, without reading the chunks. A stale stream leader may omit the
+   * newest.
    */
   listSnapshots(done: (outcome: ListOutcome) => void): void;
   loadSnapshot(name: string, done: (outcome: LoadOutcome) => void): void;
-  /** Removes a snapshot, or what is left of one: the manifest first, so that no half of it is ever listed. */
+  /** Removes a snapshot or its remains. The manifest goes first, so a partial snapshot is never listed. */
   dropSnapshot(name: string, done: (outcome: DropOutcome) => void): void;
 }
 
-/** A connection of the ledger's own. It never reconnects: once closed, open another. */
+/** A dedicated ledger connection (ledger rule 8). It never reconnects: once it is closed, open another. */
 export interface LedgerConnection {
   readonly isClosed: boolean;
-  /** Over this connection. */
+  /** The snapshot store, accessed over this connection. */
   readonly snapshots: Snapshots;
-  /** Copies of the stream that its broker keeps: with several, the broker itself may take seconds to fail over. */
+  /** Number of stream replicas. With several, the broker itself may take seconds to fail over. */
   readonly replicas: number;
   /** The stream is beyond a leaf connection, whose speed and state this process cannot observe. */
   readonly isRemote?: boolean;
@@ -243,21 +242,21 @@ export interface LedgerConnection {
     done: (outcome: AppendOutcome) => void,
   ): void;
   /**
-   * Finds out whether the next append would be stored, with a message that never is, wherever and however late it arrives. `done` is told
-   * why not, in words; null: nothing speaks against it. What only shows in writing, like a full disk, it does not find.
+   * Tests whether an append would be stored, using a message that can never be stored, wherever or however late it arrives. `done`
+   * receives the reason for failure, or null. Faults that only a real write reveals, such as a full disk, go undetected.
    */
   rehearse(done: (trouble: string | null) => void): void;
-  /** Reads one slot from the stream's leader, never from a replica. */
+  /** Reads one sequence from the stream's leader, never from a replica. */
   readSlot(sequence: number, done: (outcome: SlotOutcome) => void): void;
   /**
-   * First and last sequence of the stream and its size, asked of its leader. `last` is 0 before the first entry, and
-   * never goes down; a stream without entries has first = last + 1, or both 0.
+   * Reads the stream's first and last sequence and its size from the stream's leader. `last` is 0 before the first entry and never
+   * decreases. An empty stream has first = last + 1, or both 0.
    */
   readBounds(done: (outcome: BoundsOutcome) => void): void;
   /**
-   * Removes every entry up to and including the sequence `upTo`: by sequence, never by a number to keep, so that one
-   * that is late removes nothing that was written since. Never the last entry. Idempotent; sequences go on where they
-   * were, and an append expects what it did. It is not fenced: whoever asks makes sure that a snapshot covers `upTo`.
+   * Removes all entries up to and including `upTo`, but never the last entry. It purges by sequence, not by a count to keep, so a
+   * delayed request cannot remove newer entries. Idempotent, and does not affect sequence numbers. It is not fenced: the caller
+   * must ensure that a snapshot covers `upTo` (ledger rule 7).
    */
   purge(upTo: number, done: (outcome: PurgeOutcome) => void): void;
   onClosed(listen: () => void): void;
@@ -268,18 +267,18 @@ export type OpenOutcome =
   | { readonly kind: 'opened'; readonly connection: LedgerConnection }
   /** Cannot be reached now; try again. */
   | Unavailable
-  /** Will not work until somebody changes something: wrong stream configuration, no JetStream. */
+  /** Needs an operator: the stream is misconfigured, or JetStream is unavailable on the server. */
   | { readonly kind: 'broken'; readonly error: Error };
 
 export interface LedgerFollower {
-  /** Entries in order of sequence. A jump means that what lies between is gone: the reader must notice. */
+  /** Entries in sequence order. The reader must detect gaps, which mean that the entries in between were purged. */
   readonly entry: (sequence: number, data: Uint8Array) => void;
   /**
-   * The follower stopped and must be started again from where the reader is. `end`: the stream's last sequence, if that
-   * is why: it is below what the reader has read, 0 when the stream is gone.
+   * Following stopped and must be restarted from the reader's position. `end` is set if the cause is that the stream ends before
+   * that position: it is the stream's last sequence, or 0 if the stream is gone.
    */
   readonly stopped: (reason: string, end?: number) => void;
-  /** Following has begun, perhaps again: the stream ends at `last`, and not before what was read. */
+  /** Following has started or restarted. The stream ends at `last`, which is not before the reader's position. */
   readonly begun?: (last: number) => void;
 }
 
@@ -305,20 +304,20 @@ export interface LedgerTopology {
 export interface Ledger {
   /** Absent if the broker can hold only one ledger for a fleet. */
   readonly topology?: LedgerTopology;
-  /** As it was when it was last looked at: when a connection was opened, or its bounds were read. Null: never yet. */
+  /** The broker's properties as of the last connection or `readBounds`; null before the first. */
   readonly broker: Broker | null;
-  /** Why it cannot be reached or followed now, in words; null: it can, as far as is known here. */
+  /** Why the ledger cannot be reached or followed now, or null if no fault is known. */
   readonly trouble: string | null;
-  /** May wait before it dials, so that it can be called again at once however often it fails. */
+  /** May back off before connecting, so the caller can retry immediately after each failure. */
   connect(done: (outcome: OpenOutcome) => void): void;
   /**
-   * Delivers every entry from `from` on, and goes on following. Exactly one subscription at the broker. When `from` is
-   * below the stream's first sequence, the first entry delivered is the first that there is: a jump.
+   * Delivers every entry starting at `from` and keeps following, with exactly one subscription at the broker. If `from` was
+   * purged, delivery starts at the stream's first entry, which the reader sees as a gap.
    */
   follow(from: number, follower: LedgerFollower): Subscription;
 }
 
-/** All that a node needs from the world. */
+/** All of a node's dependencies on its environment. */
 export interface Ports {
   readonly clock: Clock;
   readonly random: Random;

@@ -5,7 +5,7 @@ interface WithApproval {
   readonly approval?: { readonly voters?: readonly string[] | undefined } | null | undefined;
 }
 
-/** `task` may be anything that a program without types gives. */
+/** `task` is not validated yet, so an untyped caller may have passed anything. */
 export function warnOfApprovalVoters(log: WarningLog, task: WithApproval | null | undefined): void {
   if ((task?.approval?.voters?.length ?? 0) === 0) return;
   warnOnce(

@@ -6,7 +6,7 @@ import { ConclaveError } from '../domain/model/errors.ts';
 
 export interface OwnBallot {
   readonly name: string;
-  /** Null: it could not be read. The leader's answer then decides. */
+  /** Null if the proposal could not be read. The leader's reply then determines the subject. */
   readonly proposal: { readonly people?: { readonly names: readonly string[] } | null } | null;
   /** Sends the ballot on `api.vote`. */
   readonly asVoter: () => Promise<unknown>;

@@ -1,8 +1,8 @@
-/** Values that are not plain data, converted as 0.1.0 converted them. `src/wire/plain.ts` checks and copies what comes out. */
+/** Converts values that are not plain data, as 0.1.0 did. `src/wire/plain.ts` validates and copies the result. */
 
 /**
- * The list or the entries that stand for an instance of a class; null: its state is not in its properties, as with a promise, and
- * would be lost.
+ * The list or map that represents a class instance, or null if its state is not in its properties (as with a promise) and would be
+ * lost.
  */
 export function convertInstance(given: object): unknown[] | ReadonlyMap<unknown, unknown> | null {
   // By tag, not `instanceof`: values may come from another realm.
@@ -16,7 +16,7 @@ export function convertInstance(given: object): unknown[] | ReadonlyMap<unknown,
   return isOpaque ? null : new Map(entries);
 }
 
-/** The key of a map as the name of a field; null: it cannot be one. */
+/** Converts a map key to a field name, or returns null if its type does not allow that. */
 export function fieldNameOf(key: unknown): string | null {
   if (typeof key === 'string') return key;
   return typeof key === 'number' || typeof key === 'bigint' || typeof key === 'boolean' ? String(key) : null;

@@ -1,6 +1,6 @@
 /**
- * Growing, jittered delays. Equal jitter (half fixed, half random) as described by Marc Brooker,
- * "Exponential Backoff and Jitter", 2015: never close to zero, and no two clients in step.
+ * Exponential backoff with equal jitter (half fixed, half random), from Marc Brooker, "Exponential Backoff and Jitter", 2015.
+ * Delays are never close to zero, and clients do not retry in lockstep.
  */
 
 /** `failures` counts from 1. `chance` is in [0, 1). */
@@ -10,12 +10,12 @@ export function backoffMs(of: { failures: number; baseMs: number; maxMs: number;
 }
 
 /**
- * So many tries are made at the base's pace before they become rarer. Most waits are short: a broker that fails over takes
- * up to 12 s, and who waits for that should be back with it.
+ * Tries at the base interval before backoff begins. Most outages are short: a broker fail-over takes up to 12 s, and clients
+ * should recover as soon as it ends.
  */
 const PROMPT_TRIES = 30;
 
-/** Until the next try of somebody who may have to wait for long. `tries`: made so far. `chance` is only drawn from then on. */
+/** The delay before the next try of a possibly long wait. `tries` counts those made. `chance` is drawn only during backoff. */
 export function patienceMs(of: {
   readonly tries: number;
   readonly baseMs: number;
@@ -24,6 +24,6 @@ export function patienceMs(of: {
 }): number {
   const { tries, baseMs, maxMs, chance } = of;
   if (tries <= PROMPT_TRIES) return baseMs;
-  // One more than so many: half of what backoff may take is never below the base.
+  // // The + 1 keeps the jittered delay, at least half of the full backoff, from falling below the base.
   return backoffMs({ failures: tries - PROMPT_TRIES + 1, baseMs, maxMs, chance: chance() });
 }

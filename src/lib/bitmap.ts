@@ -1,10 +1,9 @@
 /**
- * A set of small whole numbers that are dense and grow, like the ordinals of tasks: bits in chunks of 1,024, with a
- * count each, after the idea of roaring bitmaps (Chambi, Lemire, Kaser, Godin: "Better bitmap performance with
- * Roaring bitmaps", 2016). Several sets are intersected chunk by chunk; a skipped chunk costs a step when there is
- * one set, and 32 words when there are several.
+ * A set of dense, growing non-negative integers, such as task ordinals. Bits are stored in counted chunks of 1,024, after Roaring
+ * bitmaps (Chambi, Lemire, Kaser, Godin: "Better bitmap performance with Roaring bitmaps", 2016). Sets are intersected chunk by
+ * chunk; skipping a chunk costs one step for a single set, and 32 words for several.
  *
- * A chunk is there exactly if a bit of it is set.
+ * A chunk exists if and only if one of its bits is set.
  */
 
 const CHUNK_BITS = 1024;
@@ -17,21 +16,21 @@ interface Chunk {
 }
 
 export interface BitmapPage {
-  /** Left out at the beginning. */
+  /** How many numbers to skip. */
   readonly skip: number;
-  /** At most so many. */
+  /** Maximum number to return. */
   readonly take: number;
   readonly order: 'ascending' | 'descending';
-  /** Begins behind this number, in the order asked for; it need not be in the set. */
+  /** Start after this number, in the requested order. It need not be in the set. */
   readonly after?: number | undefined;
 }
 
 export class Bitmap {
   readonly #chunks = new Map<number, Chunk>();
-  /** The chunk that was emptied last, to be used again: sets that hover around empty allocate nothing. */
+  /** The last emptied chunk, kept for reuse so that a set that is often empty does not allocate. */
   #spare: Chunk | null = null;
   #count = 0;
-  /** No chunk is outside of these. */
+  /** Bounds on the chunk indexes. They may be loose: see `bounds`. */
   #first = Infinity;
   #last = -1;
 
@@ -70,7 +69,7 @@ export class Bitmap {
     if (chunk.count === 0) this.#remove(index, chunk);
   }
 
-  /** The smallest; null: empty. */
+  /** The smallest number, or null if the set is empty. */
   first(): number | null {
     return select([this], { skip: 0, take: 1, order: 'ascending' })[0] ?? null;
   }
@@ -80,9 +79,9 @@ export class Bitmap {
     return this.#chunks.get(index);
   }
 
-  /** The range that all chunks are in; the first is beyond the last when there is none. */
+  /** The range of chunk indexes. If the set is empty, `first` is greater than `last`. */
   bounds(): { readonly first: number; readonly last: number } {
-    // Tightened here, not at each removal: the first chunks of the past empty one after the other.
+    // // Tightened lazily rather than on each removal, since old chunks empty one after another.
     while (this.#first <= this.#last && !this.#chunks.has(this.#first)) this.#first += 1;
     while (this.#last >= this.#first && !this.#chunks.has(this.#last)) this.#last -= 1;
     return { first: this.#first, last: this.#last };
@@ -106,7 +105,7 @@ export class Bitmap {
   }
 }
 
-/** Numbers that are in all of the sets. At least one set. */
+/** A page of the intersection. `sets` must not be empty. */
 export function select(sets: readonly Bitmap[], selection: BitmapPage): number[] {
   const { take, order, after } = selection;
   const isUp = order === 'ascending';
@@ -131,7 +130,7 @@ export function select(sets: readonly Bitmap[], selection: BitmapPage): number[]
   return found;
 }
 
-/** How many numbers are in all of the sets. At least one set. */
+/** The size of the intersection. `sets` must not be empty. */
 export function countOf(sets: readonly Bitmap[]): number {
   const [only] = sets;
   if (sets.length === 1 && only !== undefined) return only.count;
@@ -141,7 +140,7 @@ export function countOf(sets: readonly Bitmap[]): number {
   return count;
 }
 
-/** Between which chunks a common number may be, behind `after`; the first is beyond the last when there is none. */
+/** The range of chunks that may hold common numbers after `after`. If there is none, `first` is greater than `last`. */
 function boundsOf(
   sets: readonly Bitmap[],
   isUp: boolean,
@@ -163,7 +162,7 @@ function countIn(sets: readonly Bitmap[], index: number): number {
   if (sets.length === 1) return sets[0]?.chunk(index)?.count ?? 0;
   const chunks = chunksIn(sets, index);
   if (chunks === null) return 0;
-  // A full one takes nothing away from the others.
+  // // A full chunk does not affect the intersection.
   const [one, two, ...others] = chunks.filter(({ count }) => count < CHUNK_BITS);
   if (one === undefined) return CHUNK_BITS;
   if (two === undefined) return one.count;
@@ -192,7 +191,7 @@ function* numbersIn(sets: readonly Bitmap[], index: number, isUp: boolean): Iter
   }
 }
 
-/** Null: one of the sets has none there. */
+/** Each set's chunk at this index, or null if any set has none. */
 function chunksIn(sets: readonly Bitmap[], index: number): Chunk[] | null {
   const chunks: Chunk[] = [];
   for (const set of sets) {

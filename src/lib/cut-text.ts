@@ -1,16 +1,16 @@
-/** Cuts texts between characters (code points). The wire refuses a whole message for half of one. */
+/** Truncates strings at code point boundaries. Wire validation rejects a whole message that contains a lone surrogate. */
 
-/** The first `max` characters. A half that the text already had, a lone surrogate, becomes U+FFFD. */
+/** The first `max` code points. A lone surrogate already in the string becomes U+FFFD. */
 export function firstCharacters(text: string, max: number): string {
   return text.slice(0, endOf(text, max)).replaceAll(/\p{Surrogate}/gu, '\ufffd');
 }
 
-/** As `firstCharacters`, but the last of them is "…" if the text had more. */
+/** Like `firstCharacters`, but ends with "…" if the string was truncated. */
 export function truncated(text: string, max: number): string {
   return endOf(text, max) === text.length ? firstCharacters(text, max) : `${firstCharacters(text, max - 1)}…`;
 }
 
-/** The index behind the first `count` characters. */
+/** The index after the first `count` code points. */
 function endOf(text: string, count: number): number {
   if (text.length <= count) return text.length;
   let end = 0;

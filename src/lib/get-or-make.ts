@@ -1,4 +1,4 @@
-/** What a map has for a key; it is made and put there if there is none. Node 20 has no `getOrInsertComputed`. */
+/** Returns the map's value for a key, creating and inserting it if absent. Node 20 has no `getOrInsertComputed`. */
 export function getOrMake<Key, Value>(
   map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
   key: Key,

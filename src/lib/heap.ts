@@ -1,6 +1,6 @@
 /**
- * Two binary heaps. `Heap` holds values and forgets nothing by itself: its user skips what is out of date when it
- * comes to the top, or says what stays. `KeyedHeap` holds one value per key and can replace or remove it.
+ * Two binary heaps. `Heap` has no removal by value: its user skips stale items as they reach the top, or filters with `keep`.
+ * `KeyedHeap` holds one value per key and can replace or remove it.
  */
 
 type Before<T> = (a: T, b: T) => boolean;
@@ -35,7 +35,7 @@ export class Heap<T> {
     return top;
   }
 
-  /** Lets go of all others. Looks at every item. */
+  /** Removes the items that fail the predicate, in linear time. */
   keep(stays: (item: T) => boolean): void {
     this.#items = this.#items.filter(stays);
     for (let i = (this.#items.length >> 1) - 1; i >= 0; i -= 1) siftDown(this.#items, i, this.#before);
@@ -66,7 +66,7 @@ export class KeyedHeap<T extends Keyed> {
     return this.#items[0];
   }
 
-  /** Puts the item in, in place of the one with the same key. */
+  /** Inserts the item, replacing any with the same key. */
   set(item: T): void {
     const place = this.#places.get(item.key) ?? this.#items.length;
     this.#items[place] = item;

@@ -1,11 +1,11 @@
 /**
- * How long each of a crowd waits before it does what a few of them would do as well. The delays are exponentially
- * distributed, most of them near the longest: so a few are early, however many wait, and what they say keeps the others
- * from doing it too. A uniform delay would wake a share of the crowd before anybody is heard. Nonnenmacher and Biersack,
- * "Scalable Feedback for Large Groups", IEEE/ACM Transactions on Networking 7(3), 1999.
+ * Random delays that suppress duplicate actions in a large group. They are exponentially distributed, mostly near the maximum, so
+ * only a few members act early whatever the group's size, and their messages suppress the rest. With uniform delays, a fixed
+ * fraction of the group would act before hearing anyone. See Nonnenmacher and Biersack, "Scalable Feedback for Large Groups",
+ * IEEE/ACM Transactions on Networking 7(3), 1999.
  */
 
-/** So many may wait at once, and still only a few are early. */
+/** The largest group for which only a few members are early. */
 const CROWD = 1_000;
 
 /** 0 to `longestMs`. `chance` is in [0, 1). */

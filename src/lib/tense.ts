@@ -1,4 +1,4 @@
-/** Sentences about the fleet as it is, or as it was: whoever writes one gives each verb in both tenses. */
+/** Lets one message describe the current or a historical state: its author supplies each verb in both tenses. */
 
 /** `verb('is', 'was')` */
 export type InTense = (now: string, then: string) => string;

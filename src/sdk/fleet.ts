@@ -234,8 +234,8 @@ export class Fleet {
   }
 
   /**
-   * Cancels a task. Returns `cancelled` if no agent had it. Otherwise returns `cancelling`: the handler is signalled to stop, but
-   * its work may still finish. Throws `NOT_FOUND` or `ALREADY_ENDED`.
+   * Cancels a task. Returns `cancelled` if no agent had it. Otherwise returns `cancelling` and signals the handler to stop; the
+   * task then ends as cancelled even if the handler finishes its work. Throws `NOT_FOUND` or `ALREADY_ENDED`.
    */
   async cancel(id: string): Promise<'cancelled' | 'cancelling'> {
     const answer = await this.#caller.call('cancel', { id, key: this.#ports.random.id() });

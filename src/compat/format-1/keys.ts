@@ -17,7 +17,7 @@ export function markedDigest(digest: string): string {
   return MARK + digest;
 }
 
-/** `sent`: task number `i` as the client sent it, with its payload as a value. Called only if a key of format 1 is met. */
+/** `sent(i)` returns task `i` as the client sent it, with its payload decoded. Called only if a format 1 key is found. */
 export function withFormat1SubmitKeys(
   context: DecisionContext,
   request: SubmitRequest,
