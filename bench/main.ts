@@ -30,7 +30,7 @@ import { latencyOf } from './measures/latency.ts';
 import { startsOf } from './measures/start.ts';
 import { throughputOf, type Sides, type Throughput } from './measures/throughput.ts';
 import { machineText } from './report/machine.ts';
-import { pageOf, withPage } from './report/page.ts';
+import { pageOf, profilesOf, withPage } from './report/page.ts';
 import { plotOf } from './report/plot.ts';
 import { selectionOf, type ContestantName, type Row } from './selection.ts';
 
@@ -228,7 +228,8 @@ const settings = [
   `${PROCESSES} processes that do ${SLOTS} jobs at once each; ${scale.warmMs / 1_000} s of work for each contestant first; turns of ${scale.turnMs} ms: one to warm up, then ${scale.rounds}`,
   `Conclave on nats-server ${server.version} with \`sync_interval: always\`; beside ${[...others, ...elections].join('; ') || 'nobody'}`,
 ];
-const page = pageOf({ findings, machine, settings, skipped });
+const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
+const page = pageOf({ findings, machine, version, settings, skipped });
 const folder = isComplete ? 'bench' : isShort ? 'dist/bench-short' : 'dist/bench-partial';
 const document = 'docs/internals/performance.md';
 mkdirSync(folder, { recursive: true });
@@ -244,4 +245,4 @@ writeFileSync(join(folder, 'results.svg'), `${plotOf(findings)}\n`);
 const written = isComplete ? document : join(folder, 'performance.md');
 if (!isComplete) copyFileSync(document, written);
 writeFileSync(written, withPage(readFileSync(written, 'utf8'), page));
-console.log(`\n${page}\n\n${seconds()} s`);
+console.log(`\n${[page, ...profilesOf(findings)].join('\n\n')}\n\n${seconds()} s`);

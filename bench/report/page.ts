@@ -1,4 +1,4 @@
-/** The results as Markdown: what stands in docs/internals/performance.md between two marks. */
+/** The results as Markdown, for the generated section of docs/internals/performance.md. */
 import type { Finding } from '../measures/finding.ts';
 import { rounded, type Spread } from '../measures/figures.ts';
 
@@ -8,25 +8,26 @@ const END = '<!-- make bench: end -->';
 export interface Report {
   readonly findings: readonly Finding[];
   readonly machine: string;
-  /** What was measured beside Conclave, with versions, and how each was set. */
+  /** Conclave's version. */
+  readonly version: string;
+  /** The contestants, with their versions and settings. */
   readonly settings: readonly string[];
-  /** Why something is missing. */
+  /** Why a contestant was left out. */
   readonly skipped: readonly string[];
 }
 
-export function pageOf({ findings, machine, settings, skipped }: Report): string {
+export function pageOf({ findings, machine, version, settings, skipped }: Report): string {
   const headings = ['measure', 'unit', 'ours', 'rival', 'limit', 'ratio', 'target', 'reached'];
   return [
-    `Measured on ${new Date().toISOString().slice(0, 10)}: ${machine}.`,
+    `Measured on ${new Date().toISOString().slice(0, 10)} with Conclave ${version}: ${machine}.`,
     list([...settings, ...skipped.map((reason) => `SKIPPED: ${reason}`)]),
     [headings, headings.map(() => '---'), ...findings.map(rowOf)]
       .map((cells) => `| ${cells.join(' | ')} |`)
       .join('\n'),
-    ...reasonsOf(findings),
   ].join('\n\n');
 }
 
-/** `text` with the results between its marks. */
+/** Replaces the section between the markers in `text`. */
 export function withPage(text: string, page: string): string {
   const [before, rest = ''] = text.split(BEGIN);
   const [, after] = rest.split(END);
@@ -34,8 +35,8 @@ export function withPage(text: string, page: string): string {
   return `${before ?? ''}${BEGIN}\n\n${page}\n\n${END}${after}`;
 }
 
-/** Once for all rows that have them in common. */
-function reasonsOf(findings: readonly Finding[]): readonly string[] {
+/** Profiles of the rows that missed their target, for the terminal. Rows that share a profile are listed together. */
+export function profilesOf(findings: readonly Finding[]): readonly string[] {
   const measures = new Map<string, Set<string>>();
   for (const { result, reasons } of findings) {
     if (reasons.length === 0) continue;

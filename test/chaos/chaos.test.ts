@@ -1,14 +1,11 @@
 /**
  * A fleet of real processes under faults of every kind. `make test-long` runs a short form under a seed of its own;
- * `make chaos MINUTES=n` runs a long one, and writes docs/internals/proof/chaos.md. `SEED=n` repeats a schedule.
+ * `make chaos MINUTES=n` runs a long one. `SEED=n` repeats a schedule.
  */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { laidOut, root } from '../support/docs.ts';
 import { binary } from '../support/nats-server.ts';
 import { launch } from './launch.ts';
-import { isLeaderInTime, isMostlyAtWork, pageOf, problemsOf, textOf, type Report } from './report.ts';
+import { isLeaderInTime, isMostlyAtWork, problemsOf, textOf } from './report.ts';
 
 const asked = Number(process.env['CHAOS_MINUTES'] ?? 0);
 const isLong = asked > 0;
@@ -24,14 +21,9 @@ test(
     process.stdout.write(textOf(report));
     if (report.loopbackBecause !== null)
       process.stdout.write(`SKIPPED: cuts between servers and full disks: ${report.loopbackBecause}\n`);
-    if (isLong) await writePage(report);
     expect(problemsOf(report)).toEqual([]);
     // A busy machine says nothing about how long it takes.
     if (isLong) expect([isLeaderInTime(report), isMostlyAtWork(report)]).toEqual([true, true]);
   },
   minutes * 60_000 + 1_500_000,
 );
-
-async function writePage(report: Report): Promise<void> {
-  writeFileSync(join(root, 'docs/internals/proof/chaos.md'), await laidOut(pageOf(report)));
-}

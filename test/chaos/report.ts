@@ -98,15 +98,6 @@ ${table(
 `;
 }
 
-export const pageOf = (report: Report): string => `# Chaos
-
-A fleet of real processes on three real servers, with load on it, while servers, agents, links, clocks and disks fail as
-a seed decides; then everything is healed, and what clients were told is compared with what the ledger says. Written by
-\`make chaos\` from \`test/chaos/\`; any number but 0 in the last table fails that command, and so does a leader that is not
-there ${LEADER_AFTER_MS_MAX / 1_000} s after the last fault, or after any round while nothing else strikes. \`make fault-table\` tests each fault by itself.
-
-${textOf(report)}`;
-
 function table(headings: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
   const row = (cells: readonly (string | number)[]): string => `| ${cells.join(' | ')} |`;
   return [row(headings), row(headings.map(() => '---')), ...rows.map(row)].join('\n');
