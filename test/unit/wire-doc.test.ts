@@ -16,9 +16,9 @@ const shown: Readonly<Record<string, readonly string[]>> = {
   person: ['ballot', 'vote.reply'],
   Content: ['error'],
   'Live statecharts': ['inspect', 'inspect.step', 'charts.reply'],
-  'What the leader tells everybody': ['event'],
-  'What agents say': ['heartbeat', 'join', 'join', 'join.reply', 'report.reply'],
-  'What an agent is told': ['orders'],
+  Events: ['event'],
+  'Messages from agents': ['heartbeat', 'join', 'join', 'join.reply', 'report.reply'],
+  'Messages to agents': ['orders'],
 };
 
 /** By the fleet's own check, and by another validator that reads what `conclave schema` prints. */

@@ -76,7 +76,7 @@ const general = {
   servers: set(
     servers,
     [DEFAULT_SERVERS],
-    'NATS servers to connect to. An address may contain a login: `nats://name:password@host`.',
+    'NATS servers to connect to. A URL may contain credentials: `nats://name:password@host`.',
     nats('NATS_URL'),
   ),
   context: optional(
@@ -87,18 +87,18 @@ const general = {
   timeoutMs: set(
     whole({ min: 1, max: DAY_MS }),
     5_000,
-    'How long a command tries while the fleet has no leader or no answer comes.',
+    'How long a command retries while the fleet has no leader or does not reply.',
     {
       unit: 'ms',
       aliases: [{ variable: 'NATS_TIMEOUT', parse: durationMs }],
     },
   ),
-  logLevel: set(choice(logLevels), 'warn', 'What is logged to standard error.', {
+  logLevel: set(choice(logLevels), 'warn', 'Level of the log on standard error.', {
     aliases: ['CONCLAVE_LOG'],
   }),
   fsync: optional(
     choice(fsyncPolicies),
-    '`always` if your NATS servers have `sync_interval: always`, else `lazy`. They do not tell it themselves.',
+    '`always` if your NATS servers have `sync_interval: always`, else `lazy`. Clients cannot read that setting.',
   ),
   natsServer: optional(
     path,
@@ -109,32 +109,28 @@ const general = {
 const login = {
   'nats.user': optional(
     words(1_024),
-    'Name to log in with. Without a password, it is a token.',
+    'User name. Without a password, it is used as a token.',
     nats('NATS_USER'),
   ),
   'nats.password': optional(
     words(1_024),
-    'Password of that name.',
+    'Password of `nats.user`.',
     nats('NATS_PASSWORD', { isSecret: true }),
   ),
-  'nats.token': optional(words(4_096), 'Token to log in with.', nats('NATS_TOKEN', { isSecret: true })),
-  'nats.creds': optional(path, 'Credentials file to log in with: a JWT and its seed.', nats('NATS_CREDS')),
-  'nats.nkey': optional(path, 'File with the seed of an nkey to log in with.', nats('NATS_NKEY')),
+  'nats.token': optional(words(4_096), 'Authentication token.', nats('NATS_TOKEN', { isSecret: true })),
+  'nats.creds': optional(path, 'Credentials file: a JWT and its seed.', nats('NATS_CREDS')),
+  'nats.nkey': optional(path, 'File that contains an nkey seed.', nats('NATS_NKEY')),
   'nats.jwt': optional(
     words(65_536),
-    'JWT of a user, with `nats.seed` or `nats.nkey`.',
+    'User JWT. Requires `nats.seed` or `nats.nkey`.',
     nats('NATS_JWT', { isSecret: true }),
   ),
-  'nats.seed': optional(
-    words(1_024),
-    'Seed of an nkey to log in with.',
-    nats('NATS_SEED', { isSecret: true }),
-  ),
-  'nats.tlsCert': optional(path, 'Certificate to show to the server.', nats('NATS_CERT')),
-  'nats.tlsKey': optional(path, 'Private key of that certificate.', nats('NATS_KEY')),
+  'nats.seed': optional(words(1_024), 'An nkey seed.', nats('NATS_SEED', { isSecret: true })),
+  'nats.tlsCert': optional(path, 'TLS client certificate.', nats('NATS_CERT')),
+  'nats.tlsKey': optional(path, 'Private key of the client certificate.', nats('NATS_KEY')),
   'nats.tlsCa': optional(
     path,
-    "Authorities that may have signed the server's certificate. Default: those of Node.",
+    'CA certificates for verifying the server. Default: those of Node.',
     nats('NATS_CA'),
   ),
   'nats.tlsFirst': set(
@@ -148,13 +144,13 @@ const login = {
   ),
   'nats.inboxPrefix': optional(
     words(255),
-    'Prefix of reply subjects, if your permissions require one. Agents have their own.',
+    'Prefix of reply subjects, if your permissions require one. Agents use their own prefix.',
   ),
 };
 
 const agent = {
-  'agent.id': optional(nameText, 'Unique in the fleet.'),
-  'agent.capabilities': set(many(nameText, 'names'), [], 'What the agent can do.'),
+  'agent.id': optional(nameText, 'Agent id, unique in the fleet.'),
+  'agent.capabilities': set(many(nameText, 'names'), [], 'Capabilities that tasks can require.'),
   'agent.priority': set(
     fraction('a number from -1000000 to 1000000', { minimum: -1_000_000, maximum: 1_000_000 }),
     0,
@@ -164,12 +160,12 @@ const agent = {
     unit: 'tasks',
   }),
   'agent.electable': set(flag, true, 'Whether the agent may lead.'),
-  'agent.labels': set(labels, {}, 'Free text, shown with the agent.'),
-  'agent.module': optional(path, 'Handlers from a JavaScript module.'),
+  'agent.labels': set(labels, {}, 'Free-form labels, shown with the agent.'),
+  'agent.module': optional(path, 'JavaScript module that exports the handlers.'),
   'agent.run': optional(programs, 'Programs that handle tasks, by task type (`*`: any).'),
   'agent.replicas': optional(
     choice([1, 3]),
-    'Copies of the ledger, if this agent creates it. Default: 1, or 3 if the account allows only that.',
+    'Stream replicas of the ledger, if this agent creates it. Default: 1, or 3 if the account allows only that.',
     {
       unit: 'copies',
     },
@@ -197,7 +193,7 @@ const agent = {
   'agent.arePrefixesPinned': set(
     flag,
     false,
-    "Set it if your NATS server has the permissions of `infra/nats/permissions`. The leader then answers an agent only below that agent's own prefix.",
+    "Set it if your NATS server uses the permissions in `infra/nats/permissions`. The leader then replies to an agent only under that agent's reply prefix.",
   ),
 };
 
@@ -205,37 +201,34 @@ const http = {
   'http.port': set(
     port,
     DEFAULT_HTTP_PORT,
-    'Port of the HTTP API. If it is in use and you have not asked for it, `conclave up` takes a free one.',
+    'Port of the HTTP API. If the default is in use, `conclave up` picks a free port.',
   ),
   'http.host': set(
     words(255),
     DEFAULT_HTTP_HOST,
-    'Address to listen on. If other machines can reach it, you need tokens.',
+    'Address to listen on. Any address other than loopback requires tokens.',
   ),
   'http.tokens': optional(
     path,
-    'File with the tokens that may call, from `conclave token`. Default: no token is needed.',
+    'File of accepted tokens, from `conclave token`. Default: no authentication.',
   ),
-  'http.origins': set(many(origin, 'origins'), [], 'Origins whose web pages may call.'),
-  'http.publicUrl': optional(
-    publicUrl,
-    'Address of the server for browsers, if it is behind a proxy. It may have a path.',
-  ),
+  'http.origins': set(many(origin, 'origins'), [], 'Allowed CORS origins.'),
+  'http.publicUrl': optional(publicUrl, 'External URL of a server behind a proxy. It may include a path.'),
   'http.proxyAuthenticates': set(
     flag,
     false,
-    'Set it if a proxy authenticates every caller. Otherwise a server without tokens refuses requests through a proxy.',
+    'Set it if a proxy authenticates every caller. Otherwise a server without tokens rejects proxied requests.',
   ),
   'http.requestsPerSecond': set(
     whole({ min: 1, max: 1_000_000 }),
     REQUESTS_PER_SECOND,
-    'Most requests of one client. Above it: 429.',
+    'Rate limit per client. Further requests get 429.',
     { unit: 'requests/s' },
   ),
   'http.timeoutMs': set(
     whole({ min: 1, max: DAY_MS }),
     WRITE_PATIENCE_MS,
-    'How long a write waits for a leader. Then: 503.',
+    'How long a write waits for a leader before it gets 503.',
     { unit: 'ms' },
   ),
 };
@@ -244,8 +237,8 @@ const up = {
   'up.agents': set(whole({ min: 1, max: 100 }), 3, 'How many agents `conclave up` starts.', {
     unit: 'agents',
   }),
-  'up.port': optional(port, 'Port of its nats-server. Default: 4222, or a free one.'),
-  'up.dir': optional(path, 'Folder for its data. Default: a temporary one, removed at the end.'),
+  'up.port': optional(port, 'Port of the nats-server of `conclave up`. Default: 4222, or a free one.'),
+  'up.dir': optional(path, 'Data folder of `conclave up`. Default: a temporary one, removed on exit.'),
 };
 
 const aboveZero = fraction('a number above 0', { exclusiveMinimum: 0 });
