@@ -20,7 +20,7 @@ export default defineConfig({
   output: {
     ...lean.output,
     dir: 'dist/lib',
-    // What everybody can load: `import` and `require`, also where a tool such as Jest has its own idea of modules.
+    // CommonJS can be loaded by `import`, `require` and Jest.
     format: 'cjs',
     entryFileNames: '[name].cjs',
     chunkFileNames: 'part-[name].cjs',
@@ -46,7 +46,7 @@ function apiPage(): Plugin {
   };
 }
 
-/** The licences of the packages that are packed in ask to go along with them. */
+/** The licences of the bundled packages must be distributed with them. */
 function licences(): Plugin {
   return {
     name: 'licences',

@@ -6,7 +6,7 @@ import { defineConfig, type Plugin } from 'vite';
 import { layOutCharts } from './infra/console/chart-layout.ts';
 
 export default defineConfig(async () => ({
-  // The charts are drawn now: the browser is only given the places.
+  // Charts are laid out at build time; the browser gets only coordinates.
   define: { DRAWN_CHARTS: JSON.stringify(await layOutCharts()) },
   root: 'src/console',
   base: './',
@@ -37,7 +37,7 @@ function compress(): Plugin {
   };
 }
 
-/** It has to stand wherever the font does. */
+/** The font's licence must be distributed with the font. */
 function licenseOfFont(): Plugin {
   return {
     name: 'license-of-font',

@@ -2,7 +2,7 @@ import { configDefaults, defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { longFiles } from './test/long.ts';
 
-/** Needs the machine for itself: it measures what a process does while another gives it all that it can take. */
+/** Runs alone, because it measures a process under full load. */
 const alone = ['test/integration/floods.test.ts'];
 /** `quick` leaves out the files that take long, `long` runs them alone. Default: all. */
 const choice = process.env['TESTS'];
@@ -32,11 +32,11 @@ export default defineConfig({
     // Processes, not threads: tests start servers, send signals and read exit codes.
     pool: 'forks',
     execArgv,
-    // Node loads these itself: the runner would make every use of an import a call.
+    // Node loads these directly: the runner would turn every use of an import into a call.
     server: { deps: { external: [new RegExp(`^${root}/(src|actors|test/simulation/support)/.*\\.ts$`)] } },
     // More than most machines have cores here: many tests wait for other processes, long ones most of the time.
     maxWorkers: choice === 'long' ? 5 : 3,
-    // For what never ends: a slow machine is no failure.
+    // Only catches hangs: a slow machine must not fail a test.
     testTimeout: 300_000,
     hookTimeout: 300_000,
     expect: { poll: { timeout: 120_000 } },

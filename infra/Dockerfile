@@ -16,7 +16,7 @@ RUN node infra/scripts/build.mjs library console
 RUN npm ci --ignore-scripts --omit=dev --omit=optional
 
 FROM node:22-bookworm-slim
-# Collects the processes that an agent's programs leave behind, and passes signals on.
+# Reaps orphaned processes of an agent's programs, and forwards signals.
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends tini \
  && rm -rf /var/lib/apt/lists/*
@@ -28,7 +28,7 @@ COPY --from=build /conclave/dist/lib dist/lib
 RUN ln -s /conclave/dist/lib/command.cjs /usr/local/bin/conclave
 ENV NODE_ENV=production
 USER node
-# SIGTERM leaves the fleet in good order: give a container 30 s for it.
+# On SIGTERM the agent leaves the fleet gracefully: allow the container 30 s.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/usr/bin/tini", "--", "conclave"]
 CMD ["help"]

@@ -1,4 +1,4 @@
-# A whole fleet on one machine as it would stand on several: three NATS servers, three agents, the HTTP API, Prometheus and
+# A production layout on one machine: three NATS servers, three agents, the HTTP API, Prometheus and
 # Grafana. docs/guides/deploy.md says what to put into compose/ before the first start:
 #   docker compose -f infra/compose.yaml --env-file infra/compose/compose.env up --build
 name: conclave
@@ -12,7 +12,7 @@ x-nats: &nats
 
 x-nats-environment: &nats-environment
   NATS_LISTEN: 0.0.0.0:4222
-  # Nothing but health and figures, and no port of it is published.
+  # Serves only health and metrics; the port is not published.
   NATS_MONITOR_LISTEN: 0.0.0.0:8222
   NATS_STORE_DIR: /data
   NATS_STORE_MAX: 20GB
@@ -33,14 +33,14 @@ x-conclave: &conclave
   # The image is not published: never pull this name. agent-1 builds it for all.
   pull_policy: never
   restart: unless-stopped
-  # Longer than the grace for running tasks (10 s) and the goodbye.
+  # Longer than leaveGraceMs (10 s).
   stop_grace_period: 30s
   environment:
     NATS_URL: nats://nats-a:4222,nats://nats-b:4222,nats://nats-c:4222
     NATS_USER: *nats-user
     NATS_PASSWORD: *nats-password
     CONCLAVE_FLEET: default
-    # As infra/nats has it; agents cannot see it themselves.
+    # Matches infra/nats; agents cannot query this server setting.
     CONCLAVE_FSYNC: always
     CONCLAVE_LOG: info
   depends_on:

@@ -20,7 +20,7 @@ export default defineConfig([
     // As in a user's program: packages are loaded, this one too.
     external: /^[^./]/,
     platform: 'node',
-    // They start each other by the places of their files.
+    // The programs start each other by relative path.
     output: { ...programs, preserveModules: true, preserveModulesRoot: '.' },
   },
   {

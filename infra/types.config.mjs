@@ -11,7 +11,7 @@ export default {
   output: { dir: 'dist/lib', entryFileNames: '[name].d.cts', chunkFileNames: 'shared.d.cts' },
 };
 
-/** `dts` takes a class that only its type is exported of for a value. What there is at run time, the packed code says. */
+/** `dts` exports a type-only class as a value. The bundle's real exports decide which names are values. */
 function sameValues() {
   return {
     name: 'same-values',

@@ -1,11 +1,11 @@
-/** On what it was measured, in one paragraph. */
+/** Describes the machine for the report. */
 import { closeSync, fdatasyncSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { cpus, loadavg, release, tmpdir, totalmem, type } from 'node:os';
 import { join } from 'node:path';
 import { quantile } from '../measures/figures.ts';
 
 const WRITES = 100;
-/** Who waits for many short answers loses more by it than who sends much at once, so that ratios are wrong, too. */
+/** Other load distorts the ratios too: it hurts contestants with many round trips more than those that batch. */
 const BUSY = ', so **other work disturbed it: measure again**';
 
 export function machineText(): string {
@@ -20,7 +20,7 @@ export function machineText(): string {
   ].join('; ');
 }
 
-/** Where the servers keep their data. Next to nothing says that this is no disk. */
+/** Measured in the folder where the servers keep their data. A value near 0 means that it is not on a disk. */
 function fsyncMs(): number {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-bench-fsync-'));
   const file = openSync(join(folder, 'file'), 'w');

@@ -2,7 +2,7 @@
 import type { Finding } from '../measures/finding.ts';
 
 const WIDTH = 960;
-/** Where the bars begin, and what is left for the figures behind them. */
+/** Margins for the labels left of the bars and the values right of them. */
 const LEFT = 400;
 const RIGHT = 150;
 const BAR = 11;

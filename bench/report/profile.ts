@@ -8,7 +8,7 @@ export interface Profile {
 
 export interface Share {
   readonly name: string;
-  /** The function's own time in the time in which the process did anything, 0–1. */
+  /** The function's self time as a share of the process's busy time, 0–1. */
   readonly share: number;
 }
 
@@ -32,7 +32,7 @@ export function sharesOf({ nodes, samples = [], timeDeltas = [] }: Profiler.Prof
   const names = new Map(
     nodes.map(({ id, callFrame: { functionName, url } }) => [
       id,
-      // The profiler's own work is no work of the process.
+      // Exclude the profiler's own overhead.
       url === '' && functionName === 'dispatch' ? '(idle)' : functionName || '(anonymous)',
     ]),
   );

@@ -1,4 +1,4 @@
-/** What the agents of compose.yaml do: in place of this, mount your own. */
+/** Example handlers for the agents of compose.yaml. Mount your own instead. */
 export const tasks = {
   echo: (task) => task.payload,
   sleep: ({ payload }, { signal }) =>

@@ -12,14 +12,14 @@ import type {
   DrawnState,
 } from '../../src/console/views/machines/drawn.ts';
 
-/** What the view has room for; a larger chart is drawn smaller. */
+/** Size of the view; a larger chart is scaled down. */
 const ROOM = { width: 864, height: 600 };
 const STATE_HEIGHT = 34;
 const START = 8;
 /** Width of a letter in 13 px, and in 12 px. */
 const LETTER = 6.8;
 const SMALL_LETTER = 6;
-/** Squares of those who are in a state, right of its name. */
+/** Width reserved for a state's occupancy markers, right of its name. */
 const OTHERS = 72;
 const CORNER = 10;
 
@@ -35,7 +35,7 @@ export async function layOutCharts(): Promise<Readonly<Record<MachineKind, Drawn
   };
 }
 
-/** Lies or stands, whichever is drawn larger. */
+/** Uses the horizontal or the vertical layout, whichever can be drawn larger. */
 async function layOut(chart: ChartGraph): Promise<DrawnChart> {
   const [lying, standing] = await Promise.all([draw(chart, 'RIGHT'), draw(chart, 'DOWN')]);
   return scaleOf(lying) >= scaleOf(standing) ? lying : standing;
@@ -75,7 +75,7 @@ const layoutOptions = {
   'elk.algorithm': 'layered',
   'elk.hierarchyHandling': 'INCLUDE_CHILDREN',
   'elk.edgeRouting': 'ORTHOGONAL',
-  // From where something begins, as the chart tells its states, down to where it ends.
+  // Lay out from the initial state to the final ones, in the chart's order.
   'elk.layered.cycleBreaking.strategy': 'DEPTH_FIRST',
   'elk.layered.considerModelOrder.strategy': 'NODES_AND_EDGES',
   'elk.layered.nodePlacement.strategy': 'BRANDES_KOEPF',
@@ -119,14 +119,14 @@ function nodeOf(state: ChartState, chart: ChartGraph): ElkNode {
   };
 }
 
-/** Charts of the ledger: many tasks are in a state at once. */
+/** Ledger charts, where many instances can be in one state. */
 function hasOthers({ chart }: ChartGraph): boolean {
   return chart === 'task' || chart === 'member' || chart === 'proposal';
 }
 
 type Edge = Pick<DrawnEdge, 'from' | 'to' | 'on' | 'label'>;
 
-/** One for each pair of states, whatever events lead along it. Those that stay where they are have none. */
+/** One arrow per pair of states, for all its events. Self-transitions get none. */
 function edgesOf(chart: ChartGraph): readonly Edge[] {
   const edges = new Map<string, Edge>();
   if (!hasOwnStart(chart) && chart.initial !== null)
@@ -134,7 +134,7 @@ function edgesOf(chart: ChartGraph): readonly Edge[] {
   for (const state of chart.states.flatMap(withInner)) {
     for (const { on, guard, target } of state.edges) {
       const to = target?.replace(/\.where$/, '') ?? state.id;
-      // Into itself: which of the inner states it is, they say themselves.
+      // No arrow from a state into its own child.
       if (`${to}.`.startsWith(`${state.id}.`)) continue;
       const isAmbiguous = state.edges.some((other) => other.on === on && other.target !== target);
       const word =

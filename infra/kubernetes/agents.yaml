@@ -1,4 +1,4 @@
-# The agents: each pod's name is its id, so one that comes again takes its own place in the fleet.
+# The agents: each pod's name is its agent id, so a restarted pod replaces its predecessor.
 apiVersion: v1
 kind: Service
 metadata:
@@ -6,7 +6,7 @@ metadata:
   namespace: conclave
   labels: { app.kubernetes.io/name: conclave-agent }
 spec:
-  # Nobody calls an agent; a StatefulSet needs it for the pods' names.
+  # Agents receive no traffic; the StatefulSet needs this Service for the pods' names.
   clusterIP: None
   selector: { app.kubernetes.io/name: conclave-agent }
   ports:
@@ -38,9 +38,9 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: conclave-agent }
     spec:
-      # The fleet hears first that this agent drains, while the pod is taken out of everything else: what it runs goes on, nothing
-      # new comes. SIGTERM then gives it 10 s to finish, hands back the rest, resigns if it leads, and goes. Time for both:
-      # 5 s to ask, 10 s to finish, 2 s for the goodbye, and some to start and to end.
+      # The preStop hook drains the agent: running tasks continue, and it gets no new ones. After SIGTERM it has 10 s to
+      # finish, hand back the remaining tasks, and resign if it leads. The grace period covers both:
+      # 5 s for the hook, 10 s to leave, and a margin.
       terminationGracePeriodSeconds: 30
       automountServiceAccountToken: false
       securityContext:
@@ -75,7 +75,7 @@ spec:
             - secretRef: { name: nats-login }
           ports:
             - { name: health, containerPort: 8201 }
-          # If nobody leads, or NATS is away, it is not worth more than 5 s: SIGTERM comes all the same.
+          # Give up after 5 s if there is no leader or no NATS. SIGTERM follows either way.
           lifecycle:
             preStop:
               exec:
@@ -85,7 +85,7 @@ spec:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
             timeoutSeconds: 3
-          # Its event loop turns. Nothing else: a NATS that is away is no reason to restart an agent at work.
+          # Checks only the event loop: a NATS outage is no reason to restart a working agent.
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10

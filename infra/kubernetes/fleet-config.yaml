@@ -1,4 +1,4 @@
-# What agents and HTTP servers share, and what the agents do. Handlers of your own go into an image of your own.
+# Configuration shared by agents and HTTP servers, and example handlers. Put your own handlers into your own image.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -7,7 +7,7 @@ metadata:
 data:
   NATS_URL: nats://nats-0.nats:4222,nats://nats-1.nats:4222,nats://nats-2.nats:4222
   CONCLAVE_FLEET: default
-  # As the servers here have it; agents cannot see it themselves.
+  # Matches nats.yaml; agents cannot query this server setting.
   CONCLAVE_FSYNC: always
   CONCLAVE_LOG: info
 ---

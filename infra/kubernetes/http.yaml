@@ -1,4 +1,4 @@
-# The HTTP API. Each pod keeps a copy of the ledger of its own, so there may be any number. Put an Ingress with TLS in front.
+# The HTTP API. Each pod keeps its own replica of the ledger, so any number may run. Put an Ingress with TLS in front.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# kubectl apply -k infra/kubernetes, once the three secrets that docs/guides/deploy.md makes are there.
+# kubectl apply -k infra/kubernetes, after creating the three secrets described in docs/guides/deploy.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: conclave

@@ -10,16 +10,16 @@ data:
     server_name: $NATS_SERVER_NAME
     include cluster.conf
   server.conf: |
-    # What every server of a fleet's NATS has in common. Not run by itself: one-node.conf and the others include it.
+    # Settings shared by all servers. Not a complete configuration: one-node.conf and the others include it.
     #
-    # Values come from the environment; each is needed, and a server that lacks one names it and does not start:
+    # Required environment variables. A server that lacks one names it and does not start:
     #   NATS_LISTEN          where clients connect, as 10.0.0.1:4222
-    #   NATS_MONITOR_LISTEN  /healthz, /varz and so on, which ask nobody who they are: 127.0.0.1:8222
+    #   NATS_MONITOR_LISTEN  /healthz, /varz and so on, without authentication: 127.0.0.1:8222
     #   NATS_STORE_DIR       JetStream's folder; no two servers may share one
-    #   NATS_STORE_MAX       what it may take of the disk, as 20GB; at least 2 GB for each fleet
+    #   NATS_STORE_MAX       JetStream's disk limit, as 20GB; at least 2 GB for each fleet
     #   NATS_USER, NATS_PASSWORD  how clients log in; the command `conclave` reads the same two. A password that begins
     #                        with a digit needs quotes of its own: NATS_PASSWORD='"7up"'
-    #   NATS_SYSTEM_PASSWORD  how the user `system` logs in, who looks at the servers
+    #   NATS_SYSTEM_PASSWORD  the password of the monitoring user `system`
 
     listen: $NATS_LISTEN
     http: $NATS_MONITOR_LISTEN
@@ -40,7 +40,7 @@ data:
       sync_interval: always
     }
 
-    # A ledger entry is at most half of it.
+    # Must be at least twice the setting entryBytesMax.
     max_payload: 1MB
     # Two for an agent, one more while it leads, one for a client.
     max_connections: 65536
@@ -48,7 +48,7 @@ data:
     lame_duck_duration: 30s
     lame_duck_grace_period: 5s
   cluster.conf: |
-    # The cluster of three. Beside what server.conf needs:
+    # The cluster of three. In addition to the variables of server.conf:
     #   NATS_ROUTE_LISTEN    where the other servers connect, as 10.0.0.1:6222
     #   NATS_ROUTES          the three of them: [nats://route:SECRET@10.0.0.1:6222, nats://route:SECRET@10.0.0.2:6222, …]
     #   NATS_ROUTE_PASSWORD  the SECRET of those
@@ -71,7 +71,7 @@ metadata:
   namespace: conclave
   labels: { app.kubernetes.io/name: nats }
 spec:
-  # A name for each server, also for one that is not ready: they find each other by it.
+  # Servers find each other by these DNS names, so they must resolve before a server is ready.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: { app.kubernetes.io/name: nats }
@@ -100,7 +100,7 @@ metadata:
 spec:
   serviceName: nats
   replicas: 3
-  # They wait for each other; one after the other would wait for ever.
+  # The servers need each other to become ready, so starting them in order would deadlock.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app.kubernetes.io/name: nats }

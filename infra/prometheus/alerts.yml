@@ -1,4 +1,4 @@
-# Alerts for a fleet. Every server shows the same figures of the fleet, so they are taken by max over the servers of a
+# Alerts for a fleet. Every HTTP server exports the same fleet metrics, so rules take the maximum over the servers of a
 # job; give each fleet a job of its own.
 # Names and labels are those of docs/reference/metrics.md; a test holds them to it.
 groups:
@@ -66,7 +66,7 @@ groups:
           description: GET /coordination/status gives the reasons.
   - name: conclave-server
     rules:
-      # Where nothing is told, no figure can be too low: these two notice that.
+      # The other alerts cannot fire without metrics; these two detect that case.
       - alert: ConclaveServerDown
         expr: up{job=~".*conclave.*"} == 0
         for: 1m

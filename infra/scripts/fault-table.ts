@@ -81,14 +81,14 @@ function testsOf(part: Part): readonly Test[] {
   return 'tests' in part ? part.tests : [];
 }
 
-/** Every one of its tests has run and passed; one that this machine has to skip holds nothing here. */
+/** True if all its tests ran and passed. A skipped test does not count as passed. */
 function judge(part: Part): Verdict {
   const fates = testsOf(part).map(fateOf);
   if (fates.includes('FAILED')) return 'FAILED';
   return fates.length === 0 || fates.includes('not here') ? 'not here' : 'held';
 }
 
-/** What came of a test. When a test runs over a table, all its rows have to pass. */
+/** A test's outcome. A parameterised test must pass in all its rows. */
 function fateOf({ file, name }: Test): Verdict {
   const pattern = new RegExp(`${patternOf(name)}$`);
   const found = results.filter((each) => each.file.endsWith(file) && pattern.test(each.fullName));

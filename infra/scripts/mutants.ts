@@ -73,7 +73,7 @@ function problemsOf({ file, find, replace, tests }: Mutant): string[] {
 
 async function runAll(wanted: readonly Mutant[]): Promise<number> {
   while (copies.length < COPIES) copies.push(new Copy());
-  // A test that fails anyway notices nothing.
+  // A test that fails without the mutant proves nothing.
   const unchanged = await inCopies(groupsOf(wanted), (copy, { files, names }) =>
     copy.test({ files, names, isFirstFailureEnough: true }),
   );
@@ -96,7 +96,7 @@ function rulesOf({ rule, breaksAlso = [] }: Mutant): string[] {
   return [sentences[rule] ?? [], ...breaksAlso.map((number) => reliability[number - 1] ?? [])].flat();
 }
 
-/** Those without names run whole files; all that have names run at once, each by its name. */
+/** Entries without test names run whole files; all named tests share one run. */
 function groupsOf(wanted: readonly Mutant[]): Tests[] {
   const whole = wanted.filter(({ tests }) => tests.names.length === 0);
   const named = wanted.filter(({ tests }) => tests.names.length > 0);
@@ -128,7 +128,7 @@ async function run(copy: Copy, mutant: Mutant): Promise<Fate> {
   return outcome === null ? { kind: 'DOES NOT FIT', by: mutant.file } : fateOf(outcome);
 }
 
-/** A file that cannot even be loaded says nothing of a rule; a run that does not end does. */
+/** A file that fails to load does not detect the mutant; a run that times out does. */
 function fateOf({ isGreen, failed, trouble, hasTimedOut }: Outcome): Fate {
   if (isGreen) return { kind: 'SURVIVED', by: 'nothing' };
   const [first] = failed;

@@ -29,11 +29,11 @@ export interface Outcome {
   /** Full names of the tests. */
   readonly failed: readonly string[];
   readonly passed: readonly string[];
-  /** Not one test failed, and the run ended well. */
+  /** No test failed, and the runner exited successfully. */
   readonly isGreen: boolean;
-  /** Why the run ended without the word of a test; null: it did not. */
+  /** Why the run ended without a test result, or null. */
   readonly trouble: string | null;
-  /** It was ended, since it would not end. */
+  /** The run was killed after a timeout. */
   readonly hasTimedOut: boolean;
 }
 
@@ -53,7 +53,7 @@ export interface RunOptions {
 
 const linked = ['node_modules', '.local'];
 const WITHIN_MS = 240_000;
-/** These run the sources alone. */
+/** These tests need no build. */
 const pure = /^test\/(unit|machines|simulation|scenarios|tidy)\b/;
 
 export class Copy {

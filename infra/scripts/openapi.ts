@@ -1,4 +1,4 @@
-/** Writes the OpenAPI document that a server gives into the file that is named, for whoever checks it or makes a client of it. */
+/** Writes the server's OpenAPI document to the given file, for linters and client generators. */
 import { writeFile } from 'node:fs/promises';
 import { startHttpServer } from '../../src/index.ts';
 import { startPrivateServer } from '../../src/nats/server/private-server.ts';

@@ -14,7 +14,7 @@ interface Picture {
   readonly name: string;
   readonly scheme: 'light' | 'dark';
   readonly address: string;
-  /** What somebody does there first. */
+  /** Interaction before the screenshot. */
   readonly act?: (page: Page) => Promise<void>;
 }
 

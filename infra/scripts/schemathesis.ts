@@ -17,7 +17,7 @@ const problem = await install();
 if (problem === null) process.exitCode = await run();
 else process.stdout.write(`SKIPPED: ${problem}\n`);
 
-/** Null: it is there. */
+/** Returns why it cannot be installed, or null. */
 async function install(): Promise<string | null> {
   if (existsSync(`${folder}/bin/st`)) return null;
   const made = await execa('python3', ['-m', 'venv', folder], { reject: false });
@@ -48,7 +48,7 @@ async function run(): Promise<number> {
         // Without agents nobody leads; and a WebSocket answers no plain request.
         ...['--exclude-operation-id-regex', '^(removeAgent|follow.*)$'],
       ],
-      // It keeps what it found where it runs.
+      // Schemathesis writes its findings into the working directory.
       { stdio: 'inherit', reject: false, cwd: folder },
     );
     return exitCode;

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Finds a Chromium, or installs the distribution's where apt is and this user may. Is no error where there is none: the
+# Finds a Chromium, or installs the distribution's where apt is and this user may. Succeeds even without one: the
 # tests that need one say that they are skipped.
 set -euo pipefail
 

@@ -4,8 +4,8 @@
  *
  *   infra/nats/permissions/nkeys.mjs keys ada cas shop
  *
- * `keys/ada.nk` is the seed, for ada alone to read: it goes to where ada runs, and nowhere else. `keys/ada.pub` is the
- * public key, for `users.sh --nkeys keys`. A seed that is there is kept; to replace one, delete it first.
+ * `keys/ada.nk` is the secret seed: copy it only to the machine where ada runs. `keys/ada.pub` is the
+ * public key, for `users.sh --nkeys keys`. An existing seed is kept; to replace one, delete it first.
  */
 import { Buffer } from 'node:buffer';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ for (const name of names) {
   writeFileSync(join(folder, `${name}.pub`), `${pair.getPublicKey()}\n`);
 }
 
-/** The one that the file holds; if there is none yet, a new one. */
+/** Reads the key from the file, or creates one. */
 function pairIn(file) {
   if (existsSync(file)) return nkeys.fromSeed(Buffer.from(readFileSync(file, 'utf8').trim()));
   const pair = nkeys.createUser();
