@@ -1,4 +1,4 @@
-/** Where the page begins. */
+/** The console's entry point. */
 import { render } from 'preact';
 import { listenForShellKeys } from './shell/keys.ts';
 import { Page } from './shell/page.tsx';

@@ -1,13 +1,13 @@
-/** Calls to the HTTP API that this page came from. Addresses are relative: a path prefix makes no difference. */
+/** Calls to the HTTP API that served this page. URLs are relative, so they work under any path prefix. */
 import { signal } from '@preact/signals';
 
 export type Query = Readonly<Record<string, string | number | boolean | null | undefined>>;
 
-/** What the server refuses, in its own words. */
+/** An error response, with the server's message. */
 export class Refusal extends Error {
   override readonly name = 'Refusal';
   readonly status: number;
-  /** What is wrong with single fields, by name. */
+  /** Error messages by field name. */
   readonly fields: Readonly<Record<string, string>>;
 
   constructor(status: number, message: string, fields: Readonly<Record<string, string>> = {}) {
@@ -17,19 +17,19 @@ export class Refusal extends Error {
   }
 }
 
-/** Nothing came back: the server is not there, or the network is not. Whether it took a change is not known. */
+/** No response arrived, so it is unknown whether a change took effect. */
 export class Silence extends Error {
   override readonly name = 'Silence';
 }
 
-/** Whether the server wants to know who this is; null: it has not been asked yet, and nothing else is asked before. */
+/** Whether a login is required. Null until the session request, which precedes all others, has been answered. */
 export const mustLogIn = signal<boolean | null>(null);
 
 let connection = new AbortController();
 
 /**
- * Gives up what is asked and not answered yet. A connection that was cut without a word would keep it for minutes, and with
- * it the few places that a browser has for one server.
+ * Aborts all pending requests. On a silently dropped connection they would hang for minutes, using up the few connections that
+ * a browser allows per server.
  */
 export function hangUp(): void {
   connection.abort();
@@ -47,7 +47,7 @@ export function read<Answer>(path: string, query?: Query, abort?: AbortSignal): 
   return ask<Answer>(addressOf(path, query), abort === undefined ? {} : { signal: abort });
 }
 
-/** Changes something. Repeats are the caller's: give the same `Idempotency-Key` again. */
+/** Sends a write. It is not retried here; a caller that retries should send the same `Idempotency-Key`. */
 export function change<Answer>(
   method: 'POST' | 'PUT' | 'DELETE',
   path: string,
@@ -82,7 +82,7 @@ interface Problem {
 }
 
 async function refusalOf(response: Response): Promise<Refusal> {
-  // A proxy in front of the server may answer with anything.
+  // An error from a proxy may not be JSON.
   const problem = (await response.json().catch(() => ({}))) as Problem;
   const fields = Object.fromEntries((problem.errors ?? []).map(({ field, message }) => [field, message]));
   const message = problem.detail ?? problem.title ?? `the server answers ${response.status}`;

@@ -1,6 +1,6 @@
 /**
- * What the HTTP API answers, derived from the wire's own types: the same fields in snake_case, and the few names that
- * differ. See `src/http/schemas/schemas.ts`, which does the same to the values.
+ * Types of the HTTP API's responses, derived from the wire's types: snake_case fields, with a few renamed.
+ * `src/http/schemas/schemas.ts` applies the same mapping to the values.
  */
 import type { ExplanationView } from '../../wire/explanation.ts';
 import type { MachineView } from '../../wire/machines.ts';
@@ -12,7 +12,7 @@ type Snake<Name extends string> = Name extends `${infer First}${infer Rest}`
   ? `${First extends Lowercase<First> ? First : `_${Lowercase<First>}`}${Snake<Rest>}`
   : Name;
 
-/** A record of a user's own keys stays as it is. */
+/** Converts keys to snake_case, except in records with user-defined keys. */
 export type Json<T> = unknown extends T
   ? T
   : T extends readonly (infer Item)[]
@@ -38,12 +38,12 @@ export type Overview = Json<OverviewView>;
 export type History = Json<HistoryView>;
 export type Entry = Json<EntryView>;
 export type Line = Json<LineView>;
-/** `GET machines/<kind>/<id>`; asked again while it is looked at. */
+/** The response of `GET machines/<kind>/<id>`. */
 export type Machine = Json<MachineView>;
 export type Recent = Json<RecentView>;
 export type Term = Json<TermView>;
 
-/** Who leads, how the last election went, and who led when: the latest terms, oldest first. */
+/** The leader, the last election, and the latest terms, oldest first. */
 export interface Leadership {
   readonly has_leader: boolean;
   readonly leader_id: string | null;
@@ -64,12 +64,12 @@ export interface Page<Item> {
 }
 
 export interface Session {
-  /** Null: nobody has logged in, or nobody needs to. */
+  /** Null if the user is not logged in or no login is needed. */
   readonly name: string | null;
   readonly scopes: readonly ('read' | 'operate' | 'admin')[];
-  /** Whether this server asks who one is. */
+  /** Whether the server requires a token. */
   readonly has_tokens: boolean;
 }
 
-/** What is wrong in a form, by the server's names of the fields. */
+/** Form errors, keyed by the server's field names. */
 export type Problems = Readonly<Record<string, string>>;

@@ -1,11 +1,11 @@
-/** WebSockets of the server that this page came from. */
+/** WebSockets to the server that served this page. */
 import { addressOf, type Query } from './request.ts';
 
 export function openSocket(path: string, query?: Query): WebSocket {
   return new WebSocket(addressOf(path, query).replace(/^http/, 'ws'));
 }
 
-/** Nobody listens to it any more. Closed before it is open, it would make the browser complain. */
+/** Detaches and closes a socket. One that is still connecting is closed once open, to avoid a browser warning. */
 export function closeSocket(socket: WebSocket): void {
   socket.onmessage = null;
   socket.onclose = null;

@@ -1,4 +1,4 @@
-/** A button that asks something of the fleet. While it cannot be pressed it says why, and keeps the focus if it has it. */
+/** A button that changes the fleet. While disabled it shows the reason and stays focusable. */
 import type { ComponentChildren } from 'preact';
 
 export function ActButton({
@@ -8,12 +8,12 @@ export function ActButton({
   onPress,
   children,
 }: {
-  /** Why it cannot be pressed now; null: it can. */
+  /** Why the button is disabled, or null if it is enabled. */
   readonly why: string | null;
-  /** What it has asked for is under way. */
+  /** Its request is in progress. */
   readonly isBusy?: boolean;
   readonly tone?: 'main' | 'danger' | '';
-  /** Not given: it submits its form. */
+  /** If omitted, the button submits its form. */
   readonly onPress?: () => void;
   readonly children: ComponentChildren;
 }) {
@@ -25,7 +25,7 @@ export function ActButton({
       aria-disabled={isOff}
       title={why ?? ''}
       onClick={(event) => {
-        // Enter in a field presses it, too.
+        // Also blocks the implicit submit from Enter in a field.
         if (isOff) event.preventDefault();
         else onPress?.();
       }}

@@ -1,12 +1,12 @@
-/** What somebody asked the server to do: whether it is under way, and why it was refused. */
+/** The state of a user's action: whether it is in progress, and its error. */
 import { useState } from 'preact/hooks';
 import { Refusal } from '../api/request.ts';
 
 export interface Acting {
   readonly isBusy: boolean;
-  /** Null: nothing was refused. */
+  /** The error message, or null. */
   readonly problem: string | null;
-  /** What is wrong with single fields, by the server's names. */
+  /** Error messages, keyed by the server's field names. */
   readonly fields: Readonly<Record<string, string>>;
   readonly act: (what: () => Promise<unknown>) => void;
 }

@@ -1,4 +1,4 @@
-/** A time axis: from times to places, and at which times it is marked. */
+/** A time axis: maps times to positions, and chooses tick marks. */
 import { clock, clockWithMs, minute } from './wording.ts';
 
 const SECOND = 1_000;
@@ -18,10 +18,10 @@ export interface Span {
   readonly to: number;
 }
 
-/** At the very end there is no room for what would be written there. */
+/** The share at the end of the axis that has no space for a label. */
 const END_SHARE = 0.03;
 
-/** Round times of the reader's own clock within the span, at most `max`. `zoneMs`: what that clock is ahead of UTC. */
+/** At most `max` round times within the span, in local time. `zoneMs` is the local offset from UTC. */
 export function marksOf({ from, to }: Span, max: number, zoneMs = zoneOf(to)): readonly number[] {
   const least = (to - from) / max;
   const step = steps.find((each) => each >= least) ?? DAY * Math.ceil(least / DAY);
@@ -32,7 +32,7 @@ export function marksOf({ from, to }: Span, max: number, zoneMs = zoneOf(to)): r
   return marks;
 }
 
-/** The same with their words. A mark says no more of the time than its neighbours need to differ. */
+/** The marks with labels, each only as precise as the marks require. */
 export function ticksOf(span: Span, max: number): readonly { readonly at: number; readonly text: string }[] {
   const marks = marksOf(span, max);
   const isWhole = (ms: number): boolean => marks.every((at) => at % ms === 0);
@@ -46,7 +46,7 @@ function zoneOf(at: number): number {
   return -new Date(at).getTimezoneOffset() * MINUTE;
 }
 
-/** Where a time lies between `left` and `right`; what is outside of the span, at its edge. */
+/** Maps a time to a position between `left` and `right`, clamped to the span. */
 export function placeIn(
   { from, to }: Span,
   { left, right }: { readonly left: number; readonly right: number },

@@ -1,9 +1,9 @@
-/** A line for the terminal, ready to be taken there. */
+/** A shell command with a copy button. */
 import { useState } from 'preact/hooks';
 
 export function Command({ line }: { readonly line: string }) {
   const [isCopied, setCopied] = useState(false);
-  // Browsers let a page copy only where it came over TLS or from this machine.
+  // The clipboard API is available only over TLS or on localhost.
   const canCopy = isSecureContext;
   const copy = async (): Promise<void> => {
     await navigator.clipboard.writeText(line);

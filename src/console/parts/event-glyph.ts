@@ -1,4 +1,4 @@
-/** The glyph of what happened, and where to look it up. */
+/** The glyph, colour and link for an event. */
 import type { Line } from '../api/shapes.ts';
 import { hrefOf, type View } from '../state/route.ts';
 import type { Glyph } from './icon.tsx';
@@ -34,7 +34,7 @@ export function glyphOf({ kind, text }: Pick<Line, 'kind' | 'text'>): Glyph {
   return glyphs[kind] ?? (kind.startsWith('task') ? 'pending' : 'alive');
 }
 
-/** Only where somebody may have to look, or is asked. */
+/** Only events that may need attention or a vote are coloured. */
 export function colourOf({ tone, kind }: Pick<Line, 'tone' | 'kind'>): 'warn' | 'bad' | 'accent' | '' {
   if (tone === 'bad' || tone === 'warn') return tone;
   return kind === 'proposal.opened' ? 'accent' : '';
@@ -47,7 +47,7 @@ const views: Readonly<Record<NonNullable<Line['about']>['kind'], View>> = {
   term: 'elections',
 };
 
-/** Null: it is about nothing that has a page. */
+/** Null if the event's subject has no page. */
 export function hrefOfSubject(about: Line['about']): string | null {
   return about === null ? null : hrefOf({ view: views[about.kind], id: about.id });
 }

@@ -1,18 +1,18 @@
-/** One field of a form: its name, what belongs there, and beside it what the server says about it. */
+/** A form field with its label, and a hint or the server's error. */
 import { useId } from 'preact/hooks';
 
 interface Props {
   readonly name: string;
   readonly value: string;
   readonly onChange: (value: string) => void;
-  /** `from 1 to 10` */
+  /** For example, `from 1 to 10`. */
   readonly hint?: string;
   readonly problem?: string | undefined;
-  /** More than one line can be written there: so many can be seen. */
+  /** Makes the field a text area with this many visible lines. */
   readonly lines?: number;
   readonly isRequired?: boolean;
   readonly isNumber?: boolean;
-  /** What is often written there. */
+  /** Suggested values. */
   readonly usual?: readonly string[];
 }
 

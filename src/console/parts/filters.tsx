@@ -1,19 +1,19 @@
-/** What narrows a list: a search, and chips that say how many they would leave. Both stand in the address. */
+/** List filters: a search field, and chips with their match counts. Both are stored in the URL. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { go, hrefOf, route } from '../state/route.ts';
 import { Icon } from './icon.tsx';
 import { count } from './wording.ts';
 
-/** The list is asked for when nobody has typed for a moment. */
+/** Debounce delay for typing. */
 const REST_MS = 200;
 
-/** Keeps what is typed as `text` in the filter. */
+/** Stores its input as `text` in the route's filter. */
 export function Search({ placeholder }: { readonly placeholder: string }) {
   const given = route.value.filter['text'] ?? '';
   const [text, setText] = useState(given);
   const told = useRef(given);
   useEffect(() => {
-    // Somebody came here by another way, with another filter.
+    // The filter changed through navigation, not typing.
     if (given !== told.current) setText(given);
     told.current = given;
   }, [given]);
@@ -40,20 +40,20 @@ export function Search({ placeholder }: { readonly placeholder: string }) {
 }
 
 export interface Choice {
-  /** As the filter has it; empty: all. */
+  /** The filter value. Empty means all. */
   readonly value: string;
   readonly name: string;
-  /** How many there are; null: nobody has counted them. */
+  /** The match count, or null if unknown. */
   readonly number?: number | null;
 }
 
-/** One of several values of a field of the filter. */
+/** Selects one of several values for a filter field. */
 export function Chips({
   name,
   field,
   choices,
 }: {
-  /** What they tell apart, for those who listen: `State`. */
+  /** The accessible label, such as `State`. */
   readonly name: string;
   readonly field: string;
   readonly choices: readonly Choice[];

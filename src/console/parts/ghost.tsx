@@ -1,4 +1,4 @@
-/** The fleet map before there is a fleet: where tasks, members and votes will be. */
+/** A placeholder outline of the fleet map, shown before there is a fleet. */
 import type { ComponentChildren } from 'preact';
 
 const rows = [56, 96, 136];

@@ -1,4 +1,4 @@
-/** Every glyph of the page: 16 px, drawn with lines, in the colour of the words beside it. */
+/** All icons: 16 px line drawings in the current text colour. */
 import type { JSX } from 'preact';
 
 const dot = <circle cx="8" cy="8" r="4" fill="currentColor" stroke="none" />;
@@ -90,7 +90,7 @@ const glyphs = {
 
 export type Glyph = keyof typeof glyphs;
 
-/** `label` where no word beside it says the same; else it is hidden from those who listen. */
+/** Give `label` if no adjacent text says the same. Without it, the icon is hidden from screen readers. */
 export function Icon({ of, tone = '', label }: { of: Glyph; tone?: string; label?: string }) {
   const spoken =
     label === undefined ? { 'aria-hidden': true } : { role: 'img' as const, 'aria-label': label };

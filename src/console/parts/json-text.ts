@@ -1,11 +1,11 @@
-/** JSON for people: what is short stands in one line, and names can be told from values. */
+/** Formats JSON for display: short values stay on one line, and keys are marked for styling. */
 
 export interface Piece {
   readonly text: string;
   readonly isName: boolean;
 }
 
-/** At most about `limit` characters, since of a megabyte people read the beginning; about `width` of them in a line. */
+/** Formats up to about `limit` characters, in lines of about `width`. */
 export function piecesOf(
   value: unknown,
   { limit, width }: { readonly limit: number; readonly width: number },
@@ -24,7 +24,7 @@ function* write(
   value: unknown,
   { indent, width }: { readonly indent: number; readonly width: number },
 ): Iterable<Piece> {
-  // `stringify` gives no text where there is no value.
+  // `stringify` returns undefined for undefined.
   const flat = value === undefined ? 'null' : JSON.stringify(value);
   if (typeof value !== 'object' || value === null || flat.length <= 2) {
     yield plain(flat);
@@ -53,7 +53,7 @@ function plain(text: string): Piece {
   return { text, isName: false };
 }
 
-/** What somebody typed. Nothing typed is no value; `problem` says where it is no JSON. */
+/** Parses user input. Empty input has no value, and `problem` holds a syntax error. */
 export function readJson(text: string): { readonly value?: unknown; readonly problem?: string } {
   if (text.trim() === '') return {};
   try {

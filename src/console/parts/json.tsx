@@ -1,4 +1,4 @@
-/** Any JSON: what a task was given, what came of it, what is voted on. */
+/** Displays a JSON value, such as a payload, a result or a proposal's data. */
 import { addressOf } from '../api/request.ts';
 import { piecesOf } from './json-text.ts';
 
@@ -6,9 +6,9 @@ const SHOWN = 20_000;
 
 interface Props {
   readonly value: unknown;
-  /** The path where the server gives all of it. */
+  /** The API path of the full value, linked if the display is truncated. */
   readonly from: string;
-  /** Characters that have room in a line. */
+  /** Line width in characters. */
   readonly width?: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A table of any length: it draws the rows that can be seen and some around them, all of one height. `j` `k` move, `x`
- * ticks, Enter opens. While it changes, what somebody looks at keeps its place.
+ * A virtualised table with rows of equal height. `j` and `k` move, `x` selects, and Enter opens. When the data changes, the
+ * rows in view keep their position.
  */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
@@ -15,35 +15,35 @@ import { count } from './wording.ts';
 
 export interface Column<Row> {
   readonly head: ComponentChildren;
-  /** In pixels; not given: what the others leave. */
+  /** In pixels. If omitted, the column takes the remaining space. */
   readonly width?: number;
-  /** Digits, at the right. */
+  /** Numeric, and so right-aligned. */
   readonly isNumber?: boolean;
   readonly cell: (row: Row) => ComponentChildren;
 }
 
 interface Props<Row> {
-  /** What is listed, for those who listen: `Tasks`. */
+  /** The accessible label, such as `Tasks`. */
   readonly name: string;
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
-  /** Made once, outside the component: a row is drawn again when it or they have changed. */
+  /** Define this outside the component: rows re-render when its identity changes. */
   readonly columns: readonly Column<Row>[];
-  /** How many there are, if more than the rows that are here. */
+  /** The total number of rows, if not all are loaded. */
   readonly total?: number | null;
   /** The key of the row whose panel is open. */
   readonly open?: string | null;
   readonly onOpen?: (row: Row) => void;
-  /** With both, rows can be ticked. */
+  /** Rows are selectable if both this and `onTick` are given. */
   readonly ticks?: Ticks;
   readonly onTick?: (ticks: Ticks) => void;
-  /** Which rows can be seen, when that changes: to load what comes next. */
+  /** Called when the visible range changes, so that more rows can be loaded. */
   readonly onSee?: (first: number, last: number) => void;
 }
 
-/** Rows that are drawn above and below those that can be seen. */
+/** Rows rendered above and below the visible range. */
 const MARGIN = 20;
-/** The list is at most so many times as long as the rows that are here: nobody waits for all that is between. */
+/** Limits the scrollable length to this multiple of the loaded rows, since all pages before a position must be loaded first. */
 const ROOM_MAX = 5;
 
 export function LongList<Row>(props: Props<Row>) {
@@ -76,7 +76,7 @@ export function LongList<Row>(props: Props<Row>) {
   useEffect(() => onSee?.(first, last), [onSee, first, last]);
   const latest = useRef({ open, tick });
   latest.current = { open, tick };
-  // The same ones for as long as the list is there: rows that have not changed are not drawn again.
+  // Stable callbacks keep unchanged rows from re-rendering.
   const acts = useMemo(
     () => ({
       onOpen: (key: string) => latest.current.open(key),
@@ -85,7 +85,7 @@ export function LongList<Row>(props: Props<Row>) {
     [],
   );
 
-  // Those that are not read yet have their room, so that they can be scrolled to.
+  // Reserve space for rows that are not loaded yet, so that the user can scroll to them.
   const room = Math.min(total, ROOM_MAX * settled.length);
   const from = Math.max(0, Math.min(settled.length, first - MARGIN));
   const drawn = settled.slice(from, last + MARGIN);
@@ -132,7 +132,7 @@ export function LongList<Row>(props: Props<Row>) {
   );
 }
 
-/** The row that was reached by key or by a click: it has the focus, for as long as it is drawn. */
+/** Tracks the row reached by keyboard or click. It has the focus while it is rendered. */
 function useCurrent<Row>(settled: readonly Settled<Row>[], scrollTo: (index: number) => void) {
   const [current, setCurrent] = useState<string | null>(null);
   const [moves, setMoves] = useState(0);
@@ -161,7 +161,7 @@ function useCurrent<Row>(settled: readonly Settled<Row>[], scrollTo: (index: num
   return { current, reach: setCurrent };
 }
 
-/** Scrolls no more than it takes. */
+/** Scrolls a row into view by the smallest distance. */
 function show(scroller: HTMLElement | null, top: number, height: number): void {
   if (scroller === null) return;
   const head = scroller.querySelector('thead')?.offsetHeight ?? 0;
@@ -201,7 +201,7 @@ function Head<Row>({
   );
 }
 
-/** Widths of the columns, for the grid that each row is. */
+/** The CSS grid tracks of a row. */
 function tracksOf<Row>(columns: readonly Column<Row>[], hasTicks: boolean): string {
   const tracks = columns.map(({ width }) => (width === undefined ? 'minmax(0, 1fr)' : `${width}px`));
   return [...(hasTicks ? ['calc(var(--gap) + 30px)'] : []), ...tracks].join(' ');
@@ -217,7 +217,7 @@ interface DrawnProps<Row> {
   readonly place: number;
   readonly isOpen: boolean;
   readonly isCurrent: boolean;
-  /** Null: rows of this list cannot be ticked. */
+  /** Null if the list's rows are not selectable. */
   readonly isTicked: boolean | null;
   readonly onPoint: (key: string) => void;
   readonly onTick: (key: string, isRange: boolean) => void;
@@ -244,7 +244,7 @@ function Drawn<Row>({ of, columns, place, isOpen, isCurrent, isTicked, ...on }: 
       aria-current={isOpen ? 'true' : undefined}
       onPointerEnter={() => on.onPoint(key)}
       onClick={({ target }) => {
-        // A link or a box in the row has its own meaning.
+        // Links and controls in the row handle their own clicks.
         if (target instanceof Element && target.closest('a, input, button') === null) on.onOpen(key);
       }}
     >

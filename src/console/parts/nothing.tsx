@@ -1,13 +1,13 @@
-/** What stands where there is nothing: only when the answer has come does it say so; until then, that it loads. */
+/** An empty state. It shows "Loading…" until the data is known to be empty. */
 import type { ComponentChildren } from 'preact';
 
 interface Props {
-  /** Whether somebody knows that there is nothing. */
+  /** Whether the data has loaded. */
   readonly isKnown: boolean;
-  /** Why nobody will; null: nothing speaks against it. */
+  /** The load error, or null. */
   readonly problem?: string | null;
   readonly class?: string;
-  /** That there is nothing. */
+  /** The message for empty data. */
   readonly children?: ComponentChildren;
 }
 

@@ -1,4 +1,4 @@
-/** What is open beside a list. It has its own address; on a phone it covers the list. Esc closes it. */
+/** The detail panel beside a list. It has its own URL, covers the list on a phone, and closes with Esc. */
 import type { ComponentChildren } from 'preact';
 import { useKeys } from '../state/keys.ts';
 import { go } from '../state/route.ts';
@@ -13,14 +13,14 @@ export function Panel({
   facts = [],
   children,
 }: {
-  /** The thing's own name. */
+  /** The name of the item. */
   readonly title: string;
-  /** How it stands: a glyph and a few words. */
+  /** The item's state: an icon and a few words. */
   readonly state?: ComponentChildren;
   readonly actions?: ComponentChildren;
-  /** Name and value, two pairs in a line. */
+  /** Name-value pairs, shown two per line. */
   readonly facts?: readonly (readonly [string, ComponentChildren])[];
-  /** A `<section class="region">` for each question that it answers. */
+  /** One `<section class="region">` per topic. */
   readonly children?: ComponentChildren;
 }) {
   useKeys({ Escape: close });

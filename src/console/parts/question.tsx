@@ -1,6 +1,6 @@
 /**
- * The question before much is changed. It rises over the list that it is about, names what would follow, and has its
- * focus on the way back. One at a time.
+ * The confirmation dialog for consequential actions. It lists the consequences, and starts with the focus on the button that
+ * declines. Only one is open at a time.
  */
 import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
@@ -15,24 +15,24 @@ export interface Question {
   /** `Cancel 1,204 tasks?` */
   readonly title: string;
   readonly detail?: ComponentChildren;
-  /** What would follow, in lines: `2 run`, `and are told to stop`. */
+  /** The consequences, one per line, such as `2 run` with `and are told to stop`. */
   readonly points?: readonly {
     readonly glyph: Glyph;
     readonly tone?: 'warn' | 'bad';
     readonly text: ComponentChildren;
     readonly more?: ComponentChildren;
   }[];
-  /** A square for each thing that it is about; `bad` of them lose something. */
+  /** Draws one square per affected item, and highlights `bad` of them. */
   readonly squares?: { readonly total: number; readonly bad?: number };
   /** `Cancel 1,204 tasks` */
   readonly yes: string;
   /** `Keep them` */
   readonly no: string;
-  /** Whether yes takes something away. */
+  /** Whether the action is destructive. Default true. */
   readonly isGrave?: boolean;
-  /** The same as a command. */
+  /** The equivalent shell command. */
   readonly command?: string;
-  /** What yes does. If it fails, the question says why and stays. */
+  /** Runs on confirmation. If it fails, the dialog stays open and shows the error. */
   readonly act: () => Promise<unknown>;
 }
 
@@ -42,13 +42,13 @@ export function ask(question: Question): void {
   asked.value = question;
 }
 
-/** Where the question appears: once, on the page itself. */
+/** Renders the current question. Mount it once per page. */
 export function AskedQuestion() {
   const question = asked.value;
   return question === null ? null : <Asked question={question} />;
 }
 
-/** Few things are drawn large, in lines; many are a texture. */
+/** Up to this many items are drawn large; more are drawn as a texture. */
 const FEW = 120;
 
 function sizeOf(total: number) {

@@ -1,4 +1,4 @@
-/** Keys that tell a new request from one whose answer was lost: the same request again has the same key, and does nothing twice. */
+/** Idempotency keys for forms: resending the same body reuses its key, so a retry after a lost response has no second effect. */
 import { useRef } from 'preact/hooks';
 
 export function useKeyOf(): (body: object) => string {
@@ -10,7 +10,7 @@ export function useKeyOf(): (body: object) => string {
   };
 }
 
-/** `randomUUID` is missing where the page came without TLS. */
+/** `randomUUID` is unavailable outside secure contexts. */
 function randomKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');

@@ -1,4 +1,4 @@
-/** A sentence of the server. What stands between backticks is a name, and set as one. */
+/** Renders a sentence from the server, with text between backticks as code. */
 export function Said({ text }: { readonly text: string }) {
   return (
     <>{text.split('`').map((part, index) => (index % 2 === 1 ? <code key={index}>{part}</code> : part))}</>

@@ -1,6 +1,6 @@
 /**
- * Which rows of a long list can be seen, and how the list changes without moving them: the row that somebody points at,
- * or else the first on the screen, stays where it is.
+ * Tracks the visible rows of a long list, and anchors the scroll position when rows change. The anchor is the hovered row, or
+ * else the first visible one.
  */
 import type { RefObject } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -15,12 +15,12 @@ export interface Sight {
   readonly last: number;
 }
 
-/** The list is drawn again each time so many rows have gone by: few, so that no frame has much to do. */
+/** The list re-renders after scrolling this many rows. A small number keeps each frame cheap. */
 const STRIDE = 5;
-/** Until one has been measured. */
+/** Assumed until a row has been measured. */
 const ROW_HEIGHT = 32;
 
-/** Answers with a function, too, which says that what is in sight stands so many rows further down now. */
+/** Returns the visible range, and `move`, which shifts that range down by a number of rows. */
 export function useSight(scroller: Scroller, length: number) {
   const sight = useRef<Sight>({ height: ROW_HEIGHT, first: 0, last: 50 });
   const [, again] = useState(0);
@@ -52,7 +52,7 @@ export function useSight(scroller: Scroller, length: number) {
   return { sight, move };
 }
 
-/** Rows that have left stay for a while; `held`: the row that somebody points at. */
+/** Keeps removed rows for a while. `held` is the hovered row. */
 export function useSettled<Row>(
   rows: readonly Row[],
   keyOf: (row: Row) => string,
@@ -76,8 +76,8 @@ export function useSettled<Row>(
 }
 
 /**
- * Keeps what is in sight where it is when rows come or go above it: before they are drawn, so that only those are drawn
- * that will be seen. Answers how many rows have come on top that nobody has seen.
+ * Keeps the visible rows in place when rows are added or removed above them. The range is adjusted before rendering, so that
+ * only visible rows are rendered. Returns the number of unseen rows added at the top.
  */
 export function useAnchor<Row>({
   scroller,

@@ -1,4 +1,4 @@
-/** The bar below a list: how much is ticked, and what can be done with it. */
+/** The bar below a list that shows the size of the selection and its actions. */
 import type { ComponentChildren } from 'preact';
 import { noTicks, type Ticks } from './ticks.ts';
 import { count } from './wording.ts';
@@ -9,12 +9,12 @@ export function SelectionBar({
   onTick,
   children,
 }: {
-  /** How many are ticked; with 0 there is no bar. */
+  /** Number of selected rows. The bar is hidden at 0. */
   readonly number: number;
   /** What they have in common: `all pending`. */
   readonly detail?: ComponentChildren;
   readonly onTick: (ticks: Ticks) => void;
-  /** Buttons that name what they do and to how many: `Cancel 3 tasks`. */
+  /** Action buttons, labelled with the count, such as `Cancel 3 tasks`. */
   readonly children: ComponentChildren;
 }) {
   if (number === 0) return null;

@@ -1,12 +1,12 @@
-/** Rows that do not jump: what has left a list stays for a while where it was, so that it can be seen to go. */
+/** Keeps a removed row in place for a while, so that the list does not jump and the removal is noticed. */
 
-/** How long it stays. */
+/** How long a removed row stays. */
 export const FAREWELL_MS = 3_000;
 
 export interface Settled<Row> {
   readonly key: string;
   readonly row: Row;
-  /** When it left the list; null: it is in it. */
+  /** When the row was removed, or null if it is current. */
   readonly leftAt: number | null;
 }
 
@@ -14,13 +14,13 @@ export interface News<Row> {
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
   readonly now: number;
-  /** Nothing is taken away, since somebody points at the list. */
+  /** The pointer is over the list, so removed rows stay. */
   readonly isHeld: boolean;
 }
 
 /**
- * The new rows in their order. A row that has left keeps its place before the row that followed it. Few of a hundred
- * thousand rows change at a time, so only those between the first and the last change are looked at.
+ * Merges new rows with recently removed ones, each of which stays before the row that followed it. Few rows of a long list
+ * change at once, so the common prefix and suffix are skipped.
  */
 export function settle<Row>(shown: readonly Settled<Row>[], news: News<Row>): readonly Settled<Row>[] {
   const { rows, keyOf } = news;
@@ -43,7 +43,7 @@ export function settle<Row>(shown: readonly Settled<Row>[], news: News<Row>): re
   return head.concat(middle, tail);
 }
 
-/** Until there is none. */
+/** Collects `at(0)`, `at(1)`, … up to the first null. */
 function run<Item>(at: (index: number) => Item | null): Item[] {
   const found: Item[] = [];
   for (let item = at(0); item !== null; item = at(found.length)) found.push(item);
@@ -68,7 +68,7 @@ function settleAll<Row>(shown: readonly Settled<Row>[], news: News<Row>): readon
   return [...next.flatMap((each) => [...(leaving.get(each.key) ?? []), each]), ...before];
 }
 
-/** How many rows further down the one with this key stands now; 0 if it is not in both. */
+/** How many positions the row with this key has moved down, or 0 if it is not in both lists. */
 export function movedBy<Row>(
   wanted: string | undefined,
   { before, after }: { readonly before: readonly Settled<Row>[]; readonly after: readonly Settled<Row>[] },

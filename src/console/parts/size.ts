@@ -1,4 +1,4 @@
-/** How large an element is, also when the window changes: for drawings that are made to measure. */
+/** Tracks an element's size, for drawings that are laid out to fit. */
 import type { RefObject } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
@@ -7,7 +7,7 @@ export interface Size {
   readonly height: number;
 }
 
-/** Whole pixels; 0 by 0 until the element is on the page. */
+/** In whole pixels, and 0 by 0 until the element is mounted. */
 export function useSize<Kind extends HTMLElement>(): readonly [RefObject<Kind | null>, Size] {
   const element = useRef<Kind>(null);
   const [size, setSize] = useState<Size>({ width: 0, height: 0 });

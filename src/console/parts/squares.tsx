@@ -1,7 +1,7 @@
-/** One square is one task: filled it is a task, outlined a slot. Many of them are a texture of small ones. */
+/** Draws counts as squares: filled for a task, outlined for a free slot. Large counts become a texture of small squares. */
 import { count } from './wording.ts';
 
-/** Slots of an agent that may hold up to `total`; `isGone`: nobody is there to use them. */
+/** An agent's `total` slots. `isGone`: the agent is dead or has left. */
 export function Squares({
   filled,
   total = filled,
@@ -30,13 +30,13 @@ export function Squares({
 }
 
 const SQUARES_MAX = 10;
-/** Beside a line of text. */
+/** Sized to fit beside a line of text. */
 const HEAP_ROWS = 4;
 const HEAP_COLUMNS = 16;
-/** A small square and the gap behind it. */
+/** Size of a small square plus its gap, in pixels. */
 export const STEP = 4;
 
-/** The textures that heaps are filled with: once, on the page itself. */
+/** The SVG patterns that fill heaps. Mount it once per page. */
 export function Textures() {
   const kinds = ['task', 'room', 'bad', 'warn'] as const;
   return (
@@ -55,7 +55,7 @@ export function Textures() {
   );
 }
 
-/** Column by column, `rows` high at most: first the tasks, then `room`, last those that are `bad`. */
+/** A block of squares, filled column by column: first tasks, then free slots (`room`), then `bad` ones. */
 export function Heap({
   total,
   room = 0,
@@ -67,10 +67,10 @@ export function Heap({
   readonly total: number;
   readonly room?: number;
   readonly bad?: number;
-  /** There are more things in a square if they would not fit. */
+  /** If the items exceed `rows` × `columns`, each square represents several. */
   readonly rows?: number;
   readonly columns?: number;
-  /** So many times as large. */
+  /** Scale factor. */
   readonly zoom?: number;
 }) {
   const scale = Math.max(1, Math.ceil(total / (columns * rows)));

@@ -1,7 +1,7 @@
-/** Components of which a page has many: each is drawn again only when one of its own properties has changed. */
+/** Memoisation for components with many instances. */
 import { Component, type VNode } from 'preact';
 
-/** The same component, compared property by property; what it reads from signals still draws it. */
+/** Wraps a component so that it re-renders only when a prop, compared shallowly, or a signal that it reads changes. */
 export function steady<Draw extends (props: never) => VNode>(draw: Draw): Draw {
   const Drawing = draw as unknown as (props: object) => VNode;
   class Steady extends Component<object> {

@@ -1,10 +1,10 @@
 /**
- * What is ticked in a list: some rows by name, or all that fit its filter, also those that nobody has scrolled to. One
- * row less than all is again some: those that are on the page.
+ * A list's selection: either specific rows, or all that match the filter, loaded or not. Deselecting one row from "all" leaves
+ * the other loaded rows selected.
  */
 export interface Ticks {
   readonly isAll: boolean;
-  /** Where not all are ticked. */
+  /** The selected keys, unless `isAll`. */
   readonly keys: ReadonlySet<string>;
 }
 
@@ -15,7 +15,7 @@ export function isTicked({ isAll, keys }: Ticks, key: string): boolean {
   return isAll || keys.has(key);
 }
 
-/** Turns one row, or with it all from the row before, as with the Shift key. `listed`: the keys on the page, in order. */
+/** Toggles one row, or the range starting at `from`, as with Shift. `listed` holds the loaded keys in order. */
 export function turn(
   ticks: Ticks,
   key: string,
@@ -31,7 +31,7 @@ export function turn(
   return { isAll: false, keys };
 }
 
-/** How many rows that is. */
+/** The number of selected rows. */
 export function countTicks({ isAll, keys }: Ticks, total: number): number {
   return isAll ? total : keys.size;
 }

@@ -1,4 +1,4 @@
-/** Numbers, times and durations as people read them. Times are those of the browser's own zone. */
+/** Formats numbers, times and durations. Times are in the browser's time zone. */
 
 const whole = new Intl.NumberFormat('en');
 
@@ -30,7 +30,7 @@ export function duration(ms: number, isBrief = false): string {
   return `${Math.floor(ms / 1_000)} s`;
 }
 
-/** A duration that does not change any more: `2 s`, not `2.0 s`. */
+/** Formats a fixed duration: `2 s`, not `2.0 s`. */
 export function span(ms: number): string {
   return duration(ms, true).replace('.0 ', ' ');
 }
@@ -50,7 +50,7 @@ const clockFormat = new Intl.DateTimeFormat('en-GB', {
 const minuteFormat = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit' });
 const dayFormat = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 
-/** `03:12:10`, of another day `16 Dec 03:12:10`. */
+/** `03:12:10`, or `16 Dec 03:12:10` on another day. */
 export function clock(at: number, now: number): string {
   const time = clockFormat.format(at);
   const day = dayFormat.format(at);

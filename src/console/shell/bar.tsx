@@ -1,4 +1,4 @@
-/** Where am I, how is the fleet, who leads: the same on every view. */
+/** The top bar of every view: navigation, fleet health and leader. */
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Icon, type Glyph } from '../parts/icon.tsx';
 import { count } from '../parts/wording.ts';
@@ -32,7 +32,7 @@ export function Bar() {
   const views = useRef<HTMLElement>(null);
   const status = overview.value?.status;
   const isCounted = status !== undefined;
-  // On a phone there is room for some of them; counts make them wider.
+  // On a phone the tabs overflow, so centre the current one. Their widths change when the counts arrive.
   useLayoutEffect(() => {
     const shown = views.current?.querySelector<HTMLElement>('[aria-current]');
     if (shown) views.current?.scrollTo({ left: shown.offsetLeft - (innerWidth - shown.offsetWidth) / 2 });
@@ -75,7 +75,7 @@ export function Bar() {
   );
 }
 
-/** What has not ended, where that is worth a number. */
+/** The count on a view's tab: open tasks, agents or open votes. */
 function Count({ of }: { readonly of: View }) {
   if (overview.value === null) return null;
   const { status, kinds } = overview.value;
@@ -83,7 +83,7 @@ function Count({ of }: { readonly of: View }) {
   const { by_status: tasks } = status.tasks;
   const numbers: Partial<Record<View, number>> = {
     tasks: status.tasks.total - tasks.completed - tasks.failed - tasks.cancelled,
-    // Where the map does not show each.
+    // Only for a fleet too large for the map to show each agent.
     agents: isLarge ? status.agents.total - status.agents.left : 0,
     votes: status.proposals.by_status.open,
   };

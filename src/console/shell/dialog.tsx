@@ -1,11 +1,11 @@
-/** A box over the page, which takes the keys until it is closed: Esc, or a click beside it. */
+/** A modal dialog, closed by Esc or a click outside. */
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { opened } from './dialogs.ts';
 
 export function Dialog({ name, children }: { readonly name: string; readonly children: ComponentChildren }) {
   const box = useRef<HTMLDialogElement>(null);
-  // At once: whoever opens it goes on typing.
+  // Open before paint, so that keystrokes typed right after the shortcut are not lost.
   useLayoutEffect(() => box.current?.showModal(), []);
   return (
     <dialog

@@ -1,4 +1,4 @@
-/** `/`: goes to a task, an agent, an entry or a time by a few letters of it. */
+/** The search dialog (`/`): jumps to a task, an agent or a ledger entry. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Icon } from '../parts/icon.tsx';
 import { Nothing } from '../parts/nothing.tsx';
@@ -75,10 +75,10 @@ export function Find() {
   );
 }
 
-/** Asked again when nobody has typed for a moment. */
+/** Debounce delay for typing. */
 const REST_MS = 120;
 
-/** Until a text has its findings, those of the one before it stay. */
+/** Keeps the previous results until the new ones arrive. */
 function useFindings(text: string): { readonly findings: readonly Finding[]; readonly isKnown: boolean } {
   const [found, setFound] = useState<{ readonly by: string; readonly findings: readonly Finding[] }>({
     by: '',

@@ -1,4 +1,4 @@
-/** What `?` shows. */
+/** The list of keyboard shortcuts, opened with `?`. */
 import { Dialog } from './dialog.tsx';
 import { keysShown } from './keys.ts';
 

@@ -1,4 +1,4 @@
-/** The keys that work on every view, and the list of all that there are. */
+/** The global keyboard shortcuts, and the help list of all shortcuts. */
 import { listenForKeys, type Keys } from '../state/keys.ts';
 import { go, at, type View } from '../state/route.ts';
 import { opened } from './dialogs.ts';

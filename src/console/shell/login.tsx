@@ -1,4 +1,4 @@
-/** The door: asks for a token once. The server keeps it in a cookie that no script can read. */
+/** The login form. The server exchanges the token for an HttpOnly session cookie. */
 import { useState } from 'preact/hooks';
 import { change, mustLogIn } from '../api/request.ts';
 import type { Session } from '../api/shapes.ts';

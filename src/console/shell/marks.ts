@@ -1,27 +1,27 @@
-/** What stands on the time rail, and where: moments that do not lie on each other, who led, the hours. */
+/** Layout of the time rail: notable events, leader terms, hour marks and activity bars. */
 import type { Line, Term } from '../api/shapes.ts';
 import { placeOf, type Frame } from '../state/time-scale.ts';
 
 export interface Mark {
   readonly place: number;
-  /** What matters most of what happened about then. */
+  /** The most severe event in this group. */
   readonly line: Line;
   readonly others: number;
-  /** Whether there is room for its words. */
+  /** Whether there is space for its label. */
   readonly isSaid: boolean;
 }
 
-/** Pixels: from glyph to glyph, of a letter, of a glyph with the space around it. */
+/** In pixels: the minimum distance between icons, the width of a letter, and that of an icon with its margins. */
 const APART = 18;
 const LETTER = 5.9;
 const GLYPH = 28;
 const TEXT_MAX = 26;
 const weights = { bad: 3, warn: 2, good: 1, plain: 0 } as const;
 
-/** `width`: of the rail, in pixels. Moments that would cover each other are one mark. */
+/** Merges events that would overlap into one mark. `width` is the rail's width in pixels. */
 export function marksOf(moments: readonly Line[], frame: Frame, width: number): readonly Mark[] {
   const groups: { place: number; lines: Line[] }[] = [];
-  // What was decided says what was asked.
+  // A decided proposal needs no separate mark for its opening.
   const decided = new Set(
     moments.flatMap(({ kind, about }) => (kind === 'proposal.decided' ? about?.id : [])),
   );
@@ -41,21 +41,21 @@ export function marksOf(moments: readonly Line[], frame: Frame, width: number): 
   });
 }
 
-/** Who led, or that nobody did, from place to place. */
+/** A segment of the rail: one term, or a period without a leader. */
 export interface TrackReign {
   readonly key: string;
   readonly from: number;
   readonly to: number;
-  /** Null: nobody led. */
+  /** Null for a period without a leader. */
   readonly term: Term | null;
-  /** It goes on now. */
+  /** Whether this is the current term. */
   readonly isNow: boolean;
 }
 
-/** So wide is the shortest time without a leader. */
+/** Minimum width of a period without a leader, as a share of the rail. */
 const VACANCY_MIN = 0.003;
 
-/** `vacantSince`: of now, if nobody leads. */
+/** `vacantSince`: the start of the current period without a leader, or null. */
 export function reignsOf(
   terms: readonly Term[],
   { frame, vacantSince }: { readonly frame: Frame; readonly vacantSince: number | null },
@@ -79,17 +79,17 @@ const MINUTE_MS = 60_000;
 const distances = [1, 5, 10, 30, 60, 180, 360, 720, 1_440].map((minutes) => minutes * MINUTE_MS);
 const TICKS_MAX = 8;
 
-/** Full hours and minutes, as the clocks at this place show them. `offsetMs`: how far these are ahead of UTC. */
+/** Tick marks at round local times. `offsetMs` is the local offset from UTC. */
 export function hoursOf({ from, to }: Frame, offsetMs: number): readonly number[] {
   const distance = distances.find((each) => (to - from) / each <= TICKS_MAX) ?? MINUTE_MS * 1_440;
   const ticks: number[] = [];
   const first = Math.ceil((from + offsetMs) / distance) * distance - offsetMs;
   for (let tick = first; tick <= to; tick += distance) ticks.push(tick);
-  // At the ends the words would be cut.
+  // Labels at the edges would be clipped.
   return ticks.filter((tick) => placeOf(tick, { from, to }) > 0.02 && placeOf(tick, { from, to }) < 0.98);
 }
 
-/** How busy the ledger was, as bars in a box of one by 14 for each. A burst does not flatten the others. */
+/** An SVG path with one bar, one unit wide, per entry count. A square root scale keeps a burst from flattening the rest. */
 export function barsOf(entries: readonly number[], height: number): string {
   const most = Math.sqrt(Math.max(1, ...entries));
   return entries

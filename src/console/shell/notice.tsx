@@ -1,4 +1,4 @@
-/** Says that the page does not show the present: it is of the past, or the server is silent. */
+/** The banner shown while the page displays the past or has lost the server. */
 import { Icon } from '../parts/icon.tsx';
 import { clock, count, duration } from '../parts/wording.ts';
 import { ledgerNow, live, now, outage, reconnect } from '../state/live.ts';
@@ -10,7 +10,7 @@ export function Notice() {
   return time.value === 'stale' ? <Stale /> : null;
 }
 
-/** Follows the handle of the time rail, also while the rest of the page does not yet. */
+/** Follows the time rail's handle immediately, before the rest of the page has loaded that state. */
 function Past() {
   const { at, sequence } = stand.value;
   const entry = count(sequence ?? 0);

@@ -1,4 +1,4 @@
-/** The whole page: bar, notice, one view, time rail, and what opens over them. Owns which view is shown. */
+/** The page layout: top bar, notice, current view, time rail and dialogs. */
 import type { FunctionComponent } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { mustLogIn } from '../api/request.ts';
@@ -33,7 +33,7 @@ const pages: Readonly<Record<View, FunctionComponent>> = {
 
 export function Page() {
   const { view } = route.value;
-  // Until somebody joins there is nothing to list; how to begin is said everywhere. Charts can be looked at.
+  // A fleet that nobody has joined has nothing to list, so every view except the charts shows how to start.
   const Shown = pages[isFresh.value && view !== 'machines' ? 'overview' : view];
   const status = overview.value?.status;
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** The time rail: what mattered, how busy the ledger was, who led, when. Its handle shows the page as it was. */
+/** The time rail: notable events, ledger activity and leaders over time. Moving its handle shows the fleet at that moment. */
 import { useRef } from 'preact/hooks';
 import { Icon } from '../parts/icon.tsx';
 import { clock, count, duration } from '../parts/wording.ts';
@@ -18,14 +18,14 @@ const keys: Keys = {
 };
 
 export function Rail() {
-  // In the present these keys are for lists; there the handle has them while it has the focus.
+  // In the live view these keys are left to the lists, unless the handle has the focus.
   useKeys(at.value === null ? {} : keys);
   const isLatest = frame.value === null || frame.value.to > ledgerNow.value - spanMs.value / 4;
   return (
     <footer
       class="rail"
       aria-label="Time rail"
-      // The browser would drag a link instead of the handle: "Live" becomes one below it as soon as it moves.
+      // Prevent native link dragging: "Live" turns into a link under the handle as soon as it moves.
       onDragStart={(event) => event.preventDefault()}
     >
       <div class="span">
@@ -50,7 +50,7 @@ export function Rail() {
 
 const short = new Intl.NumberFormat('en', { notation: 'compact' });
 
-/** What goes on now, also while the page shows something else. */
+/** The live indicator, which keeps updating while the page shows the past. */
 function Present() {
   const shown = live.value;
   const sequence = shown?.sequence ?? 0;

@@ -1,4 +1,4 @@
-/** What a few letters may mean. Each kind of thing is asked for by itself: one that fails leaves the others. */
+/** Searches entries, agents and tasks. Each kind is queried separately, so one failure does not hide the other results. */
 import { read } from '../api/request.ts';
 import type { Agent, Page, Task } from '../api/shapes.ts';
 import type { Glyph } from '../parts/icon.tsx';

@@ -1,4 +1,4 @@
-/** Light or dark: as the system says, until somebody presses the button. */
+/** The light or dark theme. It follows the system until the user chooses one. */
 const root = document.documentElement;
 
 export function recallTheme(): void {

@@ -1,4 +1,4 @@
-/** The rail's own drawing, and the handle on it. */
+/** The time rail's drawing and its handle. */
 import { colourOf, glyphOf } from '../parts/event-glyph.ts';
 import { Icon } from '../parts/icon.tsx';
 import { useSize } from '../parts/size.ts';
@@ -12,7 +12,7 @@ import { momentAt, placeOf, type Frame } from '../state/time-scale.ts';
 import { hold, letGo, stand } from '../state/travel.ts';
 import { barsOf, hoursOf, marksOf, reignsOf, type Mark, type TrackReign } from './marks.ts';
 
-/** Pixels within which the handle is drawn to a moment. */
+/** The handle snaps to an event within this many pixels. */
 const NEAR = 6;
 const BARS = 14;
 
@@ -38,7 +38,7 @@ export function Track({ keys }: { readonly keys: Keys }) {
       ref={track}
       class="track"
       onPointerDown={(event) => {
-        // A moment is a link, as wide as its words.
+        // Event marks are links, and handle their own clicks.
         if (event.button !== 0 || (event.target instanceof Element && event.target.closest('a'))) return;
         event.currentTarget.setPointerCapture(event.pointerId);
         follow(event);
@@ -119,7 +119,7 @@ function Happened({ mark, isLater }: { readonly mark: Mark; readonly isLater: bo
       href={hrefOf({ ...route.value, at: line.sequence })}
       title={`${clock(line.at, ledgerNow.value)} ${label}`}
       aria-label={label}
-      // By keyboard, the handle goes from moment to moment.
+      // Keyboard users reach the marks through the handle instead.
       tabIndex={-1}
     >
       <Icon of={glyphOf(line)} />

@@ -1,4 +1,4 @@
-/** Who looks at the page, and their way out. There is nothing where nobody has to log in. */
+/** The logout button. Hidden if no user is logged in. */
 import { useActing } from '../parts/acting.ts';
 import { Icon } from '../parts/icon.tsx';
 import { logOut, session } from '../state/session.ts';

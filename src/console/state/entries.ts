@@ -1,14 +1,14 @@
-/** Entries of the ledger in words. What is written never changes, so each part is read once, unless it is not full yet. */
+/** Fetches ledger entries as text. Entries are immutable, so a range is fetched again only while it is incomplete. */
 import { useEffect, useState } from 'preact/hooks';
 import { read } from '../api/request.ts';
 import type { Entry } from '../api/shapes.ts';
 
 const none: readonly Entry[] = [];
-/** At the end of the ledger, what follows may still come: it is looked for again so often. */
+/** Number of refetches for a range that reaches past the end of the ledger. */
 const AGAIN = 5;
 const PAUSE_MS = 2_000;
 
-/** `limit` entries with `at` in their middle, oldest first; empty until they are there. Null: none is asked for. */
+/** `limit` entries centred on `at`, oldest first. Empty while loading, or if `at` is null. */
 export function useEntries(at: number | null, limit: number): readonly Entry[] {
   const [entries, setEntries] = useState(none);
   useEffect(() => {
@@ -22,7 +22,7 @@ export function useEntries(at: number | null, limit: number): readonly Entry[] {
       const isFull = (page.items.at(-1)?.sequence ?? 0) >= at + Math.floor(limit / 2) - 1;
       if (!isFull && again > 0) timer = setTimeout(() => look(again - 1), PAUSE_MS);
     };
-    // Without them the view shows less, and nothing wrong.
+    // Ignore errors: the view is still correct without the entries.
     const look = (again: number): void => void ask(again).catch(() => undefined);
     look(AGAIN);
     return () => {

@@ -1,6 +1,6 @@
 /**
- * What a view asks the server for beside the overview: asked again when the fleet has moved on, at most once a second,
- * and kept on the page until something newer is there.
+ * Fetches a view's data besides the overview. It is refetched when the fleet changes, at most once a second, and the previous
+ * data stays until the new data arrives.
  */
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -9,21 +9,21 @@ import { live } from './live.ts';
 import { at } from './route.ts';
 
 export interface Fetched<Answer> {
-  /** Null: nothing has come yet. */
+  /** Null until the first response. */
   readonly data: Answer | null;
-  /** Why the latest question had no answer; null: it had one. */
+  /** The latest request's error, or null. */
   readonly problem: string | null;
 }
 
 const nothing = { data: null, problem: null };
 const PAUSE_MS = 1_000;
 
-/** `path` null: there is nothing to ask for. In the past it is asked once. */
+/** A null `path` fetches nothing. Historical state is fetched only once. */
 export function useFetched<Answer>(path: string | null, query: Query = {}): Fetched<Answer> {
   const entry = at.value;
   const question = JSON.stringify([path, query, entry]);
   const latest = useSignal<Fetched<Answer> & { readonly to: string }>({ ...nothing, to: question });
-  /** What was answered to another question is nothing here, not even for a moment. */
+  /** Never return data that belongs to a previous query, even for one render. */
   const known = (): Fetched<Answer> => (latest.value.to === question ? latest.value : nothing);
   useEffect(() => {
     if (path === null) return undefined;
@@ -36,7 +36,7 @@ export function useFetched<Answer>(path: string | null, query: Query = {}): Fetc
         if (ended.signal.aborted) return true;
         const { problem, isFinal } = failureOf(error);
         const { data } = known();
-        // That nobody answers is said once, for the whole page.
+        // A lost connection is reported once for the whole page, not here.
         if (isFinal || data === null) latest.value = { data, problem, to: question };
         return isFinal;
       }
@@ -50,13 +50,13 @@ export function useFetched<Answer>(path: string | null, query: Query = {}): Fetc
   return known();
 }
 
-/** Why there is no answer, in words; `isFinal`: the same question would have none later. */
+/** The error's message. `isFinal`: the server answered with an error, so a retry is not expected to help. */
 export function failureOf(error: unknown): { readonly problem: string; readonly isFinal: boolean } {
   const problem = error instanceof Error ? error.message : String(error);
   return { problem, isFinal: !(error instanceof Silence) };
 }
 
-/** Asks again and again as the fleet moves on; with `isOnce` only until there was an answer, which `ask` tells. */
+/** Calls `ask` again each time the fleet changes. With `isOnce`, stops as soon as `ask` returns true. */
 export async function repeat(
   ask: () => Promise<boolean>,
   { isOnce, ended }: { readonly isOnce: boolean; readonly ended: AbortSignal },
@@ -70,7 +70,7 @@ export async function repeat(
   }
 }
 
-/** Resolves when the server has told something newer than `seen`, a second later at the earliest. */
+/** Resolves once the live overview differs from `seen`, after at least a second. */
 export async function whenMoved(seen: unknown, ended: AbortSignal): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   if (ended.aborted || live.value !== seen) return;

@@ -1,9 +1,6 @@
-/**
- * Who works by keyboard always has a place on the page. When what has the focus goes, or cannot be seen any more, the focus
- * goes back to what had it before.
- */
+/** Preserves keyboard focus. When the focused element is removed or hidden, the focus returns to one that had it earlier. */
 
-/** The latest last. */
+/** Recently focused elements, latest last. */
 let had: readonly HTMLElement[] = [];
 const REMEMBERED = 20;
 
@@ -13,7 +10,7 @@ export function keepFocus(): void {
     if (target instanceof HTMLElement)
       had = [...had.filter((each) => each !== target && each.isConnected), target].slice(-REMEMBERED);
   });
-  // What is hidden loses it with the next frame; of what is removed not every browser says so.
+  // A hidden element loses the focus in the next frame. Not every browser fires `focusout` for a removed one.
   addEventListener('focusout', () => requestAnimationFrame(look));
   new MutationObserver(() => {
     if (had.at(-1)?.isConnected === false) look();
@@ -23,7 +20,7 @@ export function keepFocus(): void {
 function look(): void {
   const last = had.at(-1);
   if (last === undefined || (document.activeElement ?? document.body) !== document.body) return;
-  // Somebody pressed where nothing is.
+  // The element is still there, so the user clicked on empty space.
   if (canHave(last)) return;
   const before = had.filter(canHave);
   const main = document.querySelector('main');

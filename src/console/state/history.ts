@@ -1,4 +1,4 @@
-/** The span of the ledger that every time axis of the page shows: asked for when a bar is full, or when something mattered. */
+/** The ledger summary behind the page's time axes. It is refetched when a bar is complete or a notable event occurs. */
 import { computed, effect, signal } from '@preact/signals';
 import { read } from '../api/request.ts';
 import type { History } from '../api/shapes.ts';
@@ -19,13 +19,13 @@ export const spans = [
 
 export const spanMs = signal<number>(30 * MINUTE_MS);
 
-/** Null: none has come yet. */
+/** Null until the first response. */
 export const history = signal<History | null>(null);
 
-/** What the page would like to see. */
+/** The time span to request. */
 const wanted = signal<Frame | null>(null);
 
-/** What `history` is about. */
+/** The time span that `history` covers. */
 export const frame = computed<Frame | null>(() => {
   const shown = history.value;
   if (shown === null) return null;
@@ -33,7 +33,7 @@ export const frame = computed<Frame | null>(() => {
   return { from, to: from + stepMs * figures.entries.length };
 });
 
-/** Changes when there may be a new moment. */
+/** Changes when a notable event may have occurred. */
 const news = computed(() => {
   const status = live.value?.status;
   if (status === undefined) return null;
@@ -48,7 +48,7 @@ const news = computed(() => {
   ]);
 });
 
-/** The span, asked for again when something has happened. */
+/** Triggers a refetch when the span or `news` changes. */
 const question = computed(() => ({ asked: wanted.value, news: news.value }));
 
 /** Call once. */
@@ -73,12 +73,12 @@ export function followHistory(): void {
       (answer) => {
         const { oldest } = answer;
         const [shortest] = spans;
-        // In half an hour there would be little to see of a fleet that is a few minutes old.
+        // Zoom in on a fleet that is only a few minutes old.
         if (history.value === null && oldest !== null && asked.to - oldest.at < shortest.ms)
           spanMs.value = shortest.ms;
         history.value = answer;
       },
-      // The rail keeps what it has; why the server does not answer is said by the outage.
+      // Keep the previous data. The outage notice reports a lost connection.
       () => undefined,
     );
     return () => aborted.abort();

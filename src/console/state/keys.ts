@@ -1,25 +1,25 @@
 /**
- * What keys do. The part that came last answers first: Esc closes a panel before it ends the past. While somebody types,
- * only Esc counts; while a dialog is open, only the dialog.
+ * Keyboard shortcuts. The most recently mounted component takes precedence, so Esc closes a panel before it leaves the past.
+ * In a text field only Esc is handled, and in a dialog no shortcuts apply.
  */
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
-/** By the name of the key, as `Enter` or `j`; `g t` is one key after the other. */
+/** Handlers by key name, such as `Enter` or `j`. `g t` is a sequence of two keys. */
 export type Keys = Readonly<Record<string, ((event: KeyboardEvent) => void) | undefined>>;
 
-/** How long `g` waits for what it opens. */
+/** How long `g` waits for the second key. */
 const PAUSE_MS = 1_000;
 
 const layers: { readonly keys: Keys }[] = [];
 let begun: { readonly key: string; readonly at: number } | null = null;
 
-/** `always`: asked after every part of the page. */
+/** `always` holds the global shortcuts, which have the lowest precedence. */
 export function listenForKeys(always: Keys): void {
   layers.unshift({ keys: always });
   addEventListener('keydown', pressed);
 }
 
-/** These keys work while the component is on the page. */
+/** Registers shortcuts while the component is mounted. */
 export function useKeys(keys: Keys): void {
   const latest = useRef(keys);
   latest.current = keys;
@@ -42,11 +42,11 @@ function pressed(event: KeyboardEvent): void {
   if (document.querySelector('dialog[open]') !== null) return;
   const isTyped = target instanceof Element && target.matches('input:not([type=checkbox]), textarea, select');
   if (isTyped) {
-    // Out of the field, to what it stands in.
+    // Esc moves the focus from the field to its container.
     if (key === 'Escape') target.closest<HTMLElement>('[tabindex="-1"]')?.focus({ preventScroll: true });
     return;
   }
-  // What has the focus is pressed by it.
+  // Enter activates the focused control.
   if (key === 'Enter' && target instanceof Element && target.closest('a, button, summary') !== null) return;
   const name = begun !== null && event.timeStamp - begun.at < PAUSE_MS ? `${begun.key} ${key}` : key;
   const act = actionOf(name) ?? actionOf(key);

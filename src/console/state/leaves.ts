@@ -1,17 +1,16 @@
-/** A long list as it was read, page by page. Pages that are read again are fitted to those around them. */
+/** The loaded pages of a long list, and how a refetched page is merged with its neighbours. */
 
 export interface Leaf<Row> {
-  /** What it was asked for with; null: it is the first. */
+  /** The cursor that fetched this page, or null for the first. */
   readonly cursor: string | null;
   readonly rows: readonly Row[];
-  /** Asks for the next one; null: there is none. */
+  /** The cursor of the next page, or null for the last. */
   readonly next: string | null;
 }
 
 /**
- * Puts `read` in the place of the page that began at the same cursor. It may reach into the page behind that one: then it
- * is cut there. If it reaches neither that page nor the end, there may be rows between them, and all that follows is
- * forgotten until somebody scrolls there again.
+ * Replaces the page that has the same cursor as `read`. If `read` overlaps the next page, it is cut there. Otherwise rows may
+ * be missing between them, so all later pages are dropped until the user scrolls there again.
  */
 export function renew<Row>(
   leaves: readonly Leaf<Row>[],

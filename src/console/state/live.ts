@@ -1,38 +1,38 @@
 /**
- * The fleet as the server tells it, up to four times a second. Without a word for two seconds the page is stale: it
- * says so, keeps what it shows, and tries again.
+ * The live overview, pushed by the server up to four times a second. After two seconds of silence the page is marked stale,
+ * keeps its data, and reconnects.
  */
 import { computed, signal } from '@preact/signals';
 import { hangUp, mustLogIn } from '../api/request.ts';
 import type { Overview } from '../api/shapes.ts';
 import { closeSocket, openSocket } from '../api/socket.ts';
 
-/** The server says something at least once a second. */
+/** The server sends a message at least once a second. */
 const SILENCE_MS = 2_000;
-/** A connection that has not said anything yet may take so long. */
+/** Timeout for a new connection's first message. */
 const PATIENCE_MS = 10_000;
 const RETRY_MS = 500;
 const RETRY_MS_MAX = 10_000;
 
 type Message = { readonly kind: 'overview'; readonly overview: Overview } | { readonly kind: 'beat' };
 
-/** The latest; null: none has come yet. */
+/** The latest overview, or null before the first. */
 export const live = signal<Overview | null>(null);
-/** When the server was last heard, and when it is tried again; null: it is there. */
+/** The time of the last message and of the next retry, or null while connected. */
 export const outage = signal<{ readonly since: number; readonly retryAt: number } | null>(null);
-/** Changes only when the server is lost, or found again. */
+/** Changes only when the connection is lost or restored. */
 export const isCutOff = computed(() => outage.value !== null);
-/** Wall clock of this browser, once a second: for ages. */
+/** The browser's wall clock, updated once a second, for showing ages. */
 export const now = signal(Date.now());
 
-/** Ledger time now, as far as it can be known here. */
+/** An estimate of the current ledger time. */
 export const ledgerNow = computed(() => {
   const shown = live.value;
   return shown === null ? now.value : shown.at + Math.max(0, now.value - shownAt);
 });
 
 let heardAt = Date.now();
-/** When the latest came. */
+/** When the latest overview arrived. */
 let shownAt = heardAt;
 let pauseMs = RETRY_MS;
 let retry: ReturnType<typeof setTimeout> | undefined;
@@ -44,10 +44,10 @@ interface Link {
   socket: WebSocket | null;
   hasSpoken: boolean;
 }
-/** Null: the next one waits for its time, or for somebody to log in. */
+/** Null while waiting for a retry or a login. */
 let link: Link | null = null;
 
-/** `ask`: whether this browser may look; asked before each connection, since a socket that is refused says no reason. */
+/** `ask` checks that the user may read. It runs before each connection, because a rejected WebSocket gives no reason. */
 export function listen(ask: () => Promise<boolean>): void {
   isWelcome = ask;
   setInterval(look, 250);
@@ -55,7 +55,7 @@ export function listen(ask: () => Promise<boolean>): void {
   reconnect();
 }
 
-/** Does not wait for the next try. */
+/** Reconnects at once and resets the backoff. */
 export function reconnect(): void {
   clearTimeout(retry);
   pauseMs = RETRY_MS;
@@ -72,7 +72,7 @@ async function connect(): Promise<void> {
     if (mayLook) open(opened);
     else link = null;
   } catch {
-    // Why, says the outage.
+    // The outage notice reports the failure.
     if (link === opened) lost();
   }
 }
@@ -105,13 +105,13 @@ function heard(message: Message): void {
 function look(): void {
   const time = Date.now();
   if (time - now.value >= 1_000) now.value = time;
-  // Nobody is told anything yet.
+  // Silence is expected before login.
   if (mustLogIn.value === true) heardAt = time;
   if (time - heardAt > SILENCE_MS) outage.value ??= { since: heardAt, retryAt };
   if (link === null) return;
   const isSilent = link.hasSpoken ? time - heardAt > SILENCE_MS : time - link.since > PATIENCE_MS;
   if (!isSilent) return;
-  // The network has gone without a word.
+  // The connection was dropped silently.
   end(link);
   lost();
   hangUp();

@@ -1,6 +1,6 @@
 /**
- * Lists that may be long: pages are read as somebody scrolls there, and those that can be seen are read again when the
- * fleet has moved on. Until a new question has its answer, the rows of the last one stay.
+ * Paged lists. Pages load as the user scrolls, and visible ones are refetched when the fleet changes. When the query changes,
+ * the previous rows stay until the new ones arrive.
  */
 import { signal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
@@ -11,27 +11,27 @@ import { renew, type Leaf } from './leaves.ts';
 import { at } from './route.ts';
 
 export interface Pages<Row> {
-  /** The question that the rows answer: the `key` of the list that shows them. */
+  /** Identifies the query that produced the rows. Use it as the list's `key`. */
   readonly key: string;
   readonly rows: readonly Row[];
-  /** That fit the filter; null: nobody has counted them. */
+  /** Number of rows that match the filter, or null if unknown. */
   readonly total: number | null;
   readonly statistics: Page<Row>['statistics'];
-  /** Why the latest question had no answer; null: it had one. */
+  /** The latest request's error, or null. */
   readonly problem: string | null;
-  /** Null: nothing has come yet. */
+  /** Null until the first response. */
   readonly isEmpty: boolean | null;
   /** For `onSee` of the list. */
   readonly see: (first: number, last: number) => void;
 }
 
 const PAGE = 100;
-/** Rows of a page that lies far down. */
+/** Largest page size when loading further down the list. */
 const PAGE_DEEP = 250;
-/** Rows that may have come since a page was read. */
+/** Extra rows requested on a refetch, to cover those added since. */
 const SLACK = 50;
 const PAGE_MAX = 500;
-/** The next page is asked for when so few rows are left below. */
+/** The next page loads when this few rows remain below the visible ones. */
 const AHEAD = 200;
 
 export function usePages<Row>(path: string, query: Query, keyOf: (row: Row) => string): Pages<Row> {
@@ -44,7 +44,7 @@ export function usePages<Row>(path: string, query: Query, keyOf: (row: Row) => s
   }, [reader]);
   const latest = useRef<Pages<Row> | null>(null);
   const shown = reader.shown.value;
-  // That nothing fits another question says nothing about this one.
+  // Do not carry an empty result over to a new query.
   if (shown.isEmpty !== null || latest.current === null || latest.current.isEmpty === true)
     latest.current = shown;
   return latest.current;
@@ -112,14 +112,14 @@ class PageReader<Row> {
     const cursor = this.#leaves.at(-1)?.next ?? null;
     if (this.#isLoading || cursor === null || this.shown.value.rows.length > this.#sight.last + AHEAD) return;
     this.#isLoading = true;
-    // Whoever scrolls on and on gets larger pages.
+    // Pages grow as the user scrolls further.
     const limit = Math.min(PAGE_DEEP, Math.max(PAGE, this.shown.value.rows.length));
     const outcome = await this.#load({ cursor, limit });
     this.#isLoading = false;
     if (outcome === 'read') await this.#loadNext();
   }
 
-  /** `silence`: it may be read later. Why it was not read stands in `shown`. */
+  /** Loads one page. `silence` means that a retry may succeed. Errors are stored in `shown`. */
   async #load(of: {
     readonly cursor: string | null;
     readonly limit: number;
@@ -144,7 +144,7 @@ class PageReader<Row> {
       if (this.#ended.signal.aborted) return 'refused';
       const { problem, isFinal } = failureOf(error);
       const { isEmpty } = this.shown.value;
-      // That nobody answers is said once, for the whole page.
+      // A lost connection is reported once for the whole page, not here.
       if (isFinal || isEmpty === null)
         this.shown.value = { ...this.shown.value, problem, isEmpty: isEmpty ?? true };
       return isFinal ? 'refused' : 'silence';

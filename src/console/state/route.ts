@@ -1,6 +1,6 @@
 /**
- * Where the page is: `/?at=47911#/tasks/01M…?status=failed`. The view, the one thing that is open in it and the filter
- * stand behind the `#`; the entry after which the fleet is shown stands before it, since it holds for every view.
+ * The route, such as `/?at=47911#/tasks/01M…?status=failed`. The fragment holds the view, the open item and the filter. The
+ * query holds the historical entry, which applies to every view.
  */
 import { computed, signal } from '@preact/signals';
 
@@ -9,22 +9,22 @@ export type View = (typeof views)[number];
 
 export interface Route {
   readonly view: View;
-  /** What is open beside the list; null: nothing. */
+  /** The item open in the panel, or null. */
   readonly id: string | null;
   readonly filter: Readonly<Record<string, string>>;
-  /** The fleet as it was after this entry; null: as it is now. */
+  /** The entry after which the fleet is shown, or null for the present. */
   readonly at: number | null;
 }
 
 export const route = signal<Route>(readAddress());
-/** After which entry the fleet is shown; null: now. */
+/** The route's `at`, as its own signal. */
 export const at = computed(() => route.value.at);
 
 addEventListener('popstate', follow);
 addEventListener('hashchange', follow);
 addEventListener('click', followLink);
 
-/** For a link. What is not said: no filter, nothing open, the moment that is shown. */
+/** Builds a link. Defaults: no filter, no open item, and the current `at`. */
 export function hrefOf(to: Partial<Route> & { readonly view: View }): string {
   const { view, id = null, filter = {}, at: entry = route.value.at } = to;
   const query = new URLSearchParams(Object.entries(filter).filter(([, value]) => value !== '')).toString();
@@ -32,7 +32,7 @@ export function hrefOf(to: Partial<Route> & { readonly view: View }): string {
   return `${location.pathname}${entry === null ? '' : `?at=${entry}`}${hash}`;
 }
 
-/** `isStep`: the browser's Back comes here again. */
+/** Navigates. `isStep` adds a browser history entry instead of replacing the current one. */
 export function go(to: Partial<Route>, isStep = true): void {
   const href = hrefOf({ ...route.value, ...to });
   if (isStep) history.pushState(null, '', href);
@@ -40,7 +40,7 @@ export function go(to: Partial<Route>, isStep = true): void {
   follow();
 }
 
-/** Another moment is another address before the `#`: the browser would load the page again. */
+/** Intercepts internal links, because a change of `at` in the query would otherwise reload the page. */
 function followLink(event: MouseEvent): void {
   const link = event.target instanceof Element ? event.target.closest('a') : null;
   if (link === null || event.defaultPrevented || event.button !== 0) return;

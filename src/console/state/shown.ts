@@ -1,4 +1,4 @@
-/** What the page shows: the fleet now, or as it was after an entry. Every view reads from here. */
+/** The state that every view displays: the fleet now, or after a past entry. */
 import { computed, effect, signal } from '@preact/signals';
 import { mustLogIn, read } from '../api/request.ts';
 import type { Overview } from '../api/shapes.ts';
@@ -9,31 +9,31 @@ import type { Moment } from './time-scale.ts';
 
 /** The fleet after `entry`. */
 const past = signal<{ readonly entry: number; readonly fleet: Overview } | null>(null);
-/** Why the past cannot be shown; null: it can. */
+/** Why the past cannot be shown, or null. */
 export const pastProblem = signal<string | null>(null);
-/** What the handle of the time rail stands at while somebody holds it; null: nobody does. */
+/** The position of the time rail's handle while it is dragged, otherwise null. */
 export const held = signal<Moment | null>(null);
 
-/** Until the fleet of another moment has come, the one before it stays. */
+/** The previous overview stays until the one for a new moment arrives. */
 export const overview = computed(() => {
   if (at.value === null) return live.value;
   return pastProblem.value === null ? (past.value?.fleet ?? live.value) : null;
 });
-/** `stale`: what is shown is as old as the last word of the server. */
+/** `stale`: the connection is lost, and the data is from the last message. */
 export const time = computed(() => {
   const entry = held.value === null ? at.value : held.value.sequence;
   return entry !== null ? 'past' : outage.value === null ? 'live' : 'stale';
 });
-/** What is shown is still of another moment than the one that was asked for. */
+/** The requested moment has not been loaded yet. */
 export const isMoving = computed(() => {
   const entry = held.value === null ? at.value : held.value.sequence;
   const shown = at.value === null ? null : (past.value?.entry ?? null);
   return pastProblem.value === null && entry !== shown;
 });
-/** Nothing can be pressed in the past, or while nobody would hear it. */
+/** Actions are disabled in the past and while disconnected. */
 export const canAct = computed(() => time.value === 'live');
 
-/** Nobody has ever been in the fleet. */
+/** No agent has ever joined the fleet. */
 export const isFresh = computed(() => {
   const fleet = overview.value;
   if (fleet === null || fleet.is_past) return false;
@@ -46,7 +46,7 @@ export const shownAt = computed(() =>
   at.value === null ? ledgerNow.value : (overview.value?.at ?? ledgerNow.value),
 );
 
-/** Follows the address. Call once. */
+/** Loads historical state whenever the route's `at` changes. Call once. */
 export function followAddress(): void {
   effect(() => {
     const entry = at.value;

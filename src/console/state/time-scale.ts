@@ -1,6 +1,6 @@
 /**
- * The time rail without the page: which span it shows, where a moment stands on it, and which entry stands below a place.
- * Places are parts of the rail's width, from 0 to 1. Times are ledger time, in milliseconds.
+ * The time rail's arithmetic: its span, and conversions between times, positions and entries. Positions are fractions of the
+ * rail's width, from 0 to 1. Times are ledger time in milliseconds.
  */
 import type { History, Line } from '../api/shapes.ts';
 
@@ -9,30 +9,30 @@ export interface Frame {
   readonly to: number;
 }
 
-/** Bars of the rail, if the span is long enough for so many. */
+/** Maximum number of bars on the rail. */
 const STEPS = 180;
-/** The server sums up so long, and multiples of it. */
+/** The server aggregates in multiples of this interval. */
 const GRAIN_MS = 5_000;
 
-/** How long a bar is. */
+/** The duration of one bar. */
 export function stepOf(spanMs: number): number {
   return Math.ceil(spanMs / STEPS / GRAIN_MS) * GRAIN_MS;
 }
 
-/** A moment that the handle can stand at; `sequence` null: now. */
+/** A position of the handle. A null `sequence` means the present. */
 export interface Moment {
   readonly at: number;
   readonly sequence: number | null;
 }
 
 /**
- * The span up to now. While the past is shown it stands still, and moves only if the moment is not in it. It begins and
- * ends between two bars, so that these go left as a whole.
+ * The span to show, normally ending now. While the past is shown, it moves only to keep the moment in view. Its ends are
+ * aligned to bar boundaries, so that bars scroll without changing.
  */
 export function frameFor(of: {
   readonly now: number;
   readonly spanMs: number;
-  /** When the fleet that is shown was so; null: now. */
+  /** The time being shown, or null for the present. */
   readonly moment: number | null;
   readonly before: Frame | null;
 }): Frame {
@@ -59,7 +59,7 @@ export function placeOf(time: number, { from, to }: Frame): number {
 
 export type Recorded = Pick<History, 'from' | 'step_ms' | 'figures' | 'moments' | 'oldest' | 'newest'>;
 
-/** The last entry up to a time, guessed between the ends of a bar. Null: nothing is kept of that time. */
+/** Estimates the last entry up to a time by interpolating within a bar. Null if the ledger has no entries. */
 export function entryAt(time: number, history: Recorded): number | null {
   const { oldest, newest, from, step_ms: stepMs } = history;
   if (oldest === null || newest === null) return null;
@@ -72,7 +72,7 @@ export function entryAt(time: number, history: Recorded): number | null {
   return Math.min(newest.sequence, Math.max(oldest.sequence, guess));
 }
 
-/** When an entry was written, as far as the bars say. Null: it is in none of them. */
+/** Estimates when an entry was written. Null if it is outside the bars. */
 export function timeOf(sequence: number, { figures, from, step_ms: stepMs }: Recorded): number | null {
   const { sequences } = figures;
   const step = sequences.findIndex((last) => last >= sequence);
@@ -84,8 +84,8 @@ export function timeOf(sequence: number, { figures, from, step_ms: stepMs }: Rec
 }
 
 /**
- * What the handle stands at when somebody holds it at a place: a moment that is near, else the entry below it. At the
- * right end it is now.
+ * The moment at a position on the rail: a nearby notable event (unless `isFree`), or else the entry at that time. The right
+ * end is the present.
  */
 export function momentAt(
   place: number,
@@ -109,7 +109,7 @@ function nearest(moments: readonly Line[], time: number): Line | null {
   );
 }
 
-/** The moment before an entry, or after it. Null: there is none. */
+/** The sequence of the previous or next notable event, or null. */
 export function nextMoment(
   moments: readonly Line[],
   { from, isBack }: { readonly from: number; readonly isBack: boolean },

@@ -1,4 +1,4 @@
-/** Going to another moment: by the handle of the time rail, by keys, or back to now. The address follows. */
+/** Navigates in time, by the rail's handle or by keyboard, and updates the URL. */
 import { computed } from '@preact/signals';
 import { history } from './history.ts';
 import { live } from './live.ts';
@@ -6,12 +6,12 @@ import { at, go } from './route.ts';
 import { held, overview } from './shown.ts';
 import { nextMoment, timeOf, type Moment } from './time-scale.ts';
 
-/** How long the handle rests before the page follows it. */
+/** Debounce delay before the page follows the handle. */
 const REST_MS = 80;
 
 let rest: ReturnType<typeof setTimeout> | undefined;
 
-/** Where the handle stands. `at` null: the time of that entry is not known yet. */
+/** The handle's position. `at` is null in the present, or while the entry's time is unknown. */
 export const stand = computed<{ readonly at: number | null; readonly sequence: number | null }>(() => {
   if (held.value !== null) return held.value;
   const sequence = at.value;
@@ -21,7 +21,7 @@ export const stand = computed<{ readonly at: number | null; readonly sequence: n
   return { at: history.value === null ? null : timeOf(sequence, history.value), sequence };
 });
 
-/** Somebody moves the handle. */
+/** Called while the handle is dragged. */
 export function hold(moment: Moment): void {
   if (held.value?.sequence === moment.sequence) return;
   held.value = moment;
@@ -36,12 +36,12 @@ export function letGo(): void {
   held.value = null;
 }
 
-/** Null: to now. Only the step out of the present is one that the browser's Back undoes. */
+/** Null returns to the present. Only leaving or returning to the present adds a browser history entry. */
 export function travel(sequence: number | null): void {
   if (sequence !== at.value) go({ at: sequence }, at.value === null || sequence === null);
 }
 
-/** By one entry, or by one moment. */
+/** Steps by one entry, or to the neighbouring notable event. */
 export function step(of: { readonly isBack: boolean; readonly byMoment: boolean }): void {
   const newest = live.value?.sequence ?? history.value?.newest?.sequence ?? null;
   const from = at.value ?? newest;

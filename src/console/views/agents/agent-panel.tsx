@@ -1,4 +1,4 @@
-/** One agent: how it is, what it runs, what it did, what it can do. */
+/** The detail panel of an agent: its state, running tasks, recent attempts and capabilities. */
 import type { Agent, Page, Task } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { Nothing } from '../../parts/nothing.tsx';
@@ -13,7 +13,7 @@ import { SHOWN_MS, SlotsDrawing } from './slots-drawing.tsx';
 import { runsOf, sumOf } from './slots.ts';
 import { isGone } from './wording.ts';
 
-/** `row`: as the list has it, until it has been read by itself. */
+/** `row` is the list's data, shown until the agent itself has been fetched. */
 export function AgentPanel({ id, row }: { readonly id: string; readonly row: Agent | undefined }) {
   const { data, problem } = useFetched<Agent>(`agents/${encodeURIComponent(id)}`);
   const agent = data ?? row;
@@ -24,7 +24,7 @@ export function AgentPanel({ id, row }: { readonly id: string; readonly row: Age
       title={id}
       state={problem === null ? <Standing of={agent} hasGlyph /> : <span class="warn">{problem}</span>}
       actions={
-        // Removed meanwhile, perhaps: then there is nobody to order about.
+        // Hide the actions if the agent cannot be fetched: it may have been removed.
         problem === null && (
           <>
             <OrderButton order={agent.state === 'draining' ? 'resume' : 'drain'} of={chosen} />
@@ -64,7 +64,7 @@ function Work({ of }: { readonly of: Agent }) {
   const known = new Map(
     [...(latest?.items ?? []), ...(running?.items ?? [])].map((task) => [task.task_id, task]),
   );
-  // An agent that does much has more tasks in half an hour than are read: the drawing begins where those do.
+  // A busy agent has more tasks in half an hour than are fetched, so start the drawing at the oldest fetched one.
   const items = latest?.items ?? [];
   const first = items.length < TASKS ? 0 : (items.at(-1)?.submitted_at ?? 0);
   const since = Math.max(now - SHOWN_MS, first);

@@ -1,4 +1,4 @@
-/** Who is ill or full, and what does this one run. */
+/** The list of agents, with unhealthy ones first. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Agent, Page } from '../../api/shapes.ts';
 import { Chips, Search } from '../../parts/filters.tsx';
@@ -61,7 +61,7 @@ export function Agents() {
   };
   const agents = usePages<Agent>('agents', query, idOf);
   const [ticks, setTicks] = useState(noTicks);
-  // What was ticked in one list must not be what is removed in the next.
+  // Clear the selection when the query changes, so that it cannot apply to a different list.
   useEffect(() => setTicks(noTicks), [agents.key]);
   const total = agents.total ?? agents.rows.length;
   const chosen = chosenBy(ticks, { rows: agents.rows, total, filter: query });

@@ -1,4 +1,4 @@
-/** What follows when agents are drained, resumed or removed: the lines below the question. */
+/** The consequences listed when confirming a drain, resume or removal of agents. */
 import type { Agent } from '../../api/shapes.ts';
 import { plural } from '../../parts/wording.ts';
 import { isGone } from './wording.ts';
@@ -12,7 +12,7 @@ interface Consequence {
   readonly more?: string;
 }
 
-/** `agents`: those that are known; there may be more, of which nothing is said. */
+/** `agents` holds only the loaded agents, which may be fewer than `number`. */
 export function consequencesOf(
   order: Order,
   { agents, number }: { readonly agents: readonly Agent[]; readonly number: number },

@@ -1,4 +1,4 @@
-/** What can be done with agents, and what is asked before: draining, resuming, removing. */
+/** The drain, resume and remove actions, with their confirmations. */
 import { change, read, type Query } from '../../api/request.ts';
 import type { Agent, Page } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';
@@ -9,10 +9,10 @@ import { forbids } from '../../state/session.ts';
 import { consequencesOf, type Order } from './consequences.ts';
 import { namesOf } from './wording.ts';
 
-/** Who is meant. */
+/** The agents that an action applies to. */
 export interface Chosen {
   readonly number: number;
-  /** Those that the page knows; fewer than `number` where all that fit a filter are meant. */
+  /** The loaded agents. May be fewer than `number` if all that match a filter are selected. */
   readonly agents: readonly Agent[];
   readonly ids: () => Promise<readonly string[]>;
 }
@@ -33,7 +33,7 @@ export function chosenAgent(agent: Agent): Chosen {
   return { number: 1, agents: [agent], ids: () => Promise.resolve([agent.agent_id]) };
 }
 
-/** `filter`: of the list, since all that fit it may be ticked. */
+/** `filter` is the list's filter, needed when all matching agents are selected. */
 export function chosenBy(
   { isAll, keys }: Ticks,
   list: { readonly rows: readonly Agent[]; readonly total: number; readonly filter: Query },
@@ -43,7 +43,7 @@ export function chosenBy(
   return { number: isAll ? list.total : keys.size, agents, ids };
 }
 
-/** Why it would change nothing; null: it would. */
+/** Why the action would have no effect, or null. */
 function pointless(order: Order, { number, agents }: Chosen): string | null {
   if (order === 'remove' || agents.length < number) return null;
   const isOpen = agents.some(({ state }) =>
@@ -53,7 +53,7 @@ function pointless(order: Order, { number, agents }: Chosen): string | null {
   return order === 'drain' ? 'It takes no new task already' : 'It is not draining';
 }
 
-/** Fewer are named, not drawn. */
+/** Smaller selections are listed by name instead of drawn as squares. */
 const DRAWN_FROM = 10;
 
 function questionOf(order: Order, of: Chosen): Question {
@@ -88,7 +88,7 @@ async function everyId(filter: Query): Promise<readonly string[]> {
 
 const AT_ONCE = 8;
 
-/** Goes on after a refusal, and tells of the first one at the end. */
+/** Continues after a failure, and throws the first error at the end. */
 async function give(order: Order, ids: readonly string[]): Promise<void> {
   const waiting = [...ids];
   const refused: string[] = [];

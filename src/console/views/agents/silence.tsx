@@ -1,4 +1,4 @@
-/** How long an agent has not been heard: it goes on counting until the server says something newer. */
+/** The time since an agent's last heartbeat, counted up locally between updates. */
 import { useMemo } from 'preact/hooks';
 import type { Agent } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
@@ -7,7 +7,7 @@ import { now } from '../../state/live.ts';
 import { overview, shownAt, time } from '../../state/shown.ts';
 import { glyphOf, isGone, noteOf, toneOf } from './wording.ts';
 
-/** Only of who is missed: the others beat more often than they are asked about. */
+/** Counts up only for a missing agent, since a live one sends heartbeats more often than it is polled. */
 function useSilence(agent: Agent): number | null {
   const { heard_ms_ago: ms, state } = agent;
   const since = useMemo(() => Date.now() - (ms ?? 0), [agent]);
@@ -37,7 +37,7 @@ export function Standing({ of, hasGlyph = false }: { readonly of: Agent; readonl
   );
 }
 
-/** As the overview says, where the agent has a row. */
+/** The time of death from the overview, if the agent is listed there. */
 function sinceText({ agent_id: id }: Agent): string {
   const { members = [], troubled = [] } = overview.value ?? {};
   const since = [...members, ...troubled].find((each) => each.id === id)?.since ?? null;

@@ -1,4 +1,4 @@
-/** An agent's slots over the last half hour, or less: what ran in them, and what came of it. */
+/** A timeline of the attempts in an agent's slots, over at most the last half hour. */
 import { marksOf, placeIn, type Span } from '../../parts/axis.ts';
 import { duration, minute } from '../../parts/wording.ts';
 import { overview } from '../../state/shown.ts';

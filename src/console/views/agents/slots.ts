@@ -1,16 +1,16 @@
-/** What an agent did, as bars in lanes: one lane for each slot that it needed. */
+/** Arranges an agent's attempts in lanes, one per slot in use. */
 import type { Task } from '../../api/shapes.ts';
 
 export interface Run {
   readonly task: Task;
   readonly from: number;
-  /** Null: it runs. */
+  /** Null while running. */
   readonly to: number | null;
-  /** How it ended; null: it runs. */
+  /** How the attempt ended, or null while running. */
   readonly end: string | null;
 }
 
-/** Its attempts at these tasks that had not ended before `since`, the oldest first. */
+/** The agent's attempts at these tasks that had not ended before `since`, oldest first. */
 export function runsOf(agent: string, tasks: readonly Task[], since: number): readonly Run[] {
   return tasks
     .flatMap((task) =>
@@ -21,7 +21,7 @@ export function runsOf(agent: string, tasks: readonly Task[], since: number): re
     .sort((a, b) => a.from - b.from);
 }
 
-/** Each run goes into the first lane that is free; there are as many lanes as ran at once. */
+/** Puts each attempt in the first free lane, so there are as many lanes as attempts ran at once. */
 export function lanesOf(runs: readonly Run[]): readonly (readonly Run[])[] {
   const lanes: Run[][] = [];
   for (const run of runs) {
@@ -32,7 +32,7 @@ export function lanesOf(runs: readonly Run[]): readonly (readonly Run[])[] {
   return lanes;
 }
 
-/** Whether it was for nothing. */
+/** Whether the attempt ended without being completed or cancelled. */
 export const isLost = ({ end }: Run): boolean => end !== null && end !== 'completed' && end !== 'cancelled';
 
 const ends: readonly (readonly [string, string])[] = [

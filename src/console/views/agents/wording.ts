@@ -1,4 +1,4 @@
-/** How an agent is, in a few words. */
+/** Short descriptions of an agent's state. */
 import type { Agent } from '../../api/shapes.ts';
 import { count, duration } from '../../parts/wording.ts';
 
@@ -19,7 +19,7 @@ export function toneOf({ state, is_leader: isLeader }: Pick<Agent, 'state' | 'is
   return isLeader ? 'accent' : '';
 }
 
-/** `silentMs`: since it was heard last; null: it was not. */
+/** `silentMs` is the time since the last heartbeat, or null if there was none. */
 export function noteOf(agent: Agent, silentMs: number | null): string {
   const { state, suspicion, running, slots, is_leader: isLeader } = agent;
   switch (state) {
@@ -36,7 +36,7 @@ export function noteOf(agent: Agent, silentMs: number | null): string {
   }
 }
 
-/** What several agents have in common: `both suspect, both in zone lon`. Empty: nothing. */
+/** What several agents have in common, such as `both suspect, both in zone lon`, or an empty string. */
 export function sharedBy(agents: readonly Pick<Agent, 'state' | 'labels'>[]): string {
   const [first] = agents;
   if (first === undefined || agents.length === 1) return '';

@@ -1,4 +1,4 @@
-/** Who led when, how long did nobody, and who would lead now. */
+/** The elections view: past terms, periods without a leader, and the current candidates. */
 import { useState } from 'preact/hooks';
 import { change } from '../../api/request.ts';
 import type { Agent, Leadership, Page, Term } from '../../api/shapes.ts';
@@ -16,7 +16,7 @@ import { causeOf, reignsOf, vacanciesOf, type Reign } from './reigns.ts';
 import { ReignsDrawing } from './reigns-drawing.tsx';
 
 const DAY = 86_400_000;
-/** Entries behind a term-start that may say what followed. */
+/** Entries fetched after a term-start, to show what followed it. */
 const FOLLOWING = 20;
 
 export function Elections() {
@@ -184,7 +184,7 @@ function Candidates() {
 
 const TERMS_SHOWN = 8;
 
-/** Newest first. The one in the address is shown from near above. */
+/** The table of terms, newest first. The term in the route is the one shown in detail above. */
 interface TermsProps {
   readonly of: readonly Term[];
   readonly reigns: readonly Reign[];

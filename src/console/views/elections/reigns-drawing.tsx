@@ -1,33 +1,33 @@
-/** Who led in the last 24 hours, and below it one election from near. */
+/** A timeline of the leaders of the last 24 hours, with a zoomed view (the lens) of one election below it. */
 import type { Line, Term } from '../../api/shapes.ts';
 import { marksOf, placeIn, ticksOf, type Span } from '../../parts/axis.ts';
 import { useSize } from '../../parts/size.ts';
 import { clock, clockWithMs, duration, span as spanWords } from '../../parts/wording.ts';
 import { breaksOf, lensOf, placed, widthOf, type Lens, type Reign } from './reigns.ts';
 
-/** Names stand left of it. */
+/** Left margin for the leaders' names. */
 const LEFT = 104;
-/** A window that is not so wide has the notes below the drawing. */
+/** Below this width, the notes are listed under the drawing. */
 const NOTES_WIDTH = 720;
-/** From one mark of the time axis to the next, at least. */
+/** Minimum distance between tick marks. */
 const MARKED = 90;
 const TOP = 28;
 const ROW = 40;
 const ROWS_MAX = 6;
-/** Height of the lens with its time axis, and of the notes between them. */
+/** Height of the lens with its time axis, and the extra height for notes. */
 const LENS = 140;
 const NOTES = 56;
-/** A band is written on if it is so wide. */
+/** Minimum width of a band with a label. */
 const WORDS = 60;
 
 interface Props {
   readonly terms: readonly Term[];
   /** One for each term. */
   readonly reigns: readonly Reign[];
-  /** Null: somebody leads. */
+  /** Null while there is a leader. */
   readonly vacantSince: number | null;
   readonly span: Span;
-  /** The election that is shown from near. */
+  /** The election shown in the lens. */
   readonly chosen: Term;
   readonly lines: readonly Line[];
 }
@@ -130,14 +130,14 @@ function Drawing({ terms, span, chosen, vacantSince, lens, width, hasNotes, ...o
   );
 }
 
-/** How many marks a time axis has room for. */
+/** The number of tick marks that fit. */
 function marksIn(width: number, most: number): number {
   return Math.min(most, Math.floor((width - LEFT) / MARKED));
 }
 
 type PlaceOf = (at: number) => number;
 
-/** Pixels behind a reign until its leader leads again. */
+/** Free pixels after a term, until the same agent leads again. */
 function roomBehind(
   { leader, to }: Reign,
   reigns: readonly Reign[],
@@ -168,7 +168,7 @@ function Band({ of, room, placeOf, y }: BandProps) {
           term {term}
         </text>
       ) : (
-        // Too short to be seen between two elections.
+        // The band is too narrow for its label, so put the label after it.
         room > WORDS && (
           <text x={x + width + 8} y={y + 16}>
             term {term}
@@ -210,7 +210,7 @@ function Breaks({ terms, placeOf, bottom, width }: BreaksProps) {
 
 interface NearProps extends Pick<DrawingProps, 'terms' | 'chosen' | 'lens' | 'width' | 'hasNotes'> {
   readonly reign: Reign | undefined;
-  /** Where the election stands above. */
+  /** The election's position in the timeline above. */
   readonly x: number;
   readonly top: number;
 }

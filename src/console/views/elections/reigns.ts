@@ -1,4 +1,4 @@
-/** Who led when, and how long nobody did: what the drawings and the table of terms say. */
+/** Computes leader terms and periods without a leader, for the drawings and the table of terms. */
 import type { Line, Term } from '../../api/shapes.ts';
 import type { Span } from '../../parts/axis.ts';
 import { clockWithMs, count, duration, plural } from '../../parts/wording.ts';
@@ -7,12 +7,12 @@ export interface Reign {
   readonly term: number;
   readonly leader: string;
   readonly from: number;
-  /** When nobody led any more, or now. */
+  /** The end of the term, or now. */
   readonly to: number;
   readonly isNow: boolean;
 }
 
-/** Oldest first, as the terms are. `vacantSince`: nobody leads since then; null: somebody does. */
+/** Oldest first. `vacantSince` is the start of the current period without a leader, or null. */
 export function reignsOf(terms: readonly Term[], now: number, vacantSince: number | null): readonly Reign[] {
   return terms.map(({ term, leader, started_at: from }, index) => {
     const next = terms[index + 1];
@@ -27,7 +27,7 @@ export function reignsOf(terms: readonly Term[], now: number, vacantSince: numbe
   });
 }
 
-/** Elections that ended within the span, and how long nobody led then. */
+/** The number of elections that ended within the span, and their total time without a leader. */
 export function vacanciesOf(
   terms: readonly Term[],
   { from, to }: Span,
@@ -36,15 +36,15 @@ export function vacanciesOf(
   return { elections: ended.length, ms: ended.reduce((sum, { vacancy_ms: ms }) => sum + ms, 0) };
 }
 
-/** A mark for one election, or for several that would lie on each other. */
+/** A mark for one election, or for several whose labels would overlap. */
 export interface Break {
-  /** Place of the last of them. */
+  /** Position of the last election in the group. */
   readonly x: number;
   readonly terms: readonly Term[];
   readonly text: string;
 }
 
-/** Two labels next to each other need so much room. */
+/** Minimum distance between labels, in pixels. */
 const APART = 90;
 
 export function breaksOf(terms: readonly Term[], placeOf: (at: number) => number): readonly Break[] {
@@ -88,7 +88,7 @@ const beginnings: Readonly<Record<string, string>> = {
   trigger: 'gives way',
 };
 
-/** A moment around one election. */
+/** An event near an election. */
 export interface Note {
   readonly at: number;
   readonly text: string;
@@ -97,17 +97,17 @@ export interface Note {
 
 export interface Lens {
   readonly span: Span;
-  /** When nobody led any more. */
+  /** When the period without a leader began. */
   readonly vacantAt: number;
   readonly notes: readonly Note[];
 }
 
-/** The gap takes this share of the width, and this share lies before it. */
+/** The share of the lens's width taken by the period without a leader, and the share before it. */
 const GAP_SHARE = 0.15;
 const LEAD_SHARE = 0.1;
 const GAP_MS_MIN = 4;
 
-/** One election from near. `lines`: what the ledger says of the time after it. */
+/** The zoomed view of one election. `lines` are the ledger's events around it. */
 export function lensOf(
   { term, before }: { readonly term: Term; readonly before: Term | undefined },
   lines: readonly Line[],
@@ -133,13 +133,13 @@ export function lensOf(
   };
 }
 
-/** What stands in one entry belongs together. */
+/** Groups lines by ledger entry. */
 function entriesOf(lines: readonly Line[]): readonly (readonly Line[])[] {
   const sequences = [...new Set(lines.map(({ sequence }) => sequence))];
   return sequences.map((sequence) => lines.filter((line) => line.sequence === sequence));
 }
 
-/** The death of an agent says why its attempts were lost. */
+/** Prefers an agent's death as the note's text, since it explains the lost attempts. */
 function noteOf(lines: readonly Line[]): Note {
   const main = lines.find(({ kind }) => kind === 'agent.died') ?? lines[0];
   const lost = lines.filter((line) => line !== main && line.kind === 'task.attemptLost').length;
@@ -151,25 +151,25 @@ function noteOf(lines: readonly Line[]): Note {
   };
 }
 
-/** A letter of the drawing's text is about so wide, and one of the small text below it. */
+/** Approximate width of a letter in the normal and in the small font, in pixels. */
 const LETTER = 6.4;
 const SMALL = 5.6;
-/** Between a note's line and its words, and behind them. */
+/** Padding on each side of a note's text. */
 const MARGIN = 8;
 
-/** Pixels that a text takes in the drawing. */
+/** Estimated width of a text in pixels. */
 export function widthOf(text: string, letter = LETTER): number {
   return text.length * letter + 2 * MARGIN;
 }
 
 export interface PlacedNote extends Note {
   readonly x: number;
-  /** The time, and as much of the detail as there is room for. */
+  /** The time, and as much of the detail as fits. */
   readonly below: string;
   readonly whole: string;
 }
 
-/** Notes side by side. Where two would lie on each other the second is left out; what is too long for its place loses its end. */
+/** Lays notes out side by side. A note that would overlap the previous one is omitted, and long details are truncated. */
 export function placed(
   notes: readonly Note[],
   placeOf: (at: number) => number,

@@ -1,4 +1,4 @@
-/** One event: why it happened, what followed from it, and how programs are told of it. */
+/** The detail panel of an event: its causes, its consequences, and its JSON on the event stream. */
 import type { Line } from '../../api/shapes.ts';
 import { colourOf, glyphOf, hrefOfSubject } from '../../parts/event-glyph.ts';
 import { Icon } from '../../parts/icon.tsx';
@@ -10,10 +10,10 @@ import { shownAt } from '../../state/shown.ts';
 import { relatedTo, sequenceOf } from './rows.ts';
 import { useSent } from './sent.ts';
 
-/** Entries around it that are looked through. */
+/** Number of surrounding entries searched for related events. */
 const AROUND = 80;
 
-/** `id`: of its row; `known`: what the list says of it, if it is there. */
+/** `id` is the row's id, and `known` the list's data for it, if any. */
 export function EventPanel({ id, known }: { readonly id: string; readonly known: Line | null }) {
   const sequence = sequenceOf({ id });
   const entries = useEntries(sequence, AROUND);

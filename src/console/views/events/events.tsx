@@ -1,4 +1,4 @@
-/** What happened, and what followed from it. The newest stand on top; opening one pauses the list. */
+/** The events view, newest first. Opening an event pauses the list. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { colourOf, glyphOf } from '../../parts/event-glyph.ts';
 import { Chips, Search } from '../../parts/filters.tsx';
@@ -63,7 +63,7 @@ function spanOf(folded: Folded | null): number {
   return folded === null ? 0 : Math.max(1_000, folded.to - folded.from);
 }
 
-/** In full where somebody points. */
+/** The tooltip has the full counts. */
 function Counts({ of }: { readonly of: Folded }) {
   const all = of.kinds.map(
     ({ kind, type, number }) => `${count(number)} ${kind}${type === null ? '' : ` ${type}`}`,
@@ -73,7 +73,7 @@ function Counts({ of }: { readonly of: Folded }) {
 
 const idOf = ({ id }: Row): string => id;
 
-/** The next entries are read when so few rows are left below. */
+/** Older entries load when this few rows remain below the visible ones. */
 const AHEAD = 40;
 
 export function Events() {
@@ -97,7 +97,7 @@ export function Events() {
   const see = (_: number, last: number): void => {
     if (last > shown.length - AHEAD) void happenings.readOlder();
   };
-  // Nothing of what was read fits: what does may be older.
+  // No loaded row matches the filter, so look further back.
   useEffect(() => {
     if (shown.length === 0) void happenings.readOlder();
   }, [shown, happenings]);
@@ -143,14 +143,14 @@ export function Events() {
 }
 
 interface Pause {
-  /** Those that had come by then. */
+  /** The rows up to the pause. */
   readonly rows: readonly Row[];
-  /** When; null: it goes on. */
+  /** When the list was paused, or null. */
   readonly pausedAt: number | null;
   readonly pause: (isPaused: boolean) => void;
 }
 
-/** By hand, or while one is open. */
+/** The list is paused by the button, or while an event is open. */
 function usePause(all: readonly Row[]): Pause {
   const [isHeld, hold] = useState(false);
   const paused = useRef<{ readonly at: number; readonly newest: Row } | null>(null);

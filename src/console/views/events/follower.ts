@@ -1,6 +1,6 @@
 /**
- * The rows of the events view: first entries of the ledger, then what the server reports as it happens. Only this view
- * listens. When the page shows the past, there are only entries.
+ * Supplies the events view's rows from ledger entries and from the `recent` WebSocket, which is open only in this view. While
+ * the page shows the past, only entries are used.
  */
 import { effect, signal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
@@ -15,9 +15,9 @@ import { isBefore, rowsOf, withRecent, type Row } from './rows.ts';
 type Message = { readonly kind: 'recent'; readonly recent: Recent } | { readonly kind: 'beat' };
 
 const RETRY_MS = 1_000;
-/** Entries that are read at once, half of them on either side of the one that is asked for. */
+/** Entries per request, centred on the requested one. */
 const READ = 100;
-/** When more entries than this were missed, the list begins anew at its end. */
+/** If more entries than this were missed, the list restarts at the newest. */
 const MISSED_MAX = 500;
 
 export function useHappenings(): Follower {
@@ -32,25 +32,25 @@ export function useHappenings(): Follower {
 }
 
 class Follower {
-  /** Oldest first; what happened between two of them is here, too. */
+  /** Oldest first, without gaps. */
   readonly rows = signal<readonly Row[]>([]);
-  /** Ordinary events in a second; above 20 they are folded. */
+  /** Routine events per second. Above 20 they are folded. */
   readonly perSecond = signal(0);
-  /** Why nothing older is there; null: it is, or nobody has asked. */
+  /** Why older entries cannot be loaded, or null. */
   readonly problem = signal<string | null>(null);
-  /** Whether everything that is kept was read, back to the first entry. */
+  /** Whether the rows reach back to the first entry. */
   readonly isComplete = signal(false);
   readonly #ended = new AbortController();
-  /** The latest that the server told. */
+  /** The server's latest message, until it has been merged. */
   #told: Recent | null = null;
   #isReading = false;
   #isCatchingUp = false;
-  /** The entry up to which everything is known; null: nothing is yet. */
+  /** The rows are complete up to this entry. Null before the first message. */
   #upTo: number | null = null;
-  /** The entry from which on everything is known, and of which itself a part may be. */
+  /** The oldest entry loaded, possibly only in part. */
   #from = Infinity;
 
-  /** While the whole page is cut off, there is nobody to listen to. */
+  /** The socket stays closed while the whole page is disconnected. */
   listen(): void {
     const stop = effect(() => {
       if (isCutOff.value) return undefined;
@@ -70,7 +70,7 @@ class Follower {
     this.#ended.abort();
   }
 
-  /** What was before the oldest row. */
+  /** Loads the entries before the oldest row. */
   async readOlder(): Promise<void> {
     if (this.#from > 1 && this.#from < Infinity) await this.#readUpTo(this.#from);
   }
@@ -99,14 +99,14 @@ class Follower {
     };
   }
 
-  /** Answers whether it was read, or never will be. */
+  /** Returns false only if the request should be retried. */
   async #readUpTo(sequence: number): Promise<boolean> {
     if (sequence < 1 || this.#isReading || this.problem.value !== null) return true;
     this.#isReading = true;
     const from = this.#from;
     try {
       const entries = await this.#entriesAround(sequence);
-      // The list has begun anew.
+      // The list was restarted during the request.
       if (this.#from !== from) return true;
       const older = rowsOf(entries.filter((entry) => entry.sequence <= sequence));
       const [first] = this.rows.value;
@@ -128,7 +128,7 @@ class Follower {
     return (await read<{ readonly items: readonly Entry[] }>('entries', query, this.#ended.signal)).items;
   }
 
-  /** Adds what the server told. What happened while nobody listened is in the ledger, and read before. */
+  /** Merges the server's latest message, after fetching any missed entries from the ledger. */
   async #catchUp(): Promise<void> {
     if (this.#isCatchingUp) return;
     this.#isCatchingUp = true;
@@ -138,7 +138,7 @@ class Follower {
         else await this.#readOn(this.#upTo);
       }
     } catch (error) {
-      // Else the next word of the server is reason enough to try again.
+      // After a transient failure, the server's next message triggers a retry.
       if (failureOf(error).isFinal) this.#upTo = null;
     }
     this.#isCatchingUp = false;

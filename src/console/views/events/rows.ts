@@ -1,4 +1,4 @@
-/** The list of events without the page: lines and folds in the order of the ledger, and what a filter leaves of them. */
+/** The data model of the events list: lines and folds (summaries of routine events) in ledger order, and their filtering. */
 import { isHousekeeping } from '../../../wire/housekeeping.ts';
 import type { Entry, Line, Recent } from '../../api/shapes.ts';
 import { count } from '../../parts/wording.ts';
@@ -6,12 +6,12 @@ import { count } from '../../parts/wording.ts';
 export type Row = Recent['rows'][number];
 export type Folded = NonNullable<Row['folded']>;
 
-/** Kept on the page; the oldest go. */
+/** Maximum rows kept. The oldest are dropped. */
 const ROWS_MAX = 2_000;
-/** So many ordinary lines in a row are folded. */
+/** A longer run of routine lines is folded. */
 const RUN_MAX = 20;
 
-/** Entry and place in it. */
+/** A row's entry sequence and its index within that entry. */
 function placeOf({ id }: Pick<Row, 'id'>): readonly [number, number] {
   const [sequence = 0, index = 0] = id.split('.').map(Number);
   return [sequence, index];
@@ -24,19 +24,19 @@ export function isBefore(a: Pick<Row, 'id'>, b: Pick<Row, 'id'>): boolean {
 
 export const sequenceOf = (row: Pick<Row, 'id'>): number => placeOf(row)[0];
 
-/** How many things happened there. */
+/** The number of events in these rows, including folded ones. */
 export function sumOf(rows: readonly Row[]): number {
   return rows.reduce((sum, { folded }) => sum + (folded?.total ?? 1), 0);
 }
 
-/** Adds what the server told. Rows that are known are replaced, since a fold grows. */
+/** Appends rows from the server, replacing any that overlap, since a fold can grow. */
 export function withRecent(known: readonly Row[], rows: readonly Row[]): readonly Row[] {
   const [first] = rows;
   if (first === undefined) return known;
   return [...known.filter((row) => isBefore(row, first)), ...rows].slice(-ROWS_MAX);
 }
 
-/** Oldest first, as entries are. Housekeeping is left out. */
+/** Converts entries to rows, oldest first, omitting housekeeping events. */
 export function rowsOf(entries: readonly Entry[]): readonly Row[] {
   const rows: Row[] = entries.flatMap(({ sequence, lines }) =>
     lines.flatMap((line, index) =>
@@ -92,12 +92,12 @@ function familyOf(kind: string): Family {
 }
 
 export interface Wanted {
-  /** One of `families`, or `needy`: what is lost, or what somebody may have to look at; empty: all. */
+  /** One of `families`, `needy` for warnings and failures, or empty for all. */
   readonly kind: string;
   readonly text: string;
 }
 
-/** A fold has no words to look for a text in. */
+/** A fold never matches a text search. */
 export function fits({ line, folded }: Row, { kind, text }: Wanted): boolean {
   if (line === null)
     return (
@@ -109,7 +109,7 @@ export function fits({ line, folded }: Row, { kind, text }: Wanted): boolean {
   return words.toLowerCase().includes(text.toLowerCase());
 }
 
-/** How many things happened there that fit. */
+/** The number of events that match the filter. */
 export function numberOf(rows: readonly Row[], wanted: Wanted): number {
   const { kind } = wanted;
   return rows.reduce((sum, row) => {
@@ -122,15 +122,15 @@ export function numberOf(rows: readonly Row[], wanted: Wanted): number {
 }
 
 /**
- * `96 completed`, and of which types: `scan 32, fetch 21, parse 19, and 24 others`. Where the types are not known, what else
- * happened: `97 submitted, 96 assigned, 96 started`.
+ * Summarises a fold, as `96 completed` with the types `scan 32, fetch 21, parse 19, and 24 others`. If the types are unknown,
+ * lists the other kinds instead: `97 submitted, 96 assigned, 96 started`.
  */
 export function foldWords({ kinds }: Folded): {
   readonly number: number;
   readonly what: string;
   readonly types: string;
 } {
-  // Each task is submitted, assigned, started and completed: it counts once.
+  // Each task has several events, so count only one kind.
   const main = kinds.find(({ kind }) => kind === 'task.completed') ?? kinds[0];
   const same = kinds.filter(({ kind }) => kind === main?.kind);
   const number = same.reduce((sum, each) => sum + each.number, 0);
@@ -158,8 +158,8 @@ const RELATED_MAX = 8;
 const RELATED_MS = 10_000;
 
 /**
- * Lines that belong to one: those about the same thing, those that name the agent, and from there on those about what
- * they were about. `lines`: those before it with the nearest first, or those after it.
+ * The lines related to `line`: those with the same subject, those that name its agent, and transitively those about their
+ * subjects. `lines` holds either earlier or later lines, nearest first.
  */
 export function relatedTo(line: Line, lines: readonly Line[]): readonly Line[] {
   const { about } = line;
@@ -169,7 +169,7 @@ export function relatedTo(line: Line, lines: readonly Line[]): readonly Line[] {
   const related: Line[] = [];
   for (const each of lines) {
     if (Math.abs(each.at - line.at) > RELATED_MS || related.length >= RELATED_MAX) break;
-    // What an agent does all the time is not about its end.
+    // Routine events that name the agent are not related.
     const isNamed = each.tone !== 'plain' && (name?.test(`${each.text} ${each.detail ?? ''}`) ?? false);
     if (each.about === null || !(isNamed || ids.has(each.about.id))) continue;
     related.push(each);

@@ -1,4 +1,4 @@
-/** An event as programs are sent it: asked of the event stream, which keeps the latest. */
+/** Fetches an event's JSON from the event stream, which retains only recent events. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Line } from '../../api/shapes.ts';
 import { closeSocket, openSocket } from '../../api/socket.ts';
@@ -11,7 +11,7 @@ interface Sent {
 
 const PATIENCE_MS = 2_000;
 
-/** Null: it is not there, or not any more. */
+/** Null while loading, or if the event is no longer retained. */
 export function useSent({ sequence, kind, about }: Line): string | null {
   const [text, setText] = useState<string | null>(null);
   useEffect(() => {

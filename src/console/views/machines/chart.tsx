@@ -1,4 +1,4 @@
-/** A statechart with what stands in it. Its places are worked out when the page is built. */
+/** Draws a statechart with its current state. The layout is computed at build time. */
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Machine } from '../../api/shapes.ts';
 import { count } from '../../parts/wording.ts';
@@ -8,9 +8,9 @@ import { litBy } from './lit.ts';
 interface Props {
   readonly name: string;
   readonly chart: DrawnChart;
-  /** Null: nothing is known of it yet. */
+  /** Null until loaded. */
   readonly machine: Machine | null;
-  /** How many are in each state with this one, by its last key; empty: there is only one. */
+  /** The number of instances in each state, by the state's last key. Empty for a chart with a single instance. */
   readonly counts: Readonly<Record<string, number>>;
 }
 
@@ -20,7 +20,7 @@ export function Chart({ name, chart, machine, counts }: Props) {
   const last = machine?.moves[0];
   const scroller = useRef<HTMLDivElement>(null);
   const current = states.find(({ id }) => id === machine?.state);
-  // Where there is no room for all of it, what is lit is in the middle.
+  // If the chart overflows, centre the current state.
   useLayoutEffect(() => {
     const box = scroller.current;
     if (box === null || current === undefined) return;
@@ -42,7 +42,7 @@ export function Chart({ name, chart, machine, counts }: Props) {
         )}
         {edges.map((edge) => {
           const light = lit.edge(edge);
-          // Drawn anew, and so seen to move, when it is another transition.
+          // A new key remounts the edge, which restarts its animation for each transition.
           const key = `${edge.from} ${edge.to}${light === 'last' ? ` ${last?.at ?? ''}` : ''}`;
           return <Edge key={key} of={edge} light={light} />;
         })}
@@ -115,7 +115,7 @@ function Edge({ of, light }: { readonly of: DrawnEdge; readonly light: string })
   );
 }
 
-/** More are a number. */
+/** Larger counts are shown as a number. */
 const SQUARES_MAX = 6;
 
 interface StateProps {
