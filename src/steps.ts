@@ -1,21 +1,21 @@
 /**
- * Steps that wait for callbacks, written one below the other. Each goes on in the very turn in which its answer comes, which a
- * promise would not do: a state that has settled may have changed by the next turn.
+ * Sequential code over callbacks, written as generators. A step resumes synchronously when its callback fires. A promise would
+ * resume later, by which time a settled state may have changed.
  */
 import type { Unavailable } from './ports.ts';
 
 type Ask = (done: (answer: unknown) => void) => void;
 export type Steps<T> = Generator<Ask, T, unknown>;
 
-/** Ends the steps in which it is thrown. Its message is the reason; without one, nothing is wrong. */
+/** Aborts the steps that throw it. The message is the reason; an empty message means that nothing is wrong. */
 export class GivenUp extends Error {}
 
-/** Asks, and goes on with the answer. */
+/** Calls `ask`, and resumes with the value passed to its callback. */
 export function* answerTo<T>(ask: (done: (answer: T) => void) => void): Steps<T> {
   return (yield ask) as T;
 }
 
-/** The outcome, if there is one now; if not, the steps end. */
+/** Returns the outcome, or throws `GivenUp` if it is `unavailable`. */
 export function available<T extends { readonly kind: string; readonly reason?: string }>(
   outcome: T,
 ): Exclude<T, { readonly kind: 'unavailable' }> {
@@ -23,7 +23,7 @@ export function available<T extends { readonly kind: string; readonly reason?: s
   return outcome as Exclude<T, { readonly kind: 'unavailable' }>;
 }
 
-/** What the steps return, or why they were given up. The steps around them go on either way. */
+/** Runs the steps, turning `GivenUp` into an `unavailable` outcome. */
 export function* attempt<T>(steps: Steps<T>): Steps<T | Unavailable> {
   try {
     return yield* steps;
@@ -33,7 +33,7 @@ export function* attempt<T>(steps: Steps<T>): Steps<T | Unavailable> {
   }
 }
 
-/** Runs `step` for each item in order, `lanes` at a time, until one throws. That is thrown on when those under way have ended. */
+/** Runs `step` for each item in order, `lanes` at a time. Stops at the first error, and rethrows it once running steps end. */
 export function* inLanes<T>(
   items: IterableIterator<T>,
   lanes: number,
@@ -61,7 +61,7 @@ export function* inLanes<T>(
   if (errors.length > 0) throw errors[0];
 }
 
-/** `done` is told what the steps return. Steps that may be given up belong in an `attempt`. */
+/** Runs the steps and passes their result to `done`. Wrap steps that may throw `GivenUp` in `attempt`. */
 export function run<T>(steps: Steps<T>, done: (result: T) => void): void {
   const goOn = (answer: unknown): void => {
     const step = steps.next(answer);

@@ -1,4 +1,4 @@
-/** The last part of a snapshot to be stored, as JSON: how large the whole is, how it was cut, and its hash. */
+/** A snapshot's manifest: its size, chunk size and hash, as JSON. It is the last part to be stored. */
 import { createHash } from 'node:crypto';
 import type { Clock } from '../ports.ts';
 import type { Steps } from '../steps.ts';
@@ -11,13 +11,13 @@ export interface Manifest {
   readonly bytes: number;
   /** Size of each chunk. The last one may be shorter. */
   readonly chunkBytes: number;
-  /** SHA-256 of the whole, hexadecimal. */
+  /** SHA-256 of the whole snapshot, hexadecimal. */
   readonly hash: string;
 }
 
 const version = 1;
 const hashForm = /^[0-9a-f]{64}$/;
-/** Hashed between two turns of the loop: about ten milliseconds' worth. */
+/** Bytes hashed per event-loop turn: about ten milliseconds of work. */
 const hashedBytes = 4 * 1024 ** 2;
 
 const encoder = new TextEncoder();
@@ -31,13 +31,13 @@ export function encodeManifest(manifest: Manifest): Uint8Array {
   return encoder.encode(JSON.stringify({ v: version, ...manifest }));
 }
 
-/** Null for anything else than a manifest of this version, within the limits. */
+/** Returns null unless the data is a valid manifest of this version. */
 export function decodeManifest(data: Uint8Array): Manifest | null {
   let value: unknown;
   try {
     value = JSON.parse(decoder.decode(data));
   } catch {
-    // Not JSON, so no manifest: the caller says what that means.
+    // Not JSON, so not a manifest. The caller reports it.
     return null;
   }
   if (typeof value !== 'object' || value === null) return null;
@@ -47,7 +47,7 @@ export function decodeManifest(data: Uint8Array): Manifest | null {
   return typeof hash === 'string' && hashForm.test(hash) ? { sequence, bytes, chunkBytes, hash } : null;
 }
 
-/** SHA-256, hexadecimal; other work of the process goes on in between. */
+/** SHA-256, hexadecimal. Yields to the event loop between blocks. */
 export function* contentHash(data: Uint8Array, clock: Clock): Steps<string> {
   const hash = createHash('sha256');
   for (let at = 0; at < data.length; at += hashedBytes) {

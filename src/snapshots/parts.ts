@@ -1,5 +1,5 @@
 /**
- * What the snapshot protocol needs of a broker: a store of parts. A snapshot is named `<sequence>-<random>`; its parts are
+ * The store of parts that the snapshot protocol needs from a broker. A snapshot is named `<sequence>-<random>`, and its parts are
  * its chunks and its manifest.
  */
 import type { Unavailable } from '../ports.ts';
@@ -7,47 +7,47 @@ import type { Steps } from '../steps.ts';
 
 export interface SnapshotPart {
   readonly name: string;
-  /** Counted from 0. Null: the manifest. */
+  /** Chunk index from 0, or null for the manifest. */
   readonly chunk: number | null;
 }
 
 export interface PartsFound {
   readonly parts: readonly SnapshotPart[];
-  /** The broker's wall clock, milliseconds; null when it does not say. */
+  /** The broker's wall clock in milliseconds, or null if unavailable. */
   readonly nowMs: number | null;
 }
 
 export interface StoredPart {
   readonly data: Uint8Array;
-  /** When the broker stored it, by its wall clock, milliseconds; null when it does not say. */
+  /** When the broker stored it, in milliseconds by its wall clock, or null if unavailable. */
   readonly atMs: number | null;
 }
 
-/** Each request ends within a time limit, and with its connection. Without a usable answer it gives the steps up. */
+/** Every request has a timeout and ends when its connection closes. Without a usable reply it throws `GivenUp`. */
 export interface PartStore {
   /** Creates the store if there is none, and verifies it. */
   prepare?(): Steps<void>;
-  /** The parts of one snapshot, or of all. None where there is no store. */
+  /** Lists the parts of one snapshot, or of all. Empty if the store does not exist. */
   find(name?: string): Steps<PartsFound>;
-  /** Null: it is not there. */
+  /** Returns null if the part does not exist. */
   read(part: SnapshotPart): Steps<StoredPart | null>;
-  /** Once: a part that is there already is not stored again, and that is no success. */
+  /** Write-once: fails if the part already exists. */
   store(part: SnapshotPart, data: Uint8Array): Steps<void>;
-  /** Nothing there is as good as removed. */
+  /** Succeeds if there is nothing to remove. */
   remove(name: string, which: 'manifest' | 'all'): Steps<void>;
-  /** Runs steps that use this store. `done` is never called before this has returned. */
+  /** Runs steps that use this store. `done` is never called synchronously. */
   run<T extends { readonly kind: string }>(
     steps: Steps<T>,
     done: (outcome: NoInfer<T> | Unavailable) => void,
   ): void;
 }
 
-/** Requests under way at once: the round trips overlap, and a slow link is not flooded. */
+/** Concurrent requests: enough to overlap round trips without flooding a slow link. */
 export const LANES = 4;
 
 const nameForm = /^(\d{1,15})-[A-Za-z0-9]{1,64}$/;
 
-/** The sequence that a snapshot is named by; null for what is no name of one. */
+/** The sequence in a snapshot's name, or null for an invalid name. */
 export function sequenceOf(name: string): number | null {
   const digits = nameForm.exec(name)?.[1];
   return digits === undefined ? null : Number(digits);

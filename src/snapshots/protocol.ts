@@ -1,11 +1,11 @@
 /**
- * The Snapshots port over a store of parts: the same steps on NATS and in the simulation (ADR 0010).
+ * Implements the Snapshots port over a store of parts, with the same code on NATS and in the simulation.
  *
  * Invariants:
- * - The manifest is stored after the last chunk is acknowledged, and a save looks again after it: a sweep that took
- *   its chunks meanwhile is found out.
- * - What is removed goes manifest first.
- * - A save takes less time than leftovers are left alone.
+ * - The manifest is stored after the last chunk is acknowledged. The save then lists the parts again, to detect a concurrent
+ *   sweep that removed its chunks.
+ * - Removal deletes the manifest first.
+ * - A save times out well before an incomplete snapshot is old enough to be swept.
  */
 import type {
   Clock,
@@ -21,7 +21,7 @@ import { chunkCount, contentHash, encodeManifest, type Manifest } from './manife
 import { LANES, sequenceOf, type PartStore } from './parts.ts';
 import { byName, isWhole, leftoversOf, readManifest, surveySnapshots } from './survey.ts';
 
-/** A save that takes longer is given up. A load goes on for as long as its chunks arrive. */
+/** Timeout for a save. A load continues for as long as its chunks arrive. */
 const TIMEOUT_MS = 120_000;
 
 export interface SnapshotProtocolOptions {
@@ -35,7 +35,7 @@ export interface SnapshotProtocolOptions {
 
 type NewSnapshot = Parameters<Snapshots['saveSnapshot']>[0];
 
-/** A snapshot on its way to the store, or from it. */
+/** A snapshot being saved or loaded. */
 interface Transfer {
   readonly name: string;
   readonly data: Uint8Array;
@@ -44,7 +44,7 @@ interface Transfer {
   readonly startedAt: number | null;
 }
 
-/** A chunk is not as its manifest says. */
+/** A chunk is missing or does not match its manifest. */
 class BadChunk extends Error {}
 
 export class SnapshotProtocol implements Snapshots {
@@ -87,7 +87,7 @@ export class SnapshotProtocol implements Snapshots {
     if (unwritten !== undefined) yield* this.#dropUnseen(name);
     const unshown = unwritten ?? (yield* attempt(this.#show(name, manifest)));
     if (unshown === undefined) return { kind: 'saved', name, hash };
-    // The store may be gone, or another: looked at again before the next save.
+    // The store may have been deleted or replaced, so verify it before the next save.
     this.#isPrepared = false;
     return unshown;
   }
@@ -112,7 +112,7 @@ export class SnapshotProtocol implements Snapshots {
     this.#options.log.warn({ snapshot: name, reason: dropped.reason }, 'an incomplete snapshot stays behind');
   }
 
-  /** From here on others may see it and count on it, whatever is heard: it is not dropped any more. */
+  /** Stores the manifest. Others may rely on the snapshot from then on, so it is not dropped even if this step fails. */
   *#show(name: string, manifest: Manifest): Steps<undefined> {
     yield* this.#store.store({ name, chunk: null }, encodeManifest(manifest));
     const { parts } = yield* this.#store.find(name);
@@ -137,7 +137,7 @@ export class SnapshotProtocol implements Snapshots {
       yield* this.#eachChunk(transfer, (chunk, into) => this.#readChunk(name, chunk, into));
     } catch (error) {
       if (!(error instanceof BadChunk)) throw error;
-      // Somebody may have dropped it meanwhile.
+      // Another process may have dropped the snapshot meanwhile, which is not corruption.
       const again = yield* readManifest(this.#store, name);
       return again.kind === 'manifest' ? { kind: 'corrupt', reason: error.message } : again;
     }
@@ -159,7 +159,7 @@ export class SnapshotProtocol implements Snapshots {
     return { kind: 'dropped' };
   }
 
-  /** `step` gets the index of each chunk, and its stretch of the data. */
+  /** Calls `step` with each chunk's index and its slice of the data. */
   #eachChunk(transfer: Transfer, step: (chunk: number, bytes: Uint8Array) => Steps<void>): Steps<void> {
     const { data, manifest, startedAt } = transfer;
     return inLanes(Array(chunkCount(manifest)).keys(), LANES, (chunk) => {

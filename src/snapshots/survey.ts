@@ -1,27 +1,27 @@
 /**
- * Who is complete in the store of snapshots, and which of the others may be removed.
+ * Finds the complete snapshots in the store, and the incomplete ones that may be removed.
  *
  * Invariants:
- * - A snapshot is complete when its manifest and every chunk of it are there, whatever its age.
- * - An incomplete one is a leftover only when no writer can be at work on it, or its work is of no use any more.
+ * - A snapshot is complete when its manifest and all its chunks exist, whatever its age.
+ * - An incomplete snapshot is removed only if no writer can still be working on it, or two newer complete ones exist.
  */
 import type { LoadOutcome, StoredSnapshot } from '../ports.ts';
 import { attempt, inLanes, type Steps } from '../steps.ts';
 import { chunkCount, decodeManifest, type Manifest } from './manifest.ts';
 import { LANES, sequenceOf, type PartStore, type SnapshotPart } from './parts.ts';
 
-/** Far more than a save may take: an incomplete snapshot that has not changed for so long has no living writer. */
+/** Far longer than the save timeout: an incomplete snapshot unchanged for this long has no live writer. */
 const LEFTOVER_MS = 600_000;
-/** How many incomplete snapshots one save removes, or looks into for their age; the next one goes on. */
+/** Maximum incomplete snapshots that one save removes or checks for age. The next save continues. */
 const LEFTOVERS_MAX = 32;
 
 /** What the store holds under one name. */
 interface Held {
   readonly name: string;
   readonly hasManifest: boolean;
-  /** How many different chunks. */
+  /** Number of distinct chunks. */
   readonly chunks: number;
-  /** The highest index among them; -1 without any. */
+  /** The highest chunk index, or -1 if there are none. */
   readonly lastChunk: number;
 }
 
@@ -29,7 +29,7 @@ interface Survey {
   /** By sequence, then name. */
   readonly complete: readonly StoredSnapshot[];
   readonly incomplete: readonly Held[];
-  /** The broker's wall clock, milliseconds; null when it does not say. */
+  /** The broker's wall clock in milliseconds, or null if unavailable. */
   readonly nowMs: number | null;
 }
 
@@ -66,7 +66,7 @@ export function* surveySnapshots(store: PartStore): Steps<Survey> {
   const incomplete: Held[] = [];
   yield* inLanes(byName(parts).values(), LANES, function* (held) {
     const read = held.hasManifest ? yield* readManifest(store, held.name) : null;
-    // Listed and then not found: it is being dropped, or a broker that lags has answered. It may be complete.
+    // Listed but not found: it is being dropped, or a lagging broker replied. It may be complete, so do not sweep it.
     if (read?.kind === 'missing') return;
     if (read?.kind === 'manifest' && isWhole(held, read.manifest)) {
       const { sequence, bytes, hash } = read.manifest;
@@ -77,7 +77,7 @@ export function* surveySnapshots(store: PartStore): Steps<Survey> {
   return { complete, incomplete, nowMs };
 }
 
-/** The names of what may be removed. Without the broker's times, nothing is ever old. */
+/** The names of the snapshots that may be removed. Without the broker's timestamps, none is removed for its age. */
 export function* leftoversOf(store: PartStore, { complete, incomplete, nowMs }: Survey): Steps<string[]> {
   const secondNewest = complete.at(-2)?.sequence ?? 0;
   const isUseless = ({ name }: Held): boolean => (sequenceOf(name) ?? 0) < secondNewest;

@@ -1,10 +1,10 @@
-/** The shapes of answers to agents, and of every error, as JSON Schema (typebox). */
+/** Schemas (typebox) of the replies to agents, and of every error. */
 import { Count } from './messages.ts';
 import { Type } from './schema.ts';
 import { errorKinds, type ErrorCode } from '../domain/model/errors.ts';
 import type { Shown } from './views.ts';
 
-/** The body of an error answer. */
+/** The body of an error reply. */
 export const ProblemSchema = Type.Object({
   code: Type.Enum(Object.keys(errorKinds) as ErrorCode[]),
   message: Type.String(),

@@ -1,7 +1,7 @@
 /**
- * Bytes to values and back: MessagePack between our own processes, JSON for everything that a person may watch.
- * Either is understood everywhere: `Content-Type` decides, else the first byte (JSON text starts below 0x80, a
- * MessagePack map or array at 0x80 or above). An empty message is an empty object.
+ * Encodes and decodes messages: MessagePack between our own processes, JSON for everything that a person may watch. Every
+ * receiver accepts both. `Content-Type` decides, or else the first byte: JSON text starts below 0x80, a MessagePack map or array
+ * at 0x80 or above. An empty message decodes to an empty object.
  */
 import { Packr, Unpackr } from 'msgpackr';
 import { isFormat1Entry } from '../compat/format-1/entries.ts';
@@ -24,32 +24,32 @@ export const contentTypes: Readonly<Record<Format, string>> = {
   columns: 'application/msgpack; columns=1',
 };
 
-/** Nesting of a message, maps and lists: a value of a user stands three levels deep in it, a task's in a list of them. */
+/** Maximum nesting of a message. A user's value is at most three levels deep in it, as a payload in a list of tasks. */
 export const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
-/** Nesting of a message in which the leader passes on what others sent. */
+/** Maximum nesting of a message in which the leader forwards values from others. */
 export const DEPTH_FORWARDED_MAX = 40;
 
-/** Fields that are lists of like objects, and long: of messages, and of an entry. */
+/** Fields of messages and entries that hold long lists of similar objects. */
 const lists = ['tasks', 'reports', 'assign', 'outcomes', 'events'] as const;
 
-/** Values in the rows of a short message: what all rows have in common takes no bytes in each. */
+/** Decoded cells allowed even in a short message, since a value that all rows share takes no bytes per row. */
 const CELLS_MAX = 100_000;
-/** Ids in the runs of a message: more than any request or answer may have. */
+/** Maximum ids that a message's runs may expand to. No valid request or reply has more. */
 const IDS_MAX = 10_000;
 
-// Records would use first bytes that JSON uses, and no other decoder reads them.
+// msgpackr's records are off: their first bytes collide with JSON's, and no other decoder reads them.
 const packr = new Packr({
   useRecords: false,
   int64AsType: 'bigint',
   moreTypes: false,
   variableMapSize: true,
 });
-/** Tells what others wrote as it was written: integers that no number can say, and keys that are no texts. */
+/** Decodes untrusted input without loss, so that unsafe integers and non-string keys can be detected. */
 const unpackr = new Unpackr({ useRecords: false, int64AsType: 'bigint', mapsAsObjects: false });
 const text = new TextEncoder();
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-/** Encodes plain data. The caller owns the bytes: they share no memory with later ones. */
+/** Encodes plain data. The caller owns the bytes; later calls do not overwrite them. */
 export function encode(value: unknown, format: Format): Uint8Array {
   if (format === 'json') return text.encode(JSON.stringify(value));
   return packr.pack(format === 'msgpack' ? value : withLists(withIdRuns(value), forMessage));
@@ -60,24 +60,24 @@ export interface Encoded {
   readonly format: Format;
 }
 
-/** As `encode`, but JSON takes the place of MessagePack above `bytesMax`: fractions are shorter in it. It may still be too long. */
+/** Like `encode`, but above `bytesMax` falls back to JSON, where fractions are shorter. The result may still be too long. */
 export function encodeWithin(value: unknown, format: Format, bytesMax: number): Encoded {
   const data = encode(value, format);
   if (data.length <= bytesMax || format === 'json') return { data, format };
   return { data: encode(value, 'json'), format: 'json' };
 }
 
-/** Plain data. Throws `INVALID` when the bytes are neither, or hold what `plain` refuses. */
+/** Decodes to plain data. Throws `INVALID` if the bytes are malformed or hold a value that `plain` refuses. */
 export function decode(data: Uint8Array, headers: Headers = {}, depthMax = DEPTH_MAX): unknown {
   return decodePlain(data, headers, { depthMax, isDecoded: true });
 }
 
-/** Decodes a leader's answer. Its keys may be names that users chose, such as the task type `constructor`. */
+/** Decodes a leader's reply. Its keys may be names that users chose, such as the task type `constructor`. */
 export function decodeAnswer(data: Uint8Array, headers: Headers): unknown {
   return decodePlain(data, headers, { depthMax: DEPTH_FORWARDED_MAX, isDecoded: true, hasAnyKeys: true });
 }
 
-/** As `decodeTrusted`, for people: with lists as rows, and the values of events, however they were written. */
+/** Like `decodeTrusted`, but for display: expands columns into rows, and decodes payloads and results. */
 export function decodeShown(data: Uint8Array): unknown {
   // Format 1 stores values as they are, not as JSON text.
   const value = decodeTrusted(data);
@@ -85,7 +85,7 @@ export function decodeShown(data: Uint8Array): unknown {
   return withLists(withIds(value, IDS_MAX), (list) => fromColumns(list).map(withValues));
 }
 
-/** An event, or an item of a message, with the values that stand in it as text. */
+/** Decodes the payload or result that an event or message item holds as JSON text. */
 export function withValues(row: unknown): unknown {
   if (!isRecord(row)) return row;
   const { task, result } = row;
@@ -94,7 +94,7 @@ export function withValues(row: unknown): unknown {
   return 'result' in row ? { ...row, result: unpacked(result) } : row;
 }
 
-/** For what this project's own processes wrote and somebody has already checked, and for what is only shown. */
+/** Decodes without validation. Use it only for data that Conclave wrote and already checked, or that is only displayed. */
 export function decodeTrusted(data: Uint8Array): unknown {
   return packr.unpack(data);
 }
@@ -117,7 +117,7 @@ function decodePlain(
   const format = formatOf(data, headers);
   const value = parse(data, format);
   if (format !== 'columns') return plain(value, options);
-  // A value in a column stands one list deeper than in its row.
+  // A value is nested one level deeper in a column than in a row.
   const written = plain(value, { ...options, depthMax: options.depthMax + 1 });
   try {
     return withLists(withIds(written, IDS_MAX), (list) =>

@@ -1,10 +1,14 @@
 /**
- * Lists of like objects, written as columns: each name once, and what all have in common once. An entry or a message is
- * mostly such lists, hundreds of rows long; so they take a small part of the bytes, and of the time to write and read.
+ * Columnar encoding for lists of similar objects: each field name, and each value that all rows share, is written once. Entries
+ * and messages consist mostly of such lists, hundreds of rows long, so this saves most of the bytes and coding time.
  *
- * A run of rows is a list itself, `[count, name, how, value, name, how, value, …]`, and stands where its rows would. `how`: 0, the
- * value is that of each row; 1, a list with one for each row; 2, the rows of a run, as objects; 3, ids as `id-runs.ts` writes
- * them. What is a list in place of a row stands as `[null, list]`.
+ * A run of rows is replaced by the list `[count, name, how, value, name, how, value, …]`, where `how` says what `value` is:
+ * - 0: the value of every row;
+ * - 1: a list with one value per row;
+ * - 2: a nested run, whose rows are the values;
+ * - 3: ids, as encoded by `id-runs.ts`.
+ *
+ * A row that is itself a list is written as `[null, list]`.
  */
 import { assert } from '../lib/assert.ts';
 import { eventTable } from '../domain/model/events.ts';
@@ -16,36 +20,36 @@ type Row = Readonly<Record<string, unknown>>;
 
 export interface ColumnOptions {
   /**
-   * For messages, whose receiver must know by their length how large they can become, and how deep: values that are objects stay
-   * whole, and what all rows have in common is short. Default false.
+   * Lets the receiver bound a message's decoded size and depth: object values are not split into nested runs, and only short
+   * values are shared between rows. Default false.
    */
   readonly isMessage?: boolean;
 }
 
-/** Fewer are shorter as they are. */
+/** Shorter runs are smaller as plain rows. */
 const ROWS_MIN = 4;
-/** Longest text that rows of a message have in common. */
+/** Longest string that the rows of a message may share. */
 const SHORT_MAX = 64;
 const SAME = 0;
 const EACH = 1;
 const RUN = 2;
 const IDS = 3;
-/** V8 tells two texts of the source apart by their addresses, and a decoded one from them letter by letter, in every `switch`. */
+/** Interns common strings: V8 compares source literals by address, but decoded strings character by character in every `switch`. */
 const words = new Map<unknown, string>(
   [...Object.keys(eventTable), 'completed', 'null'].map((word) => [word, word]),
 );
 
-/** Neighbours that have the same names. */
+/** Adjacent rows with the same field names. */
 interface Run {
   count: number;
   readonly names: readonly string[];
   /** Values of the first row. */
   readonly first: readonly unknown[];
-  /** For each name its values; null: all are the first. */
+  /** The values of each field, or null if all equal the first row's. */
   readonly columns: (unknown[] | null)[];
 }
 
-/** Neighbours with the same names, and the same `type` or `kind`, become columns; all else stays as it is. */
+/** Turns adjacent rows with the same field names and the same `type` or `kind` into columns. Other rows are unchanged. */
 export function toColumns(rows: readonly unknown[], options: ColumnOptions = {}): unknown[] {
   const list: unknown[] = [];
   let from = 0;
@@ -60,8 +64,8 @@ export function toColumns(rows: readonly unknown[], options: ColumnOptions = {})
 }
 
 /**
- * The rows again, in order. Equal parts of them are one object, so nobody may change them. Throws `InvariantBroken` for what is
- * no such list. `cellsMax`: for a message, how many values all its rows may have together.
+ * Restores the rows, in order. Rows may share objects, so they must not be mutated. Throws `InvariantBroken` for a malformed
+ * list. For a message, `cellsMax` limits the total number of values in all rows.
  */
 export function fromColumns(list: readonly unknown[], cellsMax = Infinity): unknown[] {
   const budget = { cells: cellsMax };
@@ -74,21 +78,21 @@ export function fromColumns(list: readonly unknown[], cellsMax = Infinity): unkn
   return rows;
 }
 
-/** An event or a message whose long list `ids` is written as `idRuns`. */
+/** Replaces a long `ids` list in an event or message with `idRuns`. */
 export function withIdRuns(value: unknown): unknown {
   if (!isObject(value) || !areTexts(value['ids']) || value['ids'].length < ROWS_MIN) return value;
   const { ids, ...rest } = value;
   return { ...rest, idRuns: runsOf(ids) };
 }
 
-/** With its `ids` again. Throws as `idsIn`. */
+/** The inverse of `withIdRuns`. Throws like `idsIn`. */
 export function withIds(value: unknown, countMax = Infinity): unknown {
   if (!isObject(value) || !Array.isArray(value['idRuns'])) return value;
   const { idRuns, ...rest } = value;
   return { ...rest, ids: idsIn(idRuns as IdRuns, countMax) };
 }
 
-/** The longest run that begins there, of one `type` or `kind` if it has to be; null: it is too short. */
+/** The longest run starting at `from`, or null if it is too short. `isOfOneKind` requires one `type` or `kind`. */
 function runFrom(rows: readonly unknown[], from: number, isOfOneKind: boolean): Run | null {
   const first = rows[from];
   if (!isObject(first)) return null;
@@ -97,7 +101,7 @@ function runFrom(rows: readonly unknown[], from: number, isOfOneKind: boolean): 
   const kind = isOfOneKind ? names.findIndex((name) => name === 'type' || name === 'kind') : -1;
   const run: Run = { count: 1, names, first: Object.values(first), columns: names.map(() => null) };
   while (from + run.count < rows.length && goesOn(run, rows[from + run.count], kind)) run.count += 1;
-  // The row that did not fit may have left values.
+  // Remove any values added by the row that did not fit.
   for (const column of run.columns) if (column !== null) column.length = run.count;
   return run.count < ROWS_MIN ? null : run;
 }
@@ -106,7 +110,7 @@ function isObject(value: unknown): value is Row {
   return typeof value === 'object' && value?.constructor === Object;
 }
 
-/** Adds the values of a row; false: it does not fit. Within `for … in` V8 reads a value without looking for its name. */
+/** Adds a row's values, or returns false if it does not fit. Uses `for … in`, where V8 reads values without a name lookup. */
 function goesOn({ count, names, first, columns }: Run, row: unknown, kind: number): boolean {
   if (!isObject(row)) return false;
   let i = 0;

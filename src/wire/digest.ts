@@ -1,4 +1,4 @@
-/** Digests by which a retry of a request is told from another request with the same key. */
+/** Digests that distinguish a retry from a different request with the same key. */
 import { createHash } from 'node:crypto';
 
 export function digestOf(data: Uint8Array | string): string {

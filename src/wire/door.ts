@@ -1,4 +1,4 @@
-/** Where inbound messages are checked, once: bytes in, a typed value or a problem that names every bad field out. */
+/** Validates inbound messages. A `Door` turns bytes into a typed value, or into a problem that names the invalid fields. */
 import { Compile, Settings, type Static, type TSchema } from './schema.ts';
 import { invalid, problemOf, PROBLEMS_MAX, type FieldProblem, type Problem } from '../domain/model/errors.ts';
 import { isRecord } from '../domain/model/fields.ts';
@@ -19,27 +19,27 @@ export interface Door<T> {
   check(value: unknown): Admitted<T>;
 }
 
-// typebox stops at 8 findings, several of which may be about one field.
+// By default typebox stops after 8 errors, several of which may concern the same field.
 Settings.Set({ maxErrors: 8 * PROBLEMS_MAX });
 
-/** `depthMax`: nesting of the message. */
+/** `depthMax` is the maximum nesting of the message. */
 export function doorFor<S extends TSchema>(schema: S, depthMax = DEPTH_MAX): Door<Static<S>> {
   return doorOver(schema, (data, headers) => decode(data, headers, depthMax));
 }
 
-/** For what the leader answers to clients: its keys may be names that users chose. */
+/** A validator for the leader's replies to clients, whose keys may be names that users chose. */
 export function doorForAnswers<S extends TSchema>(schema: S): Door<Static<S>> {
   return doorOver(schema, decodeAnswer);
 }
 
-/** For a message of one of two shapes: which it is, a field of the first tells. */
+/** A validator for a message with two shapes: `first` applies if `field` is present, otherwise `second`. */
 export function doorForEither<A, B>(field: string, first: Door<A>, second: Door<B>): Door<A | B> {
   const has = (value: unknown): boolean => typeof value === 'object' && value !== null && field in value;
   return doorWith<A | B>((value) => (has(value) ? first.check(value) : second.check(value)), decode);
 }
 
 function doorOver<S extends TSchema>(schema: S, read: Reading): Door<Static<S>> {
-  // Made with the first message: all of them together would take longer than the rest of a start.
+  // Compiled on first use: compiling every schema up front would take longer than the rest of startup.
   let made: ReturnType<typeof Compile<S>> | undefined;
   return doorWith((value) => {
     const validator = (made ??= Compile(schema));
@@ -85,7 +85,7 @@ function spread(error: SchemaError, errors: readonly SchemaError[], schema: TSch
       return (requiredProperties ?? []).map((name) => ({ field: under(name), message: 'is required' }));
     case 'additionalProperties':
       return (additionalProperties ?? []).map((name) => unknownField(under(name), namesAt(schema, error)));
-    // What no schema allows to be there.
+    // A field that the schema forbids.
     case 'boolean':
       return [unknownField(path, namesAt(schema, error))];
     case 'const':
@@ -104,7 +104,7 @@ function unknownField(field: string, known: readonly string[]): FieldProblem {
   return { field, message: unknownText(name, known) };
 }
 
-/** The fields that the object may have which has one too many. */
+/** The allowed field names of the object that has an unknown field. */
 function namesAt(schema: TSchema, { schemaPath }: SchemaError): string[] {
   const steps = schemaPath
     .replace(/\/additionalProperties$/, '')
@@ -125,7 +125,7 @@ function wordsOf({ params }: SchemaError): readonly unknown[] {
   return (params as { readonly allowedValues: readonly unknown[] }).allowedValues;
 }
 
-/** What a union of words allows there: each word that did not fit is an error of its own. */
+/** The values that a union of literals allows at this path. typebox reports each literal as a separate error. */
 function allowedAt(instancePath: string, errors: readonly SchemaError[]): string[] {
   const words = errors.flatMap((each) =>
     each.keyword === 'const' && each.instancePath === instancePath

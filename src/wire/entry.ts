@@ -1,4 +1,7 @@
-/** Ledger entries as bytes, and the chain of hashes that makes a lost or foreign tail visible (DESIGN §3, rule 6). */
+/**
+ * Encodes ledger entries, and computes the hashes whose chain reveals a lost or foreign tail (ledger rule 6 in
+ * docs/internals/design.md).
+ */
 import { createHash } from 'node:crypto';
 import { fromFormat1Event, isFormat1Entry } from '../compat/format-1/entries.ts';
 import type { Entry, LedgerEvent } from '../domain/model/events.ts';
@@ -12,7 +15,7 @@ export function encodeEntry(entry: Entry): Uint8Array {
   return encode({ ...entry, events: toColumns(entry.events) }, 'msgpack');
 }
 
-/** Null when the bytes are not an entry of a version that is known here. */
+/** Returns null if the bytes are not an entry of a known version. */
 export function decodeEntry(data: Uint8Array): Entry | null {
   try {
     const value = decodeTrusted(data);
@@ -35,7 +38,7 @@ export function newerEntry(sequence: number, data: Uint8Array): NewerFormat | nu
   }
 }
 
-/** An entry as the history checker takes it. */
+/** An entry in the form that the history checker takes. */
 export function recordOf(sequence: number, data: Uint8Array): HistoryRecord {
   const entry = decodeEntry(data);
   return {

@@ -1,4 +1,4 @@
-/** The kinds of events that a fleet tells of what it has committed, and the patterns by which listeners choose them. */
+/** The kinds of events that a fleet publishes, and the patterns that subscribers use to select them. */
 import { invalidField } from '../domain/model/errors.ts';
 import { eventTable } from '../domain/model/events.ts';
 import { unknownText } from './unknown-name.ts';
@@ -12,14 +12,14 @@ export const eventKinds: readonly EventKind[] = [
 type Family<Kind> = Kind extends `${infer Name}.${string}` ? Name : never;
 type Happening<Kind> = Kind extends `${string}.${infer Name}` ? Name : never;
 
-/** A kind, all of a family (`task.*`), the same of every family (`*.died`), or everything (`>`). */
+/** One kind, a whole family (`task.*`), one event of every family (`*.died`), or everything (`>`). */
 export type EventPattern =
   | EventKind
   | `${Family<EventKind>}.${'*' | '>'}`
   | `*.${Happening<EventKind>}`
   | '>';
 
-/** Throws `INVALID` for a pattern that no event fits, with the one that was probably meant. */
+/** Throws `INVALID`, with a suggestion, for a pattern that matches no kind. */
 export function eventPatternOf(text: string): EventPattern {
   if (typeof text !== 'string' || !/^(>|([A-Za-z]+|\*)(\.([A-Za-z]+|\*))*(\.>)?)$/.test(text))
     throw invalidField('kind', 'must be like task.completed, task.> or >');
@@ -28,14 +28,14 @@ export function eventPatternOf(text: string): EventPattern {
   return text as EventPattern;
 }
 
-/** What is wrong with a pattern that none of these kinds fits; null: one does. */
+/** The error text for a pattern that matches none of these kinds, or null if it matches one. */
 export function unknownKind(pattern: string, kinds: readonly string[]): string | null {
   if (kinds.some((kind) => fitsKind(pattern, kind))) return null;
   const families = kinds.map((kind) => kind.replace(/\..*/, '.*'));
   return `${pattern} ${unknownText(pattern, [...kinds, ...families])}`;
 }
 
-/** As NATS matches subjects. */
+/** Matches like a NATS subject with wildcards. */
 export function fitsKind(pattern: string, kind: string): boolean {
   const [wanted, tokens] = [pattern.split('.'), kind.split('.')];
   const isToken = (each: string, i: number): boolean => each === '*' || each === tokens[i];

@@ -1,4 +1,4 @@
-/** How an explanation is shown: on NATS, over HTTP and by the command. Filled by `src/domain/placement/explain.ts`. */
+/** The schema of a task's explanation, shared by NATS, HTTP and the command. Filled by `src/domain/placement/explain.ts`. */
 import { Type } from './schema.ts';
 import { memberStates, taskStatuses } from '../domain/model/statuses.ts';
 import {

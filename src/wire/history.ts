@@ -1,11 +1,11 @@
 /**
- * How the ledger's past is shown: what an entry says in words, a summary of a span of time, and who led when. Times are
- * ledger time, milliseconds since 1970.
+ * Schemas for the ledger's history: entries described in words, summaries of time spans, and terms. Times are ledger time, in
+ * milliseconds since 1970.
  */
 import { Type } from './schema.ts';
 import { Closed, Count, described, Described, Nullable, Text, Time, words, type Shown } from './views.ts';
 
-/** How much a line matters: `plain` is what happens all the time. */
+/** A line's severity. `plain` is routine. */
 export const tones = ['plain', 'good', 'warn', 'bad'] as const;
 
 const SubjectSchema = Closed({
@@ -13,7 +13,7 @@ const SubjectSchema = Closed({
   id: Text('its id; of a term its number'),
 });
 
-/** One thing that happened, in words. Clock times are never part of the words: readers live in many time zones. */
+/** One event, in words. The text never contains clock times, because readers are in different time zones. */
 export const LineSchema = Closed({
   sequence: Count('the entry that says so'),
   at: Time('when'),
@@ -35,7 +35,7 @@ export const EntryViewSchema = Described('one entry of the ledger', {
 });
 export type EntryView = Shown<typeof EntryViewSchema>;
 
-/** Many lines that are not shown one by one. */
+/** A summary that replaces many lines. */
 const FoldedSchema = Closed({
   from: Time('of the first of them'),
   to: Time('of the last'),

@@ -1,7 +1,7 @@
-/** Which lines of the ledger nobody has to see: they say what the leader keeps in order. The page needs this, and no schemas. */
+/** Identifies the ledger lines that are only the leader's housekeeping. A separate file, so the console need not load schemas. */
 import type { LineView } from './history.ts';
 
-/** About nothing that could be looked up, and ordinary. A pause is about work, and matters. */
+/** A routine line without a subject. A pause has no subject either, but is not routine. */
 export function isHousekeeping({ about, tone }: Pick<LineView, 'about' | 'tone'>): boolean {
   return about === null && tone === 'plain';
 }

@@ -1,25 +1,25 @@
 /**
- * Errors of messages that come in several kinds: a message is judged as the kind that it says it is. The schema library tries
- * all kinds, and tells what is wrong with each.
+ * Narrows the validation errors of a discriminated union to the `kind` that the message declares. typebox reports errors for
+ * every alternative.
  */
 import { isRecord } from '../domain/model/fields.ts';
 import type { TSchema } from './schema.ts';
 
 export interface SchemaError {
   readonly keyword: string;
-  /** Where the schema says it: `#/properties/approval`. */
+  /** Location in the schema, such as `#/properties/approval`. */
   readonly schemaPath: string;
   readonly instancePath: string;
   readonly params: object;
   readonly message: string;
 }
 
-/** Without what other kinds would need. A value of no kind has one error: which kinds there are. */
+/** Drops the errors of other kinds. A value of an unknown kind gets an error that lists the valid kinds. */
 export function byKind(errors: readonly SchemaError[], schema: TSchema, value: unknown): SchemaError[] {
   return errors.flatMap((error) => judged(error, schema, value) ?? []);
 }
 
-/** Follows the error through schema and value, to where the value is one of several kinds. */
+/** Walks the error's path through schema and value, checking the kind at each discriminated union. */
 function judged(error: SchemaError, schema: TSchema, value: unknown): SchemaError | null {
   const steps = error.schemaPath.split('/').slice(1);
   const names = error.instancePath.split('/').slice(1);
@@ -30,7 +30,7 @@ function judged(error: SchemaError, schema: TSchema, value: unknown): SchemaErro
     if (kinds !== null) {
       const kind = kinds.indexOf(inner(inValue, 'kind'));
       if (kind === -1) return noKind(error, [...path, 'kind'], kinds);
-      // The union itself says no more than that one of its kinds did not fit.
+      // Also drops the union's own error, which says only that no alternative matched.
       if (steps[1] !== String(kind)) return null;
     }
     const step = steps.shift();
@@ -44,7 +44,7 @@ function judged(error: SchemaError, schema: TSchema, value: unknown): SchemaErro
   }
 }
 
-/** What `kind` can be in a union of objects that all have one; null: it is none. */
+/** The values of `kind` in a discriminated union, or null if the schema is not one. */
 function kindsOf(schema: unknown): unknown[] | null {
   const union = inner(schema, 'anyOf');
   if (!Array.isArray(union)) return null;
@@ -56,7 +56,7 @@ function noKind(error: SchemaError, path: readonly string[], allowedValues: unkn
   return { ...error, keyword: 'enum', instancePath: `/${path.join('/')}`, params: { allowedValues } };
 }
 
-/** A field of an object, or an item of a list; undefined: there is none. */
+/** A field of an object or an item of a list, or undefined. */
 export function inner(value: unknown, name: string): unknown {
   return isRecord(value) || Array.isArray(value) ? (value as Record<string, unknown>)[name] : undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Where one statechart of `actors/` stands, and how it got there. States are named by their keys from the chart's root,
- * joined by dots, as `conclave graph --format json` has them: `term.leading`.
+ * Schemas for the state and recent transitions of a statechart in `actors/`. A state is named by its dotted path from the chart's
+ * root, as in `conclave graph --format json`: `term.leading`.
  */
 import { Type } from './schema.ts';
 import {
@@ -16,14 +16,14 @@ import {
   type Shown,
 } from './views.ts';
 
-/** Charts that each agent's process runs for itself: nobody else knows how they stand. */
+/** Charts that run inside each agent's process. Only that process knows their state. */
 export const processCharts = ['agent', 'election', 'coordinator'] as const;
-/** Charts that the ledger's entries move. */
+/** Charts driven by ledger entries. */
 export const ledgerCharts = ['member', 'task', 'proposal'] as const;
 export type ProcessChart = (typeof processCharts)[number];
 export type LedgerChart = (typeof ledgerCharts)[number];
 
-/** Most moves that are sent for one chart. Older ones are forgotten. */
+/** Maximum transitions sent per chart. Older ones are discarded. */
 export const MOVES_MAX = 50;
 
 const MoveSchema = Closed({
@@ -59,7 +59,7 @@ export const MachineSchema = Described('where a statechart stands, and how it go
 });
 export type MachineView = Shown<typeof MachineSchema>;
 
-/** What an agent answers on `conclave.<fleet>.charts.<id>`. */
+/** An agent's reply on `conclave.<fleet>.charts.<id>`. */
 export const ChartsSchema = Type.Object({
   charts: Type.Array(Type.Object({ kind: words(processCharts, 'which chart'), ...standing })),
 });

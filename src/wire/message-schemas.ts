@@ -1,4 +1,4 @@
-/** The JSON Schema of every message, by the name that `conclave schema` knows: the same that the fleet checks messages with. */
+/** The JSON Schema of every message, by the name that `conclave schema` uses. The fleet validates with the same schemas. */
 import { BallotReplySchema, JoinReplySchema, ProblemSchema, ReportReplySchema } from './answers.ts';
 import { ChartsSchema, StepSchema } from './machines.ts';
 import {
@@ -19,7 +19,7 @@ import {
 import { Type, type TSchema } from './schema.ts';
 import { apiVerbs, verbs, type ApiVerb, type Verb } from './verbs.ts';
 
-/** By what is asked; the answer to `x` is `x.reply`. */
+/** By message name. The reply to `x` is `x.reply`. */
 export const messageSchemas: ReadonlyMap<string, TSchema> = new Map<string, TSchema>([
   ['heartbeat', HeartbeatSchema],
   ['join', JoinSchema],

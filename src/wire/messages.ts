@@ -1,6 +1,6 @@
 /**
- * The shape of every message that crosses the wire, as JSON Schema (typebox). One definition serves validation,
- * documentation and types; limits that are a fleet's settings are checked where the settings are known.
+ * The schemas (typebox) of messages on the wire. One definition serves validation, documentation and types. Limits that depend on
+ * a fleet's settings are checked where the settings are known.
  */
 import { Type, type Static } from './schema.ts';
 import { encodings, type Profile } from '../domain/model/events.ts';
@@ -32,38 +32,38 @@ const idempotencyKey = Type.Optional(
       'the same key again, while its work is open or within its window (1 h) after that, is answered like the first time',
   }),
 );
-/** Made anew for each call, and kept in its repeats; lives for minutes. */
+/** Generated for each call and reused in its retries. The leader remembers it for minutes. */
 const key = Type.Optional(
   Type.String({ minLength: 1, maxLength: 255, description: 'for the repeats of one call' }),
 );
 export const Id = Type.String({ minLength: 1, maxLength: 63 });
 const Elapsed = Type.Number({ minimum: 0 });
 const Ms = (maximum: number) => Type.Integer({ minimum: 1, maximum });
-/** Which attempt of which task. */
+/** Identifies one attempt of one task. */
 const ofAttempt = { id: Id, attempt: Type.Integer({ minimum: 1 }) };
 /** A year. */
 const LONGEST_MS = 31_536_000_000;
 
-/** Longest note on progress. */
+/** Maximum length of a progress note. */
 export const NOTE_LENGTH_MAX = 255;
 const RunningSchema = Closed({
   ...ofAttempt,
-  /** As its handler says; not there: it said nothing, or the beat had no room for it. */
+  /** Absent if the handler reported none, or it did not fit into the heartbeat. */
   progress: Type.Optional(
     Closed({
       share: Share,
       note: Type.Optional(Text(NOTE_LENGTH_MAX)),
-      /** Since the handler said so. */
+      /** Time since the handler reported it. */
       agoMs: Elapsed,
     }),
   ),
 });
 
-/** Headers of every answer: the term it was given in, and the ledger's sequence up to which it can be seen. */
+/** Headers of every reply: its term, and the ledger sequence at which its content is visible. */
 export const answerHeaders = { term: 'Conclave-Term', sequence: 'Conclave-Sequence' } as const;
-/** Header of a request: `max_payload` of the sender's NATS server, which the answer must not exceed. */
+/** Request header: the `max_payload` of the sender's NATS server, which the reply must not exceed. */
 export const MAX_PAYLOAD_HEADER = 'Conclave-Max-Payload';
-/** Header of a request: a name that its sender gave it, for logs. */
+/** Request header: an id chosen by the sender, for logs. */
 export const WIRE_REQUEST_ID_HEADER = 'Conclave-Request-Id';
 
 export const ProfileSchema = Closed({
@@ -73,11 +73,11 @@ export const ProfileSchema = Closed({
   electable: Type.Boolean(),
   labels: Type.Record(Name, Text(255), closed),
   handles: Type.Array(Type.Union([Name, Type.Literal('*')]), { maxItems: 256 }),
-  /** How its inbox is written; default `json`. */
+  /** Encoding of the messages sent to its inbox. Default `json`. */
   encoding: Type.Optional(Type.Enum([...encodings])),
 });
 
-/** What counts for a heartbeat that does not say it. */
+/** Defaults for the optional fields of a heartbeat. */
 export const unsaid = {
   health: 1,
   load: 0,
@@ -100,17 +100,17 @@ const WorkProblemSchema = Type.Object({
 });
 export const HeartbeatSchema = Type.Object({
   incarnation: Id,
-  /** Rises with every beat of this process: one that is overtaken on its way, or said again, is old. Without it, none is. */
+  /** Increases with each heartbeat of this process, so reordered and duplicate ones are ignored. If absent, none is ignored. */
   number: Type.Optional(Count),
   intervalMs: Ms(3_600_000),
   running: Type.Array(RunningSchema, { maxItems: 10_000 }),
-  /** Reports that wait for their answer; while there are any, a missing attempt proves nothing. */
+  /** Unanswered reports. While there are any, an attempt missing from `running` is not considered lost. */
   reportsPending: Count,
   health: Type.Optional(Type.Number({ minimum: 0, maximum: 1, default: unsaid.health })),
   load: Type.Optional(Type.Number({ minimum: 0, maximum: 1, default: unsaid.load })),
-  /** The load was set by the agent's author; else it is used slots / slots, which the leader knows better. */
+  /** The application set the load. Otherwise it is used slots / slots, which the leader knows more accurately. */
   isLoadSet: Type.Optional(Type.Boolean({ default: unsaid.isLoadSet })),
-  /** Event-loop lag since the last beat, worst case. */
+  /** Event-loop lag at the last scheduled heartbeat. */
   lagMs: Type.Optional(Type.Number({ minimum: 0, default: unsaid.lagMs })),
   /** State of the agent's statechart. */
   state: Type.Optional(Type.String({ maxLength: 64, default: unsaid.state })),
@@ -118,50 +118,50 @@ export const HeartbeatSchema = Type.Object({
   priority: Type.Optional(Type.Number({ default: unsaid.priority })),
   /** Follows the ledger and could lead. */
   isStandby: Type.Optional(Type.Boolean({ default: unsaid.isStandby })),
-  /** Ledger time as it knows it; null: it has seen no entry arrive. */
+  /** The agent's estimate of ledger time, or null if it has only its wall clock. */
   ledgerAt: Type.Optional(Type.Union([Type.Number(), Type.Null()], { default: unsaid.ledgerAt })),
   term: Type.Optional(Type.Integer({ minimum: 0, default: unsaid.term })),
-  /** The highest ledger format that the agent reads and agrees to. */
+  /** The highest ledger format that the agent can read and allows. */
   format: Type.Optional(Type.Integer({ minimum: FORMAT_BASE, default: unsaid.format })),
   /** `max_payload` of its NATS server: nothing larger is sent to it. Default: no lower than the leader's. */
   maxPayload: Type.Optional(Count),
-  /** Id of the NATS server that it is connected to, which knows when it is gone. */
+  /** Id of the NATS server that it is connected to, which can be asked whether the agent is still there. */
   server: Type.Optional(Text(64)),
-  /** Why the ledger takes no entry, as this agent found. The leader says it; while nobody leads, the others do. */
+  /** Why the ledger accepts no entries. Sent by the leader, or by the standbys while there is none. */
   trouble: Type.Optional(Text(512)),
   /** Why this agent could not save the snapshot that is due. */
   snapshotError: Type.Optional(Text(512)),
-  /** Why work does not get done. Only the leader says it. */
+  /** Why work is not completing. Leader only. */
   problems: Type.Optional(Type.Array(WorkProblemSchema, { maxItems: 16 })),
-  /** Members that send heartbeats but do not answer their inbox. Only the leader says it. */
+  /** Members that send heartbeats but do not answer on their inbox. Leader only. */
   deaf: Type.Optional(Names),
-  /** How long appends took since the term began. Only the leader says it. `buckets`: by the bounds of `append-times.ts`. */
+  /** Append latency since the term began, with the `buckets` of `append-times.ts`. Leader only. */
   appends: Type.Optional(
     Type.Object({ buckets: Type.Array(Count, { maxItems: 64 }), sumMs: Elapsed, count: Count }),
   ),
 });
 export type HeartbeatMessage = Static<typeof HeartbeatSchema>;
-/** With what it did not say. */
+/** A heartbeat with its defaults filled in. */
 export type Heartbeat = HeartbeatMessage & Required<Pick<HeartbeatMessage, keyof typeof unsaid>>;
 
 /**
- * What a leader orders of all agents, said again and again while it leads. An electable agent that has joined and is
- * not named follows the ledger no more, unless there is room; it does again when this falls silent.
+ * Leader orders, broadcast periodically to all agents. An electable member that is not in `standbys` stops following the ledger
+ * unless `hasRoom` is set, and resumes when the orders stop.
  */
 export const OrdersSchema = Type.Object({
   incarnation: Id,
   term: Count,
-  /** How often to beat. */
+  /** The heartbeat interval that agents must use. */
   heartbeatIntervalMs: Ms(3_600_000),
-  /** How often these are said: as often as a leader beats. */
+  /** The interval between orders, which is the leader's own heartbeat interval. */
   repeatMs: Ms(HEARTBEAT_MS_MAX),
-  /** Who stands by, best first. */
+  /** The standbys, best first. */
   standbys: Type.Array(Id, { maxItems: 10_000 }),
-  /** Fewer than there may be: whoever is electable may follow. */
+  /** There are free standby places, so any electable agent may follow the ledger. */
   hasRoom: Type.Boolean(),
-  /** The leader's setting. Following its ledger needs a `max_payload` of twice as much. */
+  /** The leader's setting. Following its ledger needs a `max_payload` of twice this size. */
   entryBytesMax: Type.Optional(Count),
-  /** What time it is by the ledger, so that whoever leads next knows it. */
+  /** Current ledger time, so that the next leader knows it. */
   ledgerAt: Type.Number(),
 });
 export type OrdersMessage = Static<typeof OrdersSchema>;
@@ -173,7 +173,7 @@ export const ElectionMessageSchema = Type.Union([
 ]);
 export type ElectionMessage = Static<typeof ElectionMessageSchema>;
 
-/** An agent slept, hears of no leader, and looks whether one is needed: weaker ones may sleep on. */
+/** A sleeping agent has woken because it hears no leader. Lower-ranked agents may stay asleep. */
 export const AwakeSchema = Type.Object({ incarnation: Id, score: Type.Number() });
 export type AwakeMessage = Static<typeof AwakeSchema>;
 
@@ -186,7 +186,7 @@ export type JoinMessage =
   | { readonly kind: 'join'; readonly incarnation: string; readonly profile: Profile }
   | { readonly kind: 'drain' | 'leave'; readonly incarnation: string };
 
-/** Limits of one error: how many causes it may name, and how long its stack may be. */
+/** Limits of one error: the number of causes, and the length of the stack. */
 export const CAUSES_MAX = 8;
 export const STACK_MAX = 2_048;
 const said = { name: Type.Optional(Text(255)), code: Type.Optional(Text(255)) };
@@ -199,7 +199,7 @@ const ErrorSchema = Closed({
 });
 
 const OneReportSchema = Type.Union([
-  // `agoMs`: how long ago; default 0.
+  // `agoMs` is the time since the attempt started. Default 0.
   Closed({ kind: Type.Literal('started'), ...ofAttempt, agoMs: Type.Optional(Elapsed) }),
   Closed({ kind: Type.Literal('completed'), ...ofAttempt, result: Type.Unknown() }),
   Closed({ kind: Type.Literal('failed'), ...ofAttempt, error: ErrorSchema, isFinal: Type.Boolean() }),
@@ -213,17 +213,17 @@ export type ReportMessage = Shown<typeof ReportSchema>;
 
 const reason = Type.Optional(Text(1_024));
 const DecisionSchema = Type.Union([Type.Literal('approve'), Type.Literal('reject'), Type.Literal('abstain')]);
-/** A ballot of an agent or a person. The subject says whose it is. */
+/** A ballot of an agent or a person. The subject identifies the voter. */
 export const BallotSchema = Closed({ proposal: Id, decision: DecisionSchema, reason });
 export type BallotMessage = Static<typeof BallotSchema>;
 
-/** What the leader asks of an agent. Sent again until answered; twice is harmless. */
+/** The leader's messages to an agent. Work is resent until acknowledged, and duplicates are harmless. */
 export const InboxSchema = Type.Union([
   Type.Object({ kind: Type.Literal('probe'), term: Count }),
   Type.Object({
     kind: Type.Literal('work'),
     term: Count,
-    /** The incarnation that is meant; another one drops the message. */
+    /** The target incarnation. Any other drops the message. */
     to: Id,
     assign: Type.Array(
       Type.Object({
@@ -235,12 +235,12 @@ export const InboxSchema = Type.Union([
         payload: Type.Unknown(),
         target: Type.Union([Type.String(), Type.Null()]),
         priority: Type.Integer(),
-        /** It has a time limit, which begins when the ledger has it that the attempt started: say so at once. */
+        /** The task has a run timeout, which begins when the start is recorded. Report `started` at once. */
         isTimed: Type.Optional(Type.Boolean()),
         traceparent: Type.Optional(Type.String()),
       }),
     ),
-    /** Handlers to stop: cancelled, timed out, or not this agent's any more. */
+    /** Handlers to stop: cancelled, timed out, or no longer assigned to this agent. */
     abort: Type.Array(Type.Object({ ...ofAttempt, reason: Text(255) })),
     vote: Type.Array(
       Type.Object({
@@ -252,7 +252,7 @@ export const InboxSchema = Type.Union([
         deadlineMs: Type.Number(),
       }),
     ),
-    /** The incarnation is not a member: join again. */
+    /** The incarnation is not a member and must rejoin. */
     isUnknown: Type.Boolean(),
   }),
 ]);
@@ -261,7 +261,7 @@ export type WorkMessage = Extract<InboxMessage, { kind: 'work' }>;
 export type Assignment = WorkMessage['assign'][number];
 export type VoteRequest = WorkMessage['vote'][number];
 
-/** An agent's answer to a probe or to work. */
+/** An agent's reply to a probe or to work. */
 export const InboxReplySchema = Type.Object({
   incarnation: Id,
   isLeading: Type.Boolean(),
@@ -271,7 +271,7 @@ export const InboxReplySchema = Type.Object({
 });
 export type InboxReply = Static<typeof InboxReplySchema>;
 
-/** Who must approve, by name. `src/runtime/leader/deciders.ts` says which of them go together. */
+/** Named approvers. `src/runtime/leader/deciders.ts` checks the combination of these fields. */
 const people = {
   people: Type.Optional(Type.Array(Name, { minItems: 1, maxItems: 256, uniqueItems: true })),
   approvals: Type.Optional(Type.Integer({ minimum: 1 })),
@@ -324,19 +324,19 @@ export const TaskSchema = Closed({
 });
 export type TaskMessage = Static<typeof TaskSchema>;
 
-/** One task, or a list of them under `tasks`: all or nothing. */
+/** A list of tasks, accepted all or none. */
 export const SubmitManySchema = Closed({
   tasks: Type.Array(TaskSchema, { minItems: 1 }),
   key,
   idempotencyKey,
 });
 
-/** Somebody wants to see the live statecharts of these agents (default: of all) for so long (default 10 s). */
+/** Requests live statechart snapshots from `agents` (default: all) for `forMs` (default: 10 s). */
 export const WatchSchema = Closed({ agents: Type.Optional(Names), forMs: Type.Optional(Ms(60_000)) });
 
-/** Some events of one kind and one entry, as the leader tells them. */
+/** A batch of published events of one kind from one entry. */
 export const EventMessageSchema = Type.Object({
-  /** As the subject says. */
+  /** The same as in the subject. */
   kind: Text(64),
   sequence: Count,
   term: Count,
@@ -346,57 +346,57 @@ export const EventMessageSchema = Type.Object({
 });
 export type EventMessage = Static<typeof EventMessageSchema>;
 
-/** `terms`: who led when, too. */
+/** `terms` adds the history of leaders. */
 export const StatusSchema = Closed({ terms: Type.Optional(Type.Boolean()) });
 export const ByIdSchema = Closed({ id: Id });
-/** A change of one thing, told from its own repeats by the key. */
+/** A change to one item. `key` identifies retries. */
 export const ChangeSchema = Closed({ id: Id, key });
 export type ChangeMessage = Static<typeof ChangeSchema>;
-/** An order to the leader about one agent. `reason` stands in the ledger. */
+/** An admin command for an agent or a pause. `reason` is recorded in the ledger. */
 export const OrderSchema = Closed({ id: Text(127), reason, key });
 export type OrderMessage = Static<typeof OrderSchema>;
-/** Which tasks. */
+/** Fields that select tasks. */
 const taskFilter = {
   type: Type.Optional(Name),
   status: Type.Optional(Type.Enum([...taskStatuses])),
-  /** Who has, or had, the latest attempt. */
+  /** The agent of the latest attempt. */
   agent: Type.Optional(Name),
   /** Required by the task. */
   capability: Type.Optional(Name),
-  /** Somewhere in `target`, in capitals or not. */
+  /** A case-insensitive substring of `target`. */
   text: Type.Optional(Type.String({ minLength: 1, maxLength: 255 })),
 };
-/** A change of all tasks that fit, in steps: SPEC T28. `src/runtime/reads/selection.ts` says what goes together. */
+/** A change to all matching tasks, applied in batches. `src/runtime/reads/selection.ts` checks the combination of fields. */
 export const BulkSchema = Closed({
   ids: Type.Optional(Type.Array(Id, { minItems: 1, maxItems: 1_000 })),
   ...taskFilter,
   /** Code of the error with which the task failed. */
   code: Type.Optional(Type.String({ minLength: 1, maxLength: 255 })),
-  /** In place of a filter: every task. */
+  /** Selects every task, instead of a filter. */
   all: Type.Optional(Type.Literal(true)),
-  /** Only counts them. */
+  /** Counts the matching tasks without changing them. */
   dryRun: Type.Optional(Type.Boolean()),
-  /** What an entry after this one changed is left alone. */
+  /** Tasks changed after this ledger sequence are skipped. */
   before: Type.Optional(Count),
   key,
 });
 export type BulkMessage = Static<typeof BulkSchema>;
 export const OutcomesSchema = Closed({
   ids: Type.Array(Id, { maxItems: 1_000 }),
-  /** Waits until some of them have ended, at most so long; then the answer lists only those that have. */
+  /** Waits up to this long for one of the tasks to end. The reply then lists only those that have ended. */
   waitMs: Type.Optional(Ms(60_000)),
 });
-/** Which part of a list: `skip` is for its beginning, `cursor` for what follows. */
+/** Pagination: `skip` is for the first page, `cursor` for later ones. */
 const page = {
   skip: Type.Optional(Count),
   limit: Type.Optional(Type.Integer({ minimum: 1, maximum: PAGE_ITEMS_MAX })),
-  /** `next` of the page before. */
+  /** `next` from the previous page. */
   cursor: Type.Optional(Text(64)),
 };
 const order = Type.Optional(Type.Enum(['oldest', 'newest']));
 export const TasksSchema = Closed({
   ...taskFilter,
-  /** `open`: all that have not ended. */
+  /** `open` matches every task that has not ended. */
   status: Type.Optional(Type.Enum([...taskStatuses, 'open'])),
   order,
   ...page,
@@ -412,11 +412,11 @@ export const VoteSchema = Closed({ proposal: Id, voter: Name, decision: Decision
 export const AgentsSchema = Closed({
   state: Type.Optional(Type.Enum([...memberStates])),
   capability: Type.Optional(Name),
-  /** In its id, a capability, or a label as `zone:lon`. */
+  /** A substring of its id, a capability, or a label written as `zone:lon`. */
   text: Type.Optional(Text(255)),
   /** Whether all its slots are in use. */
   full: Type.Optional(Type.Boolean()),
-  /** Else by id. `best`: the highest score of those that may lead. */
+  /** Sort order; by id if absent. `best` puts the electable agents with the highest scores first. */
   first: Type.Optional(Type.Enum(['troubled', 'best'])),
   ...page,
 });

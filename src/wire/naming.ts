@@ -1,11 +1,12 @@
 /**
- * From the wire's names to those of HTTP and of tools for language models, and back: one definition of every message, shown in
- * snake_case. A shape is made from a schema once; it converts values along that schema only, so that whatever a user put into a
- * payload, a result, data or labels stays as it is. Fields that are named otherwise than by the rule are differences.
+ * Converts between wire field names and the snake_case names of HTTP and MCP, so that each message has one definition.
+ *
+ * A `Shape` is built once from a schema and converts only the fields in that schema, so user data in payloads, results, proposal
+ * data and labels is untouched. A `Difference` describes a field that does not follow the rule.
  */
 import { assert } from '../lib/assert.ts';
 
-/** JSON Schema, as far as it is looked at here. */
+/** The subset of JSON Schema used here. */
 export interface JsonSchema {
   readonly type?: string;
   readonly description?: string;
@@ -16,30 +17,30 @@ export interface JsonSchema {
   readonly [keyword: string]: unknown;
 }
 
-/** How HTTP shows one field. What is not said is as on the wire, the name in snake_case. */
+/** Overrides for one field over HTTP. By default a field is as on the wire, with its name in snake_case. */
 export interface Difference {
   readonly name?: string;
   readonly description?: string;
-  /** In place of the wire's, with the two conversions. */
+  /** Replaces the wire schema. `outward` and `inward` convert the values. */
   readonly schema?: JsonSchema;
   readonly outward?: (value: unknown) => unknown;
   readonly inward?: (value: unknown) => unknown;
-  /** Not there on HTTP. */
+  /** Omitted over HTTP. */
   readonly isHidden?: true;
 }
 
-/** By the wire schema that has the fields, then by the wire's name of the field. */
+/** Keyed by the containing wire schema, then by the field's wire name. */
 export type Differences = ReadonlyMap<object, Readonly<Record<string, Difference>>>;
 
 export interface Shape {
   readonly schema: JsonSchema;
   /** From the wire to HTTP. */
   readonly outward: (value: unknown) => unknown;
-  /** From HTTP, checked against `schema`, to the wire. */
+  /** From HTTP to the wire. The value must already be validated against `schema`. */
   readonly inward: (value: unknown) => unknown;
-  /** The path of a field, as the wire names it, in HTTP's names. */
+  /** Translates a field path from wire names to HTTP names. */
   readonly field: (path: readonly string[]) => readonly string[];
-  /** Nothing is converted. */
+  /** No conversion is needed. */
   readonly isPlain: boolean;
 }
 
@@ -53,7 +54,7 @@ export function snakeCase(name: string): string {
   return name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
-/** Throws at the start, not later, when a schema has a union that cannot be told apart. */
+/** Throws if the schema has an ambiguous union, so the mistake shows at startup. */
 export function shapeOf(given: object, differences: Differences): Shape {
   const schema = given as JsonSchema;
   if (schema.properties !== undefined) return objectShape(schema, schema.properties, differences);
@@ -62,7 +63,7 @@ export function shapeOf(given: object, differences: Differences): Shape {
   return plain(schema);
 }
 
-/** A path as an error names it, in HTTP's names. */
+/** Translates the dotted field path of an error to HTTP names. */
 export function fieldPath(shape: Shape, field: string): string {
   return shape.field(field.split('.')).join('.');
 }
@@ -141,7 +142,7 @@ function listShape(schema: JsonSchema, items: Shape): Shape {
   };
 }
 
-/** At most one of the alternatives may need converting: which one a value is, is not looked at. */
+/** At most one alternative may need conversion, because values are not inspected to find their alternative. */
 function unionShape(
   schema: JsonSchema,
   alternatives: readonly JsonSchema[],

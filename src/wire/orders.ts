@@ -1,6 +1,6 @@
 /**
- * What an operator tells the leader to do with one agent, or with some work: a row for each order. From it follow its endpoint
- * on NATS, its routes over HTTP and its command. An order that was carried out before succeeds, and changes nothing.
+ * The admin commands that act on one agent or on a class of work. Each row defines the NATS endpoint, the HTTP routes and the CLI
+ * command. Repeating a command succeeds and changes nothing.
  */
 import { decideDrain, decideRemove } from '../domain/members/decide-members.ts';
 import type { DecisionContext, Verdict } from '../domain/model/decision.ts';
@@ -8,11 +8,11 @@ import type { AgentId } from '../domain/model/ids.ts';
 import { decidePause, decideUnpause } from '../domain/pauses/pauses.ts';
 
 export interface Order {
-  /** What the command and the routes are said to do. */
+  /** Help text for the command and the routes. */
   readonly does: string;
-  /** What is so afterwards, behind the name. */
+  /** The confirmation text that follows the name. */
   readonly done: string;
-  /** The same as a word, for programs. */
+  /** The resulting state as one word, for programs. */
   readonly state: string;
   readonly example: string;
   readonly routes: readonly OrderRoute[];
@@ -21,7 +21,7 @@ export interface Order {
 
 export interface OrderRoute {
   readonly method: 'POST' | 'PUT' | 'DELETE';
-  /** Below `/coordination`; its parameter is the name. */
+  /** Relative to `/coordination`. Its parameter is the agent id or pause name. */
   readonly path: string;
   readonly operationId: string;
 }

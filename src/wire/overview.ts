@@ -1,8 +1,8 @@
 /**
- * The fleet on one page, as an operator looks at it: whether it is well and if not why, who leads, what waits, who
- * works, what is being decided, what happened. Its size does not grow with the fleet: above `MEMBERS_SHOWN` members
- * there is a row for each kind of agent, and above `WORK_SHOWN` task types or `KINDS_SHOWN` kinds the last row is for all
- * others. Ages are not in it, but the times that they are counted from: it changes only when the fleet does.
+ * The schema of the fleet overview: health and its reasons, the leader, waiting work, agents, open votes and recent events.
+ *
+ * Its size is bounded. Above `MEMBERS_SHOWN` members there is one row per kind of agent, and above `WORK_SHOWN` task types or
+ * `KINDS_SHOWN` kinds the last row aggregates the rest. It holds timestamps rather than ages, so it changes only with the fleet.
  */
 import { LineSchema, tones } from './history.ts';
 import { Type } from './schema.ts';
@@ -28,8 +28,8 @@ export const KINDS_SHOWN = 12;
 export const WORK_SHOWN = 9;
 
 /**
- * Why the fleet is not healthy, and where to look. Clock times and ages are for the reader to add from `since`, before
- * `detail`: "no beat for 3.4 s" where the glyph is `suspect`, "since 03:12:10" elsewhere.
+ * Why the fleet is unhealthy, and where to look. The client renders `since` before `detail`: as "no beat for 3.4 s" if the glyph
+ * is `suspect`, and otherwise as "since 03:12:10".
  */
 const ReasonSchema = Closed({
   tone: words(tones, 'how bad it is'),
@@ -95,7 +95,7 @@ const MemberSchema = Closed({
   score: Nullable(Type.Number(), 'priority + health − load; null: it may not lead'),
 });
 
-/** Agents of one kind: of the same value of the label `kind`, or else of the same capabilities. */
+/** Agents grouped by their `kind` label, or else by their capabilities. */
 const KindSchema = Closed({
   name: Nullable(
     Type.String(),
@@ -111,7 +111,7 @@ const KindSchema = Closed({
   dead: Count('slots of dead agents'),
 });
 
-/** Agents that need somebody, by what they share. */
+/** Agents that need attention, grouped by what they share. */
 const TroubledSchema = Closed({
   state: words(memberStates, 'how they stand'),
   agents: Count('how many'),
@@ -150,7 +150,7 @@ const VoteSchema = Closed({
   outsiders: Texts('voters and people who are no agents and have not answered; at most 100'),
 });
 
-/** Several lines that belong together: a leader's death, and what followed. */
+/** Related lines, such as a leader's death and what followed. */
 const StorySchema = Closed({
   ...LineSchema.properties,
   steps: Type.Array(LineSchema, described('what it consists of, oldest first')),

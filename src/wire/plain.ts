@@ -1,36 +1,36 @@
 /**
- * The one rule for values that cross the wire: what is given arrives, or is refused with the field and the reason. What
- * arrives is plain data that every reader sees alike, over JSON and MessagePack: null, true, false, finite numbers,
- * texts, lists, and objects with texts as keys. `docs/reference/values.md` has the table.
+ * Normalises values that cross the wire: a value either arrives, or is refused with its field and the reason. What arrives is
+ * plain data, identical in JSON and MessagePack: null, booleans, finite numbers, strings, arrays, and objects with string keys.
+ * `docs/reference/values.md` lists the conversions.
  */
 import { convertInstance, fieldNameOf } from '../compat/values.ts';
 import { truncated } from '../lib/cut-text.ts';
 import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../domain/model/errors.ts';
 import { LARGE_VALUE_HINT } from '../domain/model/large-values.ts';
 
-/** Nesting of a value that a user gives. */
+/** Maximum nesting of a user's value. */
 export const VALUE_DEPTH_MAX = 32;
 
 export interface PlainOptions {
-  /** Where the value stands, as errors name it: `result`. Default: it is the whole message. */
+  /** The value's field name in errors, such as `result`. By default the value is the whole message. */
   readonly field?: string;
   readonly depthMax?: number;
-  /** What the value may take at the most: more is `TOO_LARGE` at once, not when memory is full. Default: no limit. */
+  /** Size at which copying stops with `TOO_LARGE`, before memory runs out. Default: no limit. */
   readonly bytesMax?: number;
-  /** Keys may be names that users chose, as the type `constructor` of a task. */
+  /** Allows any key, because keys may be names that users chose, such as the task type `constructor`. */
   readonly hasAnyKeys?: boolean;
-  /** It comes from a decoder, whose `Map` is an object with keys of any kind. */
+  /** The value comes from a decoder, which represents an object as a `Map` with keys of any type. */
   readonly isDecoded?: boolean;
 }
 
-/** A copy that is plain data. Throws `INVALID` with every field that cannot be sent, or `TOO_LARGE`. */
+/** Returns a plain-data copy. Throws `INVALID` listing the fields that cannot be sent, or `TOO_LARGE`. */
 export function plain(value: unknown, options: PlainOptions = {}): unknown {
   return value === null ? null : new Copy(options).of(value);
 }
 
-/** Names that would change what an object is. */
+/** Keys that allow prototype pollution. */
 export const prototypeKeys: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype']);
-/** Half of a surrogate pair: valid in JSON text, lost in UTF-8, so that two readers would differ. */
+/** A lone surrogate survives in JSON text but is lost in UTF-8, so readers would disagree. */
 const loneSurrogate = /\p{Surrogate}/u;
 /** Longest path in an error, characters. */
 const FIELD_LENGTH_MAX = 255;
@@ -39,7 +39,7 @@ class Copy {
   readonly #options: PlainOptions;
   readonly #depthMax: number;
   readonly #path: (string | number)[] = [];
-  /** The objects that hold the present one. */
+  /** The ancestors of the current value. */
   readonly #holders: object[] = [];
   readonly #problems: FieldProblem[] = [];
   #bytesLeft: number;
@@ -56,7 +56,7 @@ class Copy {
       copy = this.#value(value);
     } catch (error) {
       if (error instanceof ConclaveError) throw error;
-      // A getter, a proxy or a toJSON of the user's.
+      // Thrown by the user's getter, proxy or `toJSON`.
       this.#refuse(`cannot be read: ${error instanceof Error ? error.message : 'it throws'}`);
     }
     if (this.#problems.length > 0) throw invalidFields(this.#problems);
@@ -116,7 +116,7 @@ class Copy {
     if (numbers !== null) return this.#list(numbers);
     if (!speaksForItself(given)) return this.#fields(given);
     const said = given.toJSON(String(this.#path.at(-1) ?? ''));
-    // An invalid Date, for one.
+    // For example, an invalid Date.
     if (said === null || said === undefined)
       return this.#refuse(`is a ${classOf(given)} that turns into ${String(said)}`);
     if (typeof said !== 'object') return this.#value(said);
@@ -176,12 +176,12 @@ class Copy {
   }
 
   #put(copy: Record<string, unknown>, key: string, value: unknown): void {
-    // As in JSON: a field that is undefined is not there.
+    // Omit undefined fields, as JSON does.
     if (value === undefined) return;
     this.#text(key);
     if (!prototypeKeys.has(key)) copy[key] = this.#value(value);
     else if (this.#options.hasAnyKeys !== true) this.#refuse('must have another name: this one is not taken');
-    // To assign `__proto__` would change what the copy is.
+    // Assigning to `__proto__` would change the copy's prototype.
     else
       Object.defineProperty(copy, key, {
         value: this.#value(value),
@@ -191,7 +191,7 @@ class Copy {
       });
   }
 
-  /** Counts at least a byte for each part, so that one object in many places cannot grow without end. */
+  /** Every value counts at least one byte, so an object referenced many times cannot expand without limit. */
   #take(bytes: number): void {
     this.#bytesLeft -= bytes;
     if (this.#bytesLeft >= 0) return;
@@ -211,7 +211,7 @@ class Copy {
   }
 }
 
-/** Typed arrays are lists of their numbers, whatever memory they share; what has no numbers of its own, of its bytes. */
+/** A typed array becomes the list of its elements. A DataView or buffer becomes the list of its bytes. */
 function numbersIn(given: object): ArrayLike<unknown> | null {
   if (ArrayBuffer.isView(given))
     return 'length' in given
@@ -224,7 +224,7 @@ function speaksForItself(given: object): given is { toJSON(key: string): unknown
   return 'toJSON' in given && typeof given.toJSON === 'function';
 }
 
-/** Also one of another realm, as a sandbox makes them. */
+/** Also true for a plain object from another realm, such as a sandbox. */
 function isPlainObject(given: object): boolean {
   const prototype = Object.getPrototypeOf(given) as object | null;
   if (prototype === null || prototype === Object.prototype) return true;

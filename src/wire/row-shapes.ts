@@ -1,9 +1,9 @@
 /**
- * The rows that every task is in on its way, written out. V8 makes an object from a literal in one step, and from names that it
- * has just read name by name, which is much slower. A row of any other shape is made that way, with the same result.
+ * Object literals for the most common row shapes. V8 builds an object from a literal in one step, which is much faster than
+ * adding decoded names one by one. Other shapes take the slow path, with the same result.
  */
 
-/** Makes a row of its values, in the order of its names. */
+/** Builds a row from its values, given in field order. */
 type Maker = (values: readonly unknown[]) => Record<string, unknown>;
 
 const literals: readonly Maker[] = [
@@ -43,7 +43,7 @@ const literals: readonly Maker[] = [
 ];
 const shapes = literals.map((make) => ({ make, names: Object.keys(make([])) }));
 
-/** None of the names may be one that changes what an object is. */
+/** `names` must not contain any of `prototypeKeys`. */
 export function makerOf(names: readonly string[]): Maker {
   for (const shape of shapes)
     if (shape.names.length === names.length && shape.names.every((name, i) => name === names[i]))

@@ -1,13 +1,11 @@
-/**
- * The schema library, for everybody who describes or checks what is sent.
- */
+/** The single import point for typebox. */
 import * as typebox from 'typebox';
 
 export { type TInteger, type TProperties, type TSchema } from 'typebox';
 export { Check, Compile } from 'typebox/schema';
 export { Settings } from 'typebox/system';
 
-/** The builders that are used here. With the library's own `Type`, every process would load all others, too. */
+/** Only the builders in use. Importing the library's own `Type` would load all the others in every process. */
 export const Type = {
   Array: typebox.Array,
   Boolean: typebox.Boolean,
@@ -25,8 +23,8 @@ export const Type = {
 };
 
 /**
- * What a schema admits, of the kinds that are used here. The library's own type says the same, and would take its whole engine
- * into the declarations of our package.
+ * The type that a schema describes, for the kinds in use. The library's own `Static` would pull its whole type engine into our
+ * package's declarations.
  */
 export type Static<Schema> = Schema extends { '~kind': 'Object'; properties: infer Properties }
   ? StaticObject<Properties>

@@ -1,6 +1,6 @@
 /**
- * Every subject, built and checked in one place: DESIGN §4. Who sends a message is read from its subject, which
- * the broker's permissions pin, never from its body.
+ * Builds and parses every subject. A message's sender is read from its subject, which the broker's permissions enforce, and never
+ * from its body.
  */
 import { invalidField } from '../domain/model/errors.ts';
 import { isName, type AgentId } from '../domain/model/ids.ts';
@@ -11,18 +11,18 @@ export type AgentVerb = 'heartbeat' | 'orders' | 'awake' | 'election' | 'join' |
 
 export type Subjects = Readonly<ReturnType<typeof subjectsOf>>;
 
-/** Header of a request: the name of whoever is behind it, as an HTTP server knows it by a token. */
+/** Request header: the name of the original caller, which an HTTP server takes from the token. */
 export const callerHeader = 'Conclave-Caller';
 
 export interface SubjectOptions {
-  /** Agents may ask only with reply subjects of their own prefix, not with `_INBOX.`. Default false. */
+  /** Agents must use reply subjects under their own prefix, not under `_INBOX.`. Default false. */
   readonly arePrefixesPinned?: boolean;
 }
 
-/** What every reply subject starts with: alone by default, or with a name behind it where permissions pin it. */
+/** The start of every reply subject. A name follows it where permissions restrict reply subjects. */
 const REPLY_ROOT = '_INBOX';
 
-/** `_INBOX`, or `_INBOX` and more: where a client may ask to be answered. */
+/** Whether a client may use this prefix for replies: its first token must start with `_INBOX`. */
 export function isReplyPrefix(prefix: string): boolean {
   return /^_INBOX[A-Za-z0-9_-]*(\.|$)/.test(prefix);
 }
@@ -40,17 +40,17 @@ export function subjectsOf(fleet: string, { arePrefixesPinned = false }: Subject
     fleet,
     stream: `CONCLAVE_${fleet}`,
     ledger: `_conclave.${fleet}.ledger`,
-    // No fleet's ledger can have this name: all of those start with `CONCLAVE_`.
+    // Cannot collide with a ledger's name, since those all start with `CONCLAVE_`.
     snapshotStream: `CONCLAVE-SNAPSHOTS_${fleet}`,
-    /** Every part of one snapshot. */
+    /** Matches every part of one snapshot. */
     snapshot: (name: string) => `_conclave.${fleet}.snapshot.${name}.*`,
     agent: (verb: AgentVerb, id: AgentId | '*') => `${root}.agent.${verb}.${id}`,
-    /** Where this person votes, and nobody else may. Throws `INVALID` when it is no name. */
+    /** The subject on which only this person may vote. Throws `INVALID` for an invalid name. */
     person: (name: string) => {
       if (!isName(name)) throw invalidField('person', 'must be 1–63 of A-Z a-z 0-9 _ -');
       return people + name;
     },
-    /** Where all people vote. */
+    /** Matches every person's ballot subject. */
     people: `${people}*`,
     inbox: (id: AgentId) => `_conclave.${fleet}.inbox.${id}`,
     api: (verb: ApiVerb) => `${root}.api.${verb}`,
@@ -58,18 +58,18 @@ export function subjectsOf(fleet: string, { arePrefixesPinned = false }: Subject
     /** Where watchers ask for live snapshots. */
     watch: `${root}.inspect`,
     inspect: (id: AgentId) => `${root}.inspect.${id}`,
-    /** Where an agent is asked how its own charts stand. */
+    /** Where an agent is asked for the states of its own charts. */
     charts: (id: AgentId) => `${root}.charts.${id}`,
     /** Where an agent is asked for its last heartbeat. */
     status: (id: AgentId) => `${root}.status.${id}`,
-    /** Names of the micro services that the fleet consists of: its agents, and whoever leads. */
+    /** Names of the fleet's micro services: one for the agents, one for the leader. */
     services: { agents: `conclave-agent-${fleet}`, api: `conclave-api-${fleet}` } as const,
-    /** The agent that a message on an `agent` subject comes from; null when the subject is not of that form. */
+    /** The sender of a message on an `agent` subject, or null for any other subject. */
     senderOf: (subject: string): AgentId | null => {
       if (!subject.startsWith(agents)) return null;
       return (ofAgent.exec(subject.slice(agents.length))?.[1] ?? null) as AgentId | null;
     },
-    /** The person whom a message on a `person` subject comes from; null when the subject is not of that form. */
+    /** The sender of a message on a `person` subject, or null for any other subject. */
     personOf: (subject: string): string | null => {
       const name = subject.slice(people.length);
       return subject.startsWith(people) && isName(name) ? name : null;
@@ -77,9 +77,9 @@ export function subjectsOf(fleet: string, { arePrefixesPinned = false }: Subject
     /** Prefix of the reply subjects of an agent; only it may subscribe there. */
     replies,
     /**
-     * Whether an answer may go there. A request can name any subject for it and whoever answers may write where the
-     * asker may not, so answers go to reply subjects alone; those of an agent to its own.
-     * `from`: the agent that asks, null for a client or a person. No reply subject: nothing is sent, so nothing is wrong.
+     * Whether a reply may be sent to this subject. A request can name any reply subject, and the responder may have publish
+     * rights that the requester lacks. So only inbox subjects are allowed, and for an agent only its own. `from` is the
+     * requesting agent, or null for a client or person. A request without a reply subject is allowed, since nothing is sent.
      */
     isReply: (subject: string | null, from: AgentId | null): boolean => {
       if (subject === null) return true;
@@ -88,8 +88,8 @@ export function subjectsOf(fleet: string, { arePrefixesPinned = false }: Subject
       return !arePrefixesPinned && subject.startsWith(`${REPLY_ROOT}.`);
     },
     /**
-     * Who asks, as the reply subject says, which permissions pin; null: it does not. HTTP servers, and clients that no
-     * permissions pin, may say in `callerHeader` for whom they ask.
+     * The caller's name, from a reply subject that permissions enforce, or null. HTTP servers, and clients without such a reply
+     * subject, may name the caller in `callerHeader` instead.
      */
     callerOf: ({ replyTo, headers }: Pick<Incoming, 'replyTo' | 'headers'>): string | null => {
       const [, role = 'http', name = null] = pinned.exec(replyTo ?? '') ?? [];

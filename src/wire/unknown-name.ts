@@ -1,16 +1,16 @@
-/** Names that nobody knows, of options, fields and kinds: refused everywhere with the one that was probably meant. */
+/** Refuses unknown option, field and kind names, suggesting the one that was probably meant. */
 import { closest, distance } from 'fastest-levenshtein';
 import { invalidField, invalidFields } from '../domain/model/errors.ts';
 import { isRecord } from '../domain/model/fields.ts';
 
-/** How much of a misspelt name may differ from the one that is suggested. */
+/** Maximum edit distance for a suggestion, as a fraction of the name's length. */
 const DISTANCE_SHARE = 1 / 3;
-/** Shorter ends are those of many names. */
+/** Minimum length for a suffix match. Shorter suffixes match too many names. */
 const PART_MIN = 3;
-/** A longer one is no slip of the fingers, and would take long to compare. */
+/** A longer name is not a typo, and would be slow to compare. */
 const LENGTH_MAX = 64;
 
-/** The known name that was probably meant; null: none is near. */
+/** The known name that was probably meant, or null if none is close. */
 export function nearName(
   name: string,
   known: readonly string[],
@@ -21,14 +21,14 @@ export function nearName(
   return distance(name, near) <= distanceMax ? near : fuller(name, known);
 }
 
-/** `retries` for `maxRetries`: the one known name that ends so. */
+/** The only known name with this suffix, such as `maxRetries` for `retries`. */
 function fuller(name: string, known: readonly string[]): string | null {
   const end = name.toLowerCase();
   const [one = null, ...others] = known.filter((each) => each.toLowerCase().endsWith(end));
   return name.length >= PART_MIN && others.length === 0 ? one : null;
 }
 
-/** What is wrong with it: `is unknown; did you mean capabilities?`. */
+/** The error text, such as `is unknown; did you mean capabilities?`. */
 export function unknownText(name: string, known: readonly string[]): string {
   const near = nearName(name, known);
   return near === null ? 'is unknown' : `is unknown; did you mean ${near}?`;
@@ -36,13 +36,10 @@ export function unknownText(name: string, known: readonly string[]): string {
 
 type ValueCheck = (value: unknown) => string | null;
 
-/** All names of some options, which the compiler holds to their type. A function says what is wrong with the value, or null. */
+/** Every key of an options type, checked by the compiler. A function value is a check that returns an error text or null. */
 export type NamesOf<T> = Readonly<Record<keyof T, unknown>>;
 
-/**
- * Throws `INVALID` for what is no object, and for every name in it that is not known, or whose value is wrong. `at`: where it
- * stands.
- */
+/** Throws `INVALID` for a non-object, an unknown name or an invalid value. `at` is the object's path in errors. */
 export function checkNames<T>(options: unknown, known: NamesOf<T>, at = ''): void {
   checkObject(options, at || 'options');
   const fields = Object.entries(options).flatMap(([name, value]) => {
@@ -52,7 +49,7 @@ export function checkNames<T>(options: unknown, known: NamesOf<T>, at = ''): voi
   if (fields.length > 0) throw invalidFields(fields);
 }
 
-/** Throws `INVALID`. `field`: what it is. */
+/** Throws `INVALID` for `field` unless the value is an object. */
 export function checkObject(
   value: unknown,
   field: string,
@@ -63,6 +60,6 @@ export function checkObject(
 function wrongWith(name: string, value: unknown, known: Readonly<Record<string, unknown>>): string | null {
   if (!Object.hasOwn(known, name)) return unknownText(name, Object.keys(known));
   const check = known[name];
-  // What is undefined was not given.
+  // An undefined value counts as omitted.
   return typeof check === 'function' && value !== undefined ? (check as ValueCheck)(value) : null;
 }

@@ -1,11 +1,11 @@
 /**
- * Whether every text of a MessagePack message is UTF-8. Its decoder makes other characters of other bytes, without a
- * word. A message is one part after the other, whatever holds them, so that one pass is enough.
+ * Checks that every string in a MessagePack message is valid UTF-8, because the decoder silently accepts invalid bytes.
+ * MessagePack lays out its values in sequence regardless of nesting, so one pass is enough.
  */
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-/** By a part's first byte: how many bytes say a length, and how many follow beside what it counts. */
+/** By a value's first byte: the size of its length field, and the number of further bytes that the length does not count. */
 const lengthBytes = byFirstByte([
   0, 0, 0, 0, 1, 2, 4, 1, 2, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 4, 0, 0, 0, 0,
 ]);
@@ -14,8 +14,8 @@ const otherBytes = byFirstByte([
 ]);
 
 /**
- * A table for all first bytes, with these numbers for 0xc0 to 0xdf and 0 for the others. A list of only 32 numbers would be
- * read outside its bounds for most parts of a message, which makes the whole check 16 times slower.
+ * Builds a 256-entry table with these numbers for 0xc0 to 0xdf and 0 elsewhere. A 32-entry table would be read out of bounds for
+ * most values, which makes the whole check 16 times slower.
  */
 function byFirstByte(numbers: readonly number[]): Uint8Array {
   const table = new Uint8Array(256);
@@ -23,7 +23,7 @@ function byFirstByte(numbers: readonly number[]): Uint8Array {
   return table;
 }
 
-/** `data` is a message that can be decoded. */
+/** `data` must be well-formed MessagePack. */
 export function hasOnlyUtf8(data: Uint8Array): boolean {
   let at = 0;
   while (at < data.length) {
@@ -43,7 +43,7 @@ export function hasOnlyUtf8(data: Uint8Array): boolean {
   return true;
 }
 
-/** Most texts are short and ASCII: a call would take longer than to look. */
+/** Scans for ASCII first: most strings are short and ASCII, and calling the decoder costs more. */
 function isUtf8Between(data: Uint8Array, from: number, end: number): boolean {
   let at = from;
   while (at < end && (data[at] ?? 0) < 0x80) at += 1;

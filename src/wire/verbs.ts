@@ -1,7 +1,6 @@
 /**
- * What clients may ask of the leader: a row for each verb, with the schemas of request and answer. From it follow the
- * subjects, the endpoints of the micro service, the client's calls and their types. Orders to agents have rows of their own,
- * in `src/wire/orders.ts`.
+ * The operations that clients can request from the leader, one row each with the request and reply schemas. The subjects, the
+ * micro service's endpoints, the client's calls and their types derive from it. Admin commands are in `src/wire/orders.ts`.
  */
 import { getOrMake } from '../lib/get-or-make.ts';
 import { orderVerbs, type OrderVerb } from './orders.ts';
@@ -38,18 +37,18 @@ import {
 } from './views.ts';
 
 export interface Verb {
-  /** Null: its handler checks the request itself. */
+  /** The request schema, or null if the handler validates the request itself. */
   readonly asks: TSchema | null;
-  /** The request may be this one instead, which has no `id`. */
+  /** The schema of the bulk form of the request, which has no `id`. */
   readonly asksMany?: TSchema;
   readonly answers: TSchema;
-  /** It changes nothing. */
+  /** The operation changes nothing. */
   readonly isRead?: true;
 }
 
 const IdSchema = Type.Object({ id: Id });
 
-/** `isDone`: no further step would find a task. */
+/** `isDone` means that no matching tasks remain. */
 const BulkAnswerSchema = Type.Object({ count: Count, before: Count, isDone: Type.Boolean() });
 export type BulkAnswer = Shown<typeof BulkAnswerSchema>;
 
@@ -73,7 +72,7 @@ export const verbs = {
     asks: OutcomesSchema,
     answers: Type.Object({
       outcomes: Type.Array(Type.Union([OutcomeViewSchema, Type.Null()])),
-      /** Present if an outcome is null: the ids among those whose tasks were dropped. A 0.2.0 leader omits it. */
+      /** Present if any outcome is null: those of the ids whose tasks were dropped. A 0.2.0 leader omits it. */
       dropped: Type.Optional(Type.Array(Type.String())),
     }),
     isRead: true,
@@ -105,13 +104,13 @@ export function isRead(verb: ApiVerb): boolean {
 }
 
 type Rows = typeof verbs;
-/** What a handler is given. */
+/** The request body that a handler receives. */
 export type RequestOf<V extends ApiVerb> =
   | (Rows[V]['asks'] extends TSchema ? Static<Rows[V]['asks']> : null)
   | (Rows[V] extends { readonly asksMany: infer Many extends TSchema } ? Static<Many> : never);
 export type AnswerTo<V extends ApiVerb> = Shown<Rows[V]['answers']>;
 
-/** Checks what is asked; null: the verb's handler does. */
+/** The request validator, or null if the handler validates. */
 export function requestDoor(verb: ApiVerb): Door<unknown> | null {
   const { asks, asksMany }: Verb = verbs[verb];
   if (asks === null) return null;
@@ -120,12 +119,12 @@ export function requestDoor(verb: ApiVerb): Door<unknown> | null {
 
 const doors = new Map<ApiVerb, Door<unknown>>();
 
-/** What the leader may answer to a verb. Made when it is first asked for. */
+/** The validator for an operation's reply, created on first use. */
 export function answerDoor(verb: ApiVerb): Door<unknown> {
   return getOrMake(doors, verb, () => doorForAnswers(open(verbs[verb].answers)));
 }
 
-/** The schema, with any further fields, and any text for a word of a list. */
+/** Relaxes a schema for forward compatibility: allows additional fields, and any string in place of an enum. */
 function open<S extends TSchema>(schema: S): S {
   return JSON.parse(JSON.stringify(schema), (name, value: unknown) => opened(name, value)) as S;
 }

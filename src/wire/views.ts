@@ -1,12 +1,12 @@
 /**
- * How a fleet is shown outside, as JSON Schema (typebox): the same objects on NATS, HTTP and the command. Times are
- * ledger time, milliseconds since 1970, unless their name says otherwise.
+ * Schemas (typebox) of a fleet's public views, shared by NATS, HTTP and the command. Times are ledger time in milliseconds since
+ * 1970, unless their name says otherwise.
  */
 import { Type, type Static, type TInteger, type TProperties, type TSchema } from './schema.ts';
 import { durabilityWords, fsyncPolicies, fsyncSources } from '../domain/health/durability.ts';
 import { memberStates, proposalStatuses, taskStatuses } from '../domain/model/statuses.ts';
 
-/** What a schema admits, to read only. */
+/** The deeply read-only type of a schema. */
 export type Shown<S extends TSchema> = Frozen<Static<S>>;
 type Frozen<T> = T extends readonly (infer Item)[]
   ? readonly Frozen<Item>[]
@@ -14,13 +14,13 @@ type Frozen<T> = T extends readonly (infer Item)[]
     ? { readonly [Key in keyof T]: Frozen<T[Key]> }
     : T;
 
-/** Items of a page that does not say. */
+/** Default page size. */
 export const PAGE_ITEMS = 50;
 export const PAGE_ITEMS_MAX = 500;
 
 export const closed = { additionalProperties: false };
 export const described = (description: string) => ({ description });
-/** An object that has no other fields. */
+/** An object schema that allows no additional fields. */
 export const Closed = <Fields extends TProperties>(fields: Fields) => Type.Object(fields, closed);
 /** The same, with a description. */
 export const Described = <Fields extends TProperties>(description: string, fields: Fields) =>
@@ -46,7 +46,7 @@ function CountsOf<const T extends string>(names: readonly T[], description: stri
   return Described(description, counts as Record<T, TInteger>);
 }
 
-/** Up to where the ledger had been read when an answer was made. */
+/** The ledger position that a reply reflects. */
 export const AsOfSchema = Described('how recent the answer is', {
   sequence: Count('sequence of the last ledger entry that the answer takes into account'),
   term: Count('term of that entry'),
@@ -128,7 +128,7 @@ export const TaskViewSchema = Closed({
 });
 export type TaskView = Shown<typeof TaskViewSchema>;
 
-/** As people give it: 3, 2.5. */
+/** In the units that users give, such as 3 or 2.5. */
 const Weight = (description: string) => Type.Number({ minimum: 0, description });
 const ShareSchema = (description: string) =>
   Described(description, { weight: Weight('together'), count: Count('how many voters') });
@@ -244,7 +244,7 @@ export const ElectionViewSchema = Described('the last election, and counts of al
   leaderChanges: Count('elections that ended with another leader'),
 });
 
-/** As the process that answers sees it. */
+/** As seen by the process that replies. */
 export const DurabilityViewSchema = Described('what an acknowledgement means on this broker', {
   word: words(
     durabilityWords,
