@@ -34,7 +34,7 @@ function rowOf(leaf: AnyStateNode): Record<string, Edge[]> {
 }
 
 function initialLeaf(node: AnyStateNode): AnyStateNode {
-  // // Despite its type, `initial` may be undefined or have no target when the state has no children.
+  // Despite its type, `initial` may be undefined or have no target when the state has no children.
   const [first] = (node.initial as typeof node.initial | undefined)?.target ?? [];
   return first === undefined ? node : initialLeaf(first);
 }

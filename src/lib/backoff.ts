@@ -24,6 +24,6 @@ export function patienceMs(of: {
 }): number {
   const { tries, baseMs, maxMs, chance } = of;
   if (tries <= PROMPT_TRIES) return baseMs;
-  // // The + 1 keeps the jittered delay, at least half of the full backoff, from falling below the base.
+  // The + 1 keeps the jittered delay, at least half of the full backoff, from falling below the base.
   return backoffMs({ failures: tries - PROMPT_TRIES + 1, baseMs, maxMs, chance: chance() });
 }

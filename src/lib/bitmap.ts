@@ -81,7 +81,7 @@ export class Bitmap {
 
   /** The range of chunk indexes. If the set is empty, `first` is greater than `last`. */
   bounds(): { readonly first: number; readonly last: number } {
-    // // Tightened lazily rather than on each removal, since old chunks empty one after another.
+    // Tightened lazily rather than on each removal, since old chunks empty one after another.
     while (this.#first <= this.#last && !this.#chunks.has(this.#first)) this.#first += 1;
     while (this.#last >= this.#first && !this.#chunks.has(this.#last)) this.#last -= 1;
     return { first: this.#first, last: this.#last };
@@ -162,7 +162,7 @@ function countIn(sets: readonly Bitmap[], index: number): number {
   if (sets.length === 1) return sets[0]?.chunk(index)?.count ?? 0;
   const chunks = chunksIn(sets, index);
   if (chunks === null) return 0;
-  // // A full chunk does not affect the intersection.
+  // A full chunk does not affect the intersection.
   const [one, two, ...others] = chunks.filter(({ count }) => count < CHUNK_BITS);
   if (one === undefined) return CHUNK_BITS;
   if (two === undefined) return one.count;

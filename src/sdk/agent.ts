@@ -142,7 +142,7 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
   const end = async (problem: Problem | null): Promise<void> => {
     why = problem ?? problemWith('CLOSED', `agent ${node.id} has left fleet ${subjects.fleet}`);
     joined.reject(errorOf(why));
-    // // Log the reason: a program that does not await `ended` would otherwise get no sign that its agent stopped.
+    // Log the reason: a program that does not await `ended` would otherwise get no sign that its agent stopped.
     if (problem !== null && node.hasJoined) log.warn({ code: problem.code }, `ended: ${problem.message}`);
     await fleet.close();
     await inTime(ports.clock, node.leavesBy, parts.release());
@@ -193,7 +193,7 @@ function deferred(): Deferred {
     resolve = yes;
     reject = no;
   });
-  // // Avoid an unhandled rejection if nobody awaits the promise.
+  // Avoid an unhandled rejection if nobody awaits the promise.
   promise.catch(() => undefined);
   return { promise, resolve, reject };
 }

@@ -122,7 +122,7 @@ export class Awaited<T> {
       },
       (error: unknown) => {
         if (!isFinal(error)) this.#askAgain(ids, RETRY_MS);
-        // // Bisect the batch to isolate the id that is invalid or whose outcome is too large.
+        // Bisect the batch to isolate the id that is invalid or whose outcome is too large.
         else if ((error.code === 'INVALID' || error.code === 'TOO_LARGE') && ids.length > 1)
           this.#askAll(ids, Math.ceil(ids.length / 2));
         else for (const id of ids) this.fail(id, error);

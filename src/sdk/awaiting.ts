@@ -46,7 +46,7 @@ export function awaitingOn({ clock, wait, caller, onItems }: AwaitingOptions): A
   ): Promise<void> => {
     const { outcomes, dropped } = await caller.call('outcomes', question, behind);
     outcomes.forEach((outcome, i) => {
-      // // A null outcome carries no id, but outcomes are then in the order of the requested ids.
+      // A null outcome carries no id, but outcomes are then in the order of the requested ids.
       const id = question.ids[i] ?? '';
       if (outcome === null)
         of.fail(id, new ConclaveError('NOT_FOUND', missingTaskText(id, dropped?.includes(id))));

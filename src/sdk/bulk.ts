@@ -37,7 +37,7 @@ export async function inSteps(
   selection: TaskSelection,
   options: BulkOptions,
 ): Promise<BulkResult> {
-  // // Copy the arguments: the caller may mutate them between batches.
+  // Copy the arguments: the caller may mutate them between batches.
   const body = plain({ ...selection, ...options }) as object;
   let { before } = options;
   let count = 0;

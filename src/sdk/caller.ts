@@ -109,7 +109,7 @@ export class Caller {
   constructor(options: CallerOptions) {
     this.#options = options;
     const { ports, subjects, rejections } = options;
-    // // Anyone can publish this event, so use it only as a hint to resend.
+    // Anyone can publish this event, so use it only as a hint to resend.
     this.#elections = hearEvents({ bus: ports.bus, subjects, rejections }, 'leader.elected', () => {
       for (const again of [...this.#tries]) again();
     });
@@ -183,7 +183,7 @@ export class Caller {
       return;
     }
     const timeoutMsMax = Math.max(1, call.deadline - clock.now());
-    // // Back off on large reads: each retry makes the leader resend a reply that may still be in transit.
+    // Back off on large reads: each retry makes the leader resend a reply that may still be in transit.
     const timeoutMs = Math.min(
       TRY_MS * (largeReads.has(verb) ? 2 ** Math.min(call.triesInDoubt, 2) : 1),
       timeoutMsMax,
@@ -217,7 +217,7 @@ export class Caller {
       this.#try(call, failures);
     };
     call.forget = forget;
-    // // Do not resend `trigger` on `leader.elected`: that event is its result.
+    // Do not resend `trigger` on `leader.elected`: that event is its result.
     if (verb !== 'trigger') this.#tries.add(again);
   }
 
@@ -307,13 +307,13 @@ function failure(outcome: Unanswered, call: Call, fleet: string, trouble: string
   switch (outcome.kind) {
     case 'refused': {
       const { code, message } = outcome.problem;
-      // // A retryable refusal does not reveal whether an earlier try took effect, so a write in doubt reports `TIMEOUT`.
+      // A retryable refusal does not reveal whether an earlier try took effect, so a write in doubt reports `TIMEOUT`.
       if (call.triesInDoubt === 0 || isRead(verb) || !errorKinds[code].isRetryable)
         return errorOf(outcome.problem);
       return new ConclaveError('TIMEOUT', message + fateOf(call));
     }
     case 'noResponders': {
-      // // Standbys also answer `trigger`, so no responders means no electable agent.
+      // Standbys also answer `trigger`, so no responders means no electable agent.
       if (verb === 'trigger') {
         const message = `fleet ${fleet} has no agent that could lead: ${trouble ?? 'start one'}`;
         return new ConclaveError('NOBODY_ELECTABLE', message);

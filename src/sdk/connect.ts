@@ -39,7 +39,7 @@ export function addressOf(
   const { authenticator, token, user, pass, creds, nkey, jwt, tls } = options;
   const { inboxPrefix, jetstreamDomain, connection, connect, fsync, fsyncSource = 'asserted' } = options;
   return {
-    // // A custom `connect` function supplies its own address.
+    // A custom `connect` function supplies its own address.
     servers: options.servers ?? (connect === undefined ? DEFAULT_SERVERS : []),
     fleet: options.fleet ?? DEFAULT_FLEET,
     ...who,

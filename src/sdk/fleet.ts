@@ -123,7 +123,7 @@ export class Fleet {
       wait: this.#wait,
       ...(options.trouble === undefined ? {} : { trouble: options.trouble }),
     });
-    // // `closed` is permanent: the connection's owner closed it.
+    // `closed` is permanent: the connection's owner closed it.
     ports.bus.onStatus((status) => {
       if (status === 'closed') this.#endWith(problem('CLOSED', 'the connection to NATS was closed'));
     });

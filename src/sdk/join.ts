@@ -73,7 +73,7 @@ async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
       },
     });
   } catch (error) {
-    // // A signal is about to end the process, so do not report the interrupted join as a failure.
+    // A signal is about to end the process, so do not report the interrupted join as a failure.
     if (isEnding()) await endOfProcess();
     throw error;
   }

@@ -187,7 +187,7 @@ export function profileFrom(options: JoinOptions): Profile {
   }
   const capabilities = options.capabilities ?? [];
   const profile = plain({
-    // // Leave a string as it is so that validation rejects it. Spreading would turn it into a list of characters.
+    // Leave a string as it is so that validation rejects it. Spreading would turn it into a list of characters.
     capabilities: typeof capabilities === 'string' ? capabilities : [...capabilities],
     priority: options.priority ?? 0,
     slots: options.slots ?? 1,

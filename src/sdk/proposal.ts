@@ -25,9 +25,9 @@ export interface ProposalInput extends PeopleInput {
   readonly data?: unknown;
   /** Name of the proposer, for display: 1–63 of `A-Za-z0-9_-`. Default `client`. */
   readonly proposer?: string | undefined;
-  /** Fraction of the total voting weight that must take part. Default 0.5. */
+  /** Fraction of the total voting weight that must take part. Default: `settings.quorum` (0.5). */
   readonly quorum?: number | undefined;
-  /** How long the vote stays open. Default 30 s, or one day if `people` are named. */
+  /** How long the vote stays open. Default: `settings.proposalTimeoutMs` (30 s), or one day if `people` are named. */
   readonly timeoutMs?: number | undefined;
   /** How much a vote counts: `equal` (1 each), `health` (0–1) or `priority` (the agent's priority). Default `equal`. */
   readonly weighting?: Weighting | undefined;

@@ -10,7 +10,7 @@ import type { ApiVerb } from '../wire/verbs.ts';
 
 /** Throws `INVALID`, listing every field that cannot be serialized, or `TOO_LARGE`. */
 export function messageOf(verb: ApiVerb, body: object, bytesMax: number): Uint8Array {
-  // // The size check in `plain` is an estimate, so it gets slack. The encoded length is checked exactly below.
+  // The size check in `plain` is an estimate, so it gets slack. The encoded length is checked exactly below.
   const sent = plain(body, { depthMax: DEPTH_MAX, bytesMax: 4 * bytesMax });
   if (verb === 'submit') packPayloads(sent);
   if (isRecord(sent)) guardAgainstFormat1Leader(sent);

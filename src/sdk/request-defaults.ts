@@ -14,7 +14,7 @@ export type RequestDefaults = Pick<
 >;
 
 export function taskWith(defaults: RequestDefaults, task: TaskInput): TaskInput {
-  // // An untyped caller can pass anything. Validation rejects it later and reports its index.
+  // An untyped caller can pass anything. Validation rejects it later and reports its index.
   if (!isRecord(task)) return task;
   const { maxRetries } = defaults;
   const { approval } = task;

@@ -74,7 +74,7 @@ export function exitCodeOfSignal(signal: NodeJS.Signals): number {
 
 function hear(signal: NodeJS.Signals): void {
   const isOurs = othersOn(signal) === 0;
-  // // A program that handles SIGHUP conventionally reloads its configuration and keeps running.
+  // A program that handles SIGHUP conventionally reloads its configuration and keeps running.
   if (signal === 'SIGHUP' && !isOurs) return;
   const before = shared.told;
   const now = performance.now();
@@ -82,13 +82,13 @@ function hear(signal: NodeJS.Signals): void {
     shared.told = { signal, at: now, isOurs };
     for (const agent of agents) leave(agent);
   } else if (isOurs && !before.isOurs) {
-    // // The program's listener has finished and re-raised the signal. Our agents are still leaving.
+    // The program's listener has finished and re-raised the signal. Our agents are still leaving.
     shared.told = { signal, at: now, isOurs };
   } else if (isOurs && !isSamePress(before.at, now)) raise(signal);
 }
 
 function leave(agent: Leaver): void {
-  // // Errors are reported through `ended`.
+  // Errors are reported through `ended`.
   agent.leave().catch(() => undefined);
 }
 

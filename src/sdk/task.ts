@@ -50,7 +50,7 @@ export interface TaskApproval extends PeopleInput {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * Outside voters, who vote beside the agents. Default none.
+   * Deprecated: outside voters, who vote alongside the agents. Prefer `people`. Default none.
    * @deprecated The agents can outvote them. To require somebody's approval, use `people`.
    */
   readonly voters?: readonly string[] | undefined;

@@ -49,7 +49,7 @@ function textBytes(text: string): number {
   let more = 0;
   for (let i = 0; i < text.length; i += stride) {
     const unit = text.charCodeAt(i);
-    // // Each half of a surrogate pair accounts for two of its four bytes.
+    // Each half of a surrogate pair accounts for two of its four bytes.
     if (unit >= 0xd800 && unit <= 0xdfff) more += 1;
     else if (unit >= 0x800) more += 2;
     else if (unit >= 0x80) more += 1;

@@ -12,7 +12,7 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
   };
   takeBackMisplaced(context, placement);
   placeAll();
-  // // Placement may have left an agent idle, which suits a task that must run alone better than the one it is waiting for.
+  // Placement may have left an agent idle, which suits a task that must run alone better than the one it is waiting for.
   if (takeBackMisplaced(context, placement)) placeAll();
 }
 

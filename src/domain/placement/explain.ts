@@ -83,7 +83,7 @@ export function obstaclesOf(
   if (missing.length > 0) found.push(capabilityText(missing));
   if (maxPayloadFor(spec) > maxPayload) found.push(sizeText(maxPayloadFor(spec), maxPayload));
   const states = new Set<MemberStatus>([member.status, seen]);
-  // // Slots do not apply to a member that is dead or has left.
+  // Slots do not apply to a member that is dead or has left.
   if (isPresent(member) && usedSlots(member) >= member.profile.slots)
     found.push(obstacleText('slots', member));
   if (member.apart !== null && member.profile.slots > 1) found.push(obstacleText('apart', member));

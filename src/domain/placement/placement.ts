@@ -168,7 +168,7 @@ export class Placement {
   }
 
   #look(task: Task | undefined): void {
-    // // Neither status changes free capacity: the slot was taken at assignment.
+    // Neither status changes free capacity: the slot was taken at assignment.
     if (task === undefined || task.status === 'running' || task.status === 'cancelling') return;
     if (task.status === 'pending') this.#waiting.add(task);
     else if (task.status === 'cancelled') this.#waiting.cancelled(task);

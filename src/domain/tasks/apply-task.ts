@@ -160,7 +160,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       task.failures = 0;
       task.interruptions = 0;
       task.falseDeaths = 0;
-      // // `beside` losses are not excused: the task may still be what crashes its agents.
+      // `beside` losses are not excused: the task may still be what crashes its agents.
       for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
       task.error = null;
       task.endedAt = null;

@@ -49,7 +49,7 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
     }
     if (key !== null) digests.set(key, task.digest);
   }
-  // // All tasks are duplicates, so nothing is stored and no limit applies.
+  // All tasks are duplicates, so nothing is stored and no limit applies.
   if (created.length === 0) return accepted(request.tasks.map((task) => submitOne(context, task)));
   const limit = context.refusalOfNew?.() ?? bytesLimitOf(context) ?? limitOf(context, created, request);
   if (limit !== null) return refused('LIMIT_REACHED', limit);
@@ -113,7 +113,7 @@ export function decideCancel(context: DecisionContext, id: TaskId): Verdict<Canc
   const task = context.state.tasks.get(id);
   if (task === undefined) return refused('NOT_FOUND', noTask(id, context.state));
   if (isEnded(task)) return refused('ALREADY_ENDED', `task ${id} is ${task.status}`);
-  // // A task that is waiting to run alone has not been sent to its agent, so there is no handler to abort.
+  // A task that is waiting to run alone has not been sent to its agent, so there is no handler to abort.
   if (emptiedFor(context.state, task) !== null) takeBack(context, task);
   switch (task.status) {
     case 'cancelling':
@@ -135,7 +135,7 @@ export function decideRetry(context: DecisionContext, id: TaskId): Verdict<null>
   if (task === undefined) return refused('NOT_FOUND', noTask(id, context.state));
   if (task.status !== 'failed')
     return refused('CONFLICT', `task ${id} is ${task.status}; only a failed one can be retried`);
-  // // A failed task without an attempt was not approved. Retrying it would bypass the vote.
+  // A failed task without an attempt was not approved. Retrying it would bypass the vote.
   if (task.attempt === 0)
     return refused('CONFLICT', `task ${id} was not approved; submit it again to ask again`);
   context.emit({ type: 'task.retried', id, ...context.asked });
@@ -228,7 +228,7 @@ function start(context: DecisionContext, task: Task, begunAt: number): void {
   const { spec, attempt } = task;
   const { agent, assignedAt = at } = currentAttempt(task) ?? {};
   const member = agent === undefined ? undefined : context.state.members.get(agent);
-  // // A task that must run alone was sent only once its agent had emptied.
+  // A task that must run alone was sent only once its agent had emptied.
   const sentAt = member?.apart === spec.id ? Math.max(assignedAt, member.sharedUntil) : assignedAt;
   const since = Math.max(begunAt, sentAt);
   const event = { type: 'task.started', id: spec.id, attempt } as const;
@@ -248,7 +248,7 @@ function afterTheEnd(context: DecisionContext, attempt: Attempt, report: Report)
   if (report.kind === 'started' && isResumable(context.state, attempt, report)) return 'recorded';
   if (lingers(context, agent, report)) {
     const answer = release(context, agent, report);
-    // // The agent was declared dead: its slot is freed, but the reported outcome is too late.
+    // The agent was declared dead: its slot is freed, but the reported outcome is too late.
     return attempt.end === 'lost' ? 'stale' : answer;
   }
   return isRepeat(attempt, report) ? 'recorded' : 'stale';

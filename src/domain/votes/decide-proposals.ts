@@ -171,7 +171,7 @@ export function decideBallot(context: DecisionContext, ballot: BallotRequest): V
   }
   if (proposal.status !== 'open')
     return refused('PROPOSAL_CLOSED', `proposal ${ballot.proposal} is ${proposal.status}`);
-  // // The deadline's timer may fire late, for example after a period without a leader.
+  // The deadline's timer may fire late, for example after a period without a leader.
   if (context.at >= proposal.spec.deadlineAt)
     return refused('PROPOSAL_CLOSED', `the deadline of proposal ${ballot.proposal} is over`);
   const sender = context.asked?.by === voter ? {} : senderOf(context);
