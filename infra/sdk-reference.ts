@@ -1,6 +1,6 @@
 /**
- * The reference of docs/reference/sdk.md: every function, method and option that programs use, in the words of its docstring, with an
- * example from `examples/sdk.test.ts` for each call. What has no words or no example is an error.
+ * Generates the reference in docs/reference/sdk.md from doc comments, with an example from `examples/sdk.test.ts` for each call.
+ * A missing doc comment or example is an error. To regenerate the page: `node_modules/.bin/vitest run test/unit/sdk-doc.test.ts -u`.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,6 @@ import ts from 'typescript';
 const root = join(import.meta.dirname, '..');
 const examplesFile = 'examples/sdk.test.ts';
 
-/** Where the declarations are. */
 const sources = [
   'src/sdk/join.ts',
   'src/sdk/connect.ts',
@@ -22,42 +21,59 @@ const sources = [
   'src/sdk/proposal.ts',
   'src/sdk/bulk.ts',
   'src/sdk/page.ts',
+  'src/sdk/replay.ts',
+  'src/sdk/verify.ts',
+  'src/http/start.ts',
+  'src/http/options.ts',
+  'src/nats/server/private-server.ts',
   'src/nats/connection/credentials.ts',
   'src/nats/connection/connection.ts',
   'src/runtime/agent/attempts.ts',
   'src/runtime/agent/running-task.ts',
 ];
 
-/** What is called: a function, or all methods of a class or an interface, which the examples call by that name. */
+/** Sections of calls. Each lists functions, or a class or interface with the variable name that the examples use for it. */
 const called: readonly (readonly [heading: string, ...(readonly [declaration: string, as: string])[]])[] = [
-  ['To begin', ['joinFleet', ''], ['connectFleet', ''], ['defineTask', '']],
-  ['A type of task', ['TaskType', 'type']],
-  ['A fleet', ['Fleet', 'fleet']],
-  ['A task that was submitted', ['TaskHandle', 'task']],
-  ['An agent', ['Agent', 'agent']],
+  ['Entry points', ['joinFleet', ''], ['connectFleet', ''], ['defineTask', '']],
+  ['TaskType', ['TaskType', 'type']],
+  ['Fleet', ['Fleet', 'fleet']],
+  ['TaskHandle', ['TaskHandle', 'task']],
+  ['Agent', ['Agent', 'agent']],
 ];
 
-/** What is given, or handed over: objects, with the interfaces whose fields they have too. */
+/** These need a real NATS server, so they have no example: the examples run in the simulation. */
+const serverFunctions = ['startHttpServer', 'startPrivateServer', 'replayLedger', 'verifyLedger'];
+
+/** Tables of fields. Each lists an interface, followed by the interfaces whose fields it inherits. */
 const given: readonly (readonly [heading: string, about: string, ...interfaces: string[]])[] = [
   ['Options of connectFleet', '', 'ConnectOptions', 'NatsAuth', 'BroughtConnections'],
-  ['Options of joinFleet', 'All of `connectFleet` but `inboxPrefix`, and:', 'JoinOptions'],
+  ['Options of joinFleet', 'The options of `connectFleet` except `inboxPrefix`, and:', 'JoinOptions'],
   ['Options of defineTask', '', 'TaskTypeOptions'],
-  ['What a handler gets: the task', '', 'RunningTask'],
-  ['What a handler gets: the context', '', 'HandlerContext'],
-  ['A task to submit', 'Behind a type and a payload, all others are its options.', 'TaskInput'],
-  ['The approval of a task', '', 'TaskApproval', 'PeopleInput'],
-  ['Filter of tasks', '', 'TaskFilter', 'TaskChoice', 'PageFilter'],
+  ['Handler argument: task', '', 'RunningTask'],
+  ['Handler argument: context', '', 'HandlerContext'],
+  [
+    'A task to submit',
+    'In `fleet.submit(type, payload, options)`, the options are all fields except `type` and `payload`.',
+    'TaskInput',
+  ],
+  ['Task approval', '', 'TaskApproval', 'PeopleInput'],
+  ['Task filter', '', 'TaskFilter', 'TaskChoice', 'PageFilter'],
   ['Selection of cancelMany and retryMany', '', 'TaskSelection', 'TaskChoice'],
   ['Options of cancelMany and retryMany', '', 'BulkOptions'],
   ['A proposal', '', 'ProposalInput', 'PeopleInput'],
-  ['What came of a proposal', '', 'ProposalResult'],
-  ['Filter of proposals', '', 'ProposalFilter', 'PageFilter'],
-  ['Filter of agents', '', 'AgentFilter'],
+  ['Proposal result', '', 'ProposalResult'],
+  ['Proposal filter', '', 'ProposalFilter', 'PageFilter'],
+  ['Agent filter', '', 'AgentFilter'],
+  ['Options of drain, pause, resume and remove', '', 'OrderOptions'],
+  ['Options of startHttpServer', 'The options of `connectFleet`, and:', 'HttpOptions'],
+  ['Options of startPrivateServer', '', 'PrivateServerOptions'],
+  ['Options of replayLedger', 'The options of `connectFleet`, and:', 'ReplayOptions'],
+  ['Options of verifyLedger', 'The options of `connectFleet` except `settings`, and:', 'VerifyOptions'],
 ];
 
 type Declaration = ts.InterfaceDeclaration | ts.ClassDeclaration | ts.FunctionDeclaration;
 
-/** Markdown. Throws when something has no words, or no example. */
+/** Returns Markdown. Throws if a doc comment or an example is missing. */
 export function sdkReference(): string {
   const declarations = new Map(sources.flatMap(declarationsIn));
   const examples = examplesIn(readFileSync(join(root, examplesFile), 'utf8'));
@@ -91,15 +107,16 @@ export function sdkReference(): string {
     });
     return `### ${heading}\n\n${parts.join('\n\n')}`;
   });
+  const servers = serverFunctions.map((name) => `#### ${name}\n\n${wordsOf(named(name), name)}`);
   const objects = given.map(([heading, about, ...names]) => {
     const fields = names.flatMap((name) => membersOf(named(name), isField));
     return `### ${heading}\n\n${about}\n\n${table(fields, names[0] ?? '')}`;
   });
   if (missing.length > 0) throw new Error(missing.join('\n'));
-  return [...calls, ...objects].join('\n\n');
+  return [...calls, '### Servers and ledger tools', ...servers, ...objects].join('\n\n');
 }
 
-/** What all examples go on from. */
+/** The setup code that all examples share. */
 export function sdkStage(): string {
   const text = readFileSync(join(root, examplesFile), 'utf8');
   return /\/\/ What all examples go on from\.\n([\s\S]*?)\n\/\/ The end of it\./.exec(text)?.[1] ?? '';
@@ -119,14 +136,14 @@ function declarationsIn(path: string): [string, Declaration][] {
   });
 }
 
-/** Public ones, each once: of overloads the first, which has the words. */
+/** Public members, once each. For overloads it takes the first one with a doc comment. */
 function membersOf(node: Declaration, isWanted: (member: ts.Node) => boolean): [string, ts.Node][] {
   if (ts.isFunctionDeclaration(node)) return [];
   const members = new Map<string, ts.Node>();
   for (const member of node.members) {
     const { name } = member;
     if (name === undefined || !ts.isIdentifier(name) || !isWanted(member)) continue;
-    // A setter and a getter are one field; either has the words.
+    // A getter and its setter are one field, and either may have the doc comment.
     const known = members.get(name.text);
     if (known === undefined || docOf(known) === '') members.set(name.text, member);
   }
@@ -155,7 +172,7 @@ function inCell(words: string): string {
   return words.replaceAll(/\s+/g, ' ').replaceAll('|', '\\|');
 }
 
-/** Test → its body, as it would stand in a program. */
+/** Maps each test's name to its unindented body. */
 function examplesIn(text: string): Map<string, string> {
   const tests = text.matchAll(/^test\('([^']+)', async \(\) => \{\n([\s\S]*?)\n\}\);$/gm);
   return new Map([...tests].map(([, name = '', body = '']) => [name, body.replaceAll(/^ {2}/gm, '')]));

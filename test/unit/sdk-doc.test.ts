@@ -1,4 +1,4 @@
-/** docs/reference/sdk.md has every call and option of the SDK. `vitest run -u` writes its reference anew. */
+/** docs/reference/sdk.md matches the doc comments and examples. Run this file with `-u` to regenerate its reference. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sdkReference, sdkStage } from '../../infra/sdk-reference.ts';
@@ -9,7 +9,7 @@ const heading = '\n## Reference\n';
 
 test('the reference is what the docstrings and the examples say', async () => {
   const [guides = ''] = textOf('docs/reference/sdk.md').split(heading);
-  const intro = `Each example runs (\`examples/sdk.test.ts\`), and goes on from this:\n\n\`\`\`ts\n${sdkStage()}\n\`\`\``;
+  const intro = `The examples are tests in \`examples/sdk.test.ts\`, and share this setup:\n\n\`\`\`ts\n${sdkStage()}\n\`\`\``;
   const page = `${guides}${heading}\n${intro}\n\n${sdkReference()}\n`;
   await expect(await laidOut(page)).toMatchFileSnapshot(path);
 });
