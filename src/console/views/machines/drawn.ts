@@ -1,6 +1,6 @@
 /**
- * Where the states and arrows of each statechart lie. Worked out from the charts that run when the page is built, by
- * `infra/console/chart-layout.ts`, and put here by `vite.config.ts`.
+ * The layout of each statechart. `infra/console/chart-layout.ts` computes it from the real charts at build time, and
+ * `vite.config.ts` injects it.
  */
 import type { Machine } from '../../api/shapes.ts';
 
@@ -11,7 +11,7 @@ export interface DrawnState {
   /** Its keys from the root, joined by dots. */
   readonly id: string;
   readonly key: string;
-  /** `start`: a dot, before anything has happened; `nest`: others lie in it. */
+  /** `start`: the initial dot; `nest`: a compound state; `box`: a leaf state. */
   readonly kind: 'start' | 'nest' | 'box';
   readonly description: string | null;
   readonly x: number;
@@ -23,7 +23,7 @@ export interface DrawnState {
 export interface DrawnEdge {
   readonly from: string;
   readonly to: string;
-  /** The events that lead along it, as the chart names them. */
+  /** The events that take this edge, as named in the chart. */
   readonly on: readonly string[];
   readonly label: string;
   /** Middle of the label. */

@@ -1,4 +1,4 @@
-/** What of a chart is lit: the state that something stands in, the way that it came, and what can come next. */
+/** Decides which parts of a chart are highlighted: the current state, the path to it, and the possible next transitions. */
 import type { Machine } from '../../api/shapes.ts';
 import type { DrawnChart, DrawnEdge } from './drawn.ts';
 
@@ -6,12 +6,12 @@ export type Move = Machine['moves'][number];
 export type Step = Pick<Move, 'from' | 'to' | 'event'>;
 type Edges = Pick<DrawnChart, 'edges'>;
 
-/** Whether a state is the other one, or one that lies around it. */
+/** Whether `outer` is `inner` or one of its ancestors. */
 export function isAround(outer: string, inner: string): boolean {
   return `${inner}.`.startsWith(`${outer}.`);
 }
 
-/** The arrow that a move went along: it may begin at a state around, and end at one. Null: none is drawn. */
+/** The edge that a transition took, which may connect ancestors of its states. Null if none is drawn. */
 export function edgeOf({ edges }: Edges, { from, to, event }: Step): DrawnEdge | null {
   const fitting = edges.filter((edge) => from !== null && isAround(edge.from, from) && isAround(edge.to, to));
   return fitting.find(({ on }) => on.includes(event)) ?? fitting[0] ?? null;
@@ -36,7 +36,7 @@ export function litBy(
   };
 }
 
-/** Arrows that lead on from where it stands. */
+/** The edges that leave a state or its ancestors. */
 export function nextOf({ edges }: Edges, state: string): readonly DrawnEdge[] {
   return edges.filter(({ from }) => isAround(from, state));
 }

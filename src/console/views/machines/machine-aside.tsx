@@ -1,4 +1,4 @@
-/** The way that something came through its chart, where it can go, what it remembers, and others to look at. */
+/** The sidebar of a chart: past and possible transitions, context, and other instances to view. */
 import type { Machine } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { clock, clockWithMs } from '../../parts/wording.ts';
@@ -10,12 +10,12 @@ import type { Offer } from './offers.ts';
 
 interface Props {
   readonly kind: MachineKind;
-  /** Null: nothing is known of it yet. */
+  /** Null until loaded. */
   readonly machine: Machine | null;
   readonly offers: readonly Offer[];
-  /** Which of them is shown. */
+  /** The id of the instance shown. */
   readonly of: string | null;
-  /** As the heading has it. */
+  /** The instance's name in the heading. */
   readonly name: string;
 }
 
@@ -34,7 +34,7 @@ export function MachineAside({ kind, machine, offers, of, name }: Props) {
   );
 }
 
-/** `name`: as the heading has it; they need not say it again. */
+/** `name` is already in the heading, so it is removed from each transition's text. */
 function Moves({ of, name }: { readonly of: readonly Move[]; readonly name: string }) {
   return (
     <section class="region">
@@ -69,7 +69,7 @@ function shortened(text: string, name: string): string {
   return text.startsWith(name) ? text.slice(name.length) : text.replace(name, 'it');
 }
 
-/** As the arrows of the chart have it: `after candidacy delay`. A sentence stays as it is. */
+/** Formats an event name like the chart's labels, as in `after candidacy delay`. A sentence is left unchanged. */
 function wordsOf(text: string): string {
   return /^(after )?[a-zA-Z.]+$/.test(text)
     ? text.replaceAll('.', ' ').replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
@@ -96,7 +96,7 @@ function Next({ kind, state }: { readonly kind: MachineKind; readonly state: str
             <Icon of="on" />
             <p>
               {nameOf(to)}
-              {/* An arrow that is called like the state says nothing more. */}
+              {/* Omit a label that only repeats the state's name. */}
               {label.replace(/^is /, '') !== nameOf(to) && <small>{label}</small>}
             </p>
           </li>

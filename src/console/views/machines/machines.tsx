@@ -1,4 +1,4 @@
-/** Where does it stand, and how did it get there: the statecharts that run, each with one thing in it. */
+/** The statecharts view: the current state of one chart instance, and how it got there. */
 import type { Machine } from '../../api/shapes.ts';
 import { duration } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
@@ -58,7 +58,7 @@ function Now({ of: { state, since } }: { readonly of: Machine }) {
   );
 }
 
-/** How many are in each state, by its last key; null: each has a chart of its own. */
+/** The number of instances in each state, by the state's last key. Null for per-process charts. */
 function countsOf(kind: MachineKind): Readonly<Record<string, number>> | null {
   const status = overview.value?.status;
   if (kind === 'task') return status?.tasks.by_status ?? {};
@@ -68,7 +68,7 @@ function countsOf(kind: MachineKind): Readonly<Record<string, number>> | null {
   return { alive, suspect, draining, dead, left };
 }
 
-/** `other`: what else stands in the chart; null: nothing does. */
+/** `other`: the kind of the other instances drawn in the chart, or null. */
 function Legend({ other }: { readonly other: MachineKind | null }) {
   return (
     <div class="legend" aria-hidden="true">

@@ -1,4 +1,4 @@
-/** What has a chart of this kind, to choose from: the newest tasks and proposals, the agents that may lead. */
+/** The instances offered for a chart: the newest tasks or proposals, or the highest-scoring agents. */
 import type { Agent, Page, Proposal, Task } from '../../api/shapes.ts';
 import { useFetched } from '../../state/fetched.ts';
 import type { MachineKind } from './drawn.ts';
@@ -12,7 +12,7 @@ export interface Offer {
 const OFFERED = 12;
 const newest = { order: 'newest', limit: OFFERED } as const;
 
-/** `of`: what is shown. It is among them, however old it is. */
+/** `of` is the instance shown. A task or proposal is included however old it is. */
 export function useOffers(kind: MachineKind, of: string | undefined): readonly Offer[] {
   const isAgent = kind !== 'task' && kind !== 'proposal';
   const tasks = useNewest<Task>(kind === 'task' ? 'tasks' : null, of);

@@ -1,4 +1,4 @@
-/** The six charts: three that each process has, three that the ledger moves. */
+/** Navigation between the six charts: three per process, and three driven by the ledger. */
 import type { Machine } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { count } from '../../parts/wording.ts';
@@ -11,9 +11,9 @@ const ofLedger = ['member', 'task', 'proposal'] as const;
 
 interface Props {
   readonly kind: MachineKind;
-  /** The agent whose charts are shown; null: it is a task or a proposal. */
+  /** The agent whose charts are shown, or null for a task or a proposal. */
   readonly of: string | null;
-  /** Null: nothing is known of it yet. */
+  /** Null until loaded. */
   readonly machine: Machine | null;
 }
 
@@ -25,7 +25,7 @@ export function Picks({ kind, of, machine }: Props) {
   const link = (each: MachineKind, note: string) => (
     <a
       key={each}
-      // Whoever looks at one chart of an agent goes on to the next one of the same.
+      // Stay with the same agent when switching between its charts.
       href={hrefOf({
         view: 'machines',
         id: each,

@@ -1,25 +1,28 @@
 /**
- * Where the bands of the fleet map run: from the work on the left to the leader, and on to whoever gets the tasks. A band
- * is as wide as tasks flow along it. At the leader all bands lie beside each other, and so do those that share a row.
+ * Layout of the fleet map's bands, which run from the task types on the left through the leader to the agents. A band's width
+ * is proportional to its throughput. Bands are stacked at the leader, and wherever they share a row.
  */
 import type { Overview } from '../../api/shapes.ts';
 
-/** `held`: for a vote; `paused`: by an operator; `idle`: for room or for a leader; `stuck`: nobody can take it, or an attempt was lost. */
+/**
+ * `held`: waits for a vote; `paused`: paused by an operator; `idle`: waits for a free slot or a leader; `stuck`: no agent can
+ * take it, or an attempt was lost.
+ */
 export type BandKind = 'flow' | 'held' | 'paused' | 'idle' | 'stuck';
 
 export interface Strand {
   readonly key: string;
   readonly kind: BandKind;
-  /** Row of the work; null: it begins at the leader. */
+  /** Row of the task type, or null if the strand begins at the leader. */
   readonly from: number | null;
-  /** Row of the member; null: it ends at the leader. */
+  /** Row of the member, or null if the strand ends at the leader. */
   readonly to: number | null;
   readonly perMinute: number;
 }
 
 export interface Band extends Strand {
   readonly width: number;
-  /** Heights, in pixels, at the work, at the leader, at the member. */
+  /** Vertical positions in pixels: at the task type, the leader (`gate`) and the member (`end`). */
   readonly start: number | null;
   readonly gate: number;
   readonly end: number | null;
@@ -27,12 +30,12 @@ export interface Band extends Strand {
 
 export interface BandFrame {
   readonly height: number;
-  /** Where the middle of each row is. */
+  /** The vertical centre of each row. */
   readonly works: readonly number[];
   readonly members: readonly number[];
-  /** Pixels for one task a minute. */
+  /** Pixels of width per task a minute. */
   readonly scale: number;
-  /** So wide is a band at least. */
+  /** Minimum width of a band. */
   readonly thinnest: number;
 }
 
@@ -40,16 +43,17 @@ type Flowing = Pick<Overview, 'work' | 'members' | 'kinds' | 'flows' | 'losses' 
 
 /** Space between bands at the leader. */
 const GAP = 12;
-/** Lines that are no flow take so much room, too. */
+/** Space reserved for a line without throughput. */
 const LINE = 8;
-/** Parts of its room that bands may fill. */
+/** The share of the available height that bands may fill, at the leader and in a row. */
 const GATE_SHARE = 0.6;
 const ROW_SHARE = 0.9;
 const SCALE_MAX = 1;
 
 /**
- * Strands that run through the leader side by side. Few agents: each strand goes all the way, from its work to its
- * member. Many: the leader parts two groups, one for the types and one for the kinds.
+ * The groups of strands that are stacked at the leader. In a small fleet there is one group, and each strand runs from its
+ * task type to its member. In a large fleet there are two: from the types to the leader, and from the leader to the kinds of
+ * agent.
  */
 export function strandsOf(fleet: Flowing): readonly (readonly Strand[])[] {
   const { work, members, kinds, flows, status } = fleet;
@@ -62,7 +66,7 @@ export function strandsOf(fleet: Flowing): readonly (readonly Strand[])[] {
       flowOf({ ...flow, from: rowOf(flow.type), to: ids.indexOf(flow.to) }),
     );
     const lost = fleet.losses.map(({ type, agent }) => lossOf(rowOf(type), ids.indexOf(agent)));
-    // Where its last agent died says more than that nobody can take it.
+    // A strand to the agent that died is more informative than a plain `stuck` one.
     const others = waiting.filter(
       ({ kind, from }) => kind !== 'stuck' || !lost.some((each) => each.from === from),
     );
@@ -116,7 +120,7 @@ function sorted(strands: readonly Strand[]): readonly Strand[] {
   );
 }
 
-/** Lays strands that pass the leader side by side. */
+/** Lays out one group of strands. */
 export function weave(strands: readonly Strand[], frame: BandFrame): readonly Band[] {
   const { height, works, members } = frame;
   const widths = strands.map((strand) => widthOf(strand, frame));
@@ -134,7 +138,7 @@ export function weave(strands: readonly Strand[], frame: BandFrame): readonly Ba
   }));
 }
 
-/** As many pixels for one task a minute as there is room for. A scale that is nearly right stays: bands do not breathe. */
+/** The largest scale that fits, in pixels per task a minute. The previous scale is kept while it is close, to avoid jitter. */
 export function scaleOf(
   groups: readonly (readonly Strand[])[],
   { height, works, members }: Omit<BandFrame, 'scale' | 'thinnest'>,
@@ -164,7 +168,7 @@ function rowLimits(
   return Array.from(byRow.values(), (perMinute) => (ROW_SHARE * height) / rows / perMinute);
 }
 
-/** Rounded, so that one task more or less moves nothing. */
+/** Rounded, so that small changes in throughput move nothing. */
 function widthOf({ kind, perMinute }: Strand, { scale, thinnest }: BandFrame): number {
   return kind === 'flow' ? Math.max(thinnest, Math.round(perMinute * scale)) : 0;
 }
@@ -190,7 +194,7 @@ function endsOf(
   return ends;
 }
 
-/** The middles of things that lie below each other, around a common middle. */
+/** The centres of items stacked vertically around `middle`. */
 function stacked(
   widths: readonly number[],
   { middle, gap }: { readonly middle: number; readonly gap: number },
@@ -208,7 +212,7 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((all, each) => all + each, 0);
 }
 
-/** The middles of rows that share a height by their weights. */
+/** The centres of rows that divide a height by weight. */
 export function middlesOf(weights: readonly number[], height: number): readonly number[] {
   const unit = height / sum(weights);
   let top = 0;

@@ -1,4 +1,4 @@
-/** Beside the fleet of the past: what the entry says after which it is shown, what came next, and what before. */
+/** The sidebar of a historical overview: the events of the entry shown, and of those after and before it. */
 import { isHousekeeping } from '../../../wire/housekeeping.ts';
 import type { Entry } from '../../api/shapes.ts';
 import { hrefOfSubject } from '../../parts/event-glyph.ts';
@@ -7,9 +7,9 @@ import { useFetched } from '../../state/fetched.ts';
 import { hrefOf } from '../../state/route.ts';
 import { LineIcon } from './news.tsx';
 
-/** Lines of the entries around, on either side. */
+/** Lines shown from the neighbouring entries, on each side. */
 const AROUND = 4;
-/** An entry with more lines than this explains only its losses. */
+/** An entry with more lines than this shows details only for failures. */
 const DETAILED = 4;
 
 export function EntryAside({ sequence }: { readonly sequence: number }) {
@@ -50,7 +50,7 @@ function linesOf({ lines }: Entry): Entry['lines'] {
   return lines.filter((line) => !isHousekeeping(line));
 }
 
-/** What is lost comes first. */
+/** An entry's lines, failures first. */
 function Said({ entry }: { readonly entry: Entry }) {
   const { lines_left_out: leftOut } = entry;
   const lines = linesOf(entry).toSorted((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));

@@ -1,4 +1,4 @@
-/** Four figures, and how they came to be what they are. The upright line is a change of leader, as everywhere. */
+/** Four metrics with sparklines. A vertical line marks a change of leader. */
 import type { History, Overview } from '../../api/shapes.ts';
 import { count, duration, minute } from '../../parts/wording.ts';
 import { frame, history, spanMs, spans } from '../../state/history.ts';
@@ -39,7 +39,7 @@ export function Figures({ fleet }: { readonly fleet: Overview }) {
   );
 }
 
-/** Retries in the last minute. If there were none, the note says when there were some last. */
+/** Retries in the last minute. If there were none, the note shows the most recent ones. */
 function Retries() {
   const shown = history.value;
   const end = time.value === 'past' ? stand.value.at : null;
@@ -65,7 +65,7 @@ function Figure({
   readonly value: string;
   readonly note?: string;
   readonly of: Exclude<keyof Series, 'sequences' | 'entries'>;
-  /** The drawing's top stands for so much at least. */
+  /** Minimum value at the top of the sparkline. */
   readonly least: number;
 }) {
   const [shown, shownFrame] = [history.value, frame.value];
@@ -120,7 +120,7 @@ function Drawn({
   );
 }
 
-/** What was known then, or by now. Null: the ledger does not go back so far. */
+/** The values up to `end`, or up to now. Steps before the oldest retained entry are null. */
 function until<Value>(
   values: readonly Value[],
   { from, step_ms: stepMs, oldest }: History,

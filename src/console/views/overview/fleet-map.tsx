@@ -1,4 +1,4 @@
-/** The fleet map: work on the left, the leader in the middle, on the right who does it. */
+/** The fleet map: task types on the left, the leader in the middle, and agents on the right. */
 import type { ComponentChildren } from 'preact';
 import type { Overview } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
@@ -9,7 +9,7 @@ import { Members } from './members.tsx';
 import { grainOf } from './stair.ts';
 import { Works } from './works.tsx';
 
-/** Heights of rows, in relation to each other. */
+/** Relative row heights. */
 const ROW = 29;
 const NEEDS = 54;
 /** Pixels that a row with two lines needs. */

@@ -1,4 +1,4 @@
-/** The bands of the fleet map, drawn to measure, with the tasks that travel along them. */
+/** Draws the fleet map's bands at the measured size, with the tasks that travel along them. */
 import { useRef } from 'preact/hooks';
 import type { Overview } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
@@ -15,10 +15,10 @@ export function Flow({
   skipped,
 }: {
   readonly fleet: Overview;
-  /** How high the rows are, in relation to each other. */
+  /** Relative row heights. */
   readonly works: readonly number[];
   readonly members: readonly number[];
-  /** Rows above the first that gets tasks. */
+  /** Number of rows at the top that receive no tasks. */
   readonly skipped: number;
 }) {
   const [box, { width, height }] = useSize<HTMLDivElement>();

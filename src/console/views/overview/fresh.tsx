@@ -1,4 +1,4 @@
-/** A fleet that nobody has joined yet: three commands, and where what they do will be seen. */
+/** The getting-started page for an empty fleet: three commands, and where their effects will appear. */
 import { Command } from '../../parts/command.tsx';
 import { Ghost } from '../../parts/ghost.tsx';
 import { Icon } from '../../parts/icon.tsx';

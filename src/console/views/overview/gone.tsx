@@ -1,4 +1,4 @@
-/** A moment was asked for that nothing is kept of, or that has not come: the ways from here. */
+/** Shown when the requested entry has been purged or does not exist yet. */
 import { history } from '../../state/history.ts';
 import { hrefOf } from '../../state/route.ts';
 

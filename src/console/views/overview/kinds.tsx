@@ -1,4 +1,4 @@
-/** The right side of the fleet map when there are many agents: who needs somebody, by name, and below a row for each kind. */
+/** The right side of the fleet map for a large fleet: agents that need attention, then one row per kind of agent. */
 import type { Overview } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { Squares, STEP } from '../../parts/squares.tsx';
@@ -64,7 +64,7 @@ function howOf({ state, agents, since, detail }: Group, at: number): string {
 function KindRow({ kind, row, grain }: { readonly kind: Kind; readonly row: number; readonly grain: Grain }) {
   const { name, kinds, agents, slots, running } = kind;
   const free = slots - running;
-  // Kinds without a label are called by all that they can do; the list finds them by one of it.
+  // A kind without a label is named after all its capabilities. Filter the list by the first.
   const filter = name === null ? {} : { text: name.split(', ')[0] ?? name };
   return (
     <li {...pointing('member', row)}>

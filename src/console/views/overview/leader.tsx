@@ -1,4 +1,4 @@
-/** Who leads, since when and why; while nobody does, for how long and what can be done. */
+/** Shows the leader and its term, or how long there has been none. */
 import { change } from '../../api/request.ts';
 import type { Overview } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';

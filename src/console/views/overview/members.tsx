@@ -1,4 +1,4 @@
-/** The right side of the fleet map while each agent has a row: how it is, its slots, its ballot or its score. */
+/** The right side of the fleet map for a small fleet: one row per agent, with its state, slots, and ballot or score. */
 import type { Overview } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { Squares } from '../../parts/squares.tsx';
@@ -59,7 +59,7 @@ function Row({
   );
 }
 
-/** How it is, and since when if that matters. */
+/** The agent's state, with a time if it is suspect or dead. */
 function noteOf({ note, since, state }: Member, at: number): string {
   const isPast = time.value === 'past';
   if (since === null) return note;
@@ -89,7 +89,7 @@ function Ballot({ vote }: { readonly vote: Member['vote'] }) {
   return <Icon of={glyph} tone={tone} label={label} />;
 }
 
-/** Who stands for election, while nobody leads. */
+/** Whether the agent is a candidate in the current election. */
 function isCandidate({ note }: Member): boolean {
   return note.startsWith('stands for term');
 }

@@ -1,4 +1,4 @@
-/** What mattered lately, the newest first. A time leads to the fleet as it was then. */
+/** Recent notable events, newest first. Each time links to the fleet at that moment. */
 import type { Line, Overview } from '../../api/shapes.ts';
 import { colourOf, glyphOf, hrefOfSubject } from '../../parts/event-glyph.ts';
 import { Icon } from '../../parts/icon.tsx';
@@ -8,12 +8,12 @@ import { hrefOf } from '../../state/route.ts';
 
 export type Story = Overview['news'][number];
 
-/** Events that are shown without details: the agent or the vote has them. */
+/** Events shown without details, which are on the agent's or the vote's page. */
 const brief: ReadonlySet<string> = new Set(['agent.joined', 'agent.draining', 'proposal.opened']);
 
 interface Props {
   readonly news: readonly Story[];
-  /** What is still missed of those who died. */
+  /** Tasks that dead agents lost and that are still waiting. */
   readonly losses?: Overview['losses'];
   readonly title?: string;
 }
@@ -87,7 +87,7 @@ function Subject({ line, isStory }: { readonly line: Line; readonly isStory: boo
   return href === null ? <>{text}</> : <a href={href}>{text}</a>;
 }
 
-/** The last step is where it stands: open while somebody is needed. */
+/** The last step shows the current status, and is `open` while it needs attention. */
 function classOf({ tone, kind }: Line, isLast: boolean): string | undefined {
   if (isLast && tone === 'bad') return 'open';
   return isLast || kind === 'leader.elected' ? 'last' : undefined;

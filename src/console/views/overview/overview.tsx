@@ -1,4 +1,4 @@
-/** The answer first: is the fleet well, if not why, who leads, what waits, what happened. */
+/** The overview: fleet health and its reasons, the leader, waiting work, and recent events. */
 import type { Overview } from '../../api/shapes.ts';
 import { Ghost } from '../../parts/ghost.tsx';
 import { history } from '../../state/history.ts';
@@ -33,7 +33,7 @@ export function OverviewPage() {
   );
 }
 
-/** A server that has just started has no news yet, but knows the ledger; and so does whoever looks at the past. */
+/** Derives news from the ledger summary, for the past and for a newly started server that has no news yet. */
 function momentsAsNews(until = Infinity): readonly Story[] {
   const moments = history.value?.moments ?? [];
   return moments
@@ -43,7 +43,7 @@ function momentsAsNews(until = Infinity): readonly Story[] {
     .map((line) => ({ ...line, steps: [] }));
 }
 
-/** The server was silent from the start: why, says the notice above. */
+/** Placeholder while the server has never answered. The notice above explains why. */
 function Unheard() {
   return (
     <div class="fresh">

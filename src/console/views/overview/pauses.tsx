@@ -1,4 +1,4 @@
-/** Work that operators hold back, and the way to go on with it. */
+/** Paused work, with a button to resume each pause. */
 import { change } from '../../api/request.ts';
 import type { Overview } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
@@ -11,7 +11,7 @@ import { time } from '../../state/shown.ts';
 
 type Pause = Overview['status']['pauses'][number];
 
-/** Listed; the command `conclave status` names the others. */
+/** Number of pauses listed. `conclave status` shows the rest. */
 const SHOWN = 5;
 
 export function Pauses({ of }: { readonly of: readonly Pause[] }) {

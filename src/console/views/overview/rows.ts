@@ -1,4 +1,4 @@
-/** Pointing at a row of the fleet map leaves only what belongs to it. */
+/** Hovering or focusing a row of the fleet map dims the bands that do not belong to it. */
 import { signal } from '@preact/signals';
 import type { Overview } from '../../api/shapes.ts';
 import type { Strand } from './bands.ts';
@@ -8,10 +8,10 @@ export interface Pointed {
   readonly row: number;
 }
 
-/** Null: at no row. */
+/** The hovered or focused row, or null. */
 export const pointed = signal<Pointed | null>(null);
 
-/** What a row needs, so that it can be pointed at, with the mouse or by keyboard. */
+/** Event handlers that track a row's hover and focus. */
 export function pointing(side: Pointed['side'], row: number) {
   const enter = (): void => {
     pointed.value = { side, row };
@@ -22,7 +22,7 @@ export function pointing(side: Pointed['side'], row: number) {
   return { onPointerEnter: enter, onPointerLeave: leave, onFocusIn: enter, onFocusOut: leave };
 }
 
-/** Whether tasks of this strand come from the row, or go there. */
+/** Whether this strand's tasks come from the row or go to it. */
 export function belongs(
   { from, to }: Pick<Strand, 'from' | 'to'>,
   at: Pointed,
@@ -32,7 +32,7 @@ export function belongs(
   if (own !== null) return own === at.row;
   const other = at.side === 'work' ? to : from;
   if (other === null) return false;
-  // The leader parts this strand from the row: what matters is whether anything flows between the two.
+  // The strand lies on the other side of the leader, so check for any flow between the two rows.
   const [typeRow, receiverRow] = at.side === 'work' ? [at.row, other] : [other, at.row];
   const type = work[typeRow]?.type;
   const to_ = kinds.length > 0 ? kinds[receiverRow]?.name : members[receiverRow]?.id;

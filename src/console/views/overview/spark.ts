@@ -1,4 +1,4 @@
-/** A series as a line in a box of 100 by 32, with the room below it. Where there is no value there is no line. */
+/** SVG paths for a sparkline and its area, in a 100 by 32 box. Null values leave gaps. */
 
 export interface Spark {
   readonly line: string;
@@ -6,11 +6,11 @@ export interface Spark {
 }
 
 export const HEIGHT = 32;
-/** Room for the line's own width, and above the highest value. */
+/** Margins for the stroke width and above the highest value. */
 const TOP = 4;
 const FLOOR = HEIGHT - 1;
 
-/** `top`: what reaches the top if all values are below it, so that a flat line is no mountain range. */
+/** `top` is the minimum of the vertical scale, so that small values are not exaggerated. */
 export function sparkOf(values: readonly (number | null)[], top: number): Spark {
   const most = values.reduce<number>((all, value) => Math.max(all, value ?? 0), top);
   const runs: string[][] = [[]];
@@ -34,7 +34,7 @@ function rounded(value: number): number {
   return Math.round(value * 10) / 10;
 }
 
-/** `size` values as one: their sum, or the mean of those that are there. */
+/** Combines every `size` values into one by sum, mean or last value, ignoring nulls. */
 export function grouped(
   values: readonly (number | null)[],
   { size, by }: { readonly size: number; readonly by: 'sum' | 'mean' | 'last' },

@@ -1,13 +1,13 @@
 /**
- * Agents of one kind as a texture of small squares. Each agent is a column of its slots, the fullest first, so that the
- * filled stair is the load; who is suspect or dead stands at the end. In large fleets one square is several slots, as many
- * in every row.
+ * Lays out the agents of one kind as small squares. Each agent is a column of slots, fullest first, so the filled staircase
+ * shows the load. Suspect and dead agents come last. In large fleets a square represents several slots, at the same scale in
+ * every row.
  */
 import type { Overview } from '../../api/shapes.ts';
 
 export type Kind = Overview['kinds'][number];
 
-/** How much one square stands for. */
+/** What one square represents. */
 export interface Grain {
   /** Agents in one column. */
   readonly agents: number;
@@ -68,7 +68,7 @@ export function stairOf({ filled, sizes, suspect, dead }: Kind, grain: Grain): S
   return { columns, rows, blocks };
 }
 
-/** Agents that have more than so many slots, in the mean over the slots of this row. */
+/** The number of columns in a row of squares. `stair[n]` counts the agents with more than n slots, averaged here over the row. */
 function squaresOf(stair: readonly number[], row: number, { agents, slots }: Grain): number {
   const steps = stair.slice(row * slots, (row + 1) * slots);
   return Math.ceil(steps.reduce((all, each) => all + each, 0) / (agents * slots));

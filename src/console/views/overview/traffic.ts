@@ -1,6 +1,6 @@
 /**
- * Squares that travel along the bands, each of them a task: as many enter a band as tasks were given along it, as long as
- * they find room beside each other. Positions are parts of the way: from 0 to 1 to the leader, from 1 to 2 on from there.
+ * Moves the squares that travel along the bands. Each is a task, and they enter at the band's throughput, capped so that they
+ * do not overlap. Positions run from 0 to 1 up to the leader, and from 1 to 2 beyond it.
  */
 
 export interface Road {
@@ -11,7 +11,7 @@ export interface Road {
   /** Where it begins and ends: 0 and 1, 1 and 2, or 0 and 2. */
   readonly start: number;
   readonly end: number;
-  /** From the work to the leader, which is as far as on to the members. */
+  /** Pixels from the task type to the leader, and equally from the leader to the members. */
   readonly length: number;
 }
 
@@ -22,20 +22,20 @@ export interface Traveller {
 
 interface Column {
   readonly travellers: Traveller[];
-  /** How much of the next traveller is due. */
+  /** Progress towards the next traveller's entry, from 0 to 1. */
   due: number;
   lane: number;
 }
 
 /** Pixels a second. */
 const SPEED = 12;
-/** Pixels between two on one lane, at least. */
+/** Minimum distance between travellers in a lane, in pixels. */
 const GAP = 18;
 
 export class Traffic {
   readonly #columns = new Map<string, Column>();
 
-  /** Moves everything on. What has no road any more is gone. */
+  /** Advances all travellers, and drops those whose road is gone. */
   advance(roads: readonly Road[], seconds: number): void {
     const keys = new Set(roads.map(({ key }) => key));
     for (const key of this.#columns.keys()) if (!keys.has(key)) this.#columns.delete(key);
@@ -64,7 +64,7 @@ function move(column: Column, road: Road, seconds: number): void {
   }
 }
 
-/** As if it had been there for long. */
+/** A road in its steady state, so that a new band does not start empty. */
 function filled(road: Road): Column {
   const step = SPEED / road.length / rateOf(road);
   const due = partOf(road.key);
@@ -76,15 +76,15 @@ function filled(road: Road): Column {
   return column;
 }
 
-/** Each second. */
+/** Travellers per second. */
 function rateOf({ perMinute, lanes }: Road): number {
   return Math.min(perMinute / 60, (lanes * SPEED) / GAP);
 }
 
-/** Some number from 0 to 1, the same for the same name: bands do not march in step. */
+/** A stable phase from 0 to 1 for a key, so that bands do not move in step. */
 function partOf(key: string): number {
   let hash = 7;
   for (const letter of key) hash = (hash * 31 + letter.charCodeAt(0)) % 997;
-  // By the golden ratio neighbours are far apart.
+  // The golden ratio spreads similar hashes apart.
   return (hash * 0.618) % 1;
 }

@@ -1,4 +1,4 @@
-/** Tasks on their way: drawn anew with every frame, on a canvas, so that nothing else of the page is. */
+/** Animates the travelling tasks on a canvas, so that the rest of the page is not repainted every frame. */
 import { useEffect, useRef } from 'preact/hooks';
 import type { Band } from './bands.ts';
 import { Traffic, type Road } from './traffic.ts';
@@ -20,10 +20,10 @@ export function Travellers(scene: Scene) {
 /** Pixels. */
 const SIDE = 5;
 const LANE = 9;
-/** After a pause, as of a hidden page, all goes on where it was. */
+/** Limit on a frame's time step, so that the animation does not jump after the page was hidden. */
 const STEP_S_MAX = 0.1;
 
-/** Returns what ends it. */
+/** Returns a function that stops the animation. */
 function animate(canvas: HTMLCanvasElement, read: () => Scene): () => void {
   const context = canvas.getContext('2d');
   if (context === null) return () => undefined;
@@ -55,7 +55,7 @@ function animate(canvas: HTMLCanvasElement, read: () => Scene): () => void {
   return () => cancelAnimationFrame(frame);
 }
 
-/** Clears it, too. */
+/** Resizes the canvas for the scene and pixel density, and clears it. */
 function fit(canvas: HTMLCanvasElement, { width, height }: Scene): void {
   const density = devicePixelRatio;
   const [across, down] = [Math.round(width * density), Math.round(height * density)];
@@ -103,7 +103,7 @@ function drawOn(
   }
 }
 
-/** How far along the curve of a band has come from left to right. */
+/** The horizontal position on a band's Bézier curve at parameter `part`, from 0 to 1. */
 function acrossAt(part: number): number {
   return 1.5 * part * (1 - part) + part * part * part;
 }

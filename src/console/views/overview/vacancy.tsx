@@ -1,4 +1,4 @@
-/** While nobody leads: what has come of the election so far, and what to do if it lasts. */
+/** Shown while there is no leader: the election's progress, and what to do if it stalls. */
 import type { Overview } from '../../api/shapes.ts';
 import { Command } from '../../parts/command.tsx';
 import { clockWithMs } from '../../parts/wording.ts';

@@ -1,4 +1,4 @@
-/** The answer first: is the fleet well, if not why, and who leads. */
+/** The overview's headline: fleet health, its reasons, and the leader. */
 import type { Overview } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { Said } from '../../parts/said.tsx';
@@ -55,7 +55,7 @@ const glyphs: Readonly<Record<Reason['glyph'], Glyph>> = {
 
 function Why({ reason, fleet }: { readonly reason: Reason; readonly fleet: Overview }) {
   const { tone, glyph, view, id, text: said } = reason;
-  // Who is dead or suspect goes by their name.
+  // These begin with an agent's id, which must not be capitalised.
   const text = <Said text={glyph === 'dead' || glyph === 'suspect' ? said : asSentence(said)} />;
   const more = [sinceText(reason, fleet), reason.detail].filter((part) => part !== null).join('; ');
   return (
@@ -83,7 +83,6 @@ function Why({ reason, fleet }: { readonly reason: Reason; readonly fleet: Overv
   );
 }
 
-/** With a capital. */
 function asSentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
@@ -104,7 +103,7 @@ function sinceText({ since, glyph }: Reason, { at }: Overview): string | null {
     : `since ${clock(since, ledgerNow.value)}`;
 }
 
-/** A healthy fleet needs no reasons, but an operator wants to know what that rests on. */
+/** For a healthy fleet, shows agent and task counts in place of reasons. */
 function WellReasons({ fleet }: { readonly fleet: Overview }) {
   const { is_past: isPast, status } = fleet;
   const { alive, draining } = status.agents;

@@ -1,4 +1,4 @@
-/** A vote in progress: what about, how it stands, how long it is open; and who looks may vote, if they are asked. */
+/** An open vote with its tally and deadline, and ballot buttons if the user is one of its voters. */
 import { change } from '../../api/request.ts';
 import type { Overview } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';

@@ -1,4 +1,4 @@
-/** The left side of the fleet map: a row for each type of task, with what waits, or how much flows. */
+/** The left side of the fleet map: one row per task type, with its backlog or throughput. */
 import type { Overview } from '../../api/shapes.ts';
 import { Squares } from '../../parts/squares.tsx';
 import { clock, count, duration, plural } from '../../parts/wording.ts';
@@ -64,12 +64,12 @@ function Work({ work, row, fleet }: { readonly work: Row; readonly row: number; 
   );
 }
 
-/** Attempts that the entry ended, of this type. */
+/** Attempts of this type that were lost in the entry shown. */
 function lostOf({ type }: Row, { losses }: Overview): number {
   return losses.reduce((sum, loss) => (loss.type === type ? sum + loss.attempts : sum), 0);
 }
 
-/** How long the oldest has waited, or how many go on. */
+/** The age of the oldest waiting task, or else the throughput. */
 function figureOf(
   { pending, held, oldest_at: oldestAt, per_minute: perMinute }: Row,
   { at }: Overview,

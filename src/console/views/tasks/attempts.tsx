@@ -1,4 +1,4 @@
-/** Who had the task when, and what came of it. An upright line is a change of leader. */
+/** A timeline of a task's attempts. A vertical line marks a change of leader. */
 import type { Task, Term } from '../../api/shapes.ts';
 import { useSize } from '../../parts/size.ts';
 import { duration } from '../../parts/wording.ts';

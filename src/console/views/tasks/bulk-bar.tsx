@@ -1,4 +1,4 @@
-/** What can be done with the ticked tasks. One request does it, however many they are; another one asks before. */
+/** Actions on the selected tasks. A dry run counts them for the confirmation, then one request changes them all. */
 import { change } from '../../api/request.ts';
 import type { Task } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
@@ -25,7 +25,7 @@ interface Found {
   readonly before: number;
 }
 
-/** The server takes so many by name. */
+/** The server's limit on ids per request. */
 const IDS_MAX = 1_000;
 
 export function BulkBar({ rows, total, ticks, onTick }: Props) {
@@ -82,14 +82,14 @@ function detailOf(statuses: ReadonlySet<string>): string {
     : '';
 }
 
-/** Those that agents have are counted apart: they lose what they have done. */
+/** Counts assigned and running tasks separately, because cancelling them loses work. */
 async function impactOfAll(
   how: Change,
   { selection, found }: { readonly selection: Selection; readonly found: Found },
 ): Promise<Impact> {
   const { status, ...filter } = selection;
   const held = ['assigned', 'running'].filter((each) => how === 'cancel' && (status ?? each) === each);
-  // `all` stands in the place of a filter, and a status is one.
+  // `all` cannot be combined with a filter such as `status`.
   const { all: _all, ...narrow } = filter;
   const counts = await Promise.all(
     held.map((each) => change<Found>('POST', 'tasks/cancel', { ...narrow, status: each, dry_run: true })),

@@ -1,9 +1,9 @@
-/** The question before many tasks are cancelled or tried again: how many it is really about, and what would follow. */
+/** The confirmation for cancelling or retrying many tasks: how many are affected, and the consequences. */
 import type { Task } from '../../api/shapes.ts';
 import { count, duration, plural } from '../../parts/wording.ts';
 import type { Change } from './filter.ts';
 
-/** What `parts/question.tsx` asks, without what it does. */
+/** The `Question` of `parts/question.tsx`, without its action. */
 interface Question {
   readonly title: string;
   readonly detail?: string;
@@ -22,15 +22,15 @@ interface Point {
   readonly more: string;
 }
 
-/** Either some by name, or all that fit a filter. */
+/** Either task ids or a filter. */
 export type Selection = Readonly<Record<string, string | true | readonly string[]>>;
 
 export interface Impact {
   /** Tasks that would change. */
   readonly total: number;
-  /** How many of them an agent has now. */
+  /** How many of them are assigned or running. */
   readonly running: number;
-  /** How long they have run, all together; null: not known of each. */
+  /** Their total run time so far, or null if unknown. */
   readonly lostMs: number | null;
 }
 
@@ -86,7 +86,7 @@ function losses({ total, running, lostMs }: Impact): readonly Point[] {
   return [...points, { glyph: 'attention', text: 'It cannot be undone', more }];
 }
 
-/** What ticked rows would lose, as far as they are on the page. */
+/** The work that cancelling these loaded tasks would lose. */
 export function impactOf(tasks: readonly Task[], now: number): Omit<Impact, 'total'> {
   const running = tasks.filter(({ status }) => status === 'running' || status === 'assigned');
   const since = running.map(({ attempts }) => attempts.at(-1)?.started_at ?? now);
@@ -95,7 +95,7 @@ export function impactOf(tasks: readonly Task[], now: number): Omit<Impact, 'tot
 
 const flags: Readonly<Record<string, string>> = { task_type: 'type' };
 
-/** The same for a terminal; null: the command takes no list of ids. */
+/** The equivalent shell command, or null for several ids, which the command does not accept. */
 export function commandOf(change: Change, selection: Selection, before: number): string | null {
   const { ids, ...filter } = selection;
   if (Array.isArray(ids)) return ids.length === 1 ? `conclave ${change} ${String(ids[0])}` : null;
@@ -105,7 +105,7 @@ export function commandOf(change: Change, selection: Selection, before: number):
   return ['conclave', change, ...words, '--before', before].join(' ');
 }
 
-/** For a shell. */
+/** Quotes a value for a POSIX shell. */
 function quoted(text: string): string {
   return /^[\w.,:@/+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

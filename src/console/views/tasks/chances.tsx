@@ -1,6 +1,6 @@
 /**
- * Why nobody has the task yet: for each agent what keeps it from taking it, and what would change that. A task that waits for a
- * vote or for its time has no need of advice if somebody will be able to take it.
+ * Explains why a task is unassigned: each agent's obstacles and their remedy. A task that waits for a vote or a delay gets no
+ * remedies if some agent will be able to take it.
  */
 import { useState } from 'preact/hooks';
 import type { Explanation } from '../../api/shapes.ts';
@@ -10,7 +10,7 @@ import { count, plural } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
 import { chanceOf } from './standing.ts';
 
-/** Agents that are listed at first. */
+/** Number of agents listed initially. */
 const FIRST = 8;
 
 export function Chances({ why, isPending }: { readonly why: Explanation; readonly isPending: boolean }) {
@@ -73,7 +73,7 @@ export function Chances({ why, isPending }: { readonly why: Explanation; readonl
   );
 }
 
-/** The sentence, and what follows its semicolon: who goes first. */
+/** Splits the explanation at its first semicolon. The second part says which tasks go first. */
 export function clausesOf({ text }: Explanation): readonly [string, string] {
   const end = text.indexOf('; ');
   return end < 0 ? [text, ''] : [text.slice(0, end), text.slice(end + 2)];

@@ -1,4 +1,4 @@
-/** What the list says of each task. Cells that tell a time or the fleet's part in it change by themselves. */
+/** The columns of the task list. Cells that depend on the time or the fleet's state update through signals. */
 import { computed, type ReadonlySignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import type { Task } from '../../api/shapes.ts';
@@ -14,7 +14,7 @@ interface Props {
   readonly task: Task;
 }
 
-/** Four times a second something is new, and few of these words are: only they are written anew. */
+/** The overview changes up to four times a second. A computed signal updates only the texts that change. */
 function useText(textOf: () => string, about: unknown): ReadonlySignal<string> {
   return useMemo(() => computed(textOf), [about]);
 }
@@ -59,7 +59,7 @@ export function Share({ of }: { readonly of: number }) {
   );
 }
 
-/** Since it was submitted. Nobody knows how old it is while the server is silent. */
+/** Time since submission. While disconnected, shows the submission time instead. */
 function Age({ task: { submitted_at: at } }: Props) {
   const text = useText(
     () => (time.value === 'stale' ? clock(at, shownAt.value) : duration(shownAt.value - at, true)),

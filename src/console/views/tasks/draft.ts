@@ -1,4 +1,4 @@
-/** A task that somebody is writing: texts of a form, and the request that they make. */
+/** The form state of a new task, and its conversion to a request. */
 import type { Task } from '../../api/shapes.ts';
 import { readJson } from '../../parts/json-text.ts';
 import type { Problems } from '../../api/shapes.ts';
@@ -27,7 +27,7 @@ export const emptyDraft: TaskDraft = {
   isVotedOn: false,
 };
 
-/** Like the latest of its type: most tasks differ from it in a word or two. */
+/** A draft copied from an existing task, since most new tasks differ little from the latest of their type. */
 export function draftLike(task: Task): TaskDraft {
   const { task_type: type, target, payload, priority, required_capabilities: required } = task;
   return {
@@ -72,7 +72,7 @@ export function requestOf(draft: TaskDraft): { readonly body: object; readonly p
   };
 }
 
-/** Nothing typed: the server knows what is usual. */
+/** An empty field is omitted, so that the server's default applies. */
 function numberIn(text: string, times = 1): number | undefined {
   return text.trim() === '' ? undefined : Number(text) * times;
 }

@@ -1,4 +1,4 @@
-/** Why a task failed: the error, what led to it, and where it was thrown. */
+/** A failed task's error, with its causes and stack. */
 import type { Task } from '../../api/shapes.ts';
 
 export function Failure({ error }: { readonly error: Task['error'] }) {

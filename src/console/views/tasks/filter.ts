@@ -1,8 +1,8 @@
-/** Which tasks are listed: the words of the address, as the list and as a change of all that are listed take them. */
+/** Converts the route's task filter to a list query and to a bulk selection. */
 import type { Task } from '../../api/shapes.ts';
 import { taskStatuses } from '../../../domain/model/statuses.ts';
 
-/** As it stands in the address. Without a status: all that have not ended. */
+/** The filter from the URL. Without a status, it selects tasks that have not ended. */
 export type Filter = Readonly<Record<string, string>>;
 type Status = Task['status'];
 export type Change = 'cancel' | 'retry';
@@ -17,7 +17,7 @@ export function statusOf(filter: Filter): string {
   return filter['status'] ?? 'open';
 }
 
-/** Open tasks are shown with the longest wait first; ended tasks with the latest end first. */
+/** By default, open tasks are listed oldest first, and ended tasks newest first. */
 export function orderOf(filter: Filter): string {
   const status = statusOf(filter);
   const hasEnded = status === 'all' || ended.some((each) => each === status);
@@ -30,13 +30,13 @@ export function queryOf(filter: Filter): Readonly<Record<string, string | null |
   return { status: status === 'all' ? null : status, type, agent, capability, text, order: orderOf(filter) };
 }
 
-/** What a bulk request names in place of ids. */
+/** The filter for a bulk request, in place of ids. */
 export function selectionOf(filter: Filter): Readonly<Record<string, string | true>> {
   const { type, agent, capability, text } = filter;
   const status = statusOf(filter);
   const all = {
     task_type: type,
-    // What has ended is left out of a change anyway.
+    // A bulk change skips the tasks that it does not apply to anyway.
     status: status === 'open' || status === 'all' ? undefined : status,
     agent,
     capability,
@@ -55,18 +55,18 @@ export function isNarrow(filter: Filter): boolean {
   return ['type', 'agent', 'capability', 'text'].some((name) => (filter[name] ?? '') !== '');
 }
 
-/** As `parts/filters.tsx` shows it. */
+/** A `Choice` of `parts/filters.tsx`. */
 interface Chip {
-  /** Empty: what has not ended. */
+  /** Empty selects tasks that have not ended. */
   readonly value: string;
   readonly name: string;
-  /** Null: nobody has counted them. */
+  /** Null if unknown. */
   readonly number: number | null;
 }
 
 /**
- * Counts are of all tasks; `total`: how many fit the whole filter. Steps that pass at once have no chip, which would come
- * and go.
+ * `byStatus` counts all tasks, and `total` those that match the whole filter. Transient statuses get a chip only while
+ * selected, to avoid flicker.
  */
 export function chipsOf(
   filter: Filter,

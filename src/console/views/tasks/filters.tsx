@@ -1,4 +1,4 @@
-/** What narrows the list. All of it stands in the address, so that a list can be sent to somebody. */
+/** The task list's filters. They are stored in the URL, so that a list can be shared. */
 import { useEffect, useState } from 'preact/hooks';
 import { read } from '../../api/request.ts';
 import type { Agent, Page } from '../../api/shapes.ts';
@@ -70,10 +70,10 @@ function Choice({
   );
 }
 
-/** Most that can be chosen from; the view of agents finds the others. */
+/** Limit on the agents offered as filter values. */
 const CREW_MAX = 500;
 
-/** Asked for once: who is new is there when the view is opened again. */
+/** Fetched once per visit of the view, so agents that join later are not offered. */
 function useCrew(): readonly Agent[] {
   const [crew, setCrew] = useState<readonly Agent[]>([]);
   const entry = at.value;
@@ -81,7 +81,7 @@ function useCrew(): readonly Agent[] {
     const ended = new AbortController();
     read<Page<Agent>>('agents', { limit: CREW_MAX, at: entry }, ended.signal).then(
       ({ items }) => setCrew(items),
-      // There is nothing to choose from then; the list itself says what is wrong.
+      // Ignore errors: the list itself reports them.
       () => undefined,
     );
     return () => ended.abort();

@@ -1,4 +1,4 @@
-/** The form that submits a task. It begins like the latest task of the chosen type. */
+/** The form that submits a task. It is prefilled from the latest task of the chosen type. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { change, read } from '../../api/request.ts';
 import type { Page, Task, Problems } from '../../api/shapes.ts';
@@ -29,11 +29,11 @@ export function NewTask({ types }: { readonly types: readonly string[] }) {
     setDraft((latest) => ({ ...latest, type }));
     if (!types.includes(type)) return;
     void latestOf(type).then((task) => {
-      // Whoever is in another field by now would write into what was not there when they came.
+      // Do not prefill once the user has moved to another field.
       if (task === undefined || document.activeElement !== typeField()) return;
       const like = draftLike(task);
       const before = given.current;
-      // What somebody has written stays.
+      // Do not overwrite the user's edits.
       setDraft((latest) => (isSame(latest, { ...before, type }) ? like : latest));
       given.current = like;
     });

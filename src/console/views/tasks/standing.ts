@@ -1,4 +1,4 @@
-/** How a task stands, in a few words: who has it, or why nobody has. */
+/** Short descriptions of a task's status: its agent, or why it has none. */
 import type { Overview, Task } from '../../api/shapes.ts';
 import { clock, count } from '../../parts/wording.ts';
 
@@ -28,7 +28,7 @@ export function markOf({ status }: Pick<Task, 'status'>, isStuck: boolean): Stat
   return { glyph, tone: status === 'running' || status === 'assigned' ? '' : 'dim' };
 }
 
-/** The list does not ask why each task waits: what holds for its type is in the overview. */
+/** Uses the overview's state of the task's type, so that the list needs no explanation per task. */
 export function isStuck({ status, task_type: type }: Task, overview: Overview | null): boolean {
   return status === 'pending' && workOf(type, overview)?.state === 'stuck';
 }
@@ -68,8 +68,8 @@ function scheduledText({ not_before: notBefore, attempts }: Task, now: number): 
 }
 
 /**
- * The server's sentence behind the status: `pending: no agent has …`, `running on ada for 3 s`. It begins with a verb, which
- * would say the status twice.
+ * Combines the status with the server's explanation, as in `pending: no agent has …` or `running on ada for 3 s`. The
+ * explanation's leading verb is dropped, since it repeats the status.
  */
 export function sentenceOf(status: Task['status'], text: string): string {
   const brief = shorter.reduce((all, [long, short]) => all.replace(long, short), withoutIds(text));
@@ -78,12 +78,12 @@ export function sentenceOf(status: Task['status'], text: string): string {
   return rest.startsWith(word) || /^(being|waits) /.test(rest) ? rest : `${word}: ${rest}`;
 }
 
-/** An id says nothing to a reader who can press a link. */
+/** Removes ids, which the page shows as links instead. */
 function withoutIds(text: string): string {
   return text.replace(/\b(proposal|task) [0-9A-Z]{26}\b/g, 'the $1');
 }
 
-/** What a line of the command says and the panel shows beside it, or need not say. */
+/** Shortens phrases that the command line needs but the panel already shows. */
 const shorter = [
   [/^waits for the approval of [a-z ]+ by the proposal: /, 'awaiting approval: '],
   [/, 0 (against|abstained|not voted)/g, ''],
@@ -91,13 +91,13 @@ const shorter = [
   [/, \d+ % done/, ''],
 ] as const;
 
-/** What kept an agent from a task, in the four columns of the list; null: it cannot be said of one who is not there. */
+/** An agent's obstacles as the table's four columns. `slot` is null for an agent that is dead or has left. */
 export interface Chance {
   readonly handler: boolean;
   readonly capability: boolean;
   readonly slot: boolean | null;
   readonly alive: boolean;
-  /** What would let it take the task, if that is one thing. */
+  /** The remedy if there is exactly one obstacle, otherwise empty. */
   readonly remedy: string;
 }
 

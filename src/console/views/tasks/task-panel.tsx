@@ -1,4 +1,4 @@
-/** One task: how it stands and why, its attempts, what it was given and what came of it. */
+/** The detail panel of a task: its status and explanation, attempts, payload and result. */
 import type { ComponentChildren } from 'preact';
 import { change } from '../../api/request.ts';
 import type { Explanation, Task, Term } from '../../api/shapes.ts';
@@ -59,7 +59,7 @@ export function TaskPanel({ id }: { readonly id: string }) {
 
 const noTerms: readonly Term[] = [];
 
-/** Who led when: a change of leader is seen in the attempts. */
+/** The leader terms, to mark changes of leader on the attempts' timeline. */
 function useTerms(): readonly Term[] {
   return useFetched<{ readonly terms: readonly Term[] }>('election').data?.terms ?? noTerms;
 }
@@ -83,7 +83,7 @@ function Standing({ task, why }: { readonly task: Task; readonly why: Explanatio
   );
 }
 
-/** What stands in a region of its own is not said twice. */
+/** Omits the error message, which has its own section. */
 function briefOf({ error }: Task, why: Explanation): string {
   const [first] = clausesOf(why);
   return error === undefined ? first : (first.split(': ')[0] ?? first);
@@ -134,7 +134,7 @@ function Actions({ task }: { readonly task: Task }) {
         </span>
       )}
       {button('cancel', 'Cancel', cancel)}
-      {/* What was never approved has no attempt that could be done again. */}
+      {/* A task that was never approved has no attempt to retry. */}
       {task.attempt > 0 && button('retry', 'Retry', () => act(() => change('POST', `${path}/retry`)))}
     </>
   );

@@ -1,4 +1,4 @@
-/** Why does this one wait, and what happened to it: the list of tasks, and one of them beside it. */
+/** The tasks view: a list, with one task's panel beside it. */
 import { useState } from 'preact/hooks';
 import type { Task } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
@@ -66,7 +66,7 @@ export function Tasks() {
   );
 }
 
-/** What is ticked belongs to one filter: with another one it would mean other tasks. */
+/** The selection resets when the filter changes, since it would then cover different tasks. */
 function useTicks(key: string): readonly [Ticks, (ticks: Ticks) => void] {
   const [held, hold] = useState({ key, ticks: noTicks });
   return [held.key === key ? held.ticks : noTicks, (ticks) => hold({ key, ticks })];

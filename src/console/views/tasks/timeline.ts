@@ -1,4 +1,4 @@
-/** Attempts on a time axis: where each bar, each label and each change of leader stands. Lengths are in pixels. */
+/** Layout of a task's attempts on a time axis: bars, labels and changes of leader. Lengths are in pixels. */
 import type { Task, Term } from '../../api/shapes.ts';
 import { placeIn, ticksOf } from '../../parts/axis.ts';
 import { duration } from '../../parts/wording.ts';
@@ -7,7 +7,7 @@ export interface Timeline {
   readonly height: number;
   readonly ticks: readonly { readonly x: number; readonly text: string }[];
   readonly bars: readonly Bar[];
-  /** It waits since its last attempt ended; null: it runs, or has ended. */
+  /** The wait since the last attempt ended, or null if the task is running or has ended. */
   readonly wait: { readonly from: number; readonly to: number; readonly y: number } | null;
   readonly leaders: readonly { readonly x: number; readonly text: string; readonly isLeft: boolean }[];
 }
@@ -27,14 +27,14 @@ export interface TimelineFrame {
   readonly terms: readonly Term[];
 }
 
-/** Names of agents stand left of the axis. */
+/** Left margin for the agents' names. */
 const LEFT = 92;
 const TOP = 20;
 const ROW = 44;
 const AXIS = 20;
 const BAR_MIN = 2;
 const TICKS_MAX = 4;
-/** Width of a letter of the small text, about. */
+/** Approximate width of a letter in the small font. */
 const LETTER = 5.6;
 
 const bad = ['failed', 'timedOut', 'lost'];
@@ -78,7 +78,7 @@ export function timelineOf(
   };
 }
 
-/** Where a label begins that has to end before the right edge. */
+/** Shifts a label left as far as needed to end before the right edge. */
 export function fitted(text: string, x: number, width: number): number {
   return Math.max(0, Math.min(x, width - text.length * LETTER));
 }

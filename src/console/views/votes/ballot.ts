@@ -1,10 +1,10 @@
-/** What a ballot would decide, by the fleet's own rules. */
+/** Predicts the effect of a ballot, using the fleet's own quorum rules. */
 import { finalOutcome, outcomeNow, type Votes } from '../../../domain/votes/people.ts';
 import type { Overview, Proposal } from '../../api/shapes.ts';
 
 export type Decision = Proposal['ballots'][number]['decision'];
 
-/** Who votes with the fleet, or is asked by name, and has not answered. */
+/** An external voter or named person (`isAsked`) who has not voted yet. */
 export interface Voter {
   readonly name: string;
   readonly isAsked: boolean;
@@ -18,7 +18,7 @@ export function votersOf(proposal: Proposal, overview: Overview | null): readonl
   const listed = overview?.votes.find(({ id }) => id === proposal.proposal_id)?.outsiders;
   const members = new Set(overview?.members.map(({ id }) => id));
   const voted = new Set(ballots.map(({ voter }) => voter));
-  // The overview names them for the newest votes; else they are those who are no members, where each member is known.
+  // The overview lists external voters only for the newest votes. Otherwise, if all members are known, take the non-members.
   const outsiders =
     listed ?? (members.size === 0 ? [] : electorate.map(({ id }) => id).filter((id) => !members.has(id)));
   const names = new Set([...asked, ...outsiders.filter((id) => !voted.has(id))]);
@@ -36,7 +36,7 @@ export function consequenceOf(proposal: Proposal, ballot: Given, members: Member
   return makesQuorum ? 'makes the quorum, stays open' : 'stays open';
 }
 
-/** What is missing, and what comes of it if nobody votes any more. */
+/** What the vote still needs, and its outcome if no more ballots are cast. */
 export function forecastOf(proposal: Proposal): readonly [string, string] {
   const { tally, people, electorate, task } = proposal;
   const outcome = outcomeNow(votesWith(proposal));
@@ -62,13 +62,13 @@ function quorumText(proposal: Proposal): string {
   return ballots === 1 ? 'One more ballot makes the quorum.' : `${ballots} more ballots make the quorum.`;
 }
 
-/** For the quorum. */
+/** The weight still needed for the quorum. */
 function missingWeight({ tally }: Proposal): number {
   const voted = tally.approve.weight + tally.reject.weight + tally.abstain.weight;
   return thousandths(tally.quorum_weight - voted) / 1_000;
 }
 
-/** As the rules count: sums of fractions would be off. */
+/** The quorum rules count in thousandths, to avoid floating-point error. */
 function thousandths(weight: number): number {
   return Math.round(weight * 1_000);
 }
@@ -78,7 +78,7 @@ interface Given {
   readonly decision: Decision;
 }
 
-/** As the rules take them, with one more. */
+/** The proposal in the form that the quorum rules take, optionally with one more ballot. */
 function votesWith({ electorate, quorum, people, ballots }: Proposal, more?: Given): Votes {
   const [isPerson, isFleet] = [more?.voter.isAsked === true, more?.voter.isAsked === false];
   return {
@@ -99,7 +99,7 @@ function byVoter(ballots: Proposal['ballots'], more: Given | undefined): Votes['
   return more === undefined ? all : all.set(more.voter.name, more);
 }
 
-/** Whether somebody with a vote may still come. Who is no member, as far as the page knows them, may. */
+/** Whether any voter may still vote. Only members known to be dead or to have left are ruled out. */
 function isAwaited({ spec, ballots }: Votes, members: Members): boolean {
   const gone = new Set(
     members.filter(({ state }) => state === 'dead' || state === 'left').map(({ id }) => id),

@@ -1,4 +1,4 @@
-/** Who said what, and who has said nothing yet. */
+/** The table of ballots cast and voters still awaited. */
 import { useState } from 'preact/hooks';
 import type { Overview, Proposal } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
@@ -8,7 +8,7 @@ import { overview, shownAt } from '../../state/shown.ts';
 
 type Ballot = Proposal['ballots'][number];
 
-/** Rows that are shown at first, and more with each press. */
+/** Rows shown initially. Each press of the button adds ten times as many. */
 const ROWS = 100;
 
 const weightings: Readonly<Record<Proposal['weighting'], string>> = {

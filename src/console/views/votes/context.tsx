@@ -1,4 +1,4 @@
-/** What belongs to a vote: the task that waits for it, what is asked, and how such votes went before. */
+/** The sidebar of a vote: its waiting task, its data, and earlier votes of the same type. */
 import type { Explanation, Proposal, Task } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { Json } from '../../parts/json.tsx';
@@ -9,7 +9,7 @@ import { shownAt } from '../../state/shown.ts';
 import { barsOf } from './shares.ts';
 import { markOf, titleOf } from './vote-list.tsx';
 
-/** Votes of the same type that are listed. */
+/** Number of earlier votes listed. */
 const BEFORE = 5;
 
 export function Context({
@@ -79,7 +79,7 @@ function Waiting({ id, isOpen }: { readonly id: string; readonly isOpen: boolean
   );
 }
 
-/** Names of two; of more how many they are. */
+/** Names up to two agents, and otherwise gives their number. */
 function ableText(agents: readonly string[]): string {
   if (agents.length === 0) return '; no agent could take it now';
   return `; ${agents.length > 2 ? `${agents.length} agents` : agents.join(' and ')} can take it`;
@@ -88,7 +88,7 @@ function ableText(agents: readonly string[]): string {
 function Before({ proposal }: { readonly proposal: Proposal }) {
   const { proposal_id: id, status, decided_at: at } = proposal;
   const { glyph } = markOf(status);
-  // What most said.
+  // The segment with the most weight.
   const [most] = (barsOf(proposal)[0]?.segments ?? []).toSorted((a, b) => b.weight - a.weight);
   return (
     <li>

@@ -1,4 +1,4 @@
-/** A proposal that somebody is writing: texts of a form, and the request that they make. */
+/** The form state of a new proposal, and its conversion to a request. */
 import type { Proposal } from '../../api/shapes.ts';
 import { readJson } from '../../parts/json-text.ts';
 import type { Problems } from '../../api/shapes.ts';

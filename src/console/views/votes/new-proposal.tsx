@@ -10,7 +10,7 @@ import { go, hrefOf } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
 import { emptyDraft, requestOf, type ProposalDraft } from './draft.ts';
 
-/** `known`: votes whose types are offered. */
+/** `known`: existing proposals, whose types are suggested. */
 export function NewProposal({ known }: { readonly known: readonly Proposal[] }) {
   const [draft, setDraft] = useState(emptyDraft);
   const [wrong, setWrong] = useState<Problems>({});

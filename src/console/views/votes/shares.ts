@@ -1,4 +1,4 @@
-/** How a vote stands, as shares of a bar: of the fleet, and of the people whom it asks by name. */
+/** A vote's tally as bar segments: one bar for the electorate, and one for the named people. */
 import type { Proposal } from '../../api/shapes.ts';
 import { count } from '../../parts/wording.ts';
 
@@ -15,7 +15,7 @@ export interface Bar {
   readonly needs: string;
 }
 
-/** The fleet's comes first. One of them may be missing, never both. */
+/** The electorate's bar comes first. Either may be missing, but never both. */
 export function barsOf({ electorate, tally, quorum, people }: Proposal): readonly Bar[] {
   const bars: Bar[] = [];
   if (electorate.length > 0) {
@@ -59,11 +59,11 @@ function segmentsOf(
   });
 }
 
-/** Whether each text has room below its own part of a bar. */
+/** Whether every segment is wide enough for its label. */
 export function hasRoom({ segments }: Bar): boolean {
   const all = segments.reduce((sum, { weight }) => sum + weight, 0);
   return segments.slice(0, -1).every(({ weight }) => weight / all >= ROOM);
 }
 
-/** For `1 reject` on a phone. */
+/** Minimum share of the bar that fits `1 reject` on a phone. */
 const ROOM = 0.14;

@@ -1,4 +1,4 @@
-/** The tally as a bar: its width is the electorate, the upright line what is needed. */
+/** The tally as a bar. Its width is the electorate, and the vertical line marks the threshold. */
 import type { Proposal } from '../../api/shapes.ts';
 import { barsOf, hasRoom, type Bar } from './shares.ts';
 

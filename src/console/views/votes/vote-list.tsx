@@ -1,4 +1,4 @@
-/** The list of votes: what is open first, below it what was decided. */
+/** The list of votes: open ones first, then decided ones. */
 import type { Proposal } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { Nothing } from '../../parts/nothing.tsx';
@@ -9,12 +9,12 @@ import { SmallTally } from './tally.tsx';
 
 interface Props {
   readonly open: readonly Proposal[];
-  /** Whether those that are open are known. */
+  /** Whether the open votes have loaded. */
   readonly isLoaded: boolean;
   readonly decided: readonly Proposal[];
   readonly shown: Proposal | null;
   readonly byStatus: Readonly<Record<string, number>>;
-  /** Null: all are here. */
+  /** Loads older votes. Null if all are loaded. */
   readonly onOlder: (() => void) | null;
 }
 
@@ -82,7 +82,7 @@ export function titleOf({ description, proposal_type: type }: Proposal): string 
   return description === '' ? type : description;
 }
 
-/** `1:48 left`; where the page does not show the present, until when. */
+/** `1:48 left`, or the deadline if the page is not live. */
 function leftText({ deadline_at: deadline }: Proposal): string {
   return time.value === 'live'
     ? `${countdown(deadline - shownAt.value)} left`

@@ -1,4 +1,4 @@
-/** One vote: what it is about, how it stands, the ballot of who looks, and who said what. */
+/** One vote: its subject, its tally, the user's ballot, and all ballots cast. */
 import type { Proposal } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { clock, countdown } from '../../parts/wording.ts';

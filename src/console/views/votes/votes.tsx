@@ -1,4 +1,4 @@
-/** What is being decided, and what would my ballot do. Beside it all that was decided, and what waits for the vote. */
+/** The votes view: the list of votes, the selected vote, and its sidebar. */
 import { useRef } from 'preact/hooks';
 import type { Page, Proposal } from '../../api/shapes.ts';
 import { useFetched } from '../../state/fetched.ts';
@@ -63,7 +63,7 @@ interface Listed {
   readonly isLoaded: boolean;
 }
 
-/** What the address names; else the vote that waits for somebody who is no agent, and stays while others open. */
+/** The vote in the route, or else one that awaits a non-agent, or else the newest. The default stays when others open. */
 function useShown({ open, listed, isLoaded }: Listed): {
   readonly shown: Proposal | null;
   readonly problem: string | null;

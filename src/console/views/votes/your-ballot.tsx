@@ -1,4 +1,4 @@
-/** The ballot of who looks at the page. Each button says what it would decide. */
+/** The user's ballot. Each button shows what its decision would do. */
 import { useState } from 'preact/hooks';
 import { change } from '../../api/request.ts';
 import type { Proposal, Session } from '../../api/shapes.ts';
@@ -101,7 +101,7 @@ function As({
   );
 }
 
-/** Whom the server believes: a token speaks for its own name, an admin's also for voters who are not asked by name. */
+/** Mirrors the server's rule: a token votes under its own name, and an admin token also for voters other than named people. */
 function maySpeakFor({ name, isAsked }: Voter, who: Session | null): boolean {
   if (who === null) return false;
   return !who.has_tokens || name === who.name || (!isAsked && who.scopes.includes('admin'));
