@@ -1,10 +1,10 @@
-/** Which agents a list has, and which of them come first. */
+/** Filtering and ordering of the agent list. */
 import { usedSlots } from '../../domain/model/state.ts';
 import type { AgentsQuery } from '../../wire/messages.ts';
 import { scoreNow } from './overview/rows.ts';
 import type { Seen } from './views.ts';
 
-/** Dead or gone agents are never full: nobody gives them work. */
+/** An agent that is dead or has left never counts as full. */
 export function isAsked(seen: Seen, query: AgentsQuery): boolean {
   const { member, state } = seen;
   const { capability, text, full } = query;
@@ -15,7 +15,7 @@ export function isAsked(seen: Seen, query: AgentsQuery): boolean {
   return text === undefined || wordsOf(seen).some((word) => word.includes(text.toLowerCase()));
 }
 
-/** What an agent is found by: its id, what it can do, and its labels as `zone:lon`. */
+/** The text that a search matches: id, capabilities, and labels written as `zone:lon`. */
 function wordsOf({ member }: Seen): string[] {
   const { capabilities, labels } = member.profile;
   const pairs = Object.entries(labels).map(([name, value]) => `${name}:${value}`);
@@ -32,8 +32,8 @@ const ranks: Readonly<Record<Seen['state'], number>> = {
 const LEADER_RANK = 2;
 
 /**
- * Which of two ids comes first. Where an agent stands is looked up again for each page: one that has moved since the page
- * before may be on both, or on neither.
+ * The list's comparator. Ranks are recomputed for each page, so an agent whose rank changes between two pages may appear on both
+ * or on neither.
  */
 export function orderOf(
   { first }: AgentsQuery,

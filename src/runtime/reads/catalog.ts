@@ -1,8 +1,8 @@
 /**
- * Which tasks and proposals fit a filter, as sets of positions: a page costs the same however many there are. Built
- * once from a state, then kept in step with `touchTask` and `touchProposal`. It copies nothing that it lists.
+ * Bitmap indexes over tasks and proposals, so that the cost of a filtered page does not depend on their number. Built once from a
+ * state, then updated with `touchTask` and `touchProposal`. It references the records without copying them.
  *
- * A task's position is its `ordinal`. Proposals carry no such number: theirs is their place in the order of opening.
+ * A task's position is its `ordinal`. A proposal's position is its index in the order of opening.
  */
 import { Bitmap, select } from '../../lib/bitmap.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
@@ -22,22 +22,22 @@ import { pageOf, positionsIn, search, type Found, type Slice } from './page.ts';
 
 export type CatalogFilter = Readonly<Pick<TasksQuery, 'type' | 'status' | 'agent' | 'capability' | 'text'>>;
 
-/** What a cursor calls a task; `ordinalIn` reads it. */
+/** A task's key in a cursor. `ordinalIn` parses it. */
 export function keyOfTask({ ordinal }: Pick<Task, 'ordinal'>): string {
   return String(ordinal);
 }
 
-/** Null: no task was ever called so. */
+/** Returns null for a malformed key. */
 export function ordinalIn(key: string): number | null {
   return /^[0-9]{1,15}$/.test(key) ? Number(key) : null;
 }
 
-/** What a cursor calls a proposal; `Catalog.placeOf` finds it. */
+/** A proposal's key in a cursor. `Catalog.placeOf` resolves it. */
 export function keyOfProposal({ spec }: Pick<Proposal, 'spec'>): string {
   return spec.id;
 }
 
-/** Tasks of one type that are kept. */
+/** Retained tasks of one type, by status. */
 export type TypeCounts = Record<TaskStatus, number>;
 
 interface Row {
@@ -50,7 +50,7 @@ interface Row {
 export class Catalog {
   readonly state: FleetState;
   readonly #tasks = new Bitmap();
-  /** That have not ended. */
+  /** Tasks that have not ended. */
   readonly #open = new Bitmap();
   readonly #byStatus = new Facet();
   readonly #byType = new Facet();
@@ -92,19 +92,19 @@ export class Catalog {
     return text === undefined ? pageOf(source, slice) : search(source, this.#isAbout(text), slice);
   }
 
-  /** Where the tasks of each type stand. Types come in the order in which they were first seen. */
+  /** Task counts by type and status, in the order in which the types were first seen. */
   get types(): ReadonlyMap<string, Readonly<TypeCounts>> {
     return this.#types;
   }
 
-  /** The first that was submitted of this type and status. */
+  /** The earliest submitted task of this type and status. */
   oldest(type: string, status: TaskStatus): Task | undefined {
     const sets = this.#setsFor({ type, status });
     const [ordinal] = sets === null ? [] : select(sets, { skip: 0, take: 1, order: 'ascending' });
     return ordinal === undefined ? undefined : this.#byOrdinal.get(ordinal);
   }
 
-  /** All that fit, oldest first. The state must not change while it is gone through. */
+  /** All matching tasks, oldest first. The state must not change during iteration. */
   *each(filter: CatalogFilter): Iterable<Task> {
     const sets = this.#setsFor(filter) ?? [];
     const isAbout = this.#isAbout(filter.text);
@@ -115,7 +115,7 @@ export class Catalog {
     return this.#proposals.page(filter, slice);
   }
 
-  /** Position of a proposal, or of where it would be. */
+  /** A proposal's position, or the position that it would have. */
   placeOf(id: string): number {
     return this.#proposals.placeOf(id);
   }
@@ -168,7 +168,7 @@ export class Catalog {
     for (const capability of spec.requiredCapabilities) this.#byCapability.remove(capability, ordinal);
   }
 
-  /** Null: nothing can fit. */
+  /** Returns null if nothing can match. */
   #setsFor({ status, type, agent, capability }: CatalogFilter): Bitmap[] | null {
     const sets: Bitmap[] = status === 'open' ? [this.#open] : [];
     const asked = [
@@ -193,7 +193,7 @@ export class Catalog {
   }
 }
 
-/** Sets of positions by a value; only values that something has. */
+/** An index from a value to a set of positions. Empty sets are removed. */
 class Facet {
   readonly #sets = new Map<string, Bitmap>();
 
@@ -212,10 +212,10 @@ class Facet {
   }
 }
 
-/** Proposals in order of opening; their ids are in the same order. */
+/** Proposals in order of opening, which is also the order of their ids. */
 class ProposalList {
   readonly #places = new Map<ProposalId, { readonly place: number; status: ProposalStatus }>();
-  /** By place, with those that were dropped. */
+  /** By position, including dropped proposals. */
   readonly #ids: ProposalId[] = [];
   readonly #byPlace = new Map<number, Proposal>();
   readonly #all = new Bitmap();
@@ -254,7 +254,7 @@ class ProposalList {
       : pageOf({ sets: [set], items: this.#byPlace, keyOf: keyOfProposal }, slice);
   }
 
-  /** Where an id belongs in the order. An id that is not here lies between its neighbours. */
+  /** An id's position. An unknown id gets a fractional position between its neighbours. */
   placeOf(id: string): number {
     let low = 0;
     let high = this.#ids.length;
@@ -275,5 +275,5 @@ class ProposalList {
   }
 }
 
-/** Dropped proposals whose places are kept at least before the list is made anew. */
+/** The list is not rebuilt until it has this many positions. */
 const HOLES_MIN = 1_024;

@@ -1,18 +1,18 @@
 /**
- * Where a page of a list begins, as text that callers hand back: the order, the last thing that was shown, and how
- * many are still to be skipped. It names a thing, not a count, so new things and changes of status do not shift it.
+ * Page cursors. A cursor encodes the order, the key of the last item returned, and how many items remain to be skipped. It names
+ * an item rather than an offset, so new items and status changes do not shift it.
  */
 import { invalidField } from '../../domain/model/errors.ts';
 import type { TasksQuery } from '../../wire/messages.ts';
 import { PAGE_ITEMS, PAGE_ITEMS_MAX } from '../../wire/views.ts';
 import type { Found, Slice } from './page.ts';
 
-/** How much of a page can be carried: the first of the items. */
+/** Returns the leading items that fit into one reply. */
 export type Cut = <T>(items: readonly T[]) => readonly T[];
 
 export interface Cursor {
   readonly order: 'oldest' | 'newest';
-  /** The thing itself need not be there any more. */
+  /** Key of the last item returned. The item may no longer exist. */
   readonly after: string;
   readonly skip: number;
 }
@@ -23,7 +23,7 @@ export function cursorText({ order, after, skip }: Cursor): string {
   return `${order === 'oldest' ? 'o' : 'n'}${skip === 0 ? '' : `${skip}~`}${after}`;
 }
 
-/** `order`: that of the query. Throws `INVALID` for what is no cursor, or one of the other order. */
+/** Throws `INVALID` for a malformed cursor, or one whose order differs from the query's `order`. */
 export function readCursor(text: string, order: Cursor['order'] | undefined): Cursor {
   const { order: letter, skip, after } = pattern.exec(text)?.groups ?? {};
   if (after === undefined) throw invalidField('cursor', 'is not a cursor of this list');
@@ -34,7 +34,7 @@ export function readCursor(text: string, order: Cursor['order'] | undefined): Cu
 
 type PageQuery = Readonly<Pick<TasksQuery, 'skip' | 'limit' | 'cursor' | 'order'>>;
 
-/** `positionOf`: of the thing that the cursor names; null: it names none. */
+/** `positionOf` resolves the cursor's key to a position, or to null if the key is invalid. */
 export function sliceOf<P>(
   { skip = 0, limit = PAGE_ITEMS, cursor, order }: PageQuery,
   positionOf: (key: string) => P | null,
@@ -44,12 +44,12 @@ export function sliceOf<P>(
   const read = readCursor(cursor, order);
   const after = positionOf(read.after);
   if (after === null) throw invalidField('cursor', 'is not a cursor of this list');
-  // Counted anew from the cursor on, it would leave out things without a word.
+  // Applying `skip` again after the cursor would silently omit items.
   if (skip > 0) throw invalidField('skip', 'must be left out with a cursor, which knows what was skipped');
   return { skip: read.skip, take, order: read.order, after };
 }
 
-/** Views that are made before it is seen whether they fit; then twice as many. */
+/** Number of views built before the first size check. It then doubles. */
 const VIEWED_FIRST = 8;
 
 interface Showing<T, V> {
@@ -59,12 +59,12 @@ interface Showing<T, V> {
   readonly keyOf: (item: T) => string;
 }
 
-/** The views that fit, and the cursor behind the last of them. */
+/** The views that fit, and the cursor that follows the last of them. */
 export function shownPage<T, V>(
   found: Pick<Found<T>, 'items' | 'next'>,
   { order, cut, view, keyOf }: Showing<T, V>,
 ): { readonly items: readonly V[]; readonly next: string | null } {
-  // Bit by bit: of tasks with large payloads a few fit, and to read all the others could take seconds.
+  // Build views incrementally: only a few tasks with large payloads fit, and decoding the rest could take seconds.
   const views: V[] = [];
   let items: readonly V[] = views;
   for (let to = VIEWED_FIRST; views.length < found.items.length && items.length === views.length; to *= 2) {

@@ -1,6 +1,6 @@
 /**
- * Hears candidates, for people who look on: that an election has begun, and that it came to nothing. Hearsay, not
- * from the ledger: it may be missed, and a candidate whose rank everybody knows claims without announcing itself.
+ * Listens to candidates in order to report that an election has started or failed. This is best effort and not from the ledger: a
+ * message may be missed, and a candidate known to rank first claims without announcing itself.
  */
 import type { AgentId } from '../../domain/model/ids.ts';
 import type { Bus, Clock, Subscription, TimerHandle } from '../../ports.ts';
@@ -10,7 +10,7 @@ import type { Subjects } from '../../wire/subjects.ts';
 import { hear } from '../messaging/hearing.ts';
 import type { Rejections } from '../messaging/rejections.ts';
 
-/** `term` is the one that the election is to begin. */
+/** `term` is the term that the election would start. */
 export type ElectionNews =
   | {
       readonly kind: 'election.started';
@@ -25,14 +25,14 @@ export interface ElectionWatchOptions {
   readonly bus: Bus;
   readonly subjects: Subjects;
   readonly rejections: Rejections;
-  /** The last term that is known here. */
+  /** The latest term known to this process. */
   readonly term: () => number;
   readonly onNews: (news: ElectionNews) => void;
 }
 
-/** Without a term-start for this long, an election came to nothing. */
+/** An election has failed if no term-start follows within this time. */
 const ELECTION_PATIENCE_MS = 10_000;
-/** Elections that are waited for at once; what else is announced is ignored. */
+/** Maximum elections tracked at once. Further ones are ignored. */
 const ELECTIONS_MAX = 16;
 
 const door = doorFor(ElectionMessageSchema);
@@ -40,13 +40,13 @@ const door = doorFor(ElectionMessageSchema);
 export class ElectionWatch {
   readonly #options: ElectionWatchOptions;
   readonly #subscription: Subscription;
-  /** Terms told of that have not begun yet; null: told as failed. */
+  /** Announced terms that have not started, with their timers; null once reported as failed. */
   readonly #told = new Map<number, TimerHandle | null>();
 
   constructor(options: ElectionWatchOptions) {
     this.#options = options;
     this.#subscription = hear(options, 'election', door, (said, from) => {
-      // A candidate names the term that it wants to follow.
+      // A candidacy names the current term, so the election is for the next one.
       if (said.kind === 'candidacy') this.#start(said.term + 1, from, said.score);
     });
   }

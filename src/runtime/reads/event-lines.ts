@@ -1,9 +1,12 @@
 /**
- * What the ledger's events say, in short sentences: the one place of these words, for the overview, the time rail, the
- * entries and the command. Tasks and proposals go by their names where these are known, else by their ids.
+ * Describes ledger events in short sentences, for the overview, the timeline, the entry views and the command. Tasks and
+ * proposals are referred to by name if known, otherwise by id.
  *
- * A tone says who should look. `plain`: it happens all the time. `good`: worth knowing, and nobody has to do anything.
- * `warn`: the fleet copes with it. `bad`: something is lost, or needs somebody.
+ * A line's tone is its severity:
+ * - `plain`: routine;
+ * - `good`: worth knowing, no action needed;
+ * - `warn`: a fault that the fleet handles itself;
+ * - `bad`: something is lost, or needs an operator.
  */
 import type { MemberEvent } from '../../domain/members/apply-member.ts';
 import { duration } from '../../lib/duration.ts';
@@ -32,7 +35,7 @@ import {
   type Said,
 } from './task-lines.ts';
 
-/** What tasks and proposals are called. */
+/** Looks up tasks and proposals in order to name them. */
 export interface Names {
   readonly task: (id: TaskId) => NamedTask | undefined;
   readonly proposal: (id: ProposalId) => NamedProposal | undefined;
@@ -40,15 +43,15 @@ export interface Names {
 
 type NamedProposal = Pick<Proposal, 'spec' | 'ballots' | 'peopleBallots'>;
 
-/** Everything goes by its id. */
+/** Names everything by id. */
 export const namesUnknown: Names = { task: () => undefined, proposal: () => undefined };
 
-/** As a state knows them that the event is applied to already: what was dropped since goes by its id. */
+/** Names from a state to which the event has been applied. Anything dropped since is named by id. */
 export function namesIn(state: () => FleetState): Names {
   return { task: (id) => state().tasks.get(id), proposal: (id) => state().proposals.get(id) };
 }
 
-/** An entry, and its place in the ledger. */
+/** An entry with its sequence. */
 export interface Written {
   readonly entry: Pick<Entry, 'at' | 'term' | 'leader'>;
   readonly sequence: number;
@@ -63,7 +66,7 @@ export function sentenceOf({ text, detail }: LineView): string {
   return detail === null ? text : `${text}: ${detail}`;
 }
 
-/** The name of an event outside: those that are published are called the same in the event stream. */
+/** An event's public name, which for published events is their kind in the event stream. */
 export function kindOf(type: LedgerEvent['type']): string {
   return eventTable[type].kind ?? type;
 }
@@ -222,7 +225,7 @@ function voteLine(
   return { tone, text: `${word}: ${title}`, detail: proposal === undefined ? null : ballotWords(proposal) };
 }
 
-/** `5 approve, 1 reject`; null: nobody has voted. */
+/** Such as `5 approve, 1 reject`, or null if there are no ballots. */
 function ballotWords({ ballots, peopleBallots }: NamedProposal): string | null {
   const cast = [...ballots.values(), ...peopleBallots.values()];
   const parts = (['approve', 'reject', 'abstain'] as const).flatMap((decision) => {

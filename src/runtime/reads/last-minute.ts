@@ -1,12 +1,12 @@
-/** A sum over the last minute of ledger time, by whole seconds. Reading changes nothing: `now` is only an estimate. */
+/** A sliding sum over the last minute of ledger time, in one-second buckets. Reads do not advance it: `now` is only an estimate. */
 const WINDOW_SECONDS = 60;
 
 export class LastMinute {
   readonly #seconds = new Float64Array(WINDOW_SECONDS);
-  /** Second since 1970 of the latest that was added. */
+  /** The latest bucket, in seconds since 1970. */
   #newest = 0;
 
-  /** `at`: ledger time; what is older than the window counts nothing. */
+  /** `at` is ledger time. Amounts older than the window are ignored. */
   add(at: number, amount = 1): void {
     const second = secondOf(at);
     if (second <= this.#newest - WINDOW_SECONDS) return;

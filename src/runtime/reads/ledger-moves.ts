@@ -1,6 +1,6 @@
 /**
- * How members, tasks and proposals moved lately, as the ledger's entries say. It keeps the latest events alone, and finds
- * out which states they led through when somebody asks: most are never looked at.
+ * Recent statechart transitions of members, tasks and proposals. Only the latest events are kept; their states are derived on
+ * request, because most are never viewed.
  */
 import { charts, statePaths } from '../../../actors/table.ts';
 import { proposalGuards } from '../../domain/votes/apply-proposal.ts';
@@ -16,7 +16,7 @@ interface Kept {
   readonly written: Written;
 }
 
-/** Events of all of them together. */
+/** Maximum events kept in total. */
 const KEPT_MAX = 50_000;
 const guards: Readonly<Record<LedgerChart, EventGuards>> = {
   member: {},
@@ -25,7 +25,7 @@ const guards: Readonly<Record<LedgerChart, EventGuards>> = {
 };
 
 export class LedgerMoves {
-  /** A ring: the oldest is overwritten. */
+  /** A ring buffer. */
   readonly #kept: Kept[] = [];
   #added = 0;
 
@@ -40,7 +40,7 @@ export class LedgerMoves {
     }
   }
 
-  /** What came before is not known. */
+  /** Call after a gap in the entries. */
   clear(): void {
     this.#kept.length = 0;
     this.#added = 0;
@@ -80,7 +80,7 @@ export class LedgerMoves {
   }
 }
 
-/** The record that it moves along its chart; null: it moves none. */
+/** The id of the member, task or proposal whose chart the event drives, or null. */
 function idOf(event: LedgerEvent): string | null {
   return taskOf(event) ?? memberOf(event) ?? proposalOf(event);
 }
@@ -89,7 +89,7 @@ function isOf(kind: LedgerChart, { type }: LedgerEvent): boolean {
   return type.startsWith(`${kind}.`);
 }
 
-/** Without what users gave: it may be large, and is no part of a move. */
+/** Drops user data, which may be large and is not needed for a transition. */
 function withoutValues(event: LedgerEvent): LedgerEvent {
   switch (event.type) {
     case 'task.submitted':
@@ -103,13 +103,13 @@ function withoutValues(event: LedgerEvent): LedgerEvent {
   }
 }
 
-/** Null: not known. Entries may be missing before this one, and an agent may come again under an id that was forgotten. */
+/** Null if unknown: earlier entries may be missing, and an agent may rejoin under a forgotten id. */
 function stateBefore(kind: LedgerChart, last: string | null, { type }: LedgerEvent): string | null {
   const { table, initial } = charts[kind];
   return [last, initial].find((state) => state !== null && table[state]?.[type] !== undefined) ?? null;
 }
 
-/** Where the state before is not known, any that has an edge for the event tells where it leads. */
+/** If the previous state is unknown, any state with a transition for the event gives the target. */
 function stateAfter(kind: LedgerChart, before: string | null, event: LedgerEvent): string {
   const chart = charts[kind];
   const any = Object.keys(chart.table).find((state) => chart.table[state]?.[event.type] !== undefined);

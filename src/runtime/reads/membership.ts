@@ -1,6 +1,6 @@
 /**
- * Who is there, as this process sees it: counts by state and averages. Looked at anew each time, since suspicion
- * comes and goes with the clock and not with entries; a fleet has thousands of members at most.
+ * Member counts by state, and averages, as this process sees them. Recomputed on each call, because suspicion changes with time
+ * rather than with entries, and a fleet has at most thousands of members.
  */
 import type { AgentId } from '../../domain/model/ids.ts';
 import { memberStates, zeroFor } from '../../domain/model/statuses.ts';
@@ -10,12 +10,12 @@ import { loadOf, type Seen } from './views.ts';
 export interface Membership {
   readonly agents: StatusView['agents'];
   readonly suspects: readonly AgentId[];
-  /** Suspects that beat and do not answer their inbox; not among `suspects`. */
+  /** Suspects that send heartbeats but do not answer on their inbox. They are not in `suspects`. */
   readonly deaf: readonly AgentId[];
   readonly dead: readonly AgentId[];
 }
 
-/** Who has not said how healthy it is counts as healthy. */
+/** A member that has not reported its health counts as healthy. */
 export function membershipOf(members: Iterable<Seen>): Membership {
   const counts = zeroFor(memberStates);
   const suspects: AgentId[] = [];
@@ -42,7 +42,7 @@ export function membershipOf(members: Iterable<Seen>): Membership {
   return { agents, suspects, deaf, dead };
 }
 
-/** To a millionth: three times 0.7 must not come out below 0.7. */
+/** Rounded to six decimals, so that the average of three times 0.7 is not below 0.7. */
 function average(sum: number, count: number): number | null {
   return count === 0 ? null : Math.round((sum / count) * 1e6) / 1e6;
 }

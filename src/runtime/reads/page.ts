@@ -1,31 +1,31 @@
 /**
- * One page of a list whose things have positions: those that are in all of some sets, and of which perhaps a search is
- * true. What is on it costs the same however long the list is, unless each has to be looked at.
+ * Pagination over items with positions: those in the intersection of some bitmaps, optionally filtered by a search predicate.
+ * Without a search, the cost of a page does not depend on the length of the list.
  */
 import { countOf, select, type Bitmap } from '../../lib/bitmap.ts';
 
 export interface Slice {
-  /** Left out at the beginning. */
+  /** Number of leading items to omit. */
   readonly skip: number;
-  /** At most so many, ≥ 1. */
+  /** Maximum items, at least 1. */
   readonly take: number;
   readonly order: 'oldest' | 'newest';
-  /** Begins behind this position. */
+  /** Start after this position. */
   readonly after?: number;
 }
 
 export interface Found<T> {
   readonly items: readonly T[];
-  /** All that fit; null: too many to look at each. */
+  /** Number of matches, or null if there were too many items to search. */
   readonly total: number | null;
-  /** Where the next page begins: behind the thing with this key; null: there is none. */
+  /** The next page starts after the item with this key. Null on the last page. */
   readonly next: { readonly after: string; readonly skip: number } | null;
 }
 
-/** Things that are searched, for one page. */
+/** Maximum items searched for a page that has a match. */
 const SEARCHED_MAX = 10_000;
 const SEARCHED_AT_ONCE = 500;
-/** While none fits: about 30 ms of a process. An empty page with more behind it looks like an answer to people and programs. */
+/** Maximum items searched while none matches, about 30 ms of work. It is high because an empty page looks like "no results". */
 const SEARCHED_IN_VAIN_MAX = 200_000;
 const batch = { skip: 0, take: SEARCHED_AT_ONCE };
 const directions = { oldest: 'ascending', newest: 'descending' } as const;
@@ -40,19 +40,19 @@ type Fits = (position: number) => boolean;
 
 export function pageOf<T>(source: PageSource<T>, slice: Slice): Found<T> {
   const { skip, take, order, after } = slice;
-  // One more than asked for tells whether there is a next page.
+  // Fetch one extra item to learn whether there is a next page.
   const positions = select(source.sets, { skip, take: take + 1, order: directions[order], after });
   return { ...shown(source, positions, take), total: countOf(source.sets) };
 }
 
-/** The same, of those that fit: few enough are all looked at, so that they can be counted. */
+/** Like `pageOf`, with a predicate. A small list is searched completely, so that matches can be counted. */
 export function search<T>(source: PageSource<T>, fits: Fits, slice: Slice): Found<T> {
   return countOf(source.sets) <= SEARCHED_MAX
     ? searchAll(source, fits, slice)
     : searchOn(source, fits, slice);
 }
 
-/** Every position that is in all sets, in ascending order. The sets must not change while they are gone through. */
+/** Every position that is in all sets, in ascending order. The sets must not change during iteration. */
 export function* positionsIn(sets: readonly Bitmap[]): Iterable<number> {
   let after: number | undefined;
   while (sets.length > 0) {
@@ -63,7 +63,7 @@ export function* positionsIn(sets: readonly Bitmap[]): Iterable<number> {
   }
 }
 
-/** Looks at everything, so that what fits can be counted. */
+/** Searches every item, so that matches can be counted. */
 function searchAll<T>(source: PageSource<T>, fits: Fits, slice: Slice): Found<T> {
   const { skip, take, order, after } = slice;
   const searched = select(source.sets, { skip: 0, take: SEARCHED_MAX, order: directions[order] });
@@ -74,7 +74,7 @@ function searchAll<T>(source: PageSource<T>, fits: Fits, slice: Slice): Found<T>
   return { ...shown(source, page, take), total: fitting.length };
 }
 
-/** Looks on until the page is full, or as far as one page may, farther if it is empty; the next page goes on there. */
+/** Searches until the page is full or the search limit is reached. The next page resumes from there. */
 function searchOn<T>(source: PageSource<T>, fits: Fits, slice: Slice): Found<T> {
   const { skip, take, order } = slice;
   const wanted = skip + take + 1;

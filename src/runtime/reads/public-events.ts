@@ -1,11 +1,11 @@
 /**
- * What is told of an entry: the one translation from the ledger's events to those of the outside, used by the leader
- * on NATS and by HTTP servers. It is given entries in order, each when it is in the ledger and applied.
+ * Translates ledger events into public events, for both the leader on NATS and HTTP servers. Entries must be passed in order,
+ * each after it is committed and applied.
  *
- * The leader's state may be ahead of the entry, so an item takes from the state only what later entries leave as it
- * is: a task's type, an attempt's agent. Two processes tell the same events in the same order, so an event's place in
- * its entry names it everywhere. They may differ where the state has forgotten: see `recoveries.ts`. That a task or a
- * proposal is kept no longer is not told: it ended before, and that was.
+ * The leader's state may be ahead of the entry, so an item takes from the state only what later entries do not change, such as a
+ * task's type or an attempt's agent. All processes produce the same events in the same order, so an event's index in its entry
+ * identifies it everywhere. They can differ only where the state has lost information; see `recoveries.ts`. Dropping a task or
+ * proposal is not published, since its end already was.
  */
 import type { TaskEvent } from '../../domain/tasks/apply-task.ts';
 import {
@@ -23,15 +23,15 @@ import type { Format } from '../../wire/codec.ts';
 import { saidIn } from '../../wire/packed.ts';
 import { attemptOf, Recoveries } from './recoveries.ts';
 
-/** An event as it is told outside. Its index in the list of its entry is its own. */
+/** A public event. Its index is its position in the list that `tell` returns. */
 export interface Told {
   /** Past tense: `task.completed`. */
   readonly kind: EventKind;
-  /** As `docs/reference/wire.md` lists them. */
+  /** The fields listed in `docs/reference/wire.md`. */
   readonly item: Readonly<Record<string, unknown>>;
-  /** The agent or voter that it is about; null: none, or more than one. */
+  /** The agent or voter concerned, or null if there is not exactly one. */
   readonly agent: string | null;
-  /** Type of the task that the event is about; null: it is about something else, or the task is not kept any more. */
+  /** The task's type, or null if the event is not about a task or the task has been dropped. */
   readonly type: string | null;
 }
 
@@ -41,15 +41,15 @@ export class PublicEvents {
   readonly #state: () => FleetState;
   readonly #recoveries: Recoveries;
 
-  /** Begins with the entry after the one that the state stands at, or with a term-start that it stands at. */
+  /** Starts with the entry after the state's sequence, or with the term-start at that sequence. */
   constructor(state: () => FleetState) {
     this.#state = state;
     this.#recoveries = new Recoveries(state);
   }
 
   /**
-   * In order. An entry without events that are of use outside gives none. `isHeard`: null stands in the place of an event about
-   * a task that nobody would hear.
+   * Returns the entry's public events in order, possibly none. A task event whose kind `isHeard` rejects is replaced by null,
+   * which preserves the indexes.
    */
   tell(entry: Entry): Told[];
   tell(entry: Entry, isHeard: (kind: EventKind) => boolean): (Told | null)[];
@@ -103,7 +103,7 @@ export class PublicEvents {
     }
   }
 
-  /** A leader that died or froze says nothing: the next one says it, unless its last entry was a handover. */
+  /** Reports the loss of the previous leader, unless it handed over: a leader that died or froze cannot report it. */
   #lost({ cause }: EventOf<'term.started'>, entry: Entry): Told[] {
     const { previousLeader, previousHandover } = this.#state();
     if (previousLeader === null || previousHandover !== null) return [];
@@ -114,7 +114,7 @@ export class PublicEvents {
 
 const always = (): boolean => true;
 
-/** There are many of these: each is built in one go. */
+/** A hot path, so each item is built in one step. */
 function tellTask(event: TaskEvent, state: FleetState, at: number): Told {
   const kind = event.type;
   if (kind === 'task.submitted') {
@@ -128,12 +128,12 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): Told {
     return { kind, item, agent: item.agent, type };
   }
   const agent = agentOf(event, task);
-  // The task's type takes the place of the event's, which is the kind.
+  // The task's type overwrites the event's `type`, which is already published as the kind.
   const item = Object.assign({}, event as object, agent === null ? { type } : { type, agent });
   return { kind, item, agent, type };
 }
 
-/** The task has ended. */
+/** Whether the event ends a task. */
 export function isOutcome(event: LedgerEvent): event is OutcomeEvent {
   return event.type === 'task.completed' || event.type === 'task.failed' || event.type === 'task.cancelled';
 }
@@ -159,7 +159,7 @@ interface Outcome {
   readonly agent: AgentId | null;
 }
 
-/** What came of a task. A failed task may have been retried since: its attempt is the one that ended then. */
+/** A task's outcome as of this event. A failed task may have been retried since, so use the attempt that ended at `at`. */
 export function outcomeOf(
   event: OutcomeEvent,
   { task, at, format }: { readonly task: Task | undefined; readonly at: number; readonly format: Format },
@@ -184,13 +184,13 @@ export function outcomeOf(
   }
 }
 
-/** `end` null: the task failed while it waited. */
+/** `end` is null if the task failed while waiting. */
 function isEnd(attempt: Attempt, end: AttemptEnd | null, at: number): boolean {
   if (end === null) return attempt.endedAt !== null && attempt.endedAt <= at;
   return attempt.end === end && attempt.endedAt === at;
 }
 
-/** Whose attempt it is. */
+/** The agent of the attempt that the event concerns. */
 function agentOf(event: Exclude<TaskEvent, OutcomeEvent>, task: Task | undefined): AgentId | null {
   if (event.type === 'task.assigned') return event.agent;
   if (event.type === 'task.cancelling') return task?.attempts.at(-1)?.agent ?? null;

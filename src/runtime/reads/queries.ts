@@ -1,7 +1,7 @@
 /**
- * Everything that is shown of a fleet, in one place: the leader, a standby while nobody leads, and a process that
- * looks on answer with the same objects. What lists and figures need is made at the first question, and kept in
- * step from then on by `touch`: who is never asked pays nothing.
+ * All queries over a fleet's state. The leader, a standby while there is no leader, and a read replica answer with the same
+ * objects. Indexes and statistics are built on first use and then updated by `touch`, so a process that is never queried pays
+ * nothing.
  */
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import type { Broker } from '../../domain/health/durability.ts';
@@ -44,11 +44,11 @@ import { agentView, proposalView, statusView, taskView, termViews, type Seen } f
 
 export interface QueriesSource {
   readonly fleet: string;
-  /** The state as it is now; a replica that starts anew has another one. */
+  /** The current state. It is a new object after a replica restarts. */
   readonly state: () => FleetState;
-  /** As this process sees it; null: as the ledger says. */
+  /** The member's state as this process sees it, or null to use the ledger's. */
   readonly memberState: (id: AgentId) => string | null;
-  /** Why it is suspect, if it is. */
+  /** Why the member is suspect, or null. */
   readonly suspicionOf: (id: AgentId) => Suspicion | null;
   readonly roster: { get(id: AgentId): Beat | undefined };
   /** Monotonic, milliseconds. */
@@ -56,19 +56,19 @@ export interface QueriesSource {
   /** Ledger time. */
   readonly ledgerNow: () => number;
   readonly hasLeader: () => boolean;
-  /** As this process sees it; null: it has not looked yet, or there is none. */
+  /** The broker as this process sees it, or null if it has not been inspected or there is none. */
   readonly broker: () => Broker | null;
-  /** What this process suffers from and the fleet may not, or what the whole fleet does: it is told first. Null: nothing. */
+  /** A fault of this process or of the whole fleet, or null. It is listed first among the health reasons. */
   readonly trouble: () => string | null;
-  /** Why work does not get done, as the leader finds. Default: not known. */
+  /** Why work is not completing, according to the leader. Default: none known. */
   readonly problems?: () => readonly WorkProblem[];
-  /** For the overview, of a process that looks on all the time. */
+  /** Recent news for the overview, from a process that follows the ledger continuously. */
   readonly told?: () => Pick<OverviewSources, 'news' | 'heard'>;
-  /** The state is that after an entry of the past. */
+  /** The state is historical. */
   readonly isPast?: true;
 }
 
-/** Pending tasks that are looked at for one explanation. */
+/** Maximum pending tasks examined for one explanation. */
 const EXPLAINED_MAX = 10_000;
 
 export class Queries {
@@ -76,19 +76,19 @@ export class Queries {
   #catalog: Catalog | null = null;
   #statistics: Statistics | null = null;
   #flows: Flows | null = null;
-  /** What both are about. */
+  /** The state from which the catalog, statistics and flows were built. */
   #state: FleetState | null = null;
 
   constructor(source: QueriesSource) {
     this.#source = source;
   }
 
-  /** An entry was applied. */
+  /** Call after an entry is applied. */
   observe(entry: Entry): void {
     for (const event of entry.events) this.touch(event);
   }
 
-  /** An event was applied. Costs nothing until something was asked that needs it. */
+  /** Call after an event is applied. Does nothing until a query has built an index. */
   touch(event: LedgerEvent): void {
     if (this.#state === null) return;
     this.#statistics?.touch(event);
@@ -102,7 +102,7 @@ export class Queries {
     if (proposal !== null) this.#catalog.touchProposal(proposal);
   }
 
-  /** Makes now what the first question would wait for: some 0.5 µs for each task. */
+  /** Builds the indexes now instead of on the first query. Takes about 0.5 µs per task. */
   prepare(): void {
     this.#catalogNow();
     this.#statisticsNow();
@@ -118,7 +118,7 @@ export class Queries {
     return noTask(id, this.#stateNow());
   }
 
-  /** Why a task stands where it stands. */
+  /** Why a task has its current status. */
   explain(id: string): ExplanationView | null {
     const state = this.#stateNow();
     const task = state.tasks.get(id as TaskId);
@@ -148,7 +148,7 @@ export class Queries {
     return agentView(this.#see(member), { leader, now: this.#source.now() });
   }
 
-  /** Throws `INVALID`, naming `cursor`, for one that is not of this list, or `skip`, which does not go with one. */
+  /** Throws `INVALID` for a `cursor` that is not from this list, or for `skip` combined with a cursor. */
   tasks(query: TasksQuery = {}, cut: Cut = itself): TasksPage {
     const catalog = this.#catalogNow();
     const slice = sliceOf(query, ordinalIn);
@@ -164,17 +164,17 @@ export class Queries {
     return { tasks: items, total: found.total, next, byStatus: { ...tasks }, byType };
   }
 
-  /** How many tasks a change of many would change. */
+  /** Number of tasks that a bulk change would affect. */
   count(selection: Selection, change: BulkChange): number {
     return countSelected(this.#catalogNow(), selection, change);
   }
 
-  /** Those that the next step of such a change is about. */
+  /** The tasks for the next batch of a bulk change. */
   nextOf(selection: Selection, change: BulkChange): readonly TaskId[] {
     return nextSelected(this.#catalogNow(), selection, change);
   }
 
-  /** Throws as `tasks` does. */
+  /** Throws like `tasks`. */
   proposals(query: ProposalsQuery = {}, cut: Cut = itself): ProposalsPage {
     const catalog = this.#catalogNow();
     const slice = sliceOf(query, (after) => catalog.placeOf(after));
@@ -184,7 +184,7 @@ export class Queries {
     return { proposals: items, total: found.total ?? items.length, next, byStatus };
   }
 
-  /** By id, or those first that need somebody. Throws as `tasks` does. */
+  /** Ordered by id unless `first` is given. Throws like `tasks`. */
   agents(query: AgentsQuery = {}, cut: Cut = itself): AgentsPage {
     const { skip, take, after } = sliceOf(query, (key) => key);
     const { leader } = this.#stateNow();
@@ -223,17 +223,16 @@ export class Queries {
     return statusView(state, { fleet, hasLeader, at, health, agents, pace, format, broker: broker() });
   }
 
-  /** Why work does not get done. */
+  /** Why work is not completing. */
   problems(): readonly WorkProblem[] {
     return this.#source.problems?.() ?? [];
   }
 
-  /** The latest, oldest first. */
+  /** The latest terms, oldest first. */
   terms(): TermView[] {
     return termViews(this.#stateNow().terms);
   }
 
-  /** The fleet on one page. */
   overview(): OverviewView {
     const { ledgerNow, now, trouble, told, isPast = false } = this.#source;
     const status = this.status();
@@ -253,7 +252,7 @@ export class Queries {
     });
   }
 
-  /** The source's; another one than before makes what was built worthless. */
+  /** Returns the source's state, discarding the indexes if it has been replaced. */
   #stateNow(): FleetState {
     const state = this.#source.state();
     if (state !== this.#state) {
@@ -277,7 +276,7 @@ export class Queries {
     return this.#statistics;
   }
 
-  /** Made anew when the fleet becomes too large to show each agent, or small enough. */
+  /** Rebuilt when the overview switches between rows per agent and rows per kind. */
   #flowsNow(): Flows {
     const state = this.#stateNow();
     const isByKind = !isSmall(state);

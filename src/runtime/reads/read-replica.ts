@@ -1,6 +1,6 @@
 /**
- * A process that looks on: it follows the ledger and hears heartbeats, decides nothing and is no agent. Everything
- * that it shows comes from its own copy, so it answers while nobody leads; how recent that is, it says with `asOf`.
+ * A read-only observer of a fleet: it follows the ledger and receives heartbeats, but is not an agent and decides nothing. It
+ * answers from its own copy, so it works without a leader. `asOf` says how recent the copy is.
  */
 import { charts } from '../../../actors/table.ts';
 import type { Entry } from '../../domain/model/events.ts';
@@ -39,23 +39,23 @@ interface Waiter {
   readonly done: (isReached: boolean) => void;
 }
 
-/** Callers that wait for a sequence at once; more are told no. */
+/** Maximum concurrent callers of `reach`. Further calls resolve to false at once. */
 const WAITERS_MAX = 10_000;
 const MEASURE_RETRY_MS = 500;
-/** How often the log is told what agents say of the ledger. */
+/** How often ledger faults reported by agents are checked for logging. */
 const HEED_MS = 1_000;
-/** News of one election. */
+/** Maximum news items kept for one election. */
 const HEARD_MAX = 10;
 
 export class ReadReplica {
   readonly roster: Roster;
   readonly rejections: Rejections;
-  /** What is shown of the fleet, from this process's own copy. */
+  /** Queries over this process's own copy. */
   readonly queries: Queries;
   readonly #options: ReadReplicaOptions;
   readonly #replica: Replica;
   readonly #time: LedgerTime;
-  /** As agents tell it. */
+  /** The ledger fault that agents report. */
   readonly #trouble: LedgerTrouble;
   readonly #listeners = new Set<(entry: Entry, sequence: number) => void>();
   readonly #gapListeners = new Set<() => void>();
@@ -64,7 +64,7 @@ export class ReadReplica {
   /** Election messages since the last term-start. */
   #heard: readonly HeardNews[] = [];
   #brokenBy: Error | null = null;
-  /** Last sequence when this process began to follow; null: not known yet. */
+  /** The stream's last sequence when this process started, or null until known. */
   #startedBehind: number | null = null;
   #measuring: TimerHandle | null = null;
   #heeding: TimerHandle | null = null;
@@ -123,13 +123,13 @@ export class ReadReplica {
     this.#replica.follow();
     this.#measure();
     this.#heed();
-    // Perhaps to another server, or a newer one.
+    // Inspect the broker again: the connection may now be to a different or upgraded server.
     this.#online = this.#options.bus.onStatus((status) => {
       if (status === 'online') this.#measure();
     });
   }
 
-  /** Changed by every entry; not to be kept. */
+  /** Mutated by every entry, so do not keep a reference. */
   get state(): FleetState {
     return this.#replica.state;
   }
@@ -139,17 +139,17 @@ export class ReadReplica {
     return this.#startedBehind !== null && this.state.sequence >= this.#startedBehind;
   }
 
-  /** Where it was when this process started; null: not known yet. */
+  /** The stream's last sequence when this process started, or null until known. */
   get startedBehind(): number | null {
     return this.#startedBehind;
   }
 
-  /** The ledger is not the one that was followed, or cannot be read for good: what is shown stays as it is. */
+  /** Set if the ledger was replaced or is permanently unreadable. The copy then stops changing. */
   get brokenBy(): Error | null {
     return this.#brokenBy;
   }
 
-  /** Why what is shown may be old: NATS or the ledger cannot be reached from here. Null: they can. */
+  /** Why the copy may be stale (NATS or the ledger is unreachable from here), or null. */
   get cutOffBy(): string | null {
     const { bus, ledger } = this.#options;
     if (!bus.isOnline) return 'the connection to NATS is down; what is shown is what was known before';
@@ -163,21 +163,21 @@ export class ReadReplica {
     return { sequence, term };
   }
 
-  /** Ledger time as far as it can be known here. */
+  /** This process's estimate of ledger time. */
   ledgerNow(): number {
     return this.#time.now();
   }
 
-  /** The leader of the latest term has not written its last entry, and was heard lately, as one that leads. */
+  /** Whether the latest term's leader has not handed over, and has recently sent a heartbeat as leader. */
   get hasLeader(): boolean {
     const { leader, handover, term } = this.state;
     if (leader === null || handover !== null || !this.#isHeard(leader.id, leader.incarnation)) return false;
     const beat = this.roster.get(leader.id);
-    // One that cannot append any more beats on, and not as a leader does. An entry to say so is what it cannot write.
+    // A leader that resigned because it cannot append cannot record that. Its heartbeats continue, but without `appends`.
     return beat?.incarnation !== leader.incarnation || beat.term < term || beat.appends !== undefined;
   }
 
-  /** As the ledger says, or `suspect`: its beats are late here, or the leader says so. Null: not a member. */
+  /** The ledger's status, or `suspect` if heartbeats are late here or the leader reports it unresponsive. Null for a non-member. */
   memberState(id: AgentId): MemberStatus | null {
     const member = this.state.members.get(id);
     if (member === undefined) return null;
@@ -185,7 +185,7 @@ export class ReadReplica {
     return isLate || (member.status === 'alive' && this.#isDeaf(id)) ? 'suspect' : member.status;
   }
 
-  /** It beats, and the leader's latest beat says that it does not answer its inbox. */
+  /** Whether the member sends heartbeats, but the leader's latest heartbeat lists its inbox as unresponsive. */
   #isDeaf(id: AgentId): boolean {
     const { leader, members } = this.state;
     const member = members.get(id);
@@ -194,7 +194,7 @@ export class ReadReplica {
     return beat?.incarnation === leader.incarnation && beat.deaf?.includes(id) === true;
   }
 
-  /** As the leader's latest heartbeat lists them. */
+  /** The work problems in the leader's latest heartbeat. */
   #problems(): readonly WorkProblem[] {
     const { leader } = this.state;
     if (leader === null || !this.hasLeader) return [];
@@ -202,7 +202,7 @@ export class ReadReplica {
     return beat?.incarnation === leader.incarnation ? (beat.problems ?? []) : [];
   }
 
-  /** Waits until an entry has been applied; false when it takes too long. */
+  /** Resolves to true once this sequence has been applied, or to false on timeout. */
   reach(sequence: number, timeoutMs: number): Promise<boolean> {
     if (this.state.sequence >= sequence) return Promise.resolve(true);
     if (this.#waiters.size >= WAITERS_MAX || this.#isClosed) return Promise.resolve(false);
@@ -219,19 +219,19 @@ export class ReadReplica {
     });
   }
 
-  /** After each entry, applied; also those of the past while it catches up. */
+  /** Calls `listen` after each entry is applied, including replayed ones. */
   onEntry(listen: (entry: Entry, sequence: number) => void): Subscription {
     this.#listeners.add(listen);
     return { close: () => this.#listeners.delete(listen) };
   }
 
-  /** The state went on from a snapshot: the entries up to it were never seen here, and will not be. */
+  /** Calls `listen` when the state is replaced by a snapshot. The entries that it skips are never delivered. */
   onGap(listen: () => void): Subscription {
     this.#gapListeners.add(listen);
     return { close: () => this.#gapListeners.delete(listen) };
   }
 
-  /** Somebody has heard candidates; the ledger says nothing of them. */
+  /** Records election news, which is not in the ledger. */
   hearElection(news: ElectionNews): void {
     this.#heard = [...this.#heard, { news, at: Math.round(this.ledgerNow()) }].slice(-HEARD_MAX);
   }
@@ -246,7 +246,7 @@ export class ReadReplica {
     for (const waiter of this.#waiters) this.#end(waiter, false);
   }
 
-  /** Why the ledger takes nothing: as whoever leads says; while nobody does, as anybody says who could, or as who led last did. */
+  /** The ledger fault that the leader reports. Without a leader, one that any agent reports, or else the last leader's. */
   #hearsay(): string | null {
     const { leader } = this.state;
     const beat = leader === null ? undefined : this.roster.get(leader.id);
@@ -257,7 +257,7 @@ export class ReadReplica {
     return `as ${leader.id} said before it fell silent, ${ofLeader}`;
   }
 
-  /** Logs what is heard of the ledger. That it cannot be followed from here is logged where it is found out. */
+  /** Logs ledger faults reported by agents. This process's own faults are logged where they are detected. */
   #heed(): void {
     const { bus, clock } = this.#options;
     const heard = this.cutOffBy === null ? this.#hearsay() : null;
@@ -292,7 +292,7 @@ export class ReadReplica {
     for (const waiter of this.#waiters) if (waiter.sequence <= sequence) this.#end(waiter, true);
   }
 
-  /** What was replayed is indexed once, at its end: kept in step with each old entry, it would slow the replay. */
+  /** Builds the indexes once, after the replay: updating them for every old entry would slow it down. */
   #prepare(): void {
     if (this.#isPrepared || !this.isCaughtUp) return;
     this.#isPrepared = true;
@@ -305,7 +305,7 @@ export class ReadReplica {
     waiter.done(isReached);
   }
 
-  /** Who has not been heard yet is believed until we have listened for as long as we would wait for a late one. */
+  /** An agent not heard yet counts as alive until we have listened for as long as a heartbeat may be late. */
   #isHeard(id: AgentId, incarnation: string): boolean {
     const { suspectAfterIntervals } = this.#options.settings;
     const beat = this.roster.get(id);
@@ -317,7 +317,7 @@ export class ReadReplica {
     return this.roster.silenceMs(beat) < suspectAfterIntervals * beat.intervalMs;
   }
 
-  /** How far the stream is now. A fleet that nobody has led has none yet: there is nothing to catch up with. */
+  /** Reads the stream's last sequence. A fleet that has never had a leader has no stream, and nothing to catch up with. */
   #measure(): void {
     const { clock, ledger } = this.#options;
     if (this.#measuring !== null) clock.clearTimeout(this.#measuring);

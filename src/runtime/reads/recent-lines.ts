@@ -1,6 +1,6 @@
 /**
- * What has happened lately, in words, for those who watch it. It stays readable however much happens: of what is ordinary,
- * and of anything else that comes in masses, the lines of a second are folded into one row that counts them exactly.
+ * A live feed of recent events, in words. To stay readable under load, lines above a rate limit are folded into summary rows with
+ * exact counts.
  */
 import type { Entry } from '../../domain/model/events.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
@@ -11,37 +11,37 @@ import { lineOf, namesIn } from './event-lines.ts';
 
 type Row = RecentView['rows'][number];
 
-/** Ordinary lines in a second; if there are more, all that follow are folded. */
+/** Routine lines per second above which further ones are folded. */
 const ORDINARY_PER_SECOND = 20;
-/** The same for lines that matter. */
+/** The same limit for all other lines. */
 const OTHERS_PER_SECOND = 100;
 const ROWS_MAX = 300;
-/** A fold is closed after so long: an hour of ordinary work is more than one row. */
+/** Maximum time span of one fold, so that an hour of routine work is more than one row. */
 const FOLD_MS_MAX = 10_000;
-/** Kinds that a fold names; the smaller ones are only in its total. */
+/** Maximum kinds listed in a fold. Rarer ones count only in its total. */
 const FOLD_KINDS_MAX = 20;
 
 export class RecentLines {
   readonly #state: () => FleetState;
-  /** Everything behind this entry is in the rows. */
+  /** The rows cover every entry after this sequence. */
   #after: number;
   readonly #ordinary = new Rate();
   readonly #others = new Rate();
   #rows: (Row | Fold)[] = [];
   #seen = 0;
 
-  /** Begins behind the entry that the state stands at. */
+  /** Starts after the state's current sequence. */
   constructor(state: () => FleetState) {
     this.#state = state;
     this.#after = state().sequence;
   }
 
-  /** How many lines there have been: what was shown is old when it has changed. */
+  /** Number of lines so far. A change means that an earlier view is stale. */
   get seen(): number {
     return this.#seen;
   }
 
-  /** An entry that was applied. */
+  /** Call after the entry is applied. */
   add(entry: Entry, sequence: number): void {
     const names = namesIn(this.#state);
     for (const [index, event] of entry.events.entries()) {
@@ -89,7 +89,7 @@ function sequenceOf(row: Row | Fold | undefined): number | undefined {
   return row instanceof Fold ? row.sequence : row?.line?.sequence;
 }
 
-/** Lines of the second that runs, and of the one before it. */
+/** Counts lines in the current second and the previous one. */
 class Rate {
   #second = 0;
   #now = 0;
@@ -99,7 +99,7 @@ class Rate {
     return Math.max(this.#now, this.#before);
   }
 
-  /** One more; answers how many come in a second. */
+  /** Counts one line and returns the rate per second. */
   count(at: number): number {
     const second = Math.floor(at / 1_000);
     if (second !== this.#second) {
@@ -112,14 +112,14 @@ class Rate {
   }
 }
 
-/** Many lines in one row. */
+/** A summary row for many lines. */
 class Fold {
   readonly id: string;
   readonly from: number;
   readonly #kinds = new Map<string, { kind: string; type: string | null; number: number }>();
   #total = 0;
   #to: number;
-  /** The entry of the last of them. */
+  /** Sequence of the last folded line. */
   sequence = 0;
 
   constructor(id: string, from: number) {

@@ -1,12 +1,12 @@
 /**
- * Which deaths the fleet has not recovered from: a death is recovered from when every task that it sent back to
- * waiting has been assigned again, or has ended. Follows the ledger's events in order, and can begin at any entry,
- * from the state alone.
+ * Tracks recovery from agent deaths. A recovery is complete when every task that the death requeued has been reassigned or has
+ * ended. The tracker follows ledger events in order, and can start at any entry from the state alone.
  *
- * What is derived from the state equals what was followed, except in the number of tasks and in rare cases: attempts
- * that the state has forgotten (a task keeps its latest 100, and tasks may be dropped); a process that was found dead
- * twice; a task that failed with its agent and was retried by hand. An agent that lost a task, left and came back
- * looks like one that died.
+ * Starting from a state gives the same result as following from the beginning, except for the task count and these rare cases:
+ * - attempts that the state no longer holds (a task keeps its latest 100, and tasks may be dropped);
+ * - a process that was declared dead twice;
+ * - a task that failed when its agent died and was then retried manually;
+ * - an agent that lost a task, left and rejoined, which looks like a death.
  */
 import type { EventOf, LedgerEvent } from '../../domain/model/events.ts';
 import type { AgentId, TaskId } from '../../domain/model/ids.ts';
@@ -20,19 +20,19 @@ import {
 
 export interface Recovery {
   readonly agent: AgentId;
-  /** That waited for another agent when it was found dead. */
+  /** Tasks that were waiting for reassignment when the agent was declared dead. */
   readonly tasks: number;
   /** Ledger time since the last of them was lost. */
   readonly durationMs: number;
 }
 
-/** Tasks that one life of an agent has lost and nobody has taken yet. */
+/** Tasks that one incarnation has lost and that are not yet reassigned. */
 interface Losses {
   readonly agent: AgentId;
   readonly waiting: Set<TaskId>;
-  /** Ledger time of the latest. */
+  /** Ledger time of the latest loss. */
   since: number;
-  /** How many waited when the agent was found dead; null: it is alive. */
+  /** Number of tasks waiting when the agent was declared dead, or null while it is alive. */
   tasks: number | null;
 }
 
@@ -50,7 +50,7 @@ export class Recoveries {
     }
   }
 
-  /** Each event, in order, with its entry's ledger time. Answers with what was completed by it. */
+  /** Call for each event in order, with its entry's ledger time. Returns the recovery that the event completes, if any. */
   observe(event: LedgerEvent, at: number): Recovery | null {
     switch (event.type) {
       case 'task.attemptLost':
@@ -108,7 +108,7 @@ export class Recoveries {
   }
 }
 
-/** The attempt of that number, if the task still remembers it. */
+/** The attempt with this number, if the task still holds it. */
 export function attemptOf(task: Task | undefined, attempt: number): Attempt | undefined {
   return task?.attempts.findLast((each) => each.attempt === attempt);
 }
@@ -119,7 +119,7 @@ function lossesIn(state: FleetState): Losses[] {
     const last = task.status === 'pending' ? currentAttempt(task) : undefined;
     if (last?.end !== 'lost') continue;
     const member = state.members.get(last.agent);
-    // Who was taken for dead and came back joined after its loss.
+    // An agent that was declared dead and came back has a join time after the loss.
     const isSameLife =
       member?.incarnation === last.incarnation && member.joinedAt < (last.endedAt ?? Infinity);
     if (isSameLife && member.status === 'left') continue;
@@ -138,7 +138,7 @@ function lossesIn(state: FleetState): Losses[] {
   return [...found.values()];
 }
 
-/** Those of the dead that have been taken since count too. */
+/** Adds the dead agents' tasks that have already been reassigned or have ended. */
 function countSettled(state: FleetState, found: ReadonlyMap<string, Losses>): void {
   const dead = [...found.values()].filter(({ tasks }) => tasks !== null);
   if (dead.length === 0) return;
@@ -148,7 +148,7 @@ function countSettled(state: FleetState, found: ReadonlyMap<string, Losses>): vo
       const losses = attempt.end === 'lost' ? found.get(lifeOf(attempt)) : undefined;
       if (losses?.tasks === null || losses === undefined) return;
       losses.since = Math.max(losses.since, attempt.endedAt ?? 0);
-      // Failed with the attempt that was lost: it did not wait. A waiting one cannot fail.
+      // A task that failed with the lost attempt never waited, so it does not count.
       const at = task.attempts[i + 1]?.assignedAt ?? (task.status === 'failed' ? null : task.endedAt);
       if (at !== null) settled.push({ losses, at });
     });

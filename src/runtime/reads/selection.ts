@@ -1,4 +1,4 @@
-/** Which tasks a bulk request means: those that fit its filter, can be changed so, and have not changed since it was made. */
+/** Selects the tasks of a bulk request: those that match its filter, allow the change, and are unchanged since it was made. */
 import { BULK_STEP_MAX, canBeChanged, changeable, type BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { invalid, type Problem } from '../../domain/model/errors.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
@@ -8,7 +8,7 @@ import type { Catalog } from './catalog.ts';
 
 export type Selection = Omit<BulkMessage, 'all' | 'dryRun' | 'key'>;
 
-/** What is wrong with a request that has the right form; null: nothing. */
+/** Checks the combination of fields in a request that has passed its schema. Returns null if it is valid. */
 export function wrongSelection(message: BulkMessage, change: BulkChange): Problem | null {
   const { all, ids, before: _before, dryRun: _dryRun, key: _key, ...filter } = message;
   const { status } = filter;
@@ -28,7 +28,7 @@ export function countSelected(catalog: Catalog, selection: Selection, change: Bu
   return count;
 }
 
-/** The next of them: what one step changes. */
+/** The tasks for the next batch. */
 export function nextSelected(catalog: Catalog, selection: Selection, change: BulkChange): TaskId[] {
   const found: TaskId[] = [];
   for (const { spec } of selected(catalog, selection, change)) {

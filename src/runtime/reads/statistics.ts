@@ -1,8 +1,7 @@
 /**
- * What the state does not count itself: how fast tasks are completed and taken, which waits longest, and what waits
- * for agents that are not there. Built from a state, then kept in step with `touch`; reading costs the same however
- * many tasks there are. What the state has dropped is not known to one that is built later: its pace can be low for the
- * first minute.
+ * Statistics that the state does not keep: completion rate, waiting times, and pending work that no agent can take. Built from a
+ * state, then updated with `touch`, so the cost of a read does not depend on the number of tasks. Tasks dropped before it was
+ * built are not counted, so the rate can be too low for the first minute.
  */
 import { Bitmap } from '../../lib/bitmap.ts';
 import { eventTable, taskOf, type EventOf, type LedgerEvent } from '../../domain/model/events.ts';
@@ -17,21 +16,21 @@ import { LastMinute } from './last-minute.ts';
 
 export type TaskPace = Pick<StatusView['tasks'], 'completedPerMinute' | 'waitingMs' | 'oldestWaitingMs'>;
 
-/** Requirements that nobody meets, as listed in one answer. */
+/** Maximum unmet requirements in one reply. */
 const UNMET_MAX = 100;
 
 interface Wanted {
   readonly requirement: Requirement;
   /** Pending tasks with this requirement. */
   tasks: number;
-  /** As judged last; null: somebody could take them. */
+  /** Result of the last evaluation; null if some agent could take them. */
   lack: Lack | null;
 }
 
 export class Statistics {
   readonly #state: FleetState;
   readonly #pending = new Map<TaskId, Task>();
-  /** The same by ordinal, and their ordinals for the smallest of them. */
+  /** The pending tasks by ordinal, with a bitmap to find the oldest. */
   readonly #byOrdinal = new Map<number, Task>();
   readonly #ordinals = new Bitmap();
   readonly #wanted = new Map<string, Wanted>();
@@ -57,7 +56,7 @@ export class Statistics {
     }
   }
 
-  /** Call after the event has been applied. The table of events says what it changes, so a new event needs no line here. */
+  /** Call after the event has been applied. `eventTable` says what an event affects, so a new event needs no case here. */
   touch(event: LedgerEvent): void {
     const id = taskOf(event);
     if (event.type === 'task.assigned') this.#assigned(event);
@@ -75,13 +74,13 @@ export class Statistics {
     return { completedPerMinute, waitingMs, oldestWaitingMs: this.#oldestWaitingMs(now) };
   }
 
-  /** How many kinds of work are pending that no present member could ever take. */
+  /** Number of distinct pending requirements that no present member could ever meet. */
   get unmetKinds(): number {
     this.#judge();
     return this.#unmet.size;
   }
 
-  /** The first 100 of them. */
+  /** The first `UNMET_MAX` of those requirements. */
   unmet(): Unmet[] {
     this.#judge();
     const found: Unmet[] = [];
@@ -110,7 +109,7 @@ export class Statistics {
     if (task !== undefined) this.#weigh(task);
   }
 
-  /** Keeps what is pending in step with one task. */
+  /** Updates the pending indexes for one task. */
   #weigh(task: Task): void {
     if (task.status !== 'pending') {
       this.#unpend(task.spec.id);
@@ -123,7 +122,7 @@ export class Statistics {
     this.#want(signatureOf(task.spec), task);
   }
 
-  /** It waits no longer. It may be dropped already: an entry is applied whole before it is looked at. */
+  /** The task may already be gone from the state, because a whole entry is applied before its events are observed. */
   #unpend(id: TaskId): void {
     const task = this.#pending.get(id);
     if (task === undefined) return;
@@ -153,7 +152,7 @@ export class Statistics {
     this.#unmet.delete(wanted);
   }
 
-  /** Judges what is new; everything after a change of membership. */
+  /** Evaluates new requirements, or all of them after a membership change. */
   #judge(): void {
     if (!this.#isMembershipNew && this.#unjudged.size === 0) return;
     const toJudge = [...(this.#isMembershipNew ? this.#wanted.values() : this.#unjudged)];
@@ -164,7 +163,7 @@ export class Statistics {
       if (wanted.lack === null) this.#unmet.delete(wanted);
       else this.#unmet.add(wanted);
     }
-    // What agents can receive changes with their heartbeats, not with events.
+    // Requirements on payload size are evaluated every time: agents' limits change with heartbeats, not with events.
     for (const wanted of toJudge)
       if (wanted.requirement.maxPayload === undefined) this.#unjudged.delete(wanted);
   }

@@ -1,4 +1,4 @@
-/** A reader of a state that is only looked at: nobody beats, nobody is suspected, and its time stands still. */
+/** Queries over a historical state: there are no heartbeats or suspects, and time is frozen. */
 import type { FleetState } from '../../domain/model/state.ts';
 import { Queries } from './queries.ts';
 

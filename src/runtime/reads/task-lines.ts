@@ -1,4 +1,4 @@
-/** What the events of tasks say, in short sentences. `event-lines.ts` is their door. */
+/** Describes task events in short sentences, for `event-lines.ts`. */
 import { truncated } from '../../lib/cut-text.ts';
 import { duration } from '../../lib/duration.ts';
 import { errorText } from '../../domain/model/error-text.ts';
@@ -7,10 +7,10 @@ import type { Attempt } from '../../domain/model/state.ts';
 import { unpacked } from '../../wire/packed.ts';
 import type { LineView } from '../../wire/history.ts';
 
-/** A line without its place in the ledger. */
+/** A line without its sequence, time and kind. */
 export type Said = Pick<LineView, 'tone' | 'text' | 'detail' | 'about'>;
 
-/** What a line may say of a task beyond its event. */
+/** The task details that a line can use besides the event. */
 export interface NamedTask {
   readonly spec: Pick<TaskSpec, 'type' | 'target'>;
   readonly attempts: readonly Pick<Attempt, 'attempt' | 'agent'>[];
@@ -18,26 +18,26 @@ export interface NamedTask {
 
 export type TaskLineEvent = Extract<LedgerEvent, { readonly type: `task.${string}` | 'attempt.released' }>;
 
-/** Characters of what users wrote, in one part of a line. */
+/** Maximum characters of user text in one part of a line. */
 const QUOTED_MAX = 120;
 
-/** On one line, and not longer than a line may quote. */
+/** Collapses whitespace and truncates to `QUOTED_MAX`. */
 export function clipped(text: string): string {
   return truncated(truncated(text, 4 * QUOTED_MAX).replaceAll(/\s+/g, ' '), QUOTED_MAX);
 }
 
-/** To follow another text: `, asked by grace: a new disk`. Empty where nothing is known. */
+/** A suffix such as `, asked by grace: a new disk`. Empty if neither requester nor reason is known. */
 export function askedText({ by, reason }: Asked): string {
   const who = by === undefined ? '' : `, asked by ${by}`;
   return reason === undefined ? who : `${who}: ${clipped(reason)}`;
 }
 
-/** To stand alone. */
+/** Like `askedText`, as a standalone phrase. */
 export function askedDetail(asked: Asked): string | null {
   return askedText(asked).replace(/^[,:] /, '') || null;
 }
 
-/** `at`: when it happened. */
+/** `at` is the event's ledger time. */
 export function taskLine(event: TaskLineEvent, at: number, task: NamedTask | undefined): Omit<Said, 'about'> {
   if (event.type === 'task.submitted') return submitted(event, task);
   const what = task === undefined ? `task ${event.id}` : nameOf(task.spec);
@@ -108,12 +108,12 @@ function agentOf(attempt: number, task: NamedTask | undefined): string | undefin
   return task?.attempts.find((each) => each.attempt === attempt)?.agent;
 }
 
-/** The first one goes without saying. */
+/** The first attempt is not mentioned. */
 function attemptWords(attempt: number): string | null {
   return attempt === 1 ? null : `attempt ${attempt}`;
 }
 
-/** Null: the handler returned nothing. */
+/** Null if the handler returned nothing. */
 function resultWords(result: unknown): string | null {
   const value = unpacked(result);
   return value === null || value === undefined ? null : clipped(JSON.stringify(value));

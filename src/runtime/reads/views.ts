@@ -1,4 +1,4 @@
-/** The objects that show state outside: the schemas of `src/wire/views.ts`, filled. What is asked for is in `queries.ts`. */
+/** Builds the public views defined in `src/wire/views.ts` from the state. The queries are in `queries.ts`. */
 import { durabilityOf, type Broker } from '../../domain/health/durability.ts';
 import type { People, TaskError } from '../../domain/model/events.ts';
 import type { Health } from '../../domain/health/health.ts';
@@ -34,7 +34,7 @@ import { saidIn, unpacked } from '../../wire/packed.ts';
 import type { Beat } from '../heartbeats/roster.ts';
 import type { TaskPace } from './statistics.ts';
 
-/** How a task stands, and what came of it once it has ended; for a message in this format. */
+/** A task's status and, once it has ended, its result or error, for a message in this format. */
 export function outcomeView(task: Task, format: Format): OutcomeView {
   return withOutcome(task, format, {
     id: task.spec.id,
@@ -69,7 +69,7 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
   });
 }
 
-/** Added to the literal, not spread into it: that would cost a hundred times as much as all the rest. */
+/** Assigns to the object instead of spreading, which would cost a hundred times as much as the rest of the view. */
 function withOutcome<T extends object>(
   task: Task,
   format: Format,
@@ -80,7 +80,7 @@ function withOutcome<T extends object>(
   return view;
 }
 
-/** Without the incarnation, which is nobody's business outside. */
+/** Omits the incarnation, which is internal. */
 function attemptView(attempt: Attempt): AttemptView {
   return {
     attempt: attempt.attempt,
@@ -137,13 +137,13 @@ function peopleView({ status, peopleBallots }: Proposal, people: People): Propos
 export interface Seen {
   readonly member: Member;
   readonly state: MemberStatus;
-  /** Why it is suspect; null: it is not. */
+  /** Why it is suspect, or null. */
   readonly suspicion: Suspicion | null;
-  /** Its last beat, of this incarnation. */
+  /** The last heartbeat of this incarnation. */
   readonly beat: Beat | undefined;
 }
 
-/** The larger of the load that it reported and of its used slots / slots. */
+/** The larger of the reported load and used slots / slots. */
 export function loadOf(member: Member, beat: Beat | undefined): number {
   const used = usedSlots(member) / member.profile.slots;
   return beat?.isLoadSet === true ? Math.max(beat.load, used) : used;
@@ -190,7 +190,7 @@ export interface StatusFacts {
   readonly agents: StatusView['agents'];
   readonly pace: TaskPace;
   readonly format: FormatView;
-  /** Null: this process has not looked at it yet. */
+  /** Null if this process has not inspected the broker yet. */
   readonly broker: Broker | null;
 }
 
@@ -233,7 +233,7 @@ export function statusView(state: FleetState, of: StatusFacts): StatusView {
   };
 }
 
-/** In their order. A term ends where the next one begins, whoever led in between. */
+/** In order. A term ends when the next one starts, so it includes any time without a leader. */
 export function termViews(terms: readonly Term[]): TermView[] {
   return terms.map((term, i) => ({ ...term, endedAt: terms[i + 1]?.startedAt ?? null }));
 }

@@ -1,4 +1,4 @@
-/** While nobody leads: what has come of it so far, as far as it is heard. The ledger says nothing of it until it is over. */
+/** The progress of the current election, from candidates' messages. The ledger records nothing until it is over. */
 import type { FleetState } from '../../../domain/model/state.ts';
 import type { LineView } from '../../../wire/history.ts';
 import type { ElectionNews } from '../election-watch.ts';
@@ -11,7 +11,7 @@ export interface HeardNews {
   readonly at: number;
 }
 
-/** Null: nobody has ever led, and nobody stands. */
+/** Null if the fleet has never had a leader and there is no candidate. */
 export function electionPart(
   { term, handover, sequence }: Pick<FleetState, 'term' | 'handover' | 'sequence'>,
   leader: LeaderPart,

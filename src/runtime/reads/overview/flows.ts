@@ -1,6 +1,6 @@
 /**
- * How many tasks of which type went to which agents in the last minute: to each agent while the overview shows each, to
- * each kind in a larger fleet. Built from a state, then kept in step with every assignment.
+ * Assignments in the last minute, by task type and receiver. The receiver is an agent in a small fleet, and a kind of agent in a
+ * large one. Built from a state, then updated with every assignment.
  */
 import type { EventOf } from '../../../domain/model/events.ts';
 import type { AgentId } from '../../../domain/model/ids.ts';
@@ -9,13 +9,13 @@ import { kindOf } from './kind.ts';
 import { LastMinute } from '../last-minute.ts';
 
 export interface Flow {
-  /** Null: more types and agents than are counted one by one. */
+  /** Null for the overflow beyond `PAIRS_MAX`. */
   readonly type: string | null;
   readonly to: string | null;
   readonly perMinute: number;
 }
 
-/** Pairs of a type and a receiver that are counted one by one. */
+/** Maximum pairs of type and receiver that are counted separately. */
 const PAIRS_MAX = 5_000;
 const MINUTE_MS = 60_000;
 const SWEEP_MS = 5_000;
@@ -27,7 +27,7 @@ export class Flows {
   readonly #byType = new Map<string, Map<string, LastMinute>>();
   readonly #others = new LastMinute();
   #pairs = 0;
-  /** Ledger time at which it last looked for pairs that are over. */
+  /** Ledger time of the last sweep for idle pairs. */
   #sweptAt = 0;
 
   constructor(state: FleetState, { isByKind }: { readonly isByKind: boolean }) {
@@ -45,7 +45,7 @@ export class Flows {
     if (task !== undefined) this.#count(task, agent, this.#state.at);
   }
 
-  /** Those with a task in the last minute. `now`: ledger time. */
+  /** The flows with an assignment in the last minute. `now` is ledger time. */
   read(now: number): Flow[] {
     const flows: Flow[] = [];
     for (const [type, receivers] of this.#byType) {

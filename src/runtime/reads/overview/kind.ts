@@ -1,6 +1,6 @@
 /**
- * What an agent is taken for when a fleet is too large to show each: its label `kind`, or else what it can do. Looked up
- * for every agent several times a second, so it is made once for each profile.
+ * An agent's kind, used to group agents in a large fleet: its `kind` label, or else its capabilities. Cached per profile, because
+ * it is needed for every agent several times a second.
  */
 import { truncated } from '../../../lib/cut-text.ts';
 import { abilityKeyOf, abilityOf, type Ability } from '../../../domain/placement/ability.ts';
@@ -8,13 +8,13 @@ import type { Profile } from '../../../domain/model/events.ts';
 
 export interface Kind {
   readonly name: string;
-  /** In a sentence, of several: "edge agents". */
+  /** Such as "edge agents". */
   readonly plural: string;
   readonly ability: Ability;
   readonly abilityKey: string;
 }
 
-/** Longest name that is made of capabilities. */
+/** Maximum length of a name derived from capabilities. */
 const NAME_LENGTH_MAX = 60;
 
 const known = new WeakMap<Profile, Kind>();

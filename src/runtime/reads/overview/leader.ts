@@ -49,7 +49,7 @@ const handoverTexts: Readonly<Record<HandoverReason, (id: string) => string>> = 
   preempt: (id) => `After ${id} gave way to a better agent`,
 };
 
-/** Who would lead next: the best agent that follows the ledger, as far as its beats say so. */
+/** The likely next leader: the best-ranked agent that is a standby, as far as heartbeats show. */
 function nextOf(members: readonly Seen[], leader: string): string | null {
   let best: { readonly id: Seen['member']['id']; readonly score: number } | null = null;
   for (const seen of members) {

@@ -1,14 +1,14 @@
-/** What died with an agent and is still missed: attempts whose tasks wait since. The past also shows all that its entry ended. */
+/** Attempts lost with a dead agent whose tasks are still waiting. A historical view also shows all that its entry lost. */
 import { partsOfKey, type FleetState, type Member, type Task } from '../../../domain/model/state.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 import type { Seen } from '../views.ts';
 
 export type LossRow = OverviewView['losses'][number];
 
-/** Lost attempts of one agent that are looked at. */
+/** Maximum lost attempts examined per agent. */
 const LOST_MAX = 1_000;
 
-/** What an agent lost with its death, of the tasks that are still kept. */
+/** The attempts that an agent lost when it died, among the tasks still retained. */
 export function lostBy({ lost }: Member, { tasks }: FleetState): { task: Task; attempt: number }[] {
   return [...lost].slice(0, LOST_MAX).flatMap((key) => {
     const { id, attempt } = partsOfKey(key);

@@ -1,6 +1,6 @@
 /**
- * What mattered lately, as stories: what belongs together is one of them. A leader's death has the election and the lost
- * attempts in it; of forty agents that join within seconds there is one line. What happens all the time is not told.
+ * Recent notable events, grouped into stories. A leader's death includes the election and the lost attempts, and forty agents
+ * that join within seconds make one line. Routine events are omitted.
  */
 import type { Entry, EventOf, LedgerEvent } from '../../../domain/model/events.ts';
 import type { FleetState } from '../../../domain/model/state.ts';
@@ -12,19 +12,19 @@ export type StoryView = OverviewView['news'][number];
 
 interface Story {
   line: LineView;
-  /** The lines that the story is made of; one at first. */
+  /** The lines that make up the story. */
   readonly steps: LineView[];
-  /** How many lines were told of it; the first of them may not be in `steps` any more. */
+  /** Number of events in the story. The earliest may have been dropped from `steps`. */
   lines: number;
-  /** Whose death it tells of, or of whose silence; null: of none. */
+  /** The agent whose death or silence the story is about, or null. */
   readonly lostAgent: string | null;
 }
 
 const STORIES_MAX = 20;
 const STEPS_MAX = 20;
-/** What follows within this time belongs to what was before. */
+/** Related events this close together join the same story. */
 const TOGETHER_MS = 15_000;
-/** How several of a kind are told, and one of them: whose name stands before it. */
+/** By kind: the title for several such events, and the suffix to strip from one line to get its subject's name. */
 const together: Readonly<Record<string, { readonly all: string; readonly one: string }>> = {
   'agent.joined': { all: 'agents joined', one: ' joined' },
   'agent.draining': { all: 'agents are draining', one: ' is draining' },
@@ -37,7 +37,7 @@ const NAMED_MAX = 3;
 export class News {
   /** The newest last. */
   #stories: Story[] = [];
-  /** By agent: attempts that ended with it, as it seems, and when the last one did. */
+  /** By agent: recently lost attempts, presumably due to its death, and the time of the latest. */
   readonly #lost = new Map<string, { readonly count: number; readonly at: number }>();
 
   /** `state`: after the entry. */
@@ -53,7 +53,7 @@ export class News {
     }
   }
 
-  /** Entries are missing: what comes next does not follow from what was told. */
+  /** Call after a gap in the entries, since later events do not continue the stories so far. */
   clear(): void {
     this.#stories = [];
   }
@@ -67,7 +67,7 @@ export class News {
   }
 
   #tell(event: LedgerEvent, line: LineView, state: FleetState): void {
-    // What was decided says what was asked.
+    // The decision's line includes the proposal's title, so drop the line about its opening.
     if (event.type === 'proposal.decided')
       this.#stories = this.#stories.filter((each) => !isOpening(each.line, event.id));
     const lostAgent = lostIn(event, state);
@@ -88,7 +88,7 @@ export class News {
     story.line = titleOf(story, line);
   }
 
-  /** What the line goes on with. */
+  /** The story that the line continues, if any. */
   #before({ kind, at }: LineView, lostAgent: string | null): Story | undefined {
     const recent = this.#stories.filter(({ steps }) => at - (steps.at(-1)?.at ?? 0) <= TOGETHER_MS);
     const ofAgent = lostAgent === null ? undefined : recent.find((each) => each.lostAgent === lostAgent);
@@ -97,7 +97,7 @@ export class News {
     return last?.line.kind === kind && together[kind] !== undefined ? last : undefined;
   }
 
-  /** Attempts are lost first, then their agent is dead. */
+  /** Counts a lost attempt. In the ledger, lost attempts precede their agent's death. */
   #lose({ id, attempt }: EventOf<'task.attemptLost'>, at: number, { tasks }: FleetState): void {
     const agent = tasks.get(id)?.attempts.find((each) => each.attempt === attempt)?.agent;
     if (agent === undefined) return;
@@ -115,7 +115,7 @@ export class News {
   }
 }
 
-/** When nobody led any more. */
+/** The line for the start of the time without a leader. */
 function vacancyOf(
   { cause, vacancyMs }: EventOf<'term.started'>,
   { sequence, at }: LineView,
@@ -134,7 +134,7 @@ function isTold({ type }: LedgerEvent): boolean {
   return type === 'task.failed' || !/^(task|attempt|request|ballot)/.test(type);
 }
 
-/** The agent whose end this tells of: its own, or that of its term without a handover. */
+/** The agent that the event reports lost: one that died, or a leader whose term ended without a handover. */
 function lostIn(event: LedgerEvent, { previousLeader }: FleetState): string | null {
   if (event.type === 'member.died') return event.id;
   const isLoss =

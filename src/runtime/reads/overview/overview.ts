@@ -1,6 +1,6 @@
 /**
- * The fleet on one page, made from a copy of its state and what its agents say in heartbeats. The past is made in the
- * same way, without heartbeats. Costs a walk over the agents, and none over the tasks.
+ * Builds the fleet overview from a state and the agents' heartbeats. A historical overview is built the same way, without
+ * heartbeats. It iterates over the agents, but never over the tasks.
  */
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { Unmet } from '../../../domain/health/health.ts';
@@ -24,18 +24,18 @@ import { troubledRows } from './troubled.ts';
 import { VOTES_SHOWN, voteRow } from './votes.ts';
 import { workRows } from './work.ts';
 
-/** Everything that it is made from, at one moment. */
+/** The overview's inputs at one moment. */
 export interface OverviewSources {
   readonly state: FleetState;
   readonly status: StatusView;
   readonly everybody: Iterable<Seen>;
   readonly catalog: Catalog;
-  /** By kind exactly if the fleet is too large to show each agent. */
+  /** Grouped by kind if and only if the fleet is too large to show each agent. */
   readonly flows: Flows;
   readonly unmet: readonly Unmet[];
   readonly problems: readonly WorkProblem[];
   readonly trouble: string | null;
-  /** What mattered lately, the newest first. */
+  /** Recent notable events, newest first. */
   readonly news: readonly StoryView[];
   /** Election messages since the last term-start, oldest first. */
   readonly heard: readonly HeardNews[];
@@ -96,13 +96,13 @@ export function overviewOf(sight: OverviewSources): OverviewView {
   };
 }
 
-/** Who stands now. */
+/** The current candidate, if any. */
 function candidateIn(heard: readonly HeardNews[]): RowContext['candidate'] {
   const news = heard.at(-1)?.news;
   return news?.kind === 'election.started' ? { id: news.agent, term: news.term } : null;
 }
 
-/** Between the rows that are shown; a type or kind without one is in the last row. */
+/** Aggregates flows between the displayed rows. A type or kind without its own row goes to the last row. */
 function flowsBetween(
   flows: ReturnType<Flows['read']>,
   { work, kinds }: Pick<OverviewView, 'work' | 'kinds'>,
@@ -121,7 +121,7 @@ function flowsBetween(
 
 const heard = new WeakMap<Beat, number>();
 
-/** Found out once for each beat: estimates of ledger time differ by a little, and what has not changed must not seem to. */
+/** Cached per heartbeat: estimates of ledger time jitter, which would make an unchanged overview appear to change. */
 function ledgerTimeOf(beat: Beat, { at, now }: Pick<OverviewSources, 'at' | 'now'>): number {
   return getOrMake(heard, beat, () => Math.round(at - (now - beat.heardAt)));
 }

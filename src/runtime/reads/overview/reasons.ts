@@ -1,4 +1,4 @@
-/** Why the fleet is not healthy, in short sentences with what follows from it. The rules are those of `health.ts`. */
+/** Why the fleet is unhealthy, in short sentences with their consequences. The rules are those of `health.ts`. */
 import { outdatedReason, unmetReason, type Unmet } from '../../../domain/health/health.ts';
 import type { FleetState } from '../../../domain/model/state.ts';
 import type { InTense } from '../../../lib/tense.ts';
@@ -21,7 +21,7 @@ export interface Judged {
   readonly standing: RowContext;
   readonly unmet: readonly Unmet[];
   readonly problems: readonly WorkProblem[];
-  /** NATS or the ledger cannot be reached; null: they can. */
+  /** Why NATS or the ledger is unreachable, or null. */
   readonly trouble: string | null;
   readonly verb: InTense;
 }
@@ -34,7 +34,7 @@ function reason(tone: Reason['tone'], glyph: Reason['glyph'], text: string, more
 
 export function reasonsOf(judged: Judged): Reason[] {
   const { state, status, survey, trouble, verb } = judged;
-  // Who is missed most is told as such.
+  // A silent leader gets a reason of its own.
   const suspects = survey.suspects.filter(({ member }) => status.hasLeader || member.id !== state.leader?.id);
   if (status.health === 'healthy') return [];
   const reasons: Reason[] = [];
@@ -116,7 +116,7 @@ function sharedText(group: readonly Seen[], members: readonly Seen[]): string | 
   return `${largest.length} of them ${groupText(largest).replace(/^\d+ /, '')}${alike === null ? '' : ` ${alike.text}`}`;
 }
 
-/** What became of the tasks that it had. */
+/** What became of a dead agent's tasks. */
 function afterDeath({ member }: Seen, state: FleetState): string | null {
   const attempts = lostBy(member, state);
   const lost = attempts.length;

@@ -1,4 +1,4 @@
-/** Rows of agents: each by itself in a small fleet, by kind in a larger one. */
+/** The overview's agent rows: one per agent in a small fleet, one per kind in a large one. */
 import { scoreOf } from '../../../domain/leadership/score.ts';
 import { usedSlots, type Member, type Proposal } from '../../../domain/model/state.ts';
 import type { InTense } from '../../../lib/tense.ts';
@@ -10,22 +10,22 @@ import type { KindSums } from './survey.ts';
 export type MemberRow = OverviewView['members'][number];
 export type KindRow = OverviewView['kinds'][number];
 
-/** Steps of a stair: agents with more slots than these look as if they had so many. */
+/** Length of the slot histograms. Agents with more slots count as having this many. */
 const STEPS_MAX = 100;
 
 export interface RowContext {
   /** Who leads now. */
   readonly leader: string | null;
-  /** Who stands for election, and for which term. */
+  /** The current candidate and the term that it would start. */
   readonly candidate: { readonly id: string; readonly term: number } | null;
   /** The newest open proposal that agents vote on. */
   readonly proposal: Proposal | undefined;
-  /** Ledger time at which an agent was heard last; null: it was not. */
+  /** Ledger time of an agent's last heartbeat, or null if there is none. */
   readonly heardAt: (seen: Seen) => number | null;
   readonly verb: InTense;
 }
 
-/** The leader first, or who would lead; the dead last. The others keep their places, each kind beside its own. */
+/** The leader first (without one, the best score), the dead last. Otherwise agents keep their order, grouped by kind. */
 export function memberRows(members: readonly Seen[], standing: RowContext): MemberRow[] {
   const nameOf = ({ member }: Seen): string => kindOf(member.profile).name;
   const kinds = members.map(nameOf);
@@ -48,12 +48,12 @@ function memberRow(seen: Seen, standing: RowContext): MemberRow {
     note: noteOf(seen, standing),
     since: sinceOf(seen, standing),
     vote: voteOf(member, standing.proposal),
-    // Whom nobody hears is not elected.
+    // A suspect agent is not a candidate.
     score: standing.leader === null && state === 'suspect' ? null : scoreNow(seen),
   };
 }
 
-/** Null: it may not lead. */
+/** Null if the agent cannot lead. */
 export function scoreNow({ member, state, beat }: Seen): number | null {
   const { electable, priority } = member.profile;
   if (!electable || state === 'dead' || state === 'draining' || state === 'left') return null;
@@ -61,7 +61,7 @@ export function scoreNow({ member, state, beat }: Seen): number | null {
   return Math.round(score * 100) / 100;
 }
 
-/** Since when somebody has to look after it. */
+/** When the agent was declared dead or, if its heartbeats are late, last heard. */
 export function sinceOf(seen: Seen, { heardAt }: Pick<RowContext, 'heardAt'>): number | null {
   if (seen.state === 'dead') return seen.member.since;
   return seen.state === 'suspect' && seen.suspicion === 'beats' ? heardAt(seen) : null;
@@ -96,7 +96,7 @@ function voteOf({ id }: Member, proposal: Proposal | undefined): MemberRow['vote
   return proposal.ballots.get(id)?.decision ?? 'awaited';
 }
 
-/** The largest first; what is beyond the last row is in it. */
+/** Largest first. The last row aggregates the kinds that do not fit. */
 export function kindRows(kinds: readonly KindSums[]): KindRow[] {
   const sorted = [...kinds].sort((a, b) => b.agents - a.agents || (a.name < b.name ? -1 : 1));
   if (sorted.length <= KINDS_SHOWN) return sorted.map((each) => kindRow(each.name, [each]));
@@ -119,7 +119,7 @@ function kindRow(name: string | null, kinds: readonly KindSums[]): KindRow {
   };
 }
 
-/** From how many have exactly 0, 1, 2 … to how many have more than 0, 1, 2 …. */
+/** Converts counts of agents with exactly 0, 1, 2 … slots into counts of agents with more than 0, 1, 2 … slots. */
 function stairOf(counts: readonly (readonly number[])[]): number[] {
   const stair: number[] = [];
   const top = Math.max(0, ...counts.map(({ length }) => length - 1));

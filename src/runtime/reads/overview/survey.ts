@@ -1,7 +1,4 @@
-/**
- * One walk over all agents, from which the overview is made: how much room there is for which work, what each kind of
- * agent has at work, and who needs somebody.
- */
+/** One pass over all agents for the overview: free capacity by ability, slot usage by kind, and the dead and suspect agents. */
 import type { Ability } from '../../../domain/placement/ability.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import { usedSlots } from '../../../domain/model/state.ts';
@@ -11,15 +8,15 @@ import { kindOf } from './kind.ts';
 /** Agents that can take the same tasks. */
 export interface Able {
   readonly ability: Ability;
-  /** One of them. */
+  /** The id of one of them. */
   readonly id: string;
-  /** The plural of their kind; null: they are of several. */
+  /** The plural name of their kind, or null if they are of several kinds. */
   kind: string | null;
-  /** That are alive, suspect or draining. */
+  /** Number that are alive, suspect or draining. */
   present: number;
-  /** That take tasks now. */
+  /** Number that accept tasks now. */
   alive: number;
-  /** Slots of those. */
+  /** Free slots of those that accept tasks. */
   free: number;
 }
 
@@ -30,7 +27,7 @@ export interface KindSums {
   running: number;
   suspect: number;
   dead: number;
-  /** Agents by their slots in use, and by their slots. */
+  /** Agent counts, indexed by used slots and by total slots. */
   readonly byUsed: number[];
   readonly bySlots: number[];
 }
@@ -80,7 +77,7 @@ function countKind(kinds: Map<string, KindSums>, { member, state }: Seen): void 
     return;
   }
   const used = usedSlots(member);
-  // One that is draining has no room beside what it still runs.
+  // A draining agent has no free slots.
   const slots = state === 'draining' ? used : Math.max(used, member.profile.slots);
   sums.running += used;
   sums.slots += slots;

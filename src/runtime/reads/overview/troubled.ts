@@ -1,4 +1,4 @@
-/** Agents that need somebody, by name or by what they share: "212 edge agents, all in zone lon". */
+/** Dead and suspect agents, listed by name or by what they share: "212 edge agents, all in zone lon". */
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { OverviewView } from '../../../wire/overview.ts';
 import { usedSlots } from '../../../domain/model/state.ts';
@@ -9,12 +9,12 @@ import type { Survey } from './survey.ts';
 
 export type TroubledRow = OverviewView['troubled'][number];
 
-/** By name, up to so many; else in so many groups. */
+/** Maximum rows. With more agents than this, the rows are groups. */
 const SHOWN_MAX = 3;
-/** Agents without trouble that are looked at to find out what is special about a group. */
+/** Number of live agents sampled to find what distinguishes a group. */
 const COMPARED_MAX = 200;
 
-/** What several agents share, and others do not. */
+/** A label that distinguishes a group from other agents. */
 export interface Shared {
   /** `zone:lon`. */
   readonly label: string;
@@ -53,7 +53,7 @@ export function groupText(group: readonly Seen[]): string {
   return `${group.length} ${isOneKind ? plural : 'agents'}`;
 }
 
-/** The label that is alike in the whole group and rarest elsewhere; null: nothing tells the group from the others. */
+/** The label that the whole group shares and that is rarest elsewhere, or null if none distinguishes the group. */
 export function sharedBy(group: readonly Seen[], members: readonly Seen[]): Shared | null {
   const [first] = group;
   if (first === undefined || group.length === 1) return null;

@@ -1,4 +1,4 @@
-/** What is being decided, as it is shown beside the fleet. */
+/** The overview's rows for open proposals. */
 import { countPeople } from '../../../domain/votes/people.ts';
 import { tally, tallyInVotes, type Tally } from '../../../domain/votes/quorum.ts';
 import type { Proposal } from '../../../domain/model/state.ts';
@@ -9,7 +9,7 @@ export type VoteRow = OverviewView['votes'][number];
 export const VOTES_SHOWN = 3;
 const OUTSIDERS_MAX = 100;
 
-/** Counted again only after a ballot: an electorate may have thousands of voters. */
+/** Cached until the next ballot, because an electorate may have thousands of voters. */
 const counted = new WeakMap<Proposal, { readonly ballots: number; readonly tally: Tally }>();
 
 export function voteRow(proposal: Proposal): VoteRow {

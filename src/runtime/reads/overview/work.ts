@@ -1,4 +1,4 @@
-/** Rows of work: one for each task type, with what waits, what flows, and why it waits. */
+/** The overview's work rows: for each task type, its backlog, its throughput, and why tasks are waiting. */
 import { canTake } from '../../../domain/placement/ability.ts';
 import type { Unmet } from '../../../domain/health/health.ts';
 import { pauseOf } from '../../../domain/pauses/pauses.ts';
@@ -17,7 +17,7 @@ export interface Workshop {
   readonly catalog: Catalog;
   readonly flows: readonly Flow[];
   readonly able: readonly Able[];
-  /** What waits and nobody could take. */
+  /** Pending work that no agent could take. */
   readonly unmet: readonly Unmet[];
   readonly hasLeader: boolean;
   readonly verb: InTense;
@@ -27,14 +27,14 @@ interface Work {
   readonly type: string;
   readonly counts: Readonly<TypeCounts>;
   readonly perMinute: number;
-  /** Waiting tasks that nobody could take. */
+  /** Number of pending tasks that no agent could take. */
   readonly stuck: number;
 }
 
-/** Types of the last row whose oldest task is looked for. */
+/** Maximum types in the aggregate row that are searched for the oldest task. */
 const LOOKED_AT_MAX = 100;
 
-/** In the order in which the types came up while each has a row: rows keep their places. */
+/** While every type has its own row, rows stay in order of first appearance so that they do not move. */
 export function workRows(shop: Workshop): WorkRow[] {
   const works = worksOf(shop);
   if (works.length <= WORK_SHOWN) return works.map((work) => workRow(work, shop));
@@ -57,7 +57,7 @@ function worksOf({ catalog, flows, unmet }: Workshop): Work[] {
   }));
 }
 
-/** What waits, then what flows. By powers of two, so that two types that are as busy do not change places all the time. */
+/** Ranks backlog above throughput. The scale is logarithmic, so that similarly busy types do not keep swapping places. */
 function urgencyOf({ counts, perMinute, stuck }: Work): number {
   if (stuck > 0) return 3_000;
   if (counts.pending > 0) return 2_000 + Math.floor(Math.log2(counts.pending));
@@ -138,7 +138,7 @@ function reasonFor(
   return { state: 'waits', why: roomText(requirement, shop) };
 }
 
-/** Why agents that could take it do not. */
+/** Why capable agents are not taking the task. */
 function roomText(requirement: Requirement, { able, verb }: Workshop): string {
   const capable = able.filter(({ ability }) => canTake(ability, requirement));
   const sum = (read: (each: Able) => number): number => capable.reduce((all, each) => all + read(each), 0);

@@ -1,7 +1,7 @@
 /**
- * Reads the whole ledger that is kept, once, and sums it up; then only what was written since it was asked last. It begins
- * with the newest snapshot, so that what happened lately is known first, and goes back snapshot by snapshot in the
- * background: until that is done, its past begins where it has come to. Whoever looks at a moment meanwhile goes first.
+ * Summarises the retained ledger: reads it once, and afterwards only the entries added since the last request. It starts at the
+ * newest snapshot, so that recent history is available first, and works backwards snapshot by snapshot in the background. Until
+ * that is done, history begins at the point reached. Queries for a historical state take priority.
  */
 import { emptyState, type FleetState } from '../../../domain/model/state.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
@@ -16,11 +16,11 @@ import { piecesOf, snapshotsWithin, stateFrom, type Ends, type PastSource } from
 
 type EntryPlace = NonNullable<HistoryView['oldest']>;
 
-/** What was written before the snapshot that it began with. */
+/** The entries before the starting snapshot, which remain to be read. */
 interface Backlog {
   readonly stored: readonly StoredSnapshot[];
   readonly ends: Ends;
-  /** An answer need not wait for more. */
+  /** Called once enough has been read to answer a request. */
   readonly enough: () => void;
 }
 
@@ -34,28 +34,28 @@ export interface HistoryQuery {
 
 export const STEPS = 120;
 export const STEPS_MAX = 1_000;
-/** Read before the first answer, which takes a moment: most ledgers have no more. */
+/** Events to read before the first reply. This is quick, and covers most ledgers completely. */
 const EVENTS_AWAITED = 100_000;
 
 export class Chronicle {
   readonly #source: PastSource;
   readonly #milestones: Milestones;
   readonly #looked: () => Promise<unknown>;
-  /** That were read since it began anew. */
+  /** Events read since the last restart. */
   #events = 0;
   #figures = new Figures();
   #moments = new Moments();
-  /** After the last entry that was read. Null: nothing was read yet, or what followed it was purged. */
+  /** The state after the last entry read. Null if nothing has been read, or the entries after it were purged. */
   #state: FleetState | null = null;
-  /** Everything from here on is summed up. Null: from the first entry on. */
+  /** Where the summary begins, or null if it begins at the first entry. */
   #begin: EntryPlace | null = null;
   #latest: Promise<unknown> = Promise.resolve();
-  /** All of it is read, or all that is there. */
+  /** Resolves when the background read has ended. */
   #backlog: Promise<void> = Promise.resolve();
-  /** The same, or as much as an answer waits for. */
+  /** Resolves when the background read has ended or has covered `EVENTS_AWAITED`. */
   #enough: Promise<void> = Promise.resolve();
 
-  /** `milestones`: left behind for those who look at a moment. `looked`: resolves when nobody waits for one. */
+  /** Saves states in `milestones` for historical queries. `looked` resolves when no such query is waiting. */
   constructor(
     source: PastSource,
     milestones: Milestones,
@@ -87,14 +87,14 @@ export class Chronicle {
     };
   }
 
-  /** Where the last entry up to a time must be: behind the first, up to the second. Waits until it has read so far back. */
+  /** Bounds the last entry at or before `time` to the sequences (`after`, `upTo`]. Waits until it has read that far back. */
   async around(time: number): Promise<{ readonly after: number; readonly upTo: number }> {
     await this.#upToDate();
     if (this.#figures.around(time).after === 0) await this.#backlog;
     return this.#figures.around(time);
   }
 
-  /** One at a time: each entry counts once. */
+  /** Serialised, so that each entry is counted once. */
   #upToDate(): Promise<Ends> {
     const read = this.#latest.then(() => this.#readOn());
     this.#latest = read.catch(() => undefined);
@@ -111,7 +111,7 @@ export class Chronicle {
     try {
       await this.#read(state, ends.last, this.#figures, this.#moments);
     } catch (error) {
-      // An entry may be applied in part: the next one who asks begins anew.
+      // An entry may be partly applied, so the next request starts over.
       this.#state = null;
       throw error;
     }
@@ -124,7 +124,7 @@ export class Chronicle {
     return ends;
   }
 
-  /** Answers with the snapshots that it can go back to. */
+  /** Starts over from the newest snapshot, and returns the snapshots that it can work back through. */
   async #startAnew(ends: Ends): Promise<readonly StoredSnapshot[]> {
     this.#figures = new Figures();
     this.#moments = new Moments();
@@ -135,7 +135,7 @@ export class Chronicle {
     return stored;
   }
 
-  /** The state of the newest snapshot that can be used; null: the ledger cannot be read from anywhere. */
+  /** The newest usable snapshot's state. Without one, the empty state, or null if the ledger's start was purged. */
   async #newestOf(stored: readonly StoredSnapshot[], ends: Ends): Promise<FleetState | null> {
     for (const each of stored.toReversed()) {
       const state = await stateFrom(this.#source, each, ends);
@@ -144,7 +144,7 @@ export class Chronicle {
     return ends.first <= 1 ? emptyState() : null;
   }
 
-  /** From one snapshot to the next, the newest first. Ends where something is missing: that was purged meanwhile. */
+  /** Reads the spans between snapshots, newest first. Stops if entries have been purged meanwhile. */
   async #readBack(begin: EntryPlace, { stored, ends, enough }: Backlog): Promise<void> {
     const [figures, moments] = [this.#figures, this.#moments];
     const bases = stored.filter(({ sequence }) => sequence < begin.sequence).toReversed();
@@ -162,7 +162,7 @@ export class Chronicle {
         upTo = from?.sequence ?? 0;
       }
     } catch {
-      // The past begins where it has come to.
+      // History then begins at the point reached.
     }
     enough();
   }
@@ -183,7 +183,7 @@ export class Chronicle {
     }
   }
 
-  /** The oldest entry after which the fleet can be shown, of those that are summed up. */
+  /** The oldest summarised entry at which the fleet's state can be shown. */
   async #oldest(ends: Ends): Promise<HistoryView['oldest']> {
     if (ends.last === 0) return null;
     const stored = await snapshotsWithin(this.#source, ends);
@@ -193,12 +193,12 @@ export class Chronicle {
   }
 }
 
-/** Null: before the first entry. */
+/** Null before the first entry. */
 function placeOf({ sequence, at }: FleetState): EntryPlace | null {
   return sequence === 0 ? null : { sequence, at };
 }
 
-/** On the grid of what was summed up: steps of full five seconds, and no more of them than asked for. */
+/** Aligns the span to multiples of `STEP_MS`, with no more steps than requested. */
 function spanOf({ from, to, steps }: Required<HistoryQuery>): Span {
   const start = Math.floor(from / STEP_MS) * STEP_MS;
   const stepMs = Math.max(1, Math.ceil((to - start) / steps / STEP_MS)) * STEP_MS;

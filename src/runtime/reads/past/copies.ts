@@ -1,8 +1,8 @@
 /**
- * Copies of a fleet's state that share what hardly ever changes: most of the tasks that are kept have ended. So a copy costs a
- * hundredth of its snapshot, and several states of one ledger take little more room than one.
+ * Copies of a fleet's state that share ended tasks and decided proposals. Most retained tasks have ended, so a copy costs a
+ * hundredth as much as a snapshot, and several states of one ledger take little more memory than one.
  *
- * A task that has ended may stand in several states: `applyShared` gives a state its own before an event changes it.
+ * Shared tasks are copy-on-write: `applyShared` copies one before an event changes it.
  */
 import { charts } from '../../../../actors/table.ts';
 import { applyEntry } from '../../../domain/apply.ts';
@@ -18,7 +18,7 @@ import {
   type Task,
 } from '../../../domain/model/state.ts';
 
-/** One that can go on with `applyShared`, or be kept while the other one does. */
+/** Either the copy or the original can then be advanced with `applyShared` without affecting the other. */
 export function copyOf(state: FleetState): FleetState {
   const tasks = new IdMap<TaskId, Task>();
   for (const task of state.tasks.values()) tasks.set(task.spec.id, isEnded(task) ? task : copyOfTask(task));
@@ -40,13 +40,13 @@ export function copyOf(state: FleetState): FleetState {
   };
 }
 
-/** As `applyEntry`, of a state that was copied, or is a copy. */
+/** Like `applyEntry`, for a state that shares tasks with a copy. */
 export function applyShared(state: FleetState, entry: Entry, sequence: number): void {
   for (const event of entry.events) for (const id of revivedBy(event)) own(state, id);
   applyEntry(state, entry, sequence, charts);
 }
 
-/** Tasks that may have ended and are changed nevertheless. */
+/** The tasks that this event may change even though they have ended. */
 function revivedBy(event: LedgerEvent): readonly TaskId[] {
   if (event.type === 'task.retried') return [event.id];
   if (event.type !== 'member.joined' || event.survived === undefined) return [];

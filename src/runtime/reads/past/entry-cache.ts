@@ -1,7 +1,4 @@
-/**
- * Entries of the ledger that were read lately, as they stand in it: whoever looks at one moment of the past soon looks at
- * another one near it. When there are too many bytes, the entries that were used longest ago go.
- */
+/** An LRU cache of encoded ledger entries, bounded in bytes. A historical query is usually followed by others near it. */
 import { ConclaveError } from '../../../domain/model/errors.ts';
 import type { Entry } from '../../../domain/model/events.ts';
 import { decodeEntry, newerEntry } from '../../../wire/entry.ts';
@@ -13,7 +10,7 @@ export type TakeEntry = (entry: Entry, sequence: number) => void;
 
 export class EntryCache {
   readonly #source: PastSource;
-  /** By sequence, the one used longest ago first. */
+  /** By sequence, least recently used first. */
   readonly #kept = new Map<number, Uint8Array>();
   #bytes = 0;
 
@@ -21,7 +18,7 @@ export class EntryCache {
     this.#source = source;
   }
 
-  /** Each entry from `from` to `to`, which the ledger has; reads those alone that are not kept. Throws `Shortened`. */
+  /** Passes each entry from `from` to `to` to `take`, fetching only those not cached. They must exist. Throws `Shortened`. */
   async read({ from, to }: Sequences, take: TakeEntry): Promise<void> {
     let next = from;
     const use = (data: Uint8Array): void => {
@@ -44,7 +41,7 @@ export class EntryCache {
     return end;
   }
 
-  /** As the one that was used last. */
+  /** Stores the entry as the most recently used. */
   #keep(sequence: number, data: Uint8Array): void {
     if (!this.#kept.delete(sequence)) this.#bytes += data.length;
     this.#kept.set(sequence, data);

@@ -1,6 +1,6 @@
 /**
- * Sums of what the ledger says, for each five seconds of it: what the time rail and the charts of rates are drawn from.
- * Entries may be added in any order, each once and as soon as it is applied. Times are ledger time.
+ * Ledger metrics in five-second buckets, for the timeline and the rate charts. Entries may be added in any order, each once and
+ * right after it is applied. Times are ledger time.
  */
 import type { Entry } from '../../../domain/model/events.ts';
 import { currentAttempt, type FleetState, type Task } from '../../../domain/model/state.ts';
@@ -8,7 +8,7 @@ import type { HistoryView } from '../../../wire/history.ts';
 import { waitedMsOf } from '../statistics.ts';
 
 export const STEP_MS = 5_000;
-/** Two days and more, of a fleet that never rests. */
+/** More than two days for a fleet that is never idle. */
 const STEPS_MAX = 40_000;
 
 interface Step {
@@ -25,14 +25,14 @@ interface Step {
 }
 
 export interface Span {
-  /** A multiple of `STEP_MS`, as `stepMs`. */
+  /** A multiple of `STEP_MS`, like `stepMs`. */
   readonly from: number;
   readonly stepMs: number;
   readonly steps: number;
 }
 
 export class Figures {
-  /** By number since 1970. */
+  /** By bucket number since 1970. */
   readonly #steps = new Map<number, Step>();
 
   /** `state`: after the entry. */
@@ -60,7 +60,7 @@ export class Figures {
       const place = Math.floor((number * STEP_MS - from) / stepMs);
       if (place < steps) addStep(sums[place] ?? before, step);
     }
-    // What nothing was written in stands as the one before it.
+    // A step without entries carries over the previous step's pending count and sequence.
     let last = before;
     for (const sum of sums) {
       if (sum.entries === 0) Object.assign(sum, { pending: last.pending, sequence: last.sequence });
@@ -76,7 +76,7 @@ export class Figures {
     };
   }
 
-  /** Where the last entry up to a time must be: behind the first, up to the second. */
+  /** Bounds the last entry at or before `time` to the sequences (`after`, `upTo`]. */
   around(time: number): { readonly after: number; readonly upTo: number } {
     const number = numberOf(time);
     let [after, upTo] = [0, 0];
@@ -87,7 +87,7 @@ export class Figures {
     return { after, upTo };
   }
 
-  /** When an entry was written, to five seconds. Null: it is not known. */
+  /** When an entry was written, to within five seconds, or null if unknown. */
   timeOf(sequence: number): number | null {
     let found: Step | null = null;
     for (const step of this.#steps.values())

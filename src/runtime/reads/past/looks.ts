@@ -1,8 +1,8 @@
-/** The questions that a reader of any moment answers, by name: they can be asked in one thread and answered in another. */
+/** The queries over a current or historical state, by name, so that they can be sent to another thread. */
 import type { AgentsQuery, ProposalsQuery, TasksQuery } from '../../../wire/messages.ts';
 import type { Queries } from '../queries.ts';
 
-/** Each is asked with plain data, and answers with plain data. Null for an id: there is none, or was none then. */
+/** Arguments and results are plain data. A lookup by id returns null if the item did not exist at that moment. */
 const questions = {
   status: (queries: Queries, _: null) => queries.status(),
   overview: (queries: Queries, _: null) => queries.overview(),
@@ -26,7 +26,7 @@ export type Looks = {
 };
 export type ElectionLook = Looks['election']['answer'];
 
-/** The same table, in the form in which the compiler ties each name to its answer. */
+/** The same table, typed so that the compiler links each name to its result. */
 const looks: {
   readonly [L in LookName]: (queries: Queries, asked: Looks[L]['asked']) => Looks[L]['answer'];
 } = questions;

@@ -1,24 +1,24 @@
 /**
- * States that are left behind while the ledger is read from end to end: a moment between two of them is made sooner. There
- * are few, spread over what was read: when there are too many, every second one goes, and the next are further apart.
+ * Checkpoints of the state, saved while the ledger is read, that speed up later historical queries. When there are too many,
+ * every second one is dropped and the spacing doubles.
  */
 import type { Entry } from '../../../domain/model/events.ts';
 import type { FleetState } from '../../../domain/model/state.ts';
 import { copyOf } from './copies.ts';
 
 const STATES_MAX = 64;
-/** Different ones in all states together: each takes about a kilobyte. */
+/** Maximum distinct tasks across all checkpoints. Each takes about a kilobyte. */
 const TASKS_MAX = 300_000;
-/** A task that a state shares with the one before it takes a tenth. */
+/** Relative memory cost of a task shared with the previous checkpoint. */
 const SHARED_SHARE = 0.1;
 const EVENTS_BETWEEN = 10_000;
-/** With more of them the next is further away, so that copying stays the smaller part of the work. */
+/** Above this many tasks the spacing grows, so that copying remains the smaller part of the work. */
 const TASKS_COPIED_FAST = 10_000;
 
 export class Milestones {
   /** By sequence. */
   readonly #states = new Map<number, FleetState>();
-  /** Events that each state went on by since it left one, or began. */
+  /** Events applied to each state since its last checkpoint. */
   readonly #since = new WeakMap<FleetState, number>();
   #spacing: number;
 
@@ -26,9 +26,9 @@ export class Milestones {
     this.#spacing = eventsBetween;
   }
 
-  /** `state`: after the entry; it may change later. */
+  /** `state` is the state after the entry. It is copied, so the caller may go on changing it. */
   pass({ events }: Entry, state: FleetState): void {
-    // To read an entry takes about as long as to apply an event.
+    // Count the entry too: reading it takes about as long as applying an event.
     const since = (this.#since.get(state) ?? 0) + events.length + 1;
     const isDue = since >= this.#spacing * Math.max(1, state.tasks.size / TASKS_COPIED_FAST);
     this.#since.set(state, isDue ? 0 : since);
@@ -37,12 +37,12 @@ export class Milestones {
     if (this.#isFull()) this.#thin();
   }
 
-  /** Not to be changed. */
+  /** Must not be mutated. */
   get states(): Iterable<FleetState> {
     return this.#states.values();
   }
 
-  /** The ledger begins there now: it does not go on from those before. */
+  /** Drops the checkpoints that the ledger no longer continues from, now that it begins at `first`. */
   forgetBefore(first: number): void {
     for (const sequence of this.#states.keys()) if (sequence + 1 < first) this.#states.delete(sequence);
   }

@@ -1,6 +1,6 @@
 /**
- * What mattered in the ledger's past, in words: who led, joined, died, what was decided, which tasks failed. What happens
- * all the time, and what the fleet copes with task by task, is in the figures alone.
+ * Notable events in the ledger's history, in words: elections, joins, deaths, decisions and failed tasks. Routine events and
+ * retried attempts appear only in the metrics.
  */
 import type { Entry } from '../../../domain/model/events.ts';
 import type { FleetState } from '../../../domain/model/state.ts';
@@ -8,7 +8,7 @@ import type { LineView } from '../../../wire/history.ts';
 import { lineOf, namesIn } from '../event-lines.ts';
 import { STEP_MS } from './figures.ts';
 
-/** In one answer. */
+/** Maximum lines in one reply. */
 const SHOWN_MAX = 200;
 const KEPT_MAX = 5_000;
 const weights: Readonly<Record<LineView['tone'], number>> = { plain: 0, good: 1, warn: 2, bad: 3 };
@@ -16,7 +16,7 @@ const weights: Readonly<Record<LineView['tone'], number>> = { plain: 0, good: 1,
 export class Moments {
   /** In the order in which they were added. */
   #lines: LineView[] = [];
-  /** Number of the five seconds whose first failed task is among them. */
+  /** The five-second bucket of the last failed task recorded. */
   #failedIn = -1;
 
   /** `state`: after the entry. */
@@ -31,7 +31,7 @@ export class Moments {
     if (this.#lines.length > KEPT_MAX) this.#lines = this.#lines.sort(bySequence).slice(-KEPT_MAX / 2);
   }
 
-  /** Oldest first. If there are too many, those that matter most are shown, and the newest of them. */
+  /** Oldest first. If there are too many, the most severe are kept, and among those the newest. */
   within({ from, to }: { readonly from: number; readonly to: number }): LineView[] {
     const lines = this.#lines.filter(({ at }) => at >= from && at < to);
     if (lines.length > SHOWN_MAX) {

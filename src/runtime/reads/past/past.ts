@@ -1,4 +1,4 @@
-/** The fleet's past: everything that is shown of it, made from the ledger alone. */
+/** All queries about a fleet's history, answered from the ledger and its snapshots alone. */
 import type { EntryView, HistoryView } from '../../../wire/history.ts';
 import type { AsOf } from '../../../wire/views.ts';
 import { namesIn, namesUnknown } from '../event-lines.ts';
@@ -9,12 +9,12 @@ import { Milestones } from './milestones.ts';
 import type { PastSource } from './source.ts';
 import { Stills, type StillOutcome } from './stills.ts';
 
-/** Which moment is meant: after an entry, or after the last one up to a time. */
+/** A moment: after the entry at a sequence, or after the last entry at or before a time. */
 export type When = { readonly at: number } | { readonly time: number };
 
-/** Why there is nothing to see. */
+/** Why the state at that moment is unavailable. */
 export type Unseen = Exclude<StillOutcome, { kind: 'still' }>;
-/** How the fleet was after an entry. */
+/** The result of a historical query. */
 export type PastOutcome<Answer> =
   | { readonly kind: 'seen'; readonly answer: Answer; readonly asOf: AsOf }
   | Unseen;
@@ -53,7 +53,7 @@ export class Past {
     return this.#chronicle.history(query);
   }
 
-  /** Oldest first: the one that is asked for in their middle; near the ledger's end or behind it the latest ones. */
+  /** Up to `limit` entries centred on `at`, oldest first. Near or beyond the ledger's end, the latest entries. */
   async entries({ at, limit }: EntriesQuery): Promise<readonly EntryView[] | Unseen> {
     const { first, last } = await this.#source.ends();
     if (last === 0) return [];
@@ -66,7 +66,7 @@ export class Past {
     return entries.map((each) => entryView(each, names));
   }
 
-  /** 0: none that is kept is so old. */
+  /** The sequence of the last entry at or before `time`, or 0 if no retained entry is that old. */
   async #lastUpTo(time: number): Promise<number> {
     const { after, upTo } = await this.#chronicle.around(time);
     const entries = await this.#stills.entries({ from: after + 1, to: upTo });

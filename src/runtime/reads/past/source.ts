@@ -1,6 +1,6 @@
 /**
- * What the past is made from, asked for piece by piece: whoever makes it stands in another thread than the connection to
- * the ledger.
+ * The data source for historical queries. It is asynchronous and read in batches, because the queries run in a different thread
+ * from the ledger connection.
  */
 import type { FleetState } from '../../../domain/model/state.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
@@ -12,34 +12,34 @@ export interface Ends {
   /** The ledger that is followed. A snapshot of another ledger is useless. */
   readonly genesis: string;
   readonly first: number;
-  /** 0: it has no entry yet. */
+  /** 0 if the ledger is empty. */
   readonly last: number;
 }
 
-/** Sequences of entries, both included. */
+/** An inclusive range of sequences. */
 export type Sequences = { readonly from: number; readonly to: number };
 
 export interface PastSource {
   ends(): Promise<Ends>;
   /** The complete ones, oldest first. */
   snapshots(): Promise<readonly StoredSnapshot[]>;
-  /** Null: it is not there any more, or damaged. */
+  /** Null if the snapshot is gone or damaged. */
   snapshot(name: string): Promise<Uint8Array | null>;
-  /** From `from` on, in order: one at least, and not always all up to `to`. Null: `from` was purged. */
+  /** Entries in order starting at `from`: at least one, but not necessarily all up to `to`. Null if `from` was purged. */
   entries(range: Sequences): Promise<readonly Uint8Array[] | null>;
 }
 
-/** The ledger was shortened while it was read: begin again. */
+/** The ledger was purged during the read, which must start over. */
 export class Shortened extends Error {}
 
-/** All entries from `from` to `to`, piece by piece: the next one is on its way while the last is looked at. Throws `Shortened`. */
+/** All entries from `from` to `to` in batches, prefetching the next batch. Throws `Shortened`. */
 export async function* piecesOf(
   source: PastSource,
   { from, to }: Sequences,
 ): AsyncGenerator<readonly Uint8Array[], void> {
   const ask = (next: number): ReturnType<PastSource['entries']> => {
     const piece = source.entries({ from: next, to });
-    // Whoever has enough, or fails, does not wait for it any more.
+    // Avoid an unhandled rejection if the consumer stops before awaiting the prefetch.
     piece.catch(() => undefined);
     return piece;
   };
@@ -54,12 +54,12 @@ export async function* piecesOf(
   }
 }
 
-/** The snapshots that the ledger goes on from, oldest first. */
+/** The snapshots from which the ledger can be replayed, oldest first. */
 export async function snapshotsWithin(source: PastSource, { first, last }: Ends): Promise<StoredSnapshot[]> {
   return (await source.snapshots()).filter(({ sequence }) => sequence + 1 >= first && sequence <= last);
 }
 
-/** Null: it is gone, damaged, of another version or of another ledger. */
+/** Null if the snapshot is gone, damaged, of an unknown version, or of another ledger. */
 export async function stateFrom(
   source: PastSource,
   stored: StoredSnapshot,

@@ -1,7 +1,6 @@
 /**
- * The fleet's state after any entry that the ledger still reaches: from the nearest snapshot or still before it, and the
- * entries since. The latest are kept, so that several questions about one cost one computation, and one near it costs little.
- * They are made one after another.
+ * Reconstructs the fleet's state at any retained sequence (a "still") from the nearest earlier snapshot or cached state and the
+ * entries since. Recent results are cached, so repeated and nearby queries are cheap. Requests run one at a time.
  */
 import { ConclaveError } from '../../../domain/model/errors.ts';
 import type { Entry } from '../../../domain/model/events.ts';
@@ -20,9 +19,9 @@ import {
   type PastSource,
 } from './source.ts';
 
-/** The fleet after an entry. */
+/** The fleet's state after an entry. */
 export interface Still {
-  /** Never changed again. */
+  /** Immutable. */
   readonly state: FleetState;
   readonly queries: Queries;
 }
@@ -34,22 +33,22 @@ export interface EntryAt {
 
 export type StillOutcome =
   | { readonly kind: 'still'; readonly still: Still }
-  /** `oldest`: the first one after which the fleet can be shown. */
+  /** `oldest` is the first sequence at which the state is available. */
   | { readonly kind: 'purged'; readonly oldest: number }
   | { readonly kind: 'unwritten'; readonly last: number };
 
 const STILLS_MAX = 8;
-/** Most tasks in all kept states together, without the latest state. */
+/** Maximum tasks across all cached states. The most recently used state is kept regardless. */
 const TASKS_MAX = 200_000;
-/** Entries that are applied sooner than a snapshot is read. */
+/** Applying this many entries is faster than loading a snapshot. */
 const NEAR_ENTRIES = 1_000;
-/** Each needs a purge at the very moment. */
+/** A try fails only if the ledger is purged during it. */
 const TRIES_MAX = 5;
 
 export interface StillsOptions {
   readonly source: PastSource;
   readonly fleet: string;
-  /** Left behind by whoever has read the ledger before. */
+  /** Checkpoints from earlier reads of the ledger. */
   readonly milestones: Milestones;
 }
 
@@ -58,7 +57,7 @@ export class Stills {
   readonly #fleet: string;
   readonly #entries: EntryCache;
   readonly #milestones: Milestones;
-  /** By sequence, the one used longest ago first. */
+  /** By sequence, least recently used first. */
   readonly #kept = new Map<number, Still>();
   #latest: Promise<unknown> = Promise.resolve();
 
@@ -69,17 +68,17 @@ export class Stills {
     this.#entries = new EntryCache(source);
   }
 
-  /** Resolves when all that was asked for until now is made. */
+  /** Resolves when all requests made so far have finished. */
   get settled(): Promise<unknown> {
     return this.#latest;
   }
 
-  /** Throws `LEDGER_BROKEN` for an entry that cannot be applied, and what the source throws. */
+  /** Throws `LEDGER_BROKEN` for an entry that cannot be applied, and passes on errors of the source. */
   at(sequence: number): Promise<StillOutcome> {
     return this.#inTurn(() => this.#find(sequence));
   }
 
-  /** The entries from `from` to `to`; of those that were purged, none. */
+  /** The entries from `from` to `to`, omitting purged ones. */
   entries({ from, to }: Sequences): Promise<readonly EntryAt[]> {
     return this.#inTurn(async () => {
       const ends = await this.#source.ends();
@@ -92,7 +91,7 @@ export class Stills {
     });
   }
 
-  /** Begins again when the ledger is shortened meanwhile. */
+  /** Queues `run`, and retries it if the ledger is purged meanwhile. */
   #inTurn<T>(run: () => Promise<T>): Promise<T> {
     const done = this.#latest.then(async () => {
       for (let tries = 1; ; tries += 1) {
@@ -124,7 +123,7 @@ export class Stills {
     return { kind: 'still', still: this.#keep(this.#stillOf(state)) };
   }
 
-  /** The state to go on from, which is not to be changed; a number: there is none, and that is the oldest entry with one. */
+  /** The state to replay from, which must not be mutated. If there is none, returns the oldest sequence that has one. */
   async #baseOf(sequence: number, ends: Ends): Promise<FleetState | number> {
     const kept = this.#nearest(sequence, ends);
     if (kept !== null && sequence - kept.sequence <= NEAR_ENTRIES) return kept;
@@ -140,7 +139,7 @@ export class Stills {
     return ends.first <= 1 ? emptyState() : (stored[0]?.sequence ?? ends.last);
   }
 
-  /** The nearest earlier state that is kept and from which the ledger can still be read on. */
+  /** The nearest earlier cached state from which the ledger can still be replayed. */
   #nearest(sequence: number, { first }: Ends): FleetState | null {
     let nearest: FleetState | null = null;
     const kept = Array.from(this.#kept.values(), ({ state }) => state);
@@ -155,7 +154,7 @@ export class Stills {
     return { state, queries: stillQueries(state, this.#fleet) };
   }
 
-  /** As the one that was used last. */
+  /** Stores the state as the most recently used. */
   #keep(still: Still): Still {
     const { sequence } = still.state;
     this.#kept.delete(sequence);
