@@ -9,7 +9,7 @@ const noAnswer = `        this.#reopen();
     }
   }
 
-  /** Rule 4`;
+  /** Reads the slot`;
 const unanswered = fleet(
   'a leader whose appends are not answered resigns, and what lands later changes nothing',
 );

@@ -53,7 +53,7 @@ export class AssignedWork {
         if (report.kind === 'completed' || report.kind === 'failed') options.ended[report.kind] += 1;
         this.#reportOutbox.add(report);
       },
-      // What a leader tells itself is lost with it, unless it is in the ledger.
+      // On the leader, record the start first: if a handler crashes this process, only the ledger shows that it ran.
       recordMs: () => (standing().isLeading ? RESEND_MS : null),
     });
     this.#reportOutbox = new ReportOutbox({
