@@ -16,6 +16,7 @@ const sources = [
   'src/sdk/calls.ts',
   'src/sdk/agent.ts',
   'src/sdk/task.ts',
+  'src/domain/tasks/filters.ts',
   'src/sdk/task-type.ts',
   'src/sdk/options.ts',
   'src/sdk/proposal.ts',

@@ -46,7 +46,6 @@ export type { BulkOptions, BulkResult, TaskSelection } from './sdk/bulk.ts';
 export type {
   CompletedTask,
   TaskApproval,
-  TaskChoice,
   TaskFilter,
   TaskHandle,
   TaskInput,
@@ -72,3 +71,4 @@ export { VERSION } from './sdk/version.ts';
 export { startHttpServer } from './http/start.ts';
 export type { HttpOptions, HttpServer } from './http/options.ts';
 export type { Scope, TokenEntry } from './http/access/tokens.ts';
+export type { TaskChoice } from './domain/tasks/filters.ts';

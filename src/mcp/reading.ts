@@ -1,4 +1,5 @@
 /** The read-only tools. */
+import { mapTaskFilters, taskFilterNames } from '../domain/tasks/filters.ts';
 import { missingTaskText } from '../domain/tasks/missing-task.ts';
 import { ConclaveError } from '../domain/model/errors.ts';
 import { AgentsSchema, ByIdSchema, NothingSchema, ProposalsSchema, TasksSchema } from '../wire/messages.ts';
@@ -19,7 +20,7 @@ const PAGE_ITEMS = 20;
 
 const hints = { readOnlyHint: true };
 const page = { cursor: '`next` of the page before', limit: `of a page; default ${PAGE_ITEMS}` };
-const { limit, cursor, status, type, agent, text } = TasksSchema.properties;
+const { limit, cursor, status } = TasksSchema.properties;
 
 export const fleetStatus = toolOf({
   name: 'fleet_status',
@@ -52,14 +53,15 @@ export const readingTools: readonly Tool[] = [
   }),
   toolOf({
     name: 'find_tasks',
-    description:
-      'Tasks by status, type, agent or text, the newest first. Without payloads: see explain_task.',
+    description: 'Tasks that match the filters, the newest first. Without payloads: see explain_task.',
     hints,
-    takes: Type.Object({ status, type, agent, text, cursor, limit }, closed),
+    takes: Type.Object(
+      { status, ...pick(TasksSchema.properties, ...taskFilterNames), cursor, limit },
+      closed,
+    ),
     says: {
       status: '`open`: all that have not ended',
-      agent: 'who has, or had, the latest attempt',
-      text: 'in their target',
+      ...mapTaskFilters(({ help }) => help),
       ...page,
     },
     gives: shapes.tasks,

@@ -1,9 +1,9 @@
 /** Bulk cancel and retry. One call sends requests to the leader, one batch at a time, until no selected task remains. */
+import type { TaskChoice } from '../domain/tasks/filters.ts';
 import { ConclaveError } from '../domain/model/errors.ts';
 import { plain } from '../wire/plain.ts';
 import type { BulkAnswer } from '../wire/verbs.ts';
 import type { TaskView } from '../wire/views.ts';
-import type { TaskChoice } from './task.ts';
 
 /** Selects tasks in one of three ways: by `ids`, by a filter, or with `all`. */
 export interface TaskSelection extends TaskChoice {
@@ -11,7 +11,7 @@ export interface TaskSelection extends TaskChoice {
   readonly ids?: readonly string[] | undefined;
   /** Status of the tasks. */
   readonly status?: TaskView['status'] | undefined;
-  /** Error code with which the tasks failed, such as `TIMEOUT`. */
+  /** Error code with which the tasks failed, such as `TIMED_OUT`. */
   readonly code?: string | undefined;
   /** Selects every task that the operation applies to. Use it instead of a filter. */
   readonly all?: true | undefined;

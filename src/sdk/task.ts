@@ -1,4 +1,5 @@
 /** Client-side task types: the input of a submission and the handle that it returns. */
+import type { TaskChoice } from '../domain/tasks/filters.ts';
 import { errorText } from '../domain/model/error-text.ts';
 import { ConclaveError, renamed } from '../domain/model/errors.ts';
 import type { OutcomeView, TasksPage, TaskView } from '../wire/views.ts';
@@ -58,18 +59,6 @@ export interface TaskApproval extends PeopleInput {
 
 /** A task's fields other than its type and payload. */
 export type TaskOptions = Omit<TaskInput, 'type' | 'payload'>;
-
-/** Selects the tasks that match every given field. */
-export interface TaskChoice {
-  /** Type of the task. */
-  readonly type?: string | undefined;
-  /** Id of the agent that has, or had, the latest attempt. */
-  readonly agent?: string | undefined;
-  /** A capability that the task requires. */
-  readonly capability?: string | undefined;
-  /** A case-insensitive substring of `target`. */
-  readonly text?: string | undefined;
-}
 
 /** Filter and pagination for tasks. The default is the oldest 50. */
 export interface TaskFilter extends TaskChoice, PageFilter {

@@ -2,6 +2,7 @@
  * The schemas (typebox) of messages on the wire. One definition serves validation, documentation and types. Limits that depend on
  * a fleet's settings are checked where the settings are known.
  */
+import { FILTER_TEXT_MAX, mapTaskFilters } from '../domain/tasks/filters.ts';
 import { Type, type Static } from './schema.ts';
 import { encodings, type Profile } from '../domain/model/events.ts';
 import { FORMAT_BASE } from '../domain/formats/format-numbers.ts';
@@ -36,6 +37,7 @@ const idempotencyKey = Type.Optional(
 const key = Type.Optional(
   Type.String({ minLength: 1, maxLength: 255, description: 'for the repeats of one call' }),
 );
+const FilterText = Type.String({ minLength: 1, maxLength: FILTER_TEXT_MAX });
 export const Id = Type.String({ minLength: 1, maxLength: 63 });
 const Elapsed = Type.Number({ minimum: 0 });
 const Ms = (maximum: number) => Type.Integer({ minimum: 1, maximum });
@@ -357,14 +359,8 @@ export const OrderSchema = Closed({ id: Text(127), reason, key });
 export type OrderMessage = Static<typeof OrderSchema>;
 /** Fields that select tasks. */
 const taskFilter = {
-  type: Type.Optional(Name),
+  ...mapTaskFilters(({ value }) => Type.Optional(value === 'name' ? Name : FilterText)),
   status: Type.Optional(Type.Enum([...taskStatuses])),
-  /** The agent of the latest attempt. */
-  agent: Type.Optional(Name),
-  /** Required by the task. */
-  capability: Type.Optional(Name),
-  /** A case-insensitive substring of `target`. */
-  text: Type.Optional(Type.String({ minLength: 1, maxLength: 255 })),
 };
 /** A change to all matching tasks, applied in batches. `src/runtime/reads/selection.ts` checks the combination of fields. */
 export const BulkSchema = Closed({

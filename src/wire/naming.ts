@@ -4,6 +4,7 @@
  * A `Shape` is built once from a schema and converts only the fields in that schema, so user data in payloads, results, proposal
  * data and labels is untouched. A `Difference` describes a field that does not follow the rule.
  */
+import { snakeCase } from '../lib/snake-case.ts';
 import { assert } from '../lib/assert.ts';
 
 /** The subset of JSON Schema used here. */
@@ -48,10 +49,6 @@ interface Field {
   readonly wire: string;
   readonly http: string;
   readonly shape: Shape;
-}
-
-export function snakeCase(name: string): string {
-  return name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
 /** Throws if the schema has an ambiguous union, so the mistake shows at startup. */

@@ -6,7 +6,7 @@
  */
 import { LineSchema, tones } from './history.ts';
 import { Type } from './schema.ts';
-import { memberStates } from '../domain/model/statuses.ts';
+import { decisions, memberStates } from '../domain/model/statuses.ts';
 import {
   Closed,
   Count,
@@ -89,7 +89,7 @@ const MemberSchema = Closed({
     'of a dead one: when it was found dead; of a suspect one: when it was heard last',
   ),
   vote: Nullable(
-    words(['approve', 'reject', 'abstain', 'awaited'], 'its ballot'),
+    words([...decisions, 'awaited'], 'its ballot'),
     'on the newest open proposal that agents vote on; null: it has no vote there',
   ),
   score: Nullable(Type.Number(), 'priority + health − load; null: it may not lead'),

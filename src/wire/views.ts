@@ -4,7 +4,13 @@
  */
 import { Type, type Static, type TInteger, type TProperties, type TSchema } from './schema.ts';
 import { durabilityWords, fsyncPolicies, fsyncSources } from '../domain/health/durability.ts';
-import { memberStates, proposalStatuses, taskStatuses } from '../domain/model/statuses.ts';
+import {
+  decisions,
+  memberStates,
+  proposalStatuses,
+  taskStatuses,
+  weightings,
+} from '../domain/model/statuses.ts';
 
 /** The deeply read-only type of a schema. */
 export type Shown<S extends TSchema> = Frozen<Static<S>>;
@@ -147,7 +153,7 @@ const BallotsSchema = (description: string) =>
   Type.Array(
     Closed({
       voter: Text('who'),
-      decision: words(['approve', 'reject', 'abstain'], 'what'),
+      decision: words([...decisions], 'what'),
       reason: Nullable(Type.String(), 'why'),
       at: Time('when it was cast'),
     }),
@@ -174,7 +180,7 @@ export const ProposalViewSchema = Closed({
   ),
   approved: Flag('whether it was approved'),
   quorum: Type.Number(described("share of the electorate's weight that must take part, 0–1")),
-  weighting: words(['equal', 'health', 'priority'], 'what weighs a vote'),
+  weighting: words([...weightings], 'what weighs a vote'),
   openedAt: Time('when it was opened'),
   deadlineAt: Time('when it is decided at the latest'),
   decidedAt: Nullable(Type.Number(), 'when it was decided'),

@@ -2,7 +2,8 @@
 import fc from 'fast-check';
 import Type from 'typebox';
 import { describe, expect, test } from 'vitest';
-import { fieldPath, shapeOf, snakeCase } from '../../src/wire/naming.ts';
+import { snakeCase } from '../../src/lib/snake-case.ts';
+import { fieldPath, shapeOf } from '../../src/wire/naming.ts';
 import { shapes } from '../../src/http/schemas/schemas.ts';
 
 const Inner = Type.Object({ startedAt: Type.Number(), id: Type.String() });

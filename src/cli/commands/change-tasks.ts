@@ -1,4 +1,5 @@
 /** `conclave cancel` and `conclave retry`, for one task or many. A bulk change is counted first and needs confirmation. */
+import { taskFilterNames } from '../../domain/tasks/filters.ts';
 import type { Command } from 'commander';
 import { createInterface } from 'node:readline/promises';
 import { given } from '../../domain/model/fields.ts';
@@ -8,7 +9,8 @@ import type { BulkOptions, BulkResult, TaskSelection } from '../../index.ts';
 import { taskStatuses } from '../../domain/model/statuses.ts';
 import { withFleet, type Connected } from '../fleet-connection.ts';
 import { remark } from '../output/output.ts';
-import { integer, name, oneOf, text } from '../input/values.ts';
+import { withTaskFilters } from '../input/task-filter-options.ts';
+import { integer, oneOf, text } from '../input/values.ts';
 
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;
@@ -16,7 +18,7 @@ interface Options extends Omit<TaskSelection, 'ids'> {
   readonly yes?: true;
 }
 
-const filters = ['status', 'type', 'agent', 'capability', 'text', 'code', 'all'] as const;
+const filters = ['status', ...taskFilterNames, 'code', 'all'] as const;
 
 /** A waiting task is cancelled at once; a running one when its handler has stopped. */
 export function addCancel(program: Command): void {
@@ -41,16 +43,11 @@ function addChange(
   description: string,
   changeOne: (connected: Connected, id: string) => Promise<void>,
 ): void {
-  program
-    .command(change)
+  withTaskFilters(program.command(change))
     .description(description)
     .argument('[id]', 'of one task', text('id', { min: 1, max: 63 }))
-    .option('--status <status>', 'all that stand there', oneOf('status', taskStatuses))
-    .option('--type <type>', 'all of this type', name('type'))
-    .option('--agent <id>', 'all whose latest attempt this agent has, or had', name('agent'))
-    .option('--capability <name>', 'all that require it', name('capability'))
-    .option('--text <text>', 'all with this in their target', text('text', { min: 1, max: 255 }))
-    .option('--code <code>', 'all that failed with this error', text('code', { min: 1, max: 255 }))
+    .option('--status <status>', 'tasks with this status', oneOf('status', taskStatuses))
+    .option('--code <code>', 'tasks that failed with this error code', text('code', { min: 1, max: 255 }))
     .option('--all', 'every task')
     .option('--before <sequence>', 'none that an entry after this one changed', integer('before', { min: 0 }))
     .option('--dry-run', 'only say how many')

@@ -1,4 +1,5 @@
 /** `conclave propose`: asks the fleet to decide. */
+import { weightings } from '../../domain/model/statuses.ts';
 import type { Command } from 'commander';
 import { given } from '../../domain/model/fields.ts';
 import type { Weighting } from '../../domain/model/events.ts';
@@ -19,8 +20,6 @@ interface Options extends PeopleOptions {
   readonly proposer?: string;
   readonly wait?: boolean;
 }
-
-const weightings = ['equal', 'health', 'priority'] as const;
 
 export function addPropose(program: Command): void {
   const command = program

@@ -1,4 +1,5 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with all its attempts. */
+import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import { given } from '../../domain/model/fields.ts';
 import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
@@ -18,7 +19,8 @@ import {
   tableOf,
   type Cell,
 } from '../output/output.ts';
-import { integer, name, oneOf, text } from '../input/values.ts';
+import { withTaskFilters } from '../input/task-filter-options.ts';
+import { integer, oneOf, text } from '../input/values.ts';
 
 interface Options extends TaskFilter {
   readonly newest?: true;
@@ -27,18 +29,13 @@ interface Options extends TaskFilter {
 const listed = ['open', ...taskStatuses] as const;
 
 export function addTasks(program: Command): void {
-  program
-    .command('tasks')
+  withTaskFilters(program.command('tasks'))
     .description('list tasks')
     .option(
       '--status <status>',
       `open: all that have not ended; or ${taskStatuses.join(', ')}`,
       oneOf('status', listed),
     )
-    .option('--type <type>', 'of this type', name('type'))
-    .option('--agent <id>', 'whose latest attempt this agent has, or had', name('agent'))
-    .option('--capability <name>', 'that require it', name('capability'))
-    .option('--text <text>', 'with this in their target', text('text', { min: 1, max: 255 }))
     .option('--newest', 'the newest first, not the oldest')
     .option('--cursor <cursor>', 'go on from a page before', text('cursor', { min: 1, max: 64 }))
     .option('--skip <n>', 'leave out the first ones', integer('skip', { min: 0 }))
@@ -55,9 +52,9 @@ export function addTask(program: Command): void {
 }
 
 async function list({ fleet, print }: Connected, options: Options): Promise<void> {
-  const { status, type, agent, capability, text, newest, cursor, skip, limit } = options;
+  const { status, newest, cursor, skip, limit } = options;
   const order = newest === true ? ('newest' as const) : undefined;
-  const filter = given({ status, type, agent, capability, text, order, cursor, skip, limit });
+  const filter = given({ ...mapTaskFilters((_, name) => options[name]), status, order, cursor, skip, limit });
   const page = await fleet.tasks(filter);
   const titles = ['id', 'type', 'status', 'priority', 'agent', 'attempt', 'submitted', 'result'];
   print(page, () => {

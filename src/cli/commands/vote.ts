@@ -1,12 +1,11 @@
 /** `conclave vote`: casts the ballot of a person or an external voter. */
+import { decisions } from '../../domain/model/statuses.ts';
 import type { Command } from 'commander';
 import { castOwnBallot, isForbidden } from '../../compat/ballots.ts';
 import { given } from '../../domain/model/fields.ts';
 import type { Decision } from '../../domain/model/events.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { name, oneOf, text } from '../input/values.ts';
-
-const decisions = ['approve', 'reject', 'abstain'] as const;
 
 interface Options {
   readonly as: string;

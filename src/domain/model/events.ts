@@ -4,6 +4,7 @@
  * I1  An event records an outcome, never inputs to be evaluated again: replay needs no clock, randomness or settings.
  * I2  All events of one decision are in one entry.
  */
+import type { decisions, weightings } from './statuses.ts';
 import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 
@@ -72,12 +73,12 @@ export interface RequestKey {
   readonly isIdempotency?: true;
 }
 
-export type Decision = 'approve' | 'reject' | 'abstain';
+export type Decision = (typeof decisions)[number];
 /** The outcomes that voting can produce. */
 export type VoteOutcome = 'approved' | 'rejected' | 'expired';
 /** `withdrawn`: the task that waited for it was cancelled. */
 export type ProposalOutcome = VoteOutcome | 'withdrawn';
-export type Weighting = 'equal' | 'health' | 'priority';
+export type Weighting = (typeof weightings)[number];
 
 export interface Voter {
   readonly id: string;

@@ -3,7 +3,7 @@
  * labels) are left unchanged.
  */
 import type { Told } from '../../runtime/reads/public-events.ts';
-import { snakeCase } from '../../wire/naming.ts';
+import { snakeCase } from '../../lib/snake-case.ts';
 
 /** Fields that hold user data. */
 const opaque = new Set(['payload', 'result', 'data', 'labels']);

@@ -4,7 +4,7 @@ import { AgentsPageSchema, ProposalsPageSchema, TasksPageSchema } from '../../wi
 import { atParameter, timeParameter } from './moment-query.ts';
 import { shapeOf, type Difference, type JsonSchema } from '../../wire/naming.ts';
 import { ref } from './openapi.ts';
-import { asOf, exactly, says, someOf } from './schemas.ts';
+import { asOf, exactly, says, someOf, taskFilterDescriptions } from './schemas.ts';
 
 const consistent: JsonSchema = {
   type: 'boolean',
@@ -28,11 +28,8 @@ export const queries = {
   /** The query of a request for a single item. */
   one: queryOf(someOf({}), {}),
   tasks: queryOf(TasksSchema, {
-    type: says('tasks of this type'),
+    ...taskFilterDescriptions,
     status: says('tasks that stand there; open: all that have not ended'),
-    agent: says('tasks whose latest attempt this agent has, or had'),
-    capability: says('tasks that need this capability'),
-    text: says('tasks with this text in their target, in capitals or not'),
     ...paging,
   }),
   proposals: queryOf(ProposalsSchema, { status: says('proposals that stand there'), ...paging }),

@@ -2,6 +2,7 @@
  * HTTP request and response shapes, derived from the wire's schemas. This file adds only renamed fields, descriptions and
  * working examples.
  */
+import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import { ExplanationViewSchema } from '../../wire/explanation.ts';
 import { EntryViewSchema, HistoryViewSchema, RecentViewSchema, TermViewSchema } from '../../wire/history.ts';
 import { BulkSchema, ProposeSchema, TaskSchema, VoteSchema } from '../../wire/messages.ts';
@@ -48,6 +49,8 @@ const proposalFields: Readonly<Record<string, Difference>> = {
 };
 
 const hidden: Difference = { isHidden: true };
+export const taskFilterDescriptions = mapTaskFilters(({ help }) => ({ description: `tasks ${help}` }));
+
 const differences: Differences = new Map<object, Readonly<Record<string, Difference>>>([
   [
     TaskSchema,
@@ -90,11 +93,9 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
     BulkSchema,
     {
       ids: says('these tasks; a filter does not go with them'),
-      type: { name: 'task_type', description: 'tasks of this type' },
-      status: says('tasks that stand there'),
-      agent: says('tasks whose latest attempt this agent has, or had'),
-      capability: says('tasks that need this capability'),
-      text: says('tasks with this text in their target, in capitals or not'),
+      ...taskFilterDescriptions,
+      type: { ...taskFilterDescriptions.type, name: 'task_type' },
+      status: says('tasks with this status'),
       code: says('tasks that failed with this error'),
       all: says('in place of a filter: every task'),
       dryRun: says('changes nothing, and says how many tasks it would be'),

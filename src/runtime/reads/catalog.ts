@@ -4,6 +4,12 @@
  *
  * A task's position is its `ordinal`. A proposal's position is its index in the order of opening.
  */
+import {
+  matcherOf,
+  taskFilterNames,
+  type TaskChoice,
+  type TaskFilterName,
+} from '../../domain/tasks/filters.ts';
 import { Bitmap, select } from '../../lib/bitmap.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { ProposalId, TaskId } from '../../domain/model/ids.ts';
@@ -20,7 +26,11 @@ import { taskStatuses, zeroFor } from '../../domain/model/statuses.ts';
 import type { TasksQuery } from '../../wire/messages.ts';
 import { pageOf, positionsIn, search, type Found, type Slice } from './page.ts';
 
-export type CatalogFilter = Readonly<Pick<TasksQuery, 'type' | 'status' | 'agent' | 'capability' | 'text'>>;
+export type CatalogFilter = TaskChoice & Readonly<Pick<TasksQuery, 'status'>>;
+
+/** Filters with an index. Any other filter is applied by scanning. */
+const indexed = ['type', 'agent', 'capability'] as const satisfies readonly TaskFilterName[];
+const scanned = taskFilterNames.filter((name) => !indexed.some((each) => each === name));
 
 /** A task's key in a cursor. `ordinalIn` parses it. */
 export function keyOfTask({ ordinal }: Pick<Task, 'ordinal'>): string {
@@ -88,8 +98,9 @@ export class Catalog {
     const sets = this.#setsFor(filter);
     if (sets === null) return { items: [], total: 0, next: null };
     const source = { sets, items: this.#byOrdinal, keyOf: keyOfTask };
-    const { text } = filter;
-    return text === undefined ? pageOf(source, slice) : search(source, this.#isAbout(text), slice);
+    const matches = matcherOf(filter, scanned);
+    if (matches === null) return pageOf(source, slice);
+    return search(source, (ordinal) => matches(this.#byOrdinal.get(ordinal) as Task), slice);
   }
 
   /** Task counts by type and status, in the order in which the types were first seen. */
@@ -107,8 +118,11 @@ export class Catalog {
   /** All matching tasks, oldest first. The state must not change during iteration. */
   *each(filter: CatalogFilter): Iterable<Task> {
     const sets = this.#setsFor(filter) ?? [];
-    const isAbout = this.#isAbout(filter.text);
-    for (const each of positionsIn(sets)) if (isAbout(each)) yield this.#byOrdinal.get(each) as Task;
+    const matches = matcherOf(filter, scanned);
+    for (const ordinal of positionsIn(sets)) {
+      const task = this.#byOrdinal.get(ordinal) as Task;
+      if (matches?.(task) !== false) yield task;
+    }
   }
 
   proposals(filter: { readonly status?: ProposalStatus }, slice: Slice): Found<Proposal> {
@@ -169,13 +183,13 @@ export class Catalog {
   }
 
   /** Returns null if nothing can match. */
-  #setsFor({ status, type, agent, capability }: CatalogFilter): Bitmap[] | null {
+  #setsFor(filter: CatalogFilter): Bitmap[] | null {
+    const { status } = filter;
+    const facets = { type: this.#byType, agent: this.#byAgent, capability: this.#byCapability };
     const sets: Bitmap[] = status === 'open' ? [this.#open] : [];
     const asked = [
       [this.#byStatus, status === 'open' ? undefined : status],
-      [this.#byType, type],
-      [this.#byAgent, agent],
-      [this.#byCapability, capability],
+      ...indexed.map((name) => [facets[name], filter[name]] as const),
     ] as const;
     for (const [facet, value] of asked) {
       if (value === undefined) continue;
@@ -184,12 +198,6 @@ export class Catalog {
       sets.push(set);
     }
     return sets.length === 0 ? [this.#tasks] : sets;
-  }
-
-  #isAbout(text: string | undefined): (ordinal: number) => boolean {
-    if (text === undefined) return () => true;
-    const wanted = text.toLowerCase();
-    return (ordinal) => this.#byOrdinal.get(ordinal)?.spec.target?.toLowerCase().includes(wanted) === true;
   }
 }
 

@@ -8,6 +8,7 @@
  * - `warn`: a fault that the fleet handles itself;
  * - `bad`: something is lost, or needs an operator.
  */
+import { decisions } from '../../domain/model/statuses.ts';
 import type { MemberEvent } from '../../domain/members/apply-member.ts';
 import { duration } from '../../lib/duration.ts';
 import {
@@ -228,7 +229,7 @@ function voteLine(
 /** Such as `5 approve, 1 reject`, or null if there are no ballots. */
 function ballotWords({ ballots, peopleBallots }: NamedProposal): string | null {
   const cast = [...ballots.values(), ...peopleBallots.values()];
-  const parts = (['approve', 'reject', 'abstain'] as const).flatMap((decision) => {
+  const parts = decisions.flatMap((decision) => {
     const count = cast.filter((ballot) => ballot.decision === decision).length;
     return count === 0 ? [] : [`${count} ${decision}`];
   });

@@ -1,4 +1,5 @@
 /** An open vote with its tally and deadline, and ballot buttons if the user is one of its voters. */
+import { decisions } from '../../../domain/model/statuses.ts';
 import { change } from '../../api/request.ts';
 import type { Overview } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
@@ -90,7 +91,7 @@ function Ballots({ id }: { readonly id: string }) {
   return (
     <>
       <div class="vote-buttons">
-        {['approve', 'reject', 'abstain'].map((decision) => (
+        {decisions.map((decision) => (
           <ActButton
             key={decision}
             tone={decision === 'approve' ? 'main' : ''}

@@ -1,4 +1,6 @@
 /** Converts the route's task filter to a list query and to a bulk selection. */
+import { snakeCase } from '../../../lib/snake-case.ts';
+import { mapTaskFilters, taskFilterNames } from '../../../domain/tasks/filters.ts';
 import type { Task } from '../../api/shapes.ts';
 import { taskStatuses } from '../../../domain/model/statuses.ts';
 
@@ -25,22 +27,23 @@ export function orderOf(filter: Filter): string {
 }
 
 export function queryOf(filter: Filter): Readonly<Record<string, string | null | undefined>> {
-  const { type, agent, capability, text } = filter;
   const status = statusOf(filter);
-  return { status: status === 'all' ? null : status, type, agent, capability, text, order: orderOf(filter) };
+  return {
+    status: status === 'all' ? null : status,
+    ...mapTaskFilters((_, name) => filter[name]),
+    order: orderOf(filter),
+  };
 }
 
 /** The filter for a bulk request, in place of ids. */
 export function selectionOf(filter: Filter): Readonly<Record<string, string | true>> {
-  const { type, agent, capability, text } = filter;
+  const { type, ...others } = mapTaskFilters((_, name) => filter[name]);
   const status = statusOf(filter);
   const all = {
     task_type: type,
     // A bulk change skips the tasks that it does not apply to anyway.
     status: status === 'open' || status === 'all' ? undefined : status,
-    agent,
-    capability,
-    text,
+    ...Object.fromEntries(Object.entries(others).map(([name, value]) => [snakeCase(name), value])),
   };
   const chosen = Object.entries(all).filter((each): each is [string, string] => (each[1] ?? '') !== '');
   return chosen.length === 0 ? { all: true } : Object.fromEntries(chosen);
@@ -52,7 +55,7 @@ export function canChange(change: Change, status: string): boolean {
 
 /** Whether anything but the status narrows the list. */
 export function isNarrow(filter: Filter): boolean {
-  return ['type', 'agent', 'capability', 'text'].some((name) => (filter[name] ?? '') !== '');
+  return taskFilterNames.some((name) => (filter[name] ?? '') !== '');
 }
 
 /** A `Choice` of `parts/filters.tsx`. */

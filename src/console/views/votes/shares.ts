@@ -1,4 +1,5 @@
 /** A vote's tally as bar segments: one bar for the electorate, and one for the named people. */
+import { decisions } from '../../../domain/model/statuses.ts';
 import type { Proposal } from '../../api/shapes.ts';
 import { count } from '../../parts/wording.ts';
 
@@ -25,7 +26,7 @@ export function barsOf({ electorate, tally, quorum, people }: Proposal): readonl
   }
   if (people !== null) {
     const { names, approvals, ballots } = people;
-    const counts = ['approve', 'reject', 'abstain'].map(
+    const counts = decisions.map(
       (decision) => ballots.filter((ballot) => ballot.decision === decision).length,
     );
     const shares = [...counts, names.length - ballots.length].map((number) => ({

@@ -1,0 +1,80 @@
+/**
+ * The filters that select tasks, in lists and in bulk changes. A row here is the whole definition: the wire schemas, the flags, the
+ * HTTP parameters, the MCP tool and the console's URL follow from it. A filter cannot exist without its `matches`.
+ */
+import { currentAttempt, type Task } from '../model/state.ts';
+
+/** Selects the tasks that match every given field. */
+export interface TaskChoice {
+  /** Type of the task. */
+  readonly type?: string | undefined;
+  /** Id of the agent that has, or had, the latest attempt. */
+  readonly agent?: string | undefined;
+  /** A capability that the task requires. */
+  readonly capability?: string | undefined;
+  /** A case-insensitive substring of `target`. */
+  readonly text?: string | undefined;
+}
+
+export type TaskFilterName = keyof TaskChoice;
+
+export interface TaskFilterRow {
+  /** `name`: an identifier. `text`: 1 to `FILTER_TEXT_MAX` characters. */
+  readonly value: 'name' | 'text';
+  /** The value's name in the command's help. */
+  readonly placeholder: string;
+  /** Completes "tasks …". */
+  readonly help: string;
+  readonly matches: (task: Task, value: string) => boolean;
+}
+
+export const FILTER_TEXT_MAX = 255;
+
+const taskFilters: Readonly<Record<TaskFilterName, TaskFilterRow>> = {
+  type: {
+    value: 'name',
+    placeholder: 'type',
+    help: 'of this type',
+    matches: ({ spec }, type) => spec.type === type,
+  },
+  agent: {
+    value: 'name',
+    placeholder: 'id',
+    help: 'whose latest attempt this agent has, or had',
+    matches: (task, agent) => currentAttempt(task)?.agent === agent,
+  },
+  capability: {
+    value: 'name',
+    placeholder: 'name',
+    help: 'that require this capability',
+    matches: ({ spec }, capability) => spec.requiredCapabilities.includes(capability),
+  },
+  text: {
+    value: 'text',
+    placeholder: 'text',
+    help: 'whose target contains this text, in any letter case',
+    matches: ({ spec }, text) => spec.target?.toLowerCase().includes(text.toLowerCase()) === true,
+  },
+};
+
+export const taskFilterNames = Object.keys(taskFilters) as readonly TaskFilterName[];
+
+/** Builds one value for each filter. */
+export function mapTaskFilters<T>(
+  make: (row: TaskFilterRow, name: TaskFilterName) => T,
+): Record<TaskFilterName, T> {
+  const entries = taskFilterNames.map((name) => [name, make(taskFilters[name], name)]);
+  return Object.fromEntries(entries) as Record<TaskFilterName, T>;
+}
+
+/** A predicate for those of the filters `names` that `choice` sets, or null if it sets none of them. */
+export function matcherOf(
+  choice: TaskChoice,
+  names: readonly TaskFilterName[],
+): ((task: Task) => boolean) | null {
+  const tests = names.flatMap((name) => {
+    const value = choice[name];
+    return value === undefined ? [] : [(task: Task) => taskFilters[name].matches(task, value)];
+  });
+  return tests.length === 0 ? null : (task) => tests.every((test) => test(task));
+}

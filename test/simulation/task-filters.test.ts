@@ -1,0 +1,12 @@
+/** Holds for every row of the table of filters, also for one that is added later. */
+import { expect, test } from 'vitest';
+import { taskFilterNames } from '../../src/domain/tasks/filters.ts';
+import { simulateFleet } from '../../src/simulation/index.ts';
+
+test.each(taskFilterNames)('the filter %s with an unknown value lists and cancels nothing', async (name) => {
+  const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'a' });
+  const { id } = await fleet.submit({ type: 'scan', target: 'host', requiredCapabilities: ['gpu'] });
+  expect((await fleet.tasks({ [name]: 'unknown' })).tasks).toEqual([]);
+  expect((await fleet.cancelMany({ [name]: 'unknown' })).count).toBe(0);
+  expect((await fleet.task(id)).status).toBe('pending');
+});
