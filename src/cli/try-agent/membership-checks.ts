@@ -86,8 +86,9 @@ export const endingChecks: readonly Check[] = [
         leader.manner.report = () => ({ problem: problem('NOT_A_MEMBER', 'join first') });
         await trial.send({ assign: [given] });
         await trial.outcome(given);
-        leader.beFriendly();
       });
+      // A real leader refuses reports until the join, and an agent may resend its results before it joins.
+      leader.beFriendly();
       const before = trial.outcomes(given).length;
       await trial.until('report again what was refused', () => trial.outcomes(given).length > before);
       await trial.beats(1);
