@@ -38,6 +38,7 @@ export const longFiles: readonly string[] = [
   'test/integration/watched.test.ts',
   'test/chaos/scenarios/slots.test.ts',
   'test/http/problems.test.ts',
+  'test/http/idle-connection.test.ts',
   'test/http/shutdown.test.ts',
   'test/integration/examples.test.ts',
   'test/http/recency.test.ts',

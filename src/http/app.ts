@@ -160,7 +160,8 @@ function addRoutes(app: FastifyInstance, { backend, tokens }: AppOptions): void 
 
 /** Answers input that cannot be parsed as HTTP. There is no reply object, so it writes to the socket. */
 function refuseGarbled(error: Error & { readonly code?: string }, socket: Socket): void {
-  if (error.code === 'ECONNRESET' || !socket.writable) {
+  // A browser opens spare connections, and would take a response on one as the answer to its next request.
+  if (error.code === 'ECONNRESET' || !socket.writable || socket.bytesRead === 0) {
     socket.destroy();
     return;
   }
