@@ -140,6 +140,8 @@ test('a cut link leaves the region of the ledger at work and tells the other tha
   const away = [await join('east_1', 'east', 2), await join('east_2', 'east', 2)];
   expect(await echoed(west, 'east')).toMatchObject({ echo: 7 });
   expect(await echoed(east, 'west')).toMatchObject({ echo: 7 });
+  // Only a standby that has caught up can answer for the fleet once the link is cut.
+  await until(async () => (await west.agents()).every(({ isStandby }) => isStandby));
 
   regions.cut();
   expect(await echoed(west)).toMatchObject({ echo: 7 });

@@ -107,7 +107,10 @@ test.concurrent.for(fates)(
     await until(areAll((reasons) => reasons.length === 0));
     await strike({ server, streams });
     await until(areAll((reasons) => reasons.length > 0));
-    for (const reasons of await shown()) expect(reasons).toEqual([expect.stringMatching(says)]);
+    // A full ledger also calls for a snapshot, which fails a moment later.
+    const isConsequence = (reason: string): boolean => reason.startsWith('snapshots cannot be saved');
+    for (const reasons of await shown())
+      expect(reasons.filter((reason) => !isConsequence(reason))).toEqual([expect.stringMatching(says)]);
     if (isLogged) await until(() => ofAgent.said.length > 0 && ofHttp.said.length > 0);
 
     await mend({ server, streams });

@@ -112,7 +112,7 @@ async function storedText(login: ConnectionOptions, url: string): Promise<string
   const manager = await nc.jetstreamManager();
   let stored = '';
   for await (const { config, state } of manager.streams.list()) {
-    for (let seq = state.first_seq; seq <= state.last_seq; seq += 1) {
+    for (let seq = Math.max(1, state.first_seq); seq <= state.last_seq; seq += 1) {
       const message = await manager.streams.getMessage(config.name, { seq });
       stored += `${Buffer.from(message.data).toString('latin1')}\n`;
     }
