@@ -60,8 +60,10 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
   const { log } = options;
   const fleet = new SimulatedFleet(world, {
     ...(log === undefined ? {} : { log: logsTo((logged) => log(logged, world.now)) }),
-    settings: course.settings,
+    settings: { ...course.settings, ...(isUpgraded(seed) ? { formatMax: 2, formatDelayMs: 1_000 } : {}) },
   });
+  // All nodes share this object, so they start to announce format 3 in the middle of the faults.
+  if (isUpgraded(seed)) world.after(troubledMs / 2, () => Object.assign(fleet.settings, { formatMax: 3 }));
   const witness = new Witness(fleet, charts, options.onEntry);
   const work = { fleet, witness, random, untilMs: troubledMs, askMs: course.askMs };
   const hosts = Array.from({ length: course.agents }, (_, i) => `agent-${i + 1}`);
@@ -116,6 +118,9 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
     summary: `${course.name}: ${hosts.length} agents, ${sequence} entries, ${term} terms, ${counts.deaths} deaths, ${strikes} strikes, ${JSON.stringify(counts.outcomes)}`,
   };
 }
+
+/** A fifth of the fleets start in format 2 and are raised with work in flight. */
+const isUpgraded = (seed: number): boolean => seed % 5 === 2;
 
 /** Two thirds of the worlds have three copies of the ledger, and the longer patience that comes with them. */
 const replicasOf = (seed: number): number => (seed % 3 === 0 ? 1 : 3);
