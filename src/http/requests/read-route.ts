@@ -1,4 +1,5 @@
 /** Shared by all read routes: waiting for the requested freshness, and serving historical state. */
+import { camelCase, renameKeys } from '../../lib/snake-case.ts';
 import type { FastifyInstance, FastifyRequest, FastifySchema } from 'fastify';
 import { ConclaveError } from '../../domain/model/errors.ts';
 import type { LookName, Looks } from '../../runtime/reads/past/looks.ts';
@@ -33,7 +34,8 @@ export function addView<L extends Exclude<LookName, ItemLook>>(
 ): void {
   const { look, bodyOf, ...schema } = route;
   app.get(url, reading(reads, schema), (request, reply) => {
-    const asked = (schema.querystring === undefined ? null : request.query) as Looks[L]['asked'];
+    const query = renameKeys(request.query as Record<string, unknown>, camelCase);
+    const asked = (schema.querystring === undefined ? null : query) as Looks[L]['asked'];
     return reads.show({ request, reply }, { look, asked, bodyOf });
   });
 }

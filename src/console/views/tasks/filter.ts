@@ -1,5 +1,5 @@
 /** Converts the route's task filter to a list query and to a bulk selection. */
-import { snakeCase } from '../../../lib/snake-case.ts';
+import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
 import { mapTaskFilters, taskFilterNames } from '../../../domain/tasks/filters.ts';
 import type { Task } from '../../api/shapes.ts';
 import { taskStatuses } from '../../../domain/model/statuses.ts';
@@ -30,7 +30,10 @@ export function queryOf(filter: Filter): Readonly<Record<string, string | null |
   const status = statusOf(filter);
   return {
     status: status === 'all' ? null : status,
-    ...mapTaskFilters((_, name) => filter[name]),
+    ...renameKeys(
+      mapTaskFilters((_, name) => filter[name]),
+      snakeCase,
+    ),
     order: orderOf(filter),
   };
 }
@@ -43,7 +46,7 @@ export function selectionOf(filter: Filter): Readonly<Record<string, string | tr
     task_type: type,
     // A bulk change skips the tasks that it does not apply to anyway.
     status: status === 'open' || status === 'all' ? undefined : status,
-    ...Object.fromEntries(Object.entries(others).map(([name, value]) => [snakeCase(name), value])),
+    ...renameKeys(others, snakeCase),
   };
   const chosen = Object.entries(all).filter((each): each is [string, string] => (each[1] ?? '') !== '');
   return chosen.length === 0 ? { all: true } : Object.fromEntries(chosen);
