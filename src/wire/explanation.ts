@@ -17,7 +17,7 @@ import {
 
 const ObstacleSchema = Closed({
   kind: words(
-    ['handler', 'capability', 'size', 'slots', 'apart', 'suspect', 'draining', 'dead', 'left'],
+    ['handler', 'capability', 'slots', 'apart', 'suspect', 'draining', 'dead', 'left'],
     'what stands in the way',
   ),
   text: Text('the same in words'),

@@ -156,7 +156,9 @@ test.concurrent("nothing larger than a leaf node's max_payload is sent to it", a
 
   const { text, agents } = await fleet.explain(tooLarge.id);
   t.expect(text).toMatch(/too large to be sent.*take at most 131072/);
-  t.expect(agents.find(({ id }) => id === 'edge')?.obstacles).toMatchObject([{ kind: 'size' }]);
+  t.expect(agents.find(({ id }) => id === 'edge')?.obstacles).toMatchObject([
+    { kind: 'capability', text: t.expect.stringContaining('max_payload of 131072') },
+  ]);
   t.expect((await fleet.status()).reasons).toContainEqual(
     t.expect.stringContaining('needs a max_payload of'),
   );

@@ -184,16 +184,17 @@ export function capabilityText(missing: readonly string[]): Obstacle {
   return { kind: 'capability', text: `lacks ${names}`, remedy: `give it ${names}, or ask for less` };
 }
 
+/** Reported as a missing capability, because the MCP server of release 0.2.0 rejects any kind that it does not know. */
 export function sizeText(needed: number, maxPayload: number): Obstacle {
   return {
-    kind: 'size',
+    kind: 'capability',
     text: `cannot receive it: its NATS server has a max_payload of ${maxPayload} bytes`,
     remedy: `raise max_payload of that server to ${needed} or more, or submit a smaller payload`,
   };
 }
 
 export function obstacleText(
-  kind: Exclude<ObstacleKind, 'handler' | 'capability' | 'size'>,
+  kind: Exclude<ObstacleKind, 'handler' | 'capability'>,
   member: Member,
 ): Obstacle {
   const { id, profile, lingering } = member;

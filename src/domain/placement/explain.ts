@@ -112,7 +112,6 @@ const farnessOf: Readonly<Record<ObstacleKind, number>> = {
   apart: 2,
   suspect: 4,
   draining: 8,
-  size: 12,
   capability: 16,
   dead: 32,
   handler: 64,

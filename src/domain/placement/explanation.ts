@@ -2,13 +2,7 @@
 import type { AgentId, ProposalId, TaskId } from '../model/ids.ts';
 import type { MemberStatus, TaskStatus } from '../model/state.ts';
 
-export type ObstacleKind =
-  | 'handler'
-  | 'capability'
-  | 'size'
-  | 'slots'
-  | 'apart'
-  | Exclude<MemberStatus, 'alive'>;
+export type ObstacleKind = 'handler' | 'capability' | 'slots' | 'apart' | Exclude<MemberStatus, 'alive'>;
 
 export interface Obstacle {
   readonly kind: ObstacleKind;

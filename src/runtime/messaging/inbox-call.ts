@@ -57,7 +57,7 @@ export function askInbox(
     });
   }, doubtMs);
   const onLateReply: BusRequest['onLateReply'] = (late) => {
-    const reply = rejections.admit(door, { subject, data: late.data, headers: late.headers });
+    const reply = rejections.admit(door, { subject, data: late.data, headers: inboxReplyHeaders });
     if (reply !== null) message.onLateReply?.(reply);
   };
   const forgetRequest = bus.request({ subject, data, headers, timeoutMs, onLateReply }, (outcome) => {
