@@ -182,12 +182,12 @@ export class Caller {
       this.#fail(call, { kind: 'timeout' });
       return;
     }
-    const timeoutMsMax = Math.max(1, call.deadline - clock.now());
+    const leftMs = Math.max(1, call.deadline - clock.now());
+    const isLargeRead = largeReads.has(verb);
     // Back off on large reads: each retry makes the leader resend a reply that may still be in transit.
-    const timeoutMs = Math.min(
-      TRY_MS * (largeReads.has(verb) ? 2 ** Math.min(call.triesInDoubt, 2) : 1),
-      timeoutMsMax,
-    );
+    const timeoutMs = Math.min(TRY_MS * (isLargeRead ? 2 ** Math.min(call.triesInDoubt, 2) : 1), leftMs);
+    // The bus extends the timeout of a large request. Leave time to retry a lost one; if it was only slow, its late reply counts.
+    const timeoutMsMax = call.triesInDoubt === 0 && !isLargeRead ? Math.max(timeoutMs, leftMs / 2) : leftMs;
     const onLateReply = (heard: RequestOutcome): void => {
       const outcome = this.#read(verb, heard);
       if (outcome.kind === 'answer' && this.#calls.delete(call)) call.resolve(outcome.value);
