@@ -186,6 +186,19 @@ describe('a failing type', () => {
     expect(await fleet.status()).toMatchObject({ leader: 'b', health: 'degraded', reasons });
   });
 
+  test('is not invented by the next leader when every success was dropped', async () => {
+    const s = scene();
+    const settings = { endedTasksMs: 30_000 };
+    const first = await s.join({ id: 'a', priority: 9, tasks, settings });
+    const { fleet } = await s.join({ id: 'b', tasks, settings });
+    await run(fleet, [...times(50, { type: 'mail' }), ...times(10, bad)]);
+    await s.pass(60_000);
+    await expectHealthy(fleet);
+    await first.leave();
+    await s.pass(3_000);
+    await expectHealthy(fleet);
+  });
+
   test('is not invented by the next leader when successes were dropped', async () => {
     const s = scene();
     const settings = { endedTasksMax: 40 };

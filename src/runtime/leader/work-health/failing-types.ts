@@ -93,9 +93,12 @@ function sumFrom(buckets: Map<number, Outcomes>, oldest: number): Outcomes {
   return sum;
 }
 
-/** Failures are kept longer than successes. Those before this ledger time would look like a majority when they were not. */
+/**
+ * Failures are kept longer than successes. Those before this ledger time would look like a majority when they were not.
+ * Infinity if every success has been dropped.
+ */
 function successesKeptSince({ counts, tasks }: FleetState): number {
-  if (counts.outcomes.completed === counts.tasks.completed || counts.tasks.completed === 0) return 0;
+  if (counts.outcomes.completed === counts.tasks.completed) return 0;
   let oldest = Infinity;
   for (const { status, endedAt } of tasks.values())
     if (status === 'completed') oldest = Math.min(oldest, endedAt ?? Infinity);
