@@ -129,6 +129,22 @@ describe('a new fleet', () => {
     expect(await sizes(access)).toEqual([40, 40]);
   });
 
+  test('that may not resize its snapshot stream starts after the steps that the error advises', async () => {
+    const user = '{ user: u, password: p, permissions: { publish: { deny: ["$JS.API.STREAM.UPDATE.*"] } } }';
+    const { url } = await serverWith(
+      `jetstream { store_dir: "$FOLDER/js", max_file_store: 1500MB }\n` +
+        `authorization { users: [${user}, { user: admin, password: p }] }\nno_auth_user: admin`,
+    );
+    const access = { servers: [url] };
+    const login = { user: 'u', pass: 'p' };
+    await expect(join(access, login)).rejects.toMatchObject({
+      code: 'FORBIDDEN',
+      message: expect.stringMatching(/nats stream rm CONCLAVE-SNAPSHOTS_default.*ledgerBytesMax/) as string,
+    });
+    await managed(access, ({ streams }) => streams.delete('CONCLAVE-SNAPSHOTS_default'));
+    await works(await join(access, { ...login, ledgerBytesMax: 700 * MIB }));
+  });
+
   test('cannot be smaller than 16 MiB', async () => {
     await expect(joinFleet({ id: 'ada', ledgerBytesMax: 128 })).rejects.toMatchObject({
       code: 'INVALID',

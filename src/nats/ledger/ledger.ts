@@ -332,9 +332,14 @@ function refusalOf(stream: string): RefusalWatch {
       const isOurs = /^\$JS\.([^.]+\.)?API\.STREAM\./.test(subject) || subject.startsWith('_INBOX');
       if (!isOurs || watch.told === null) return 'open';
       const verb = operation === 'publish' ? 'publish' : 'subscribe';
-      const message =
-        `stream ${stream} cannot be looked at or created: these credentials may not ${verb} to ${subject}; ` +
-        `allow it for this user, or create the stream with one that may`;
+      // Setup updates a stream only to fit the empty snapshot stream to a new ledger.
+      const [, snapshots] = subject.split('.STREAM.UPDATE.');
+      const remedy =
+        snapshots === undefined
+          ? 'allow it for this user, or create the stream with one that may'
+          : `the empty snapshot stream must be resized to fit the new ledger. Delete it as an administrator (nats stream rm ${snapshots}), ` +
+            "then start again with ledgerBytesMax (--ledger-bytes-max) at most half of what is free of the server's max_file_store";
+      const message = `stream ${stream} cannot be looked at or created: these credentials may not ${verb} to ${subject}; ${remedy}`;
       watch.told(new ConclaveError('FORBIDDEN', message));
       return 'handled';
     },
