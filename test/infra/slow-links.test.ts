@@ -1,5 +1,6 @@
 /** Large values cross slow links, long round trips work, and nothing exceeds a leaf node's `max_payload`. */
 import { randomBytes } from 'node:crypto';
+import { connect } from 'nats';
 import { test, type TestContext } from 'vitest';
 import {
   connectFleet,
@@ -135,6 +136,21 @@ test.concurrent.for(Object.entries(sites))(
   },
 );
 
+test.concurrent('a large request that is lost on an unmeasured path is retried before its deadline', async (t) => {
+  const { url } = await server(t, 'jetstream { store_dir: "$FOLDER" }');
+  const silent = await connect({ servers: url });
+  t.onTestFinished(() => silent.close());
+  const tries = silent.subscribe('conclave.default.api.submit', { callback: () => undefined });
+  await silent.flush();
+  // At the assumed bandwidth, the payload alone would take longer than this.
+  const fleet = await connectFleet({ servers: url, log: silentLog, timeoutMs: 20_000 });
+  t.onTestFinished(() => fleet.close());
+  let hasEnded = false;
+  void fleet.submit({ type: 'echo', payload: large }).catch(() => (hasEnded = true));
+  await until(() => hasEnded || tries.getReceived() > 1);
+  t.expect(tries.getReceived()).toBe(2);
+});
+
 test.concurrent("nothing larger than a leaf node's max_payload is sent to it", async (t) => {
   const hub = await server(
     t,
@@ -150,7 +166,9 @@ test.concurrent("nothing larger than a leaf node's max_payload is sent to it", a
   const onLeaf = await client(t, leaf.url);
   await onLeaf.status();
   const settings = { entryBytesMax: 65_536, payloadBytesMax: 60_000 };
-  await start(t, { servers: leaf.url, id: 'edge', jetstreamDomain: 'hub', slots: 8, settings, tasks });
+  const errors: string[] = [];
+  const log = { ...silentLog, error: (_: object, message: string) => void errors.push(message) };
+  await start(t, { servers: leaf.url, id: 'edge', jetstreamDomain: 'hub', slots: 8, settings, tasks, log });
   const dials = link.dials;
   await Promise.all(fitting.map((task) => task.result()));
 
@@ -164,6 +182,7 @@ test.concurrent("nothing larger than a leaf node's max_payload is sent to it", a
   );
   // The leader's entries would not fit either.
   await until(async () => !(await fleet.agent('edge')).electable);
+  t.expect(errors).toContainEqual(t.expect.stringMatching(/no longer electable.*restart this agent/));
 
   await start(t, { servers: hub.url, id: 'roomy', electable: false, tasks });
   t.expect((await tooLarge.result()) === large).toBe(true);

@@ -18,6 +18,6 @@ export function whyCannotFollow({ entryBytesMax = 0 }: OrdersMessage, maxPayload
   if (needed <= maxPayload) return null;
   return (
     `this agent is no longer electable: the leader's entries need a max_payload of ${needed} bytes, and its NATS server has ` +
-    `${maxPayload}; raise max_payload there, or give every agent the same settings.entryBytesMax`
+    `${maxPayload}; raise max_payload there, or give every agent the same settings.entryBytesMax, then restart this agent`
   );
 }
