@@ -3,14 +3,16 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { connect } from 'nats';
+import { connect, headers } from 'nats';
 import { test, type TestContext } from 'vitest';
 import { examine } from '../../src/cli/doctor/examine.ts';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src/index.ts';
+import { NatsLedgerConnection } from '../../src/nats/ledger/ledger-connection.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import type { AppendOutcome } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { connectLedger } from '../../src/sdk/ledger-archive.ts';
+import { LEDGER_HEADER } from '../../src/wire/ledger-id.ts';
 import { login } from '../support/configured-servers.ts';
 import { blocksByHeading, root, textOf } from '../support/docs.ts';
 import { startHubAndLeaf } from '../support/hub-and-leaf.ts';
@@ -204,7 +206,42 @@ test.concurrent('an acknowledgement from another domain does not commit an entry
     connection?.append({ data: Uint8Array.of(2), expectedLast: 1, timeoutMs: 60_000 }, done),
   );
   t.expect(outcome).toEqual({ kind: 'refused' });
-  t.expect(errors).toContainEqual(t.expect.stringContaining('entry 2 was also written to the other ledger'));
+  await until(() => errors.some((text) => text.includes('entry 2 was also written to the other ledger')));
+});
+
+test.concurrent('a stream whose domain has changed is not reported as a second ledger', async (t) => {
+  const server = await startRawServer('jetstream { store_dir: "$FOLDER" }');
+  t.onTestFinished(() => server.stop());
+  const errors: string[] = [];
+  const log = { ...silentLog, error: (_: object, text: string) => errors.push(text) };
+  const ports = await openNatsPorts({ servers: server.url, fleet: 'default', role: 'test', id: 'a', log });
+  t.onTestFinished(() => ports.close());
+  const connection = await connectLedger(ports.ledger);
+  if (!(connection instanceof NatsLedgerConnection)) throw new Error('no ledger connection');
+  // As after a rolling restart, the stream answers from another domain than when the connection was opened.
+  connection.domain = 'before';
+  const outcome = await new Promise((done) =>
+    connection.append({ data: Uint8Array.of(1), expectedLast: 0, timeoutMs: 500 }, done),
+  );
+  t.expect(outcome).toMatchObject({ kind: 'unknown' });
+  t.expect(await connection.isDuplicated()).toBe(false);
+  t.expect(errors).toEqual([]);
+});
+
+test.concurrent('doctor does not take the id in a heartbeat for a second ledger', async (t) => {
+  const server = await startRawServer('jetstream { store_dir: "$FOLDER" }');
+  t.onTestFinished(() => server.stop());
+  await start(t, { servers: server.url, id: 'a' });
+  const nc = await connect({ servers: server.url });
+  const stale = headers();
+  stale.set(LEDGER_HEADER, 'X/1/gone');
+  const timer = setInterval(
+    () => nc.publish('conclave.default.agent.heartbeat.w', '', { headers: stale }),
+    100,
+  );
+  const finding = await doctor(server.url).finally(() => clearInterval(timer));
+  await nc.close();
+  t.expect(finding).toMatchObject({ verdict: 'ok' });
 });
 
 test.concurrent('without domains or the permission to move its stream, the later ledger stops, is reported, and can be recovered', async (t) => {

@@ -36,6 +36,14 @@ export const topology: readonly Mutant[] = [
     ),
   },
   {
+    rule: '3, the stream',
+    breaks: 'a heartbeat can stop a ledger',
+    file: 'src/runtime/ledger/ledger-guard.ts',
+    find: "if (isDuplicated && sender !== 'agent')",
+    replace: 'if (isDuplicated)',
+    tests: of('unit/ledger-guard', 'beside a second stream, an older id in %s stops the ledger: %s'),
+  },
+  {
     rule: '3.8',
     breaks: 'a connection is cut while a large message is arriving on it',
     file: 'src/nats/connection/link-monitor.ts',

@@ -22,7 +22,7 @@ export interface LedgerSurvey {
   /** Streams that answer on the ledger's subject; 0 also if these credentials may not publish there. */
   readonly active: number;
   readonly superseded: number;
-  /** The different ledgers that heartbeats named. */
+  /** The different ledgers that leaders' orders named. The id in a heartbeat may be stale or forged. */
   readonly heard: readonly LedgerId[];
 }
 
@@ -33,7 +33,7 @@ export async function surveyLedgers(
 ): Promise<LedgerSurvey> {
   const { bus, clock } = ports;
   const heard: LedgerId[] = [];
-  const heartbeats = bus.subscribe(subjects.agent('heartbeat', '*'), ({ headers }) => {
+  const orders = bus.subscribe(subjects.agent('orders', '*'), ({ headers }) => {
     const id = parseLedgerId(headers[LEDGER_HEADER]);
     if (id !== null && heard.every((known) => areDifferentLedgers(known, id))) heard.push(id);
   });
@@ -45,7 +45,7 @@ export async function surveyLedgers(
     bus.countStreams({ ...census, subject: supersededSubject(subjects.fleet), enough: 1 }),
     new Promise<void>((resolve) => clock.setTimeout(resolve, listenMs)),
   ]);
-  heartbeats.close();
+  orders.close();
   return { active, superseded, heard };
 }
 

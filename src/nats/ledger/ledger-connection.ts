@@ -317,8 +317,16 @@ export class NatsLedgerConnection implements LedgerConnection {
     const sequence = numberAt(acknowledgement, 'seq') ?? 0;
     const domain = domainOf(acknowledgement);
     if (sequence === 0 || domain === this.domain) return false;
-    if (acknowledgement['stream'] === this.#stream) this.#duplicates.storedElsewhere(domain, sequence);
+    if (acknowledgement['stream'] === this.#stream) this.#reportStoredElsewhere(domain, sequence);
     return true;
+  }
+
+  /** The ledger's own stream also answers from another domain while a rolling restart adds or renames one. */
+  #reportStoredElsewhere(domain: string, sequence: number): void {
+    const report = (): void => this.#duplicates.storedElsewhere(domain, sequence);
+    if (this.#duplicates.fault === null)
+      void this.isDuplicated().then((isDuplicated) => isDuplicated && report());
+    else report();
   }
 
   /** A reply may be merely late, so a census decides whether it came from a second stream. */

@@ -17,6 +17,8 @@ export class GuardedBus extends BusDecorator {
     this.#senders = new Map([
       [subjects.agent('orders', '*'), 'leader'],
       [subjects.agent('join', id), 'leader'],
+      // Two ledgers that were created together have no leader yet.
+      [subjects.agent('election', '*'), 'candidate'],
       [subjects.agent('heartbeat', '*'), 'agent'],
     ]);
   }

@@ -4,7 +4,7 @@
  *
  * - Everything the process sends carries its ledger's id, and messages of another ledger are dropped. Terms and
  *   sequences of different ledgers are not comparable.
- * - A leader or standby belongs to the ledger it reads. It stops when it learns of an older one.
+ * - A leader or standby belongs to the ledger it reads. It stops when an electable agent names an older one.
  * - Any other agent belongs to the oldest ledger whose leader it has heard recently.
  */
 import { problem, type Problem } from '../../domain/model/errors.ts';
@@ -23,8 +23,8 @@ import {
 import type { Subjects } from '../../wire/subjects.ts';
 import type { Log } from '../messaging/log.ts';
 
-/** `leader`: sent on a subject that permissions reserve for electable agents. `agent`: a heartbeat. */
-export type Sender = 'leader' | 'agent' | 'anybody';
+/** `leader`, `candidate`: sent on a subject that permissions reserve for electable agents. `agent`: a heartbeat. */
+export type Sender = 'leader' | 'candidate' | 'agent' | 'anybody';
 
 export interface LedgerGuardOptions {
   readonly clock: Pick<Clock, 'now'>;
@@ -45,7 +45,8 @@ export class LedgerGuard {
   #current: LedgerId | null = null;
   #header: string | null = null;
   #leaderHeardAt = -Infinity;
-  #isCounting = false;
+  /** Senders whose message awaits a census. Kept apart, so that heartbeats cannot crowd out a leader's message. */
+  readonly #counting = new Set<Sender>();
   #isSuperseded = false;
   /** Creation time of the younger ledger that was logged last. */
   #reportedUs = 0;
@@ -110,11 +111,12 @@ export class LedgerGuard {
       return;
     }
     // The id may be forged, or describe this stream before it was restored or recreated. Only the broker can tell.
-    if (this.#isCounting) return;
-    this.#isCounting = true;
+    if (this.#counting.has(sender)) return;
+    this.#counting.add(sender);
     this.#options.topology.isDuplicated((isDuplicated) => {
-      this.#isCounting = false;
-      if (isDuplicated) this.#resolve(own, other);
+      this.#counting.delete(sender);
+      // The census reports a second stream, but not its age. Any agent can claim an age in a heartbeat.
+      if (isDuplicated && sender !== 'agent') this.#resolve(own, other);
     });
   }
 
