@@ -98,6 +98,7 @@ export const inboxes: Behaviours = {
     const second = await stage.submit({}, mine);
     await stage.becomes(second, 'assigned', 100);
     await stage.becomes(second, 'pending', 4_000);
+    expectThat(stage.task(first).status === 'running', 'the confirmed task is not taken back');
     await stage.becomes(first, 'completed', 8_000);
     expectThat(stage.task(first).attempt === 1 && stage.aborted.length === 0, 'in the same attempt');
     mute(stage, 'w', null);
