@@ -6,8 +6,23 @@
 export const reservedKeys: ReadonlySet<string> = new Set(['__proto__', 'constructor', 'prototype']);
 
 const inJson = /[{,]"(?:__proto__|constructor|prototype)":/;
+const quoted = [...reservedKeys].map((key) => `"${key}":`);
+/** From this length on, it is faster to search for each key first: such a search skips from quote to quote. */
+const SEARCHED_LENGTH_MIN = 1_024;
 
 /** Whether the text, as `JSON.stringify` writes it, has a reserved key at any depth. False for anything but a string. */
 export function hasReservedKey(json: unknown): boolean {
-  return typeof json === 'string' && inJson.test(json);
+  if (typeof json !== 'string') return false;
+  if (json.length >= SEARCHED_LENGTH_MIN && !quoted.some((key) => json.includes(key))) return false;
+  return inJson.test(json);
+}
+
+/** Like `hasReservedKey`, for plain data. */
+export function holdsReservedKey(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  if (Array.isArray(value)) return value.some(holdsReservedKey);
+  for (const key in value)
+    if (reservedKeys.has(key) || holdsReservedKey((value as Readonly<Record<string, unknown>>)[key]))
+      return true;
+  return false;
 }

@@ -4,7 +4,9 @@ import { ConclaveError } from '../domain/model/errors.ts';
 import { isRecord } from '../domain/model/fields.ts';
 import { LARGE_VALUE_HINT } from '../domain/model/large-values.ts';
 import { DEPTH_MAX, encode } from '../wire/codec.ts';
-import { packed, safelyEncodedFor } from '../wire/packed.ts';
+import { holdsReservedKey } from '../lib/reserved-keys.ts';
+import { JsonWriter } from '../wire/json-bytes.ts';
+import { packed, packedToSend } from '../wire/packed.ts';
 import { plain } from '../wire/plain.ts';
 import type { Subjects } from '../wire/subjects.ts';
 import type { OperationName } from '../wire/operations.ts';
@@ -25,9 +27,10 @@ export function addressed(
 export function messageOf(operation: OperationName, body: object, bytesMax: number): Uint8Array {
   // The size check in `plain` is an estimate, so it gets slack. The encoded length is checked exactly below.
   const sent = plain(body, { depthMax: DEPTH_MAX, bytesMax: 4 * bytesMax });
-  if (operation === 'submit') prepareTasks(sent);
-  if (operation === 'schedule' && isRecord(sent)) prepareTasks(sent['task']);
-  if (operation === 'send' && isRecord(sent)) prepareMessage(sent);
+  const writer = new JsonWriter();
+  if (operation === 'submit') prepareTasks(sent, writer);
+  if (operation === 'schedule' && isRecord(sent)) prepareTasks(sent['task'], writer);
+  if (operation === 'send' && isRecord(sent)) prepareMessage(sent, writer);
   if (operation === 'propose' && isRecord(sent)) roundVoteTimeout(sent);
   if (isRecord(sent)) guardAgainstFormat1Leader(sent);
   const data = encode(sent, 'columns');
@@ -39,17 +42,22 @@ export function messageOf(operation: OperationName, body: object, bytesMax: numb
 }
 
 /** Packs the payload and rounds the durations of a copied task, or list of tasks, in place. Malformed tasks are left for the leader to reject. */
-function prepareTasks(copy: unknown): void {
+function prepareTasks(copy: unknown, writer: JsonWriter): void {
   if (!isRecord(copy)) return;
   const sent: { payload?: unknown; tasks?: unknown } = copy;
-  if (Array.isArray(sent.tasks)) for (const task of sent.tasks) prepareTasks(task);
-  else if (sent.payload !== undefined) sent.payload = safelyEncodedFor('columns', packed(sent.payload));
+  if (Array.isArray(sent.tasks)) for (const task of sent.tasks) prepareTasks(task, writer);
+  // A 0.2.0 leader would take text with a reserved key for a string. Given the value itself, it refuses it.
+  else if (sent.payload !== undefined && !holdsReservedKey(sent.payload))
+    sent.payload = packedToSend(sent.payload, writer);
   roundTaskDurations(sent);
 }
 
-function prepareMessage(copy: { message?: unknown; orStart?: unknown; messages?: unknown }): void {
+function prepareMessage(
+  copy: { message?: unknown; orStart?: unknown; messages?: unknown },
+  writer: JsonWriter,
+): void {
   if (Array.isArray(copy.messages))
-    for (const each of copy.messages) if (isRecord(each)) prepareMessage(each);
+    for (const each of copy.messages) if (isRecord(each)) prepareMessage(each, writer);
   if (copy.message !== undefined) copy.message = packed(copy.message);
-  prepareTasks(copy.orStart);
+  prepareTasks(copy.orStart, writer);
 }

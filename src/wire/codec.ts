@@ -3,7 +3,6 @@
  * receiver accepts both. `Content-Type` decides, or else the first byte: JSON text starts below 0x80, a MessagePack map or array
  * at 0x80 or above. An empty message decodes to an empty object.
  */
-import { Packr, Unpackr } from 'msgpackr';
 import { isFormat1Entry } from '../compat/format-1/entries.ts';
 import { jsonValue } from '../compat/format-1/values.ts';
 import { ConclaveError } from '../domain/model/errors.ts';
@@ -12,9 +11,13 @@ import { isRecord } from '../domain/model/fields.ts';
 import type { Headers } from '../ports.ts';
 import { parseJson } from './json.ts';
 import { fromColumns, toColumns, withIdRuns, withIds } from './columns.ts';
+import { decodeTrusted, pack, unpackLossless } from './msgpack.ts';
 import { unpacked } from './packed.ts';
-import { plain, VALUE_DEPTH_MAX, type PlainOptions } from './plain.ts';
-import { hasOnlyUtf8, hasPossibleLengths } from './utf8.ts';
+import { plain, VALUE_DEPTH_MAX } from './plain.ts';
+import { hasOnlyUtf8, hasPossibleLengths, retagBinaryAsStrings } from './msgpack-scan.ts';
+import { LONG_STRING_LENGTH_MIN } from './json-bytes.ts';
+
+export { decodeTrusted };
 
 export type Format = Encoding;
 
@@ -38,40 +41,17 @@ const CELLS_MAX = 100_000;
 const EXPANSION_BYTES_MAX = 1_048_576;
 /** Maximum ids that a message's runs may expand to. No valid request or reply has more. */
 const IDS_MAX = 10_000;
-/** msgpackr reserves three bytes for each character of a string, so this holds the largest default payload. */
-const MESSAGE_BUFFER_BYTES = 1_048_576;
 
-// msgpackr's records are off: their first bytes collide with JSON's, and no other decoder reads them.
-const packr = new Packr({
-  useRecords: false,
-  int64AsType: 'bigint',
-  moreTypes: false,
-  variableMapSize: true,
-  // A user's object may have data under the key `toJSON`.
-  useToJSON: false,
-});
-/** Decodes untrusted input without loss, so that unsafe integers and non-string keys can be detected. */
-const unpackr = new Unpackr({ useRecords: false, int64AsType: 'bigint', mapsAsObjects: false });
-const protoKey = Buffer.from(packr.pack('__proto__'));
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** Encodes plain data. The caller owns the bytes; later calls do not overwrite them. */
 export function encode(value: unknown, format: Format): Uint8Array {
   if (format === 'json') return Buffer.from(JSON.stringify(value));
-  return packr.pack(format === 'msgpack' ? value : withLists(withIdRuns(value), forMessage));
-}
-
-/**
- * Encodes a snapshot as MessagePack. Left alone, msgpackr would copy its buffer each time it grows, and then write all later
- * messages into buffers of that size.
- */
-export function encodeLarge(value: unknown, expectedBytes: number): Uint8Array {
-  packr.useBuffer(Buffer.allocUnsafeSlow(Math.ceil(1.1 * expectedBytes) + MESSAGE_BUFFER_BYTES));
-  try {
-    return packr.pack(value);
-  } finally {
-    packr.useBuffer(Buffer.allocUnsafeSlow(MESSAGE_BUFFER_BYTES));
-  }
+  if (format === 'msgpack') return pack(value);
+  const data = pack(withLists(withIdRuns(value), forMessage));
+  // JSON text that is already encoded (`packedToSend`) travels as a string, like any other.
+  if (data.length > LONG_STRING_LENGTH_MIN) retagBinaryAsStrings(data);
+  return data;
 }
 
 export interface Encoded {
@@ -88,12 +68,12 @@ export function encodeWithin(value: unknown, format: Format, bytesMax: number): 
 
 /** Decodes to plain data. Throws `INVALID` if the bytes are malformed or hold a value that `plain` refuses. */
 export function decode(data: Uint8Array, headers: Headers = {}, depthMax = DEPTH_MAX): unknown {
-  return decodePlain(data, headers, { depthMax, isDecoded: true });
+  return decodePlain(data, headers, depthMax);
 }
 
 /** Decodes a leader's reply, in which values are nested more deeply than in requests. */
 export function decodeAnswer(data: Uint8Array, headers: Headers): unknown {
-  return decodePlain(data, headers, { depthMax: DEPTH_FORWARDED_MAX, isDecoded: true });
+  return decodePlain(data, headers, DEPTH_FORWARDED_MAX);
 }
 
 /** Like `decodeTrusted`, but for display: expands columns into rows, and decodes payloads and results. */
@@ -113,20 +93,6 @@ export function withValues(row: unknown): unknown {
   return 'result' in row ? { ...row, result: unpacked(result) } : row;
 }
 
-/** Decodes without validation. Use it only for data that Conclave wrote and already checked, or that is only displayed. */
-export function decodeTrusted(data: Uint8Array): unknown {
-  // msgpackr renames the key `__proto__` in objects, but not in maps.
-  const hasProtoKey = Buffer.from(data.buffer, data.byteOffset, data.length).includes(protoKey);
-  return hasProtoKey ? withObjects(unpackr.unpack(data)) : packr.unpack(data);
-}
-
-/** Converts every `Map` to an object. `fromEntries` defines properties, so no key can change a prototype. */
-function withObjects(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withObjects);
-  if (!(value instanceof Map)) return value;
-  return Object.fromEntries(Array.from(value, ([key, each]) => [String(key), withObjects(each)]));
-}
-
 export function formatOf(data: Uint8Array, headers: Headers): Format {
   const declared = headers['Content-Type'] ?? headers['content-type'];
   if (declared !== undefined) {
@@ -136,19 +102,15 @@ export function formatOf(data: Uint8Array, headers: Headers): Format {
   return (data[0] ?? 0) < 0x80 ? 'json' : 'msgpack';
 }
 
-function decodePlain(
-  data: Uint8Array,
-  headers: Headers,
-  options: PlainOptions & { readonly depthMax: number },
-): unknown {
+function decodePlain(data: Uint8Array, headers: Headers, depthMax: number): unknown {
   if (data.length === 0) return {};
   const format = formatOf(data, headers);
   const value = parse(data, format);
   // MessagePack extensions can refer to one value many times, so the copy needs a limit of its own.
   const bytesMax = 4 * data.length + EXPANSION_BYTES_MAX;
-  if (format !== 'columns') return plain(value, { ...options, bytesMax });
+  if (format !== 'columns') return plain(value, { depthMax, bytesMax, isDecoded: true });
   // A value is nested one level deeper in a column than in a row.
-  const written = plain(value, { ...options, bytesMax, depthMax: options.depthMax + 1 });
+  const written = plain(value, { depthMax: depthMax + 1, bytesMax, isDecoded: true });
   try {
     return withLists(withIds(written, IDS_MAX), (list) =>
       fromColumns(list, Math.max(data.length, CELLS_MAX)),
@@ -174,7 +136,7 @@ function parse(data: Uint8Array, format: Format): unknown {
   try {
     if (format === 'json') return parseJson(utf8.decode(data));
     if (!hasPossibleLengths(data)) throw new SyntaxError('a length exceeds the message');
-    const value = unpackr.unpack(data) as unknown;
+    const value = unpackLossless(data);
     if (hasOnlyUtf8(data)) return value;
   } catch (cause) {
     if (cause instanceof RangeError && cause.message.includes('call stack'))

@@ -6,19 +6,30 @@
 import type { Encoding } from '../domain/model/events.ts';
 import { plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasReservedKey } from '../lib/reserved-keys.ts';
+import { hasLongString, JsonWriter } from './json-bytes.ts';
+import { forwardedBytesMax } from './json-growth.ts';
 
 /** A value sent on its own may nest as deeply as a message with a list of values. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
 /** Text is stored unparsed only if it cannot exceed this size when forwarded as JSON. */
 const UNREAD_BYTES_MAX = 262_144;
-/** What can make text grow sixfold: a raw control character, or a number such as `1e20`. Escaped quotes only double it. */
-const growsMuch = /[^ -\uffff]|\d[eE][+-]?\d+ *[,\]}]/;
+/** A control character grows most when it is forwarded: to `\u0000`. */
+const GROWTH_MAX = 6;
 /** The longest number that `JSON.stringify` writes. */
 const NUMBER_BYTES_MAX = 25;
 
 /** `value` must be plain data or undefined. */
 export function packed(value: unknown): string {
   return value === undefined || value === null ? 'null' : JSON.stringify(value);
+}
+
+/**
+ * Like `packed`, for a value that only goes into a message in `columns`. Text with long strings is returned in UTF-8: in the memory
+ * of `writer`, or by default as a copy.
+ */
+export function packedToSend(value: unknown, writer?: JsonWriter): string | Uint8Array {
+  if (!hasLongString(value)) return packed(value);
+  return writer?.bytesOf(value) ?? Buffer.from(new JsonWriter().bytesOf(value));
 }
 
 /** Parses stored text. Invalid text is returned unchanged, so that no stored value can make a reader throw. */
@@ -44,10 +55,8 @@ export function storedFrom(said: unknown, format: Encoding): string {
 }
 
 function mayGrowTooLong(text: string): boolean {
-  if (6 * text.length < UNREAD_BYTES_MAX) return false;
-  return (
-    2 * text.length >= UNREAD_BYTES_MAX || 2 * storedBytes(text) >= UNREAD_BYTES_MAX || growsMuch.test(text)
-  );
+  if (GROWTH_MAX * text.length < UNREAD_BYTES_MAX) return false;
+  return forwardedBytesMax(Buffer.from(text)) >= UNREAD_BYTES_MAX;
 }
 
 function numbersIn(value: unknown): number {
@@ -71,6 +80,6 @@ export function safelyEncodedFor(format: Encoding, stored: unknown): unknown {
 }
 
 /** Size of the text in UTF-8. */
-export function storedBytes(stored: string): number {
+export function storedBytes(stored: string | Uint8Array): number {
   return Buffer.byteLength(stored);
 }

@@ -6,6 +6,7 @@ import { isRecord } from '../../domain/model/fields.ts';
 import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
 import type { BusRequest, RequestOutcome } from '../../ports.ts';
 import { faultOf, jetStreamReason, reasonOf, type JetStreamError, type JetStreamFault } from '../errors.ts';
+import { splitStoredMessage } from './stored-message.ts';
 
 export type SendRequest = (message: BusRequest, done: (outcome: RequestOutcome) => void) => () => void;
 
@@ -75,13 +76,18 @@ export function readOutcome(outcome: RequestOutcome): ApiOutcome {
     case 'offline':
       return { kind: 'noAnswer', reason: 'not connected' };
     case 'reply': {
-      const body = parseObject(outcome.data);
+      const split = splitStoredMessage(outcome.data);
+      const body = parseObject(split?.json ?? outcome.data);
       if (body === null) return { kind: 'noAnswer', reason: "the broker's reply is not JSON" };
       const error = body['error'];
       if (isJetStreamError(error)) {
         return { kind: 'fault', fault: faultOf(error), reason: jetStreamReason(error) };
       }
-      return { kind: 'answer', body };
+      if (split === null) return { kind: 'answer', body };
+      return {
+        kind: 'answer',
+        body: { ...body, message: { ...objectAt(body, 'message'), data: split.stored } },
+      };
     }
   }
 }
@@ -98,6 +104,7 @@ export function isFault(outcome: ApiOutcome, fault: JetStreamFault): boolean {
 /** The bytes of the message in an answer to MSG.GET. */
 export function dataOf(body: Json): Uint8Array {
   const { data } = objectAt(body, 'message');
+  if (data instanceof Uint8Array) return data;
   return Buffer.from(typeof data === 'string' ? data : '', 'base64');
 }
 

@@ -12,7 +12,7 @@ import type { Log } from '../messaging/log.ts';
 import { Timeout } from '../messaging/timeout.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../heartbeats/progress.ts';
 import { Durable, type DurableHost } from './durable.ts';
-import { storedValue } from './packed-changes.ts';
+import { resultToSend } from './packed-changes.ts';
 import type { AgentReport } from './reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
 import type { DurableAttempt } from './durable-attempt.ts';
@@ -296,7 +296,7 @@ export class Attempts {
         kind: 'completed',
         id,
         attempt,
-        result: storedValue(result, 'result', this.#options.resultBytesMax),
+        result: resultToSend(result, this.#options.resultBytesMax),
       };
     } catch (error) {
       // Fail permanently: the handler has done its work, and a retry would only repeat it.

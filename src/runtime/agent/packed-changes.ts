@@ -5,7 +5,7 @@ import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
 import { encode } from '../../wire/codec.ts';
 import { roundTaskDurations, roundVoteTimeout } from '../../wire/durations.ts';
 import { ChangesSchema, WakeSchema, type Changes, type Wake } from '../../wire/messages/durable.ts';
-import { packed, storedBytes } from '../../wire/packed.ts';
+import { packed, packedToSend, storedBytes } from '../../wire/packed.ts';
 import { plain, VALUE_DEPTH_MAX } from '../../wire/plain.ts';
 import { validatorFor, type Admitted } from '../../wire/validator.ts';
 
@@ -20,7 +20,16 @@ const DEPTH_MAX = VALUE_DEPTH_MAX + 4;
 
 /** The stored form of a value. Throws `INVALID` or `TOO_LARGE`, naming `field`. */
 export function storedValue(value: unknown, field: string, bytesMax: number): StoredForm {
-  const stored = packed(plain(value ?? null, { field, bytesMax: 4 * bytesMax }));
+  return limited(packed(plain(value ?? null, { field, bytesMax: 4 * bytesMax })), field, bytesMax);
+}
+
+/** Like `storedValue`, for a result: this process only sends it. */
+export function resultToSend(result: unknown, bytesMax: number): ReturnType<typeof packedToSend> {
+  const field = 'result';
+  return limited(packedToSend(plain(result ?? null, { field, bytesMax: 4 * bytesMax })), field, bytesMax);
+}
+
+function limited<Text extends string | Uint8Array>(stored: Text, field: string, bytesMax: number): Text {
   const bytes = storedBytes(stored);
   if (bytes <= bytesMax) return stored;
   throw new ConclaveError(

@@ -236,7 +236,7 @@ function fitting(reports: readonly AgentReport[], bytesMax: number): number {
   for (const report of reports) {
     bytes += REPORT_BYTES;
     if ('output' in report) bytes += encode(report.output, 'msgpack').length;
-    if (report.kind === 'completed') bytes += storedBytes(report.result as string);
+    if (report.kind === 'completed') bytes += storedBytes(report.result as string | Uint8Array);
     if (report.kind === 'failed') bytes += encode([report.error, report.retryLater], 'msgpack').length;
     if ('changes' in report) bytes += changesBytesOf(report.changes);
     if (count > 0 && bytes > bytesMax) break;

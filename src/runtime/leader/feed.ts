@@ -15,9 +15,17 @@ import { hasReservedKey } from '../../lib/reserved-keys.ts';
 const ITEMS_MAX = 500;
 /** In an entry with more events than this, kinds known to have no subscriber are skipped. */
 const UNSUBSCRIBED_MAX = 20;
+/** A message of this size finds out whether its kind has a subscriber, however few items it has. */
+const ASKING_BYTES_MIN = 16_384;
 /** How long a kind is skipped after a no-responders reply. A new subscriber can miss events for this long. */
 const SILENCE_MS = 250;
 const headers = { 'Content-Type': contentTypes.json };
+
+interface Position {
+  readonly sequence: number;
+  readonly term: number;
+  readonly at: number;
+}
 
 interface Group {
   readonly items: unknown[];
@@ -57,10 +65,18 @@ export class Feed {
     for (const [kind, group] of groups) this.#send(kind, group, { sequence, term: entry.term, at: entry.at });
   }
 
-  #send(kind: string, { items, indexes }: Group, where: object): void {
+  #send(kind: string, { items, indexes }: Group, where: Position): void {
+    const { sequence, term, at } = where;
     for (let from = 0; from < items.length; from += ITEMS_MAX) {
       const to = from + ITEMS_MAX;
-      const body = { kind, ...where, indexes: indexes.slice(from, to), items: items.slice(from, to) };
+      const body = {
+        kind,
+        sequence,
+        term,
+        at,
+        indexes: indexes.slice(from, to),
+        items: items.slice(from, to),
+      };
       const json = JSON.stringify(body);
       // A 0.2.0 subscriber drops a message that has a reserved key, so such an event must not take others with it.
       if (body.items.length > 1 && hasReservedKey(json)) {
@@ -71,13 +87,14 @@ export class Feed {
       }
       const data = Buffer.from(json);
       const isTooLarge = data.length + HEADER_BYTES > this.#bus.payloadBytesMax;
-      const lean = { kind, ...where, isTruncated: true, indexes: [], items: [] };
       const message = {
         subject: this.#subjects.event(kind),
-        data: isTooLarge ? encode(lean, 'json') : data,
+        data: isTooLarge
+          ? encode({ kind, ...where, isTruncated: true, indexes: [], items: [] }, 'json')
+          : data,
         headers,
       };
-      if (items.length <= UNSUBSCRIBED_MAX) this.#bus.publish(message);
+      if (items.length <= UNSUBSCRIBED_MAX && data.length < ASKING_BYTES_MIN) this.#bus.publish(message);
       // Sent as a request only so that the broker reports when there is no subscriber. No reply is expected.
       else
         this.#bus.request(

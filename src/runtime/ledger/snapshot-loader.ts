@@ -8,6 +8,7 @@ import { restore, type Restored } from '../../domain/snapshot/snapshot.ts';
 import type { Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
 import { answerTo, attempt, available, run, type Steps } from '../../steps.ts';
 import { decodeTrusted } from '../../wire/codec.ts';
+import { withoutLongStrings } from '../../wire/msgpack-scan.ts';
 import type { Log } from '../messaging/log.ts';
 
 export type Loaded =
@@ -22,6 +23,9 @@ interface Wanted {
   readonly genesis: string;
   readonly log: Log;
 }
+
+/** No id, name or key is this long. */
+const CHECKED_STRING_BYTES_MAX = 4_096;
 
 /** `done` is called once. */
 export function loadNewest(
@@ -71,9 +75,12 @@ function* bytesOf(store: Snapshots, { name }: StoredSnapshot): Steps<Uint8Array 
 
 type Named = Pick<StoredSnapshot, 'name' | 'sequence'>;
 
-/** Null if the snapshot is damaged, does not match its name, or has an unknown version. */
+/**
+ * Null if the snapshot is damaged, does not match its name, or has an unknown version. The state lacks its long strings, so it only
+ * serves to check the snapshot: no string can fail to decode, and decoding them would double the process's memory.
+ */
 export function restoredFrom(data: Uint8Array, stored: Named, log: Log): Restored | null {
-  const read = readSnapshot(data, stored, log);
+  const read = readSnapshot(withoutLongStrings(data, CHECKED_STRING_BYTES_MAX), stored, log);
   return read instanceof NewerFormat ? null : read;
 }
 

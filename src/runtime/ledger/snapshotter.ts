@@ -12,8 +12,8 @@
 import { snapshotOf } from '../../domain/snapshot/snapshot.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { LedgerConnection, StoredSnapshot, TimerHandle } from '../../ports.ts';
-import { encodeLarge } from '../../wire/codec.ts';
 import { decodeEntry, hashOf } from '../../wire/entry.ts';
+import { packLarge } from '../../wire/msgpack.ts';
 import { heldForPast, unneeded, type Bounds } from './kept-past.ts';
 import type { Log } from '../messaging/log.ts';
 import { answerTo, attempt, available, GivenUp, run, type Steps } from '../../steps.ts';
@@ -200,7 +200,7 @@ export class Snapshotter {
   #encodeState(): Uint8Array {
     const { replica } = this.#options;
     try {
-      return encodeLarge(snapshotOf(replica.state, replica), replica.state.bytes.kept);
+      return packLarge(snapshotOf(replica.state, replica), replica.state.bytes.kept);
     } catch (error) {
       throw new GivenUp(`the state could not be written: ${String(error)}`);
     }

@@ -1,10 +1,16 @@
-/**
- * Checks that every string in a MessagePack message is valid UTF-8, because the decoder silently accepts invalid bytes.
- * MessagePack lays out its values in sequence regardless of nesting, so one pass is enough.
- */
+/** Scans MessagePack without decoding it. Its values lie in sequence regardless of nesting, so one pass is enough. */
 import { isUtf8 } from 'node:buffer';
 
+/** Where a value lies, with its header. */
+interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
 const SCANNED_BYTES_MAX = 128;
+/** First bytes of the binary and string types, each followed by those of its two wider forms. */
+const [BIN_8, STR_8] = [0xc4, 0xd9];
+const shortString = Buffer.from('\xa4null', 'latin1');
 
 /** By a value's first byte: the size of its length field, and the number of further bytes that the length does not count. */
 const lengthBytes = byFirstByte([
@@ -24,7 +30,7 @@ function byFirstByte(numbers: readonly number[]): Uint8Array {
   return table;
 }
 
-/** `data` must be well-formed MessagePack. */
+/** Whether every string is valid UTF-8, which the decoder does not check. `data` must be well-formed MessagePack. */
 export function hasOnlyUtf8(data: Uint8Array): boolean {
   let at = 0;
   while (at < data.length) {
@@ -42,6 +48,37 @@ export function hasOnlyUtf8(data: Uint8Array): boolean {
     at = end;
   }
   return true;
+}
+
+/** A copy in which each string of at least `bytesMin` bytes is replaced by a short one. `data` may be malformed. */
+export function withoutLongStrings(data: Uint8Array, bytesMin: number): Uint8Array {
+  const parts: Uint8Array[] = [];
+  let from = 0;
+  for (const { start, end } of spansIn(data, STR_8, bytesMin)) {
+    parts.push(data.subarray(from, start), shortString);
+    from = end;
+  }
+  return from === 0 ? data : Buffer.concat([...parts, data.subarray(from)]);
+}
+
+/** Turns each binary value into a string with the same bytes, in place. Their headers differ only in the first byte. */
+export function retagBinaryAsStrings(data: Uint8Array): void {
+  for (const { start } of spansIn(data, BIN_8, 0)) data[start] = (data[start] ?? 0) + STR_8 - BIN_8;
+}
+
+function spansIn(data: Uint8Array, narrowest: number, bytesMin: number): Span[] {
+  const spans: Span[] = [];
+  for (let start = 0; start < data.length;) {
+    const first = data[start] ?? 0;
+    const from = start + 1 + (lengthBytes[first] ?? 0);
+    let length = first >= 0xa0 && first < 0xc0 ? first - 0xa0 : 0;
+    for (let at = start + 1; at < from; at += 1) length = length * 256 + (data[at] ?? 0);
+    const end = from + length + (otherBytes[first] ?? 0);
+    const isWanted = first >= narrowest && first <= narrowest + 2 && length >= bytesMin;
+    if (isWanted && end <= data.length) spans.push({ start, end });
+    start = end;
+  }
+  return spans;
 }
 
 /** Most strings are short and ASCII, and scanning those costs less than a native call. */
