@@ -14,6 +14,7 @@ import { assert } from '../lib/assert.ts';
 import { eventTable } from '../domain/model/events.ts';
 import { idsIn, runsOf, type IdRuns } from '../domain/model/id-runs.ts';
 import { reservedKeys } from '../lib/reserved-keys.ts';
+import { rowBuilder } from './row-shapes.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -188,12 +189,11 @@ function rowsOf(columns: readonly unknown[], budget: { cells: number }): Row[] {
     names.push(name);
     values.push(words.get(value) ?? value);
   }
+  const build = rowBuilder(names);
   const rows: Row[] = [];
   for (let row = 0; row < count; row += 1) {
     for (const { place, column } of varying) values[place] = column[row];
-    const fields: Record<string, unknown> = {};
-    for (let i = 0; i < names.length; i += 1) fields[names[i] as string] = values[i];
-    rows.push(fields);
+    rows.push(build(values));
   }
   return rows;
 }

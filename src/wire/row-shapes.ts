@@ -1,0 +1,59 @@
+/**
+ * Builds decoded rows. V8 creates an object from a literal several times faster than field by field, and smaller, so the rows of a
+ * plain task's life each have one. Any other row is built field by field. `test/unit/row-shapes.test.ts` fails if a literal no longer
+ * matches what a fleet sends.
+ */
+
+type Row = Record<string, unknown>;
+/** Takes the values in the order of the row's field names. */
+type RowBuilder = (values: readonly unknown[]) => Row;
+
+const literals: readonly RowBuilder[] = [
+  // A task as a client submits it.
+  (v) => ({ type: v[0], payload: v[1] }),
+  // `task.submitted`, and its task.
+  (v) => ({ type: v[0], task: v[1] }),
+  (v) => ({
+    id: v[0],
+    type: v[1],
+    payload: v[2],
+    priority: v[3],
+    requiredCapabilities: v[4],
+    target: v[5],
+    maxRetries: v[6],
+    runTimeoutMs: v[7],
+    notBefore: v[8],
+    proposal: v[9],
+  }),
+  // `task.assigned`, and the assignment.
+  (v) => ({ type: v[0], id: v[1], agent: v[2], attempt: v[3] }),
+  (v) => ({
+    id: v[0],
+    attempt: v[1],
+    fencingToken: v[2],
+    attemptToken: v[3],
+    type: v[4],
+    payload: v[5],
+    target: v[6],
+    priority: v[7],
+  }),
+  // The report, `task.completed`, and the outcome.
+  (v) => ({ kind: v[0], id: v[1], attempt: v[2], result: v[3] }),
+  (v) => ({ type: v[0], id: v[1], attempt: v[2], result: v[3] }),
+  (v) => ({ id: v[0], status: v[1], result: v[2], agent: v[3], attempt: v[4] }),
+];
+
+export const rowShapes = literals.map((build) => ({ build, names: Object.keys(build([])) }));
+
+export function rowBuilder(names: readonly string[]): RowBuilder {
+  const shape = rowShapes.find(
+    (each) => each.names.length === names.length && each.names.every((name, i) => name === names[i]),
+  );
+  return shape?.build ?? ((values) => fieldByField(names, values));
+}
+
+function fieldByField(names: readonly string[], values: readonly unknown[]): Row {
+  const row: Row = {};
+  for (let i = 0; i < names.length; i += 1) row[names[i] as string] = values[i];
+  return row;
+}

@@ -1,0 +1,29 @@
+/** A literal that no longer matches its rows would silently stop applying. */
+import { expect, test } from 'vitest';
+import { simulateFleet } from '../../src/simulation/index.ts';
+import { decodeShown } from '../../src/wire/codec.ts';
+import { rowShapes } from '../../src/wire/row-shapes.ts';
+
+function addShapes(value: unknown, shapes: Set<string>): void {
+  if (typeof value !== 'object' || value === null) return;
+  shapes.add(Object.keys(value).join());
+  for (const each of Object.values(value)) addShapes(each, shapes);
+}
+
+test('each literal matches rows that a fleet sends for plain tasks', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  await simulation.joinFleet({ id: 'ada', slots: 10, tasks: { work: () => 1 } });
+  const fleet = await simulation.connectFleet();
+  const shapes = new Set<string>();
+  const ports = simulation.world.host('spy').ports('default');
+  const add = (data: Uint8Array): void => addShapes(decodeShown(data), shapes);
+  ports.bus.subscribe('>', ({ data, headers }) => {
+    if (headers['Content-Type']?.includes('columns') === true) add(data);
+  });
+  ports.ledger.follow(1, { entry: (_, data) => add(data), stopped: () => undefined });
+  await simulation.pass(100);
+  const handles = await fleet.submitMany([1, 2, 3, 4].map((payload) => ({ type: 'work', payload })));
+  await simulation.settled(Promise.all(handles.map((handle) => handle.outcome())));
+  await simulation.pass(100);
+  expect(rowShapes.map(({ names }) => names.join()).filter((shape) => !shapes.has(shape))).toEqual([]);
+});
