@@ -291,6 +291,7 @@ export class FleetNode {
       isStandby: this.elector?.isStandby ?? false,
       trouble: this.#brokenBy ?? this.elector?.trouble ?? null,
       sequence: this.elector?.replica.state.sequence ?? 0,
+      replica: this.elector?.replica.state ?? null,
       ledgerAt: this.elector?.ledgerTime.isAnchored === true ? this.elector.ledgerTime.now() : null,
     };
   }

@@ -229,5 +229,7 @@ function someTask(mark: number, random: SeededRandom): TaskInput {
   if (dice < 0.05) return { type: 'slow', payload: { mark, ms: 300, value: { mark } } };
   if (dice < 0.06) return { type: 'echo', payload: { mark }, delayMs: 500 };
   if (dice < 0.16) return { type: 'echo', payload: { mark }, group: `tenant:${random.below(TENANTS)}` };
+  // Long enough to be omitted from assignments.
+  if (dice < 0.21) return { type: 'echo', payload: { mark, padding: 'x'.repeat(2_100) } };
   return { type: 'echo', payload: { mark }, priority: 1 + random.below(10) };
 }

@@ -9,6 +9,7 @@ import type { Heartbeat } from '../../wire/messages/heartbeats.ts';
 import type { AppendFigures } from '../ledger/append-times.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { agentFeatures } from '../../domain/formats/agent-features.ts';
+import type { ReplicatedTasks } from './replicated-payloads.ts';
 
 /** The health and load that an agent reports. */
 export interface Condition {
@@ -24,6 +25,7 @@ export interface Standing {
   readonly trouble: string | null;
   /** Sequence of the last entry that the replica has applied, or 0 if there is none. */
   readonly sequence: number;
+  readonly replica: ReplicatedTasks | null;
   readonly ledgerAt: number | null;
 }
 

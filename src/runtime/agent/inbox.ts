@@ -12,9 +12,11 @@ import { InboxSchema, type InboxReply, type WorkMessage } from '../../wire/messa
 import { answer, mayAnswer } from '../messaging/respond.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import type { AssignedWork } from './assigned-work.ts';
+import type { Standing } from './heartbeat.ts';
+import { withPayloads } from './replicated-payloads.ts';
 
 export interface InboxOptions extends AgentDependencies {
-  readonly standing: () => Pick<InboxReply, 'isLeading' | 'sequence'>;
+  readonly standing: () => Pick<Standing, 'isLeading' | 'sequence' | 'replica'>;
   /** Highest term that this process has seen. */
   readonly term: () => number;
   readonly onTerm: (term: number) => void;
@@ -74,23 +76,26 @@ export class Inbox {
       this.#servedTerm = value.term;
       assignedWork.askAgain();
     }
-    if (value.kind === 'work' && !this.#accept(value)) return;
+    const accepted = value.kind === 'work' ? this.#accept(value) : {};
+    if (accepted === null) return;
     const { isLeading, sequence } = standing();
     const position = { term: term(), sequence };
-    answer(message, { incarnation, isLeading, ...position } satisfies InboxReply, position);
+    const reply: InboxReply = { incarnation, isLeading, term: position.term, sequence };
+    answer(message, Object.assign(reply, accepted), position);
   }
 
-  /** Returns false if the work is for another incarnation, which must be the one to answer. */
-  #accept(work: WorkMessage): boolean {
-    const { incarnation, term, onTerm, assignedWork, log } = this.#options;
-    if (work.term < term()) return true;
+  /** Returns what to add to the reply, or null if the work is for another incarnation, which must be the one to answer. */
+  #accept(work: WorkMessage): Pick<InboxReply, 'hasPayloads'> | null {
+    const { incarnation, term, onTerm, assignedWork, standing, log } = this.#options;
+    if (work.term < term()) return {};
     // Check this before `onTerm`: do not adopt a term from a sender that does not know this incarnation.
     if (work.to !== incarnation) {
       log.debug({ to: work.to }, 'work for another incarnation');
-      return false;
+      return null;
     }
     onTerm(work.term);
-    assignedWork.take(work);
-    return true;
+    const { work: complete, hasPayloads } = withPayloads(work, standing().replica);
+    if (complete !== null) assignedWork.take(complete);
+    return hasPayloads === undefined ? {} : { hasPayloads };
   }
 }

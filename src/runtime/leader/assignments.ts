@@ -4,7 +4,7 @@ import type { Attempt, FleetState, Task } from '../../domain/model/state.ts';
 import { valueBytes } from '../../domain/model/value-bytes.ts';
 import { knownDigests } from '../../domain/statecharts/decide-statecharts.ts';
 import type { Format } from '../../wire/codec.ts';
-import type { Assignment } from '../../wire/messages/work.ts';
+import { isLongPayload, type Assignment } from '../../wire/messages/work.ts';
 import { encodedFor } from '../../wire/packed.ts';
 import { pageOf } from './durable-input.ts';
 
@@ -17,6 +17,8 @@ export interface Draft {
   /** Estimated size that one assignment with durable state may have, and that all of them may exceed only by the last. */
   readonly bytesMax: number;
   bytes: number;
+  /** The agent takes long payloads from its replica (`src/runtime/agent/replicated-payloads.ts`). */
+  readonly omitsPayloads: boolean;
 }
 
 /** `later`: the message has no room for this task's durable state. */
@@ -24,16 +26,18 @@ export function assignmentOf({ spec, durable }: Task, attempt: Attempt, draft: D
   if (durable !== undefined && draft.bytes > draft.bytesMax) return 'later';
   const { id, type, payload, target, priority, runTimeoutMs, traceparent, options } = spec;
   const { format, now } = draft;
+  const isOmitted = draft.omitsPayloads && isLongPayload(payload);
   const assignment: Assignment = {
     id,
     attempt: attempt.attempt,
     fencingToken: attempt.fencingToken,
     attemptToken: attempt.attemptToken,
     type,
-    payload: encodedFor(format, payload),
+    payload: isOmitted ? null : encodedFor(format, payload),
     target,
     priority,
   };
+  if (isOmitted) assignment.isPayloadOmitted = true;
   if (runTimeoutMs !== null) assignment.isTimed = true;
   if (spec.tick !== undefined) assignment.tick = spec.tick;
   if (traceparent !== undefined)

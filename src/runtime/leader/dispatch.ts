@@ -23,7 +23,15 @@ import { assignmentOf, type Draft } from './assignments.ts';
 import type { Liveness } from './liveness.ts';
 import { askInbox, RESEND_MS, type InboxCaller, type InboxOutcome } from '../messaging/inbox-call.ts';
 import { HEADER_BYTES } from '../messaging/respond.ts';
-import { likelyToFit, receivableVote, take, voteRequest } from './work-items.ts';
+import {
+  acknowledge,
+  ITEMS_MAX,
+  likelyToFit,
+  receivableVote,
+  take,
+  voteRequest,
+  type Outbox,
+} from './work-items.ts';
 import { agentFeatures, type FeaturesOf } from '../../domain/formats/agent-features.ts';
 
 export interface DispatchOptions extends InboxCaller {
@@ -40,16 +48,6 @@ export interface DispatchOptions extends InboxCaller {
   readonly liveness: Pick<Liveness, 'answered' | 'unanswered' | 'unreachable'>;
   /** An agent replied with a higher term, so ours may be over. */
   readonly onHigherTerm: () => void;
-}
-
-/** What one agent has yet to acknowledge. */
-interface Outbox {
-  /** The committed attempt number by task. The speculative state may already hold a later one. */
-  readonly assign: Map<TaskId, number>;
-  /** Abort reason by `task/attempt`. */
-  readonly abort: Map<string, string>;
-  readonly vote: Map<ProposalId, null>;
-  isBusy: boolean;
 }
 
 interface Composed extends Encoded {
@@ -269,8 +267,10 @@ export class Dispatch {
       Math.min(bus.payloadBytesMax, this.#maxPayloadOf(member) ?? RECEIVABLE_BYTES) - HEADER_BYTES;
     const now = this.#options.ledgerNow?.() ?? state.at;
     const bytesGoal = Math.min(settings.entryBytesMax, bytesMax);
-    for (let itemsMax = likelyToFit(state, box.assign, bytesGoal); ; itemsMax = Math.ceil(itemsMax / 4)) {
-      const draft = { format, state, now, bytesMax: bytesMax / 4, bytes: 0 };
+    const omitsPayloads = format === 'columns' && box.payloadHolder === member.incarnation;
+    const likely = omitsPayloads ? ITEMS_MAX : likelyToFit(state, box.assign, bytesGoal);
+    for (let itemsMax = likely; ; itemsMax = Math.ceil(itemsMax / 4)) {
+      const draft = { format, state, now, omitsPayloads, bytesMax: bytesMax / 4, bytes: 0 };
       const message = this.#compose(id, box, itemsMax, draft);
       if (message === null) return null;
       if (itemsMax === 1) return { message, ...encodeWithin(message, format, bytesMax) };
@@ -324,18 +324,16 @@ export class Dispatch {
     return assignmentOf(task, attempt, draft);
   }
 
-  /** Processes the outcome of a send. Returns true if the agent acknowledged the message. */
+  /** Processes the outcome of a send. Returns true if the agent replied, so that the next message can follow. */
   #settled(id: AgentId, box: Outbox, message: WorkMessage, outcome: InboxOutcome): boolean {
     if (outcome.kind === 'noResponders') this.#options.liveness.unreachable(id);
     if (outcome.kind !== 'reply') return false;
     const { reply } = outcome;
     if (reply.term > this.#options.term) this.#options.onHigherTerm();
     if (reply.incarnation !== message.to) return false;
-    for (const { id: task, attempt } of message.assign) {
-      if (box.assign.get(task as TaskId) === attempt) box.assign.delete(task as TaskId);
-    }
-    for (const each of message.abort) box.abort.delete(attemptKey(each.id, each.attempt));
-    for (const { id: proposal } of message.vote) box.vote.delete(proposal as ProposalId);
+    if (reply.hasPayloads !== undefined) box.payloadHolder = reply.hasPayloads ? message.to : null;
+    if (reply.hasPayloads !== false || !message.assign.some((each) => each.isPayloadOmitted))
+      acknowledge(box, message);
     this.#options.liveness.answered(id);
     return true;
   }

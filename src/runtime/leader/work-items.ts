@@ -1,15 +1,26 @@
-/** Chooses the items of one message to an agent. */
+/** An agent's outbox: chooses the items of one message, and removes them once they are acknowledged. */
 import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
 import { RECEIVABLE_BYTES } from '../../domain/placement/message-size.ts';
-import { valueBytes } from '../../domain/model/bytes.ts';
-import type { FleetState } from '../../domain/model/state.ts';
-import type { VoteRequest } from '../../wire/messages/work.ts';
+import { attemptKey, type FleetState } from '../../domain/model/state.ts';
+import type { VoteRequest, WorkMessage } from '../../wire/messages/work.ts';
 import { HEADER_BYTES } from '../messaging/respond.ts';
 import { storedBytes } from '../../wire/packed.ts';
 import { featuresFor } from '../../domain/formats/agent-features.ts';
 
+/** What one agent has yet to acknowledge. */
+export interface Outbox {
+  /** The committed attempt number by task. The speculative state may already hold a later one. */
+  readonly assign: Map<TaskId, number>;
+  /** Abort reason by `task/attempt`. */
+  readonly abort: Map<string, string>;
+  readonly vote: Map<ProposalId, null>;
+  isBusy: boolean;
+  /** The incarnation that last replied `hasPayloads: true`. */
+  payloadHolder?: string | null;
+}
+
 /** Maximum items per message. */
-const ITEMS_MAX = 256;
+export const ITEMS_MAX = 256;
 /** An assignment without its payload. */
 const ASSIGNMENT_BYTES = 100;
 
@@ -22,8 +33,7 @@ export function likelyToFit(
   let count = 0;
   let bytes = 0;
   for (const id of assigned.keys()) {
-    const payload = state.tasks.get(id)?.spec.payload;
-    bytes += ASSIGNMENT_BYTES + valueBytes(payload);
+    bytes += ASSIGNMENT_BYTES + (state.tasks.get(id)?.valueBytes ?? 0);
     if (bytes > bytesMax) return Math.max(1, count);
     count += 1;
     if (count === ITEMS_MAX) break;
@@ -45,6 +55,13 @@ export function take<K, V, T>(
     else if (item !== 'later') items.push(item);
   }
   return items;
+}
+
+export function acknowledge(box: Outbox, { assign, abort, vote }: WorkMessage): void {
+  for (const { id, attempt } of assign)
+    if (box.assign.get(id as TaskId) === attempt) box.assign.delete(id as TaskId);
+  for (const { id, attempt } of abort) box.abort.delete(attemptKey(id, attempt));
+  for (const { id } of vote) box.vote.delete(id as ProposalId);
 }
 
 /** An agent is not asked for a vote that it cannot receive. `maxPayload` and `features` are null until its first heartbeat. */

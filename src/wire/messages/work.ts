@@ -86,6 +86,8 @@ export const InboxSchema = Type.Union([
         attemptToken: Type.Optional(Count),
         type: TypeName,
         payload: Type.Unknown(),
+        /** `payload` is null, and the agent takes it from its replica. Only after that incarnation has replied `hasPayloads`. */
+        isPayloadOmitted: Type.Optional(Type.Boolean()),
         target: Type.Union([Type.String(), Type.Null()]),
         priority: Type.Integer(),
         /** The task has a run timeout, which begins when the start is recorded. Report `started` at once. */
@@ -131,5 +133,15 @@ export const InboxReplySchema = Type.Object({
   term: Count,
   /** Last entry that its replica has applied, or 0. */
   sequence: Count,
+  /** Whether its replica had the long payloads of this work. If not, and one was omitted, it has taken none of the work. */
+  hasPayloads: Type.Optional(Type.Boolean()),
 });
 export type InboxReply = Static<typeof InboxReplySchema>;
+
+/** Omitting a shorter payload saves less than the resend that it may cause. */
+const LONG_PAYLOAD_LENGTH_MIN = 2_048;
+
+/** Whether the leader may omit this stored payload from an assignment. */
+export function isLongPayload(stored: unknown): boolean {
+  return typeof stored === 'string' && stored.length >= LONG_PAYLOAD_LENGTH_MIN;
+}

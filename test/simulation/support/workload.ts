@@ -37,6 +37,8 @@ interface Payload {
   readonly mark: string;
   /** Its handler ends the process that it runs in. */
   readonly endsItsAgent?: true;
+  /** Makes the payload long enough to be omitted from assignments. */
+  readonly padding?: string;
 }
 
 const RESTART_MS = 300;
@@ -52,6 +54,7 @@ export function handlerOn(
     const { clock } = fleet.world.host(hostId).ports(fleet.name);
     const incarnation = fleet.nodes.get(hostId)?.incarnation ?? '';
     witness.handlerStarted(id, task);
+    if (task.payload === null) witness.note(`${id} runs ${task.id} without its payload`);
     signal.addEventListener('abort', () => {
       const node = fleet.nodes.get(hostId);
       const isLeaving = node === undefined || !/active|joining|offline/.test(node.worker.state);
@@ -158,7 +161,7 @@ function taskFor(mark: string, random: SeededRandom, fleet: SimulatedFleet): Tas
   const payload: Payload = dice > 0.3 && dice < 0.31 ? { mark, endsItsAgent: true } : { mark };
   return {
     type: 'work',
-    payload,
+    payload: dice > 0.5 && dice < 0.8 ? { mark, padding: 'x'.repeat(2_100) } : payload,
     maxRetries: random.below(4),
     ...(dice < 0.2 ? { runTimeoutMs: 1_000 } : {}),
     ...(dice > 0.9 ? { approval: { timeoutMs: 4_000 } } : {}),
