@@ -58,7 +58,8 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
     ...address,
     agents: PROCESSES,
     replicas,
-    settings,
+    // A new fleet would otherwise change its ledger format after a minute, in the middle of some turn.
+    settings: release === undefined ? { formatDelayMs: 1, ...settings } : settings,
     library: release?.library,
     isDurable: options.isDurable,
   });

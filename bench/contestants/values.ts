@@ -5,7 +5,10 @@ interface TextValue {
   readonly text: string;
 }
 
-const results = new Map<number, TextValue>();
+/** Successive results differ, because a ledger entry would store equal neighbours only once. */
+const RESULTS = 50;
+const results = new Map<number, readonly TextValue[]>();
+let returned = 0;
 
 /** A value that has `bytes` as JSON. */
 export function textValue(bytes: number): TextValue {
@@ -19,7 +22,7 @@ export function textValue(bytes: number): TextValue {
 export function resultFor(payload: unknown): TextValue | null {
   const bytes = (payload as { readonly resultBytes?: number } | null)?.resultBytes;
   if (bytes === undefined) return null;
-  const result = results.get(bytes) ?? textValue(bytes);
-  results.set(bytes, result);
-  return result;
+  const ofSize = results.get(bytes) ?? Array.from({ length: RESULTS }, () => textValue(bytes));
+  results.set(bytes, ofSize);
+  return ofSize[returned++ % RESULTS] ?? null;
 }
