@@ -2,7 +2,8 @@
  * The only code that changes fleet state. It handles every ledger event and is deterministic: it uses no clock, randomness or
  * settings. Status changes follow the charts (I3); an event that matches no transition breaks an invariant.
  */
-import { assert } from '../lib/assert.ts';
+import { assert, InvariantBroken } from '../lib/assert.ts';
+import { firstEntry } from '../lib/first-entry.ts';
 import { dropTask } from './retention/apply-drops.ts';
 import { applyMember } from './members/apply-member.ts';
 import { applyTask } from './tasks/apply-task.ts';
@@ -33,8 +34,10 @@ export function applyEntry(state: FleetState, entry: Entry, sequence: number, ch
 
 /** Advances the state to a new entry, to which the following events belong. */
 export function beginEntry(state: FleetState, context: EntryContext): void {
-  assert(context.sequence === state.sequence + 1, `entry ${context.sequence} after ${state.sequence}`);
-  assert(context.at >= state.at, `ledger time went back from ${state.at} to ${context.at}`);
+  if (context.sequence !== state.sequence + 1)
+    throw new InvariantBroken(`entry ${context.sequence} after ${state.sequence}`);
+  if (!(context.at >= state.at))
+    throw new InvariantBroken(`ledger time went back from ${state.at} to ${context.at}`);
   if (context.term > state.term) allowForStop(state, context.at - state.at);
   state.sequence = context.sequence;
   state.at = context.at;
@@ -167,7 +170,8 @@ function expire<K, V extends { readonly expiresAt: number }>(
   at: number,
   gone?: (key: K, value: V) => void,
 ): void {
-  for (const [key, value] of remembered) {
+  for (let first = firstEntry(remembered); first !== undefined; first = firstEntry(remembered)) {
+    const [key, value] = first;
     if (value.expiresAt > at) return;
     remembered.delete(key);
     gone?.(key, value);

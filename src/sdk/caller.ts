@@ -84,7 +84,7 @@ type Unanswered = Exclude<Answered<Answer>, { readonly kind: 'answer' }>;
 /** The state of an unanswered call, across all of its tries. */
 interface Call {
   readonly operation: OperationName;
-  readonly message: Outgoing;
+  readonly message: Required<Outgoing>;
   /** Whether the fleet is certain to still remember the request key, so that a retry is deduplicated. */
   readonly isKnown: () => boolean;
   readonly resolve: (answer: Answer) => void;
@@ -166,11 +166,12 @@ export class Caller {
     const { subject, body } = addressed(subjects, operation, request);
     const deadline = ports.clock.now() + (options.timeoutMs ?? this.#options.timeoutMs);
     const data = messageOf(operation, body, ports.bus.payloadBytesMax);
-    const limit = { [MAX_PAYLOAD_HEADER]: String(ports.bus.payloadBytesMax) };
+    const headers: Record<string, string> = Object.assign({}, options.headers, contentType);
+    headers[MAX_PAYLOAD_HEADER] = String(ports.bus.payloadBytesMax);
     const answered = new Promise<Answer>((resolve, reject) => {
       const call: Call = {
         operation,
-        message: { subject, data, headers: { ...options.headers, ...contentType, ...limit } },
+        message: { subject, data, headers },
         isKnown: 'key' in body ? this.#keyWindow() : () => true,
         resolve,
         reject,
@@ -215,7 +216,8 @@ export class Caller {
       if (outcome.kind === 'answer' && this.#calls.delete(call)) call.resolve(outcome.value);
     };
     call.triesInDoubt += 1;
-    const forget = bus.request({ ...call.message, timeoutMs, timeoutMsMax, onLateReply }, (heard) => {
+    const { subject, data, headers } = call.message;
+    const forget = bus.request({ subject, data, headers, timeoutMs, timeoutMsMax, onLateReply }, (heard) => {
       this.#tries.delete(again);
       if (!this.#calls.has(call)) return;
       const outcome = this.#read(operation, heard);

@@ -63,8 +63,8 @@ export const answers: readonly Mutant[] = [
     breaksAlso: [18],
     breaks: 'an answer does not say how recent it is',
     file: 'src/runtime/messaging/respond.ts',
-    find: 'return { [answerHeaders.term]: String(term), [answerHeaders.sequence]: String(sequence) };',
-    replace: 'return { [answerHeaders.term]: String(term), [answerHeaders.sequence]: String(sequence * 0) };',
+    find: '= String(sequence);',
+    replace: '= String(sequence * 0);',
     tests: of(
       'simulation/caller',
       'an answer says in which term it was given, and up to which sequence it can be seen',

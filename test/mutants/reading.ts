@@ -362,8 +362,8 @@ export const reading: readonly Mutant[] = [
     breaksAlso: [9],
     breaks: 'the time of an entry may go back',
     file: 'src/domain/apply.ts',
-    find: 'assert(context.at >= state.at, `ledger time went back from ${state.at} to ${context.at}`);',
-    replace: '',
+    find: 'if (!(context.at >= state.at))',
+    replace: 'if (false)',
     tests: of('unit/apply', 'is never earlier than the one before'),
   },
   {

@@ -406,7 +406,7 @@ export const writing: readonly Mutant[] = [
     breaksAlso: [7],
     breaks: 'an agent takes work of a leader whose term is over',
     file: 'src/runtime/agent/inbox.ts',
-    find: 'if (work.term < term()) return true;',
+    find: 'if (work.term < term()) return {};',
     replace: '',
     tests: of('simulation/late', 'work of a term that is over is answered, and not done'),
   },

@@ -3,7 +3,7 @@
  * them (ledger rule 9 in docs/internals/design.md), bounds the bytes that the broker has not yet read, and keeps handler
  * exceptions out of the library's read loop.
  */
-import { assert } from '../../lib/assert.ts';
+import { InvariantBroken } from '../../lib/assert.ts';
 import type { Problem } from '../../domain/model/errors.ts';
 import type {
   Bus,
@@ -259,7 +259,7 @@ export class NatsBus implements Bus {
 
 /** Subjects are written unescaped into a line protocol, so whitespace would allow command injection. */
 function assertSubject(subject: string): void {
-  assert(subject !== '' && !/\s/.test(subject), `not a subject: ${JSON.stringify(subject)}`);
+  if (!/^\S+$/.test(subject)) throw new InvariantBroken(`not a subject: ${JSON.stringify(subject)}`);
 }
 
 async function atMost(ms: number, promise: Promise<void>): Promise<void> {

@@ -164,6 +164,7 @@ export class NatsLedgerConnection implements LedgerConnection {
 
   #append(entry: Parameters<LedgerConnection['append']>[0], done: (outcome: AppendOutcome) => void): void {
     const message = {
+      subject: this.#subject,
       data: entry.data,
       headers: { 'Nats-Expected-Last-Sequence': String(entry.expectedLast) },
       timeoutMs: entry.timeoutMs,
@@ -177,7 +178,12 @@ export class NatsLedgerConnection implements LedgerConnection {
   }
 
   rehearse(done: (trouble: string | null) => void): void {
-    const message = { data: new Uint8Array(0), headers: neverStored, timeoutMs: rehearsalTimeoutMs };
+    const message = {
+      subject: this.#subject,
+      data: new Uint8Array(0),
+      headers: neverStored,
+      timeoutMs: rehearsalTimeoutMs,
+    };
     this.#send(message, {
       done: (outcome) => {
         const answer = readOutcome(outcome);
@@ -288,9 +294,9 @@ export class NatsLedgerConnection implements LedgerConnection {
     );
   }
 
-  /** Sends to the ledger's subject. Calls `failed` if the message could not be sent. */
+  /** Calls `failed` if the message could not be sent. */
   #send(
-    message: Omit<BusRequest, 'subject'>,
+    message: BusRequest,
     on: { readonly done: (outcome: RequestOutcome) => void; readonly failed: (reason: string) => void },
   ): void {
     if (this.#isClosed) {
@@ -298,7 +304,7 @@ export class NatsLedgerConnection implements LedgerConnection {
       return;
     }
     try {
-      this.#request({ ...message, subject: this.#subject }, on.done);
+      this.#request(message, on.done);
     } catch (error) {
       this.#log.error({ reason: reasonOf(error), bytes: message.data.length }, 'failed to send an entry');
       this.#later(() => on.failed(reasonOf(error)));

@@ -20,12 +20,14 @@ export interface OccupancyOptions {
   };
 }
 
-/** Time after which a lower level counts. Without it, an agent near its slot limit would step its chart for every task. */
+/** How long a lower level must last before it counts. Otherwise an agent would step its chart for every task. */
 const SETTLE_MS = 100;
 
 export class Occupancy {
   readonly #options: OccupancyOptions;
   readonly #timer: Timeout;
+  /** Monotonic time at which the load fell below the chart's level; null if it is at that level. */
+  #lowerSince: number | null = null;
 
   constructor(options: OccupancyOptions) {
     this.#options = options;
@@ -36,9 +38,12 @@ export class Occupancy {
   changed(isUrgent: boolean): void {
     const { level: before } = this.#options.chart;
     const level = levelOf(this.#options.load());
-    if (!isUrgent && (before === null || level === before)) return;
-    if (isUrgent || before === 'idle' || level === 'full') this.say();
-    else if (!this.#timer.isSet) this.#timer.set(SETTLE_MS, () => this.say());
+    if (!isUrgent && (before === null || level === before)) this.#lowerSince = null;
+    else if (isUrgent || before === 'idle' || level === 'full') this.say();
+    else {
+      this.#lowerSince ??= this.#options.clock.now();
+      if (!this.#timer.isSet) this.#timer.set(SETTLE_MS, () => this.#settle());
+    }
   }
 
   /** Call before reading the chart's state, so that it does not say `full` when a slot is free. */
@@ -49,11 +54,19 @@ export class Occupancy {
 
   /** Sends the current load, even if it has not changed. */
   say(): void {
+    this.#lowerSince = null;
     this.#options.chart.send({ type: 'load.changed', ...this.#options.load() });
   }
 
   close(): void {
     this.#timer.clear();
+  }
+
+  #settle(): void {
+    if (this.#lowerSince === null) return;
+    const leftMs = this.#lowerSince + SETTLE_MS - this.#options.clock.now();
+    if (leftMs < 1) this.say();
+    else this.#timer.set(leftMs, () => this.#settle());
   }
 }
 

@@ -59,10 +59,12 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
   }
   leader.requestQueue.decide(message, {
     // Changes can take much more space than in the message, so each report is then admitted on its own.
-    ...(hasChanges ? { bytes: 0 } : { bytes, events: reports.length }),
+    bytes: hasChanges ? 0 : bytes,
+    events: hasChanges ? 0 : reports.length,
     decide: (context): Verdict<readonly ReportAnswer[]> => {
       const mayBreak = hasChanges || (context.excessBytes ?? 0) > 0;
-      const isMember = presentMember(leader.state, { ...from, id: agent }) !== undefined;
+      const isMember =
+        presentMember(leader.state, { id: agent, incarnation: from.incarnation }) !== undefined;
       const answers = reports.map(({ report: each, bytes: size }) => {
         if (each.kind === 'refused') return each;
         if (mayBreak) context.mayBreak?.(size);

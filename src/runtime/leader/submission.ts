@@ -86,7 +86,7 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   };
   return {
     kind: 'ok',
-    value: { request: { ...nameOf(said, data, options.key), tasks }, isMany, toEach, sent },
+    value: { request: Object.assign(nameOf(said, data, options.key), { tasks }), isMany, toEach, sent },
   };
 }
 
@@ -114,8 +114,8 @@ export function nameOf(
   data: Uint8Array,
   freshKey: () => string,
 ): NamedRequest {
-  const { key, idempotencyKey, ...rest } = body;
-  if (idempotencyKey === undefined) return { key: key ?? freshKey(), digest: digestOf(data) };
+  if (body.idempotencyKey === undefined) return { key: body.key ?? freshKey(), digest: digestOf(data) };
+  const { key: _, idempotencyKey, ...rest } = body;
   return { key: idempotencyKey, digest: digestOfValue(rest), isIdempotency: true };
 }
 

@@ -23,8 +23,8 @@ export class GuardedBus extends BusDecorator {
     ]);
   }
 
-  override publish(message: Outgoing): boolean {
-    return super.publish({ ...message, headers: this.#guard.stamp(message.headers) });
+  override publish({ subject, data, headers }: Outgoing): boolean {
+    return super.publish({ subject, data, headers: this.#guard.stamp(headers) });
   }
 
   override request(message: BusRequest, done: (outcome: RequestOutcome) => void): () => void {
@@ -33,7 +33,7 @@ export class GuardedBus extends BusDecorator {
       if (this.#guard.admit(reply.headers, sender)) message.onLateReply?.(reply);
     };
     return super.request(
-      { ...message, headers: this.#guard.stamp(message.headers), onLateReply },
+      Object.assign({}, message, { headers: this.#guard.stamp(message.headers), onLateReply }),
       (outcome) => {
         const isForeign = outcome.kind === 'reply' && !this.#guard.admit(outcome.headers, sender);
         done(isForeign ? { kind: 'timeout' } : outcome);

@@ -58,7 +58,11 @@ export class LedgerGuard {
   /** Adds this process's ledger id, if it knows one. */
   stamp(headers: Headers | undefined): Headers {
     this.#ownLedger();
-    return this.#header === null ? (headers ?? {}) : { ...headers, [LEDGER_HEADER]: this.#header };
+    if (this.#header === null) return headers ?? {};
+    // On Node 20, a spread that is followed by a new field creates a hidden class for each object.
+    const stamped: Record<string, string> = Object.assign({}, headers);
+    stamped[LEDGER_HEADER] = this.#header;
+    return stamped;
   }
 
   /** False for a message of another ledger. */

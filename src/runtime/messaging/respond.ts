@@ -29,15 +29,14 @@ export function answerTo(message: Incoming, value: unknown, bytesMax = Infinity)
 }
 
 export function send(message: Incoming, { data, format }: Encoded, position: ReplyPosition): void {
-  message.respond(data, { 'Content-Type': contentTypes[format], ...said(position) });
+  message.respond(data, headersOf(format, position));
 }
 
 export function refuse(message: Incoming, problem: Problem, position: ReplyPosition): void {
   message.respond(encode(problem, 'json'), {
-    'Content-Type': contentTypes.json,
+    ...headersOf('json', position),
     'Nats-Service-Error': headerText(problem.message),
     'Nats-Service-Error-Code': String(errorKinds[problem.code].status),
-    ...said(position),
   });
 }
 
@@ -53,8 +52,11 @@ export function mayAnswer(
   return false;
 }
 
-function said({ term, sequence }: ReplyPosition): Headers {
-  return { [answerHeaders.term]: String(term), [answerHeaders.sequence]: String(sequence) };
+function headersOf(format: Format, { term, sequence }: ReplyPosition): Headers {
+  const headers: Record<string, string> = { 'Content-Type': contentTypes[format] };
+  headers[answerHeaders.term] = String(term);
+  headers[answerHeaders.sequence] = String(sequence);
+  return headers;
 }
 
 /** A reply uses the format of its request. */
