@@ -2,14 +2,12 @@
  * Writes the JSON of a value that has long strings, such as prompts, straight into UTF-8. The bytes equal those of `JSON.stringify`,
  * which in Node 20 takes several times as long for each character, and builds a string that is only encoded again.
  */
-import { isPlainWord } from './json-growth.ts';
+import { ESCAPED_BYTES_MAX, isPlainWord, wordsOf } from './json-growth.ts';
 
 /** A shorter string is left to `JSON.stringify`. */
 export const LONG_STRING_LENGTH_MIN = 2_048;
 /** Code units that are encoded and escaped at a time. */
 const SLICE_LENGTH = 16_384;
-/** A code unit takes at most six bytes, as `\u0000`. */
-const ESCAPED_BYTES_MAX = 6;
 /** Holds the largest default message. */
 const OUTPUT_BYTES = 655_360;
 
@@ -100,8 +98,4 @@ function escapeSlice(count: number, output: Buffer, start: number): number {
     else output[to++] = byte;
   }
   return to;
-}
-
-function wordsOf({ buffer, byteOffset, length }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, length);
 }

@@ -4,22 +4,22 @@
  */
 
 /** The longest number that `JSON.stringify` writes. */
-const NUMBER_BYTES_MAX = 25;
-/** A control character becomes `\u0000`. */
-const CONTROL_GROWTH = 5;
+export const NUMBER_BYTES_MAX = 25;
+/** The most that one code unit takes in a JSON string: a control character becomes `\u0000`. */
+export const ESCAPED_BYTES_MAX = 6;
 /** Without an exponent, only a number of at least this many digits can grow: by one digit, when it is rounded up. */
 const ROUNDED_DIGITS_MIN = 16;
 const [SPACE, QUOTE, BACKSLASH, LOWER_E] = [0x20, 0x22, 0x5c, 0x65];
 
 export function forwardedBytesMax(json: Uint8Array): number {
-  const words = new DataView(json.buffer, json.byteOffset, json.length);
+  const words = wordsOf(json);
   let bytes = json.length + 2;
   let isInString = false;
   let isEscaped = false;
   for (let at = 0; at < json.length; at += 1) {
     if (isInString && !isEscaped) at = plainEnd(words, at);
     const byte = json[at] ?? SPACE;
-    if (byte < SPACE) bytes += CONTROL_GROWTH;
+    if (byte < SPACE) bytes += ESCAPED_BYTES_MAX - 1;
     else if (byte === QUOTE || byte === BACKSLASH) bytes += 1;
     else if (!isInString) bytes += isExponent(json, at) ? NUMBER_BYTES_MAX : 1 / ROUNDED_DIGITS_MIN;
     if (byte === QUOTE && !isEscaped) isInString = !isInString;
@@ -38,6 +38,10 @@ function plainEnd(words: DataView, from: number): number {
   let at = from;
   while (at <= last && isPlainWord(words.getInt32(at, true))) at += 4;
   return at;
+}
+
+export function wordsOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, length);
 }
 
 /** Whether none of these four bytes is a control character, a quote or a backslash. */

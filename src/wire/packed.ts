@@ -7,16 +7,12 @@ import type { Encoding } from '../domain/model/events.ts';
 import { plain, VALUE_DEPTH_MAX } from './plain.ts';
 import { hasReservedKey } from '../lib/reserved-keys.ts';
 import { hasLongString, JsonWriter } from './json-bytes.ts';
-import { forwardedBytesMax } from './json-growth.ts';
+import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
 
 /** A value sent on its own may nest as deeply as a message with a list of values. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
 /** Text is stored unparsed only if it cannot exceed this size when forwarded as JSON. */
 const UNREAD_BYTES_MAX = 262_144;
-/** A control character grows most when it is forwarded: to `\u0000`. */
-const GROWTH_MAX = 6;
-/** The longest number that `JSON.stringify` writes. */
-const NUMBER_BYTES_MAX = 25;
 
 /** `value` must be plain data or undefined. */
 export function packed(value: unknown): string {
@@ -55,7 +51,7 @@ export function storedFrom(said: unknown, format: Encoding): string {
 }
 
 function mayGrowTooLong(text: string): boolean {
-  if (GROWTH_MAX * text.length < UNREAD_BYTES_MAX) return false;
+  if (ESCAPED_BYTES_MAX * text.length < UNREAD_BYTES_MAX) return false;
   return forwardedBytesMax(Buffer.from(text)) >= UNREAD_BYTES_MAX;
 }
 
