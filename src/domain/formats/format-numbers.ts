@@ -2,4 +2,4 @@
 
 /** The format of a fleet that was never raised, and of an agent whose heartbeat names none. Format 1 is read, never written. */
 export const FORMAT_BASE = 2;
-export const FORMAT_LATEST = 3;
+export const FORMAT_LATEST = 4;
