@@ -122,6 +122,16 @@ export interface TaskError extends ErrorCause {
   readonly stack?: string;
 }
 
+/** What made an attempt fail, as its agent reported. Format 4. */
+export interface Blame {
+  /** The step or wait that threw. */
+  readonly step?: string;
+  /** Number of the sent message that the attempt took last, if nothing has come of it. */
+  readonly message?: number;
+  /** A stored failure ended the handler, so every replay would end in the same way. */
+  readonly isStored?: true;
+}
+
 export type AttemptEnd = (typeof attemptEnds)[number];
 
 /**

@@ -1,7 +1,7 @@
 /** Decisions on agents' reports about their attempts. */
 import { assertNever, present } from '../../lib/assert.ts';
 import type { DecisionContext, Refusal } from '../model/decision.ts';
-import type { TaskError } from '../model/events.ts';
+import type { Blame, TaskError } from '../model/events.ts';
 import type { AgentId, TaskId } from '../model/ids.ts';
 import { attemptKey, currentAttempt, type Attempt, type Task } from '../model/state.ts';
 import { fail, interrupt, start, takeBack } from './decide-attempts.ts';
@@ -28,6 +28,7 @@ export type Report = { readonly id: TaskId; readonly attempt: number } & (
       readonly error: TaskError;
       readonly isFinal: boolean;
       readonly retryLater?: Deferral;
+      readonly blame?: Blame;
     }
   | { readonly kind: 'returned' }
 );

@@ -25,6 +25,8 @@ export interface DurableAttempt {
   readonly at: number;
   /** Estimated ledger time, never before `at`. */
   now(): number;
+  /** How often the task was retried with `from` or `fresh`. Steps that run again then get new keys. */
+  readonly generation: number;
   readonly saved: ReadonlyMap<string, SavedValue>;
   /** Unread messages, in ledger order. */
   readonly messages: readonly Message[];

@@ -35,6 +35,7 @@ const HAND_BACK_AFTER_MS = 1_000;
 
 export class Durable implements DurableAttempt, DurableControl {
   readonly at: number;
+  readonly generation: number;
   readonly saved = new Map<string, SavedValue>();
   readonly messages: Message[] = [];
   readonly open = new Set<string>();
@@ -63,6 +64,7 @@ export class Durable implements DurableAttempt, DurableControl {
     this.#acceptedAt = assignment.durable?.now ?? sentAt ?? host.clock.wallNow();
     this.#ledgerClock = host.clock.ledgerClock ?? host.clock;
     this.at = assignment.durable?.at ?? this.#acceptedAt;
+    this.generation = assignment.durable?.generation ?? 0;
     this.#commits = new CommitQueue({
       shortage: host.shortage,
       bytesMax: host.changesBytesMax,

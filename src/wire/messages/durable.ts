@@ -80,6 +80,16 @@ export const ChangesSchema = Closed({
 });
 export type Changes = Shown<typeof ChangesSchema>;
 
+/** What made an attempt fail. A leader before 0.4.0 rejects it. */
+export const BlameSchema = Closed({
+  /** The step or wait that threw. */
+  step: Type.Optional(Label),
+  /** Number of the sent message that the attempt took last, if nothing has come of it. A retry with `skip` drops it. */
+  message: Type.Optional(Count),
+  /** A stored failure ended the handler, so the failure is final, and only a retry with `from` or `fresh` can help. */
+  isStored: Type.Optional(Type.Literal(true)),
+});
+
 /** What wakes a suspended task. Only messages that its last attempt was not shown count. */
 export const WakeSchema = Closed({
   at: Type.Optional(Type.Number({ minimum: 0, description: 'ledger time' })),
@@ -147,6 +157,8 @@ export const DurableInputSchema = Type.Object({
   at: Type.Number(),
   /** The leader's ledger time when it sent this. */
   now: Type.Number(),
+  /** How often the task was retried with `from` or `fresh`. Default 0. */
+  generation: Type.Optional(Count),
   ...pageFields,
 });
 

@@ -2,7 +2,7 @@
 import { Type, type Static } from '../schema.ts';
 import { Closed, TickSchema, type Shown } from '../views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
-import { ChangesSchema, DurableInputSchema, WakeSchema } from './durable.ts';
+import { BlameSchema, ChangesSchema, DurableInputSchema, WakeSchema } from './durable.ts';
 import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
 import { ReportedOutputSchema } from './output.ts';
 
@@ -43,6 +43,7 @@ const OneReportSchema = Type.Union([
     error: ErrorSchema,
     isFinal: Type.Boolean(),
     retryLater: Type.Optional(RetryLaterSchema),
+    blame: Type.Optional(BlameSchema),
     output,
   }),
   Closed({ kind: Type.Literal('returned'), ...ofAttempt, output }),
