@@ -59,8 +59,19 @@ export interface DurableAttempt {
   readonly changesBytesMax: number;
   /** If set, a failure or a hand-back is reported only when the returned work has settled, or after ten seconds. */
   unfinished: (() => Promise<void> | null) | null;
-  /** True while saved steps remain to be replayed. Output is silent then. */
+  /** True while saved steps remain to be replayed. Output from outside a step is withheld then. */
   isReplaying: boolean;
+  /** Publishes the withheld output if it `isNew`, and otherwise discards it because readers have it from an earlier attempt. */
+  settleWithheld(isNew: boolean): void;
+  /** Returns the token of the step's try that the calling code runs in, or null outside steps. */
+  writer: (() => object | null) | null;
+  /**
+   * `saved`: call just before the commit that stores the step's result or failure. `withdrawn`: the try failed and the step will be
+   * tried again, so readers discard its output. A try that never gets `saved` runs again in the next attempt.
+   */
+  tryEnded(token: object, end: 'saved' | 'withdrawn'): void;
+  /** Returns the names of the steps that are running, for heartbeats. */
+  runningSteps: (() => readonly string[]) | null;
 }
 
 /** The same symbol in every copy of this package. */

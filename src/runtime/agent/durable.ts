@@ -44,6 +44,8 @@ export class Durable implements DurableAttempt, DurableControl {
   isReplaying = false;
   isEnding = false;
   unfinished: DurableAttempt['unfinished'] = null;
+  writer: DurableAttempt['writer'] = null;
+  runningSteps: DurableAttempt['runningSteps'] = null;
   readonly #running: RunningAttempt;
   readonly #host: DurableHost;
   readonly #commits: CommitQueue;
@@ -138,6 +140,10 @@ export class Durable implements DurableAttempt, DurableControl {
     this.handlerEnded({ kind: 'returned', id, attempt });
     return forever();
   }
+
+  settleWithheld(_isNew: boolean): void {}
+
+  tryEnded(_token: object, _end: 'saved' | 'withdrawn'): void {}
 
   throwIfAborted(): void {
     this.#running.abort?.signal.throwIfAborted();

@@ -9,7 +9,7 @@ import {
   STATES_MAX,
   WAKE_TYPES_MAX,
 } from '../../domain/durable/bounds.ts';
-import { endStatuses, proposalOutcomes } from '../../domain/model/statuses.ts';
+import { decisions, endStatuses, proposalOutcomes } from '../../domain/model/statuses.ts';
 import { Type } from '../schema.ts';
 import { Closed, type Shown } from '../views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
@@ -113,6 +113,16 @@ const cause = {
 };
 /** Numbers count from 1 within a task. `at` is the ledger time at which the message was stored. */
 const stored = { number: Count, at: Type.Number() };
+const AskBallotSchema = Type.Object({
+  voter: Type.String(),
+  decision: Type.Enum([...decisions]),
+  reason: Type.Union([Type.String(), Type.Null()]),
+  /** The voter is one of the people who were asked by name. */
+  isPerson: Type.Boolean(),
+});
+/** One voter's answer to `ask`. */
+export type AskBallot = Shown<typeof AskBallotSchema>;
+
 const MessageSchema = Type.Union([
   // `type` is the message's own field of that name, if that is a string.
   Type.Object({
@@ -137,6 +147,8 @@ const MessageSchema = Type.Union([
     id: Id,
     status: Type.Enum([...proposalOutcomes]),
     approved: Type.Boolean(),
+    /** People first. Absent if the vote ended before ledger format 4. */
+    ballots: Type.Optional(Type.Array(AskBallotSchema)),
   }),
 ]);
 export type Message = Shown<typeof MessageSchema>;
