@@ -3,6 +3,7 @@
  * suspension. It has no I/O of its own, and no clock.
  */
 import type { AnyEventObject } from 'xstate';
+import { assert } from '../lib/assert.ts';
 import { ConclaveError } from '../domain/model/errors.ts';
 import { truncated } from '../lib/cut-text.ts';
 import type { DurableAttempt } from '../runtime/agent/durable-attempt.ts';
@@ -146,6 +147,7 @@ class Batch implements StepSite {
   }
 
   async #read(stored: StoredMachine, message: Message): Promise<MachineStep> {
+    assert(message.kind !== 'started', 'a machine has started a task without a parent');
     if (message.kind !== 'sent') return this.#takeEnd(stored, message);
     let event: AnyEventObject;
     try {

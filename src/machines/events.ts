@@ -54,7 +54,7 @@ export class ActorError extends Error {
   }
 }
 
-export type ActorEnd = Exclude<Message, { readonly kind: 'sent' }>;
+export type ActorEnd = Extract<Message, { readonly kind: 'child' | 'vote' }>;
 
 /** The event that XState itself would send when this actor ends. */
 export async function endEvent(

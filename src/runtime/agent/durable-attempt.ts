@@ -3,7 +3,7 @@
  * runtime checks and packs them.
  */
 import { ConclaveError } from '../../domain/model/errors.ts';
-import type { Changes, Message, Wake } from '../../wire/messages/durable.ts';
+import type { Cancellation, Changes, Message, Wake } from '../../wire/messages/durable.ts';
 
 /** The kinds of saved values that a handler replays. */
 export const stepKinds = ['step', 'sleep', 'call', 'ask', 'receive'] as const;
@@ -59,6 +59,10 @@ export interface DurableAttempt {
   readonly changesBytesMax: number;
   /** If set, a failure or a hand-back is reported only when the returned work has settled, or after ten seconds. */
   unfinished: (() => Promise<void> | null) | null;
+  /** Set once a task with `cleanupMs` is cleaning up: from the assignment, or when the leader's notice arrives. */
+  readonly cancellation: Cancellation | null;
+  /** Called when `cancellation` is set during the attempt. The runtime does not abort the handler's signal for it. */
+  onCancellation: (() => void) | null;
   /** True while saved steps remain to be replayed. Output from outside a step is withheld then. */
   isReplaying: boolean;
   /** Publishes the withheld output if it `isNew`, and otherwise discards it because readers have it from an earlier attempt. */

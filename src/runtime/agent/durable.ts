@@ -1,7 +1,7 @@
 /** Implements `DurableAttempt` for one running attempt, and holds back its last report until its commits are answered. */
 import { ConclaveError, type Problem } from '../../domain/model/errors.ts';
 import type { Clock } from '../../ports.ts';
-import type { Changes, DurablePage, Message, Wake } from '../../wire/messages/durable.ts';
+import type { Cancellation, Changes, DurablePage, Message, Wake } from '../../wire/messages/durable.ts';
 import { unpacked } from '../../wire/packed.ts';
 import { CommitQueue } from './commit-queue.ts';
 import { isStepKind, type DurableAttempt, type SavedValue } from './durable-attempt.ts';
@@ -46,6 +46,8 @@ export class Durable implements DurableAttempt, DurableControl {
   unfinished: DurableAttempt['unfinished'] = null;
   writer: DurableAttempt['writer'] = null;
   runningSteps: DurableAttempt['runningSteps'] = null;
+  cancellation: Cancellation | null;
+  onCancellation: DurableAttempt['onCancellation'] = null;
   readonly #running: RunningAttempt;
   readonly #host: DurableHost;
   readonly #commits: CommitQueue;
@@ -61,6 +63,7 @@ export class Durable implements DurableAttempt, DurableControl {
     this.#running = running;
     this.#host = host;
     this.charts = assignment.charts ?? [];
+    this.cancellation = assignment.durable?.cancellation ?? null;
     this.changesBytesMax = host.changesBytesMax;
     // A 0.2.0 leader sends no time. It also refuses every commit, so the wall clock is never stored.
     this.#acceptedAt = assignment.durable?.now ?? sentAt ?? host.clock.wallNow();

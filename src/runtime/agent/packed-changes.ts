@@ -68,7 +68,9 @@ function packedValue(each: NonNullable<Changes['values']>[number]): NonNullable<
 
 function packedOthers(given: Changes): Changes {
   const copy = plain(given, { depthMax: DEPTH_MAX }) as Changes;
-  for (const { task } of copy.children ?? []) packTask(task);
+  for (const { task } of [...(copy.children ?? []), ...(copy.starts ?? [])]) packTask(task);
+  if (copy.successor !== undefined)
+    Object.assign(copy.successor, { payload: packed(copy.successor.payload ?? null) });
   for (const { proposal } of copy.votes ?? []) roundVoteTimeout(proposal);
   for (const send of copy.sends ?? []) {
     Object.assign(send, { message: packed(send.message) });

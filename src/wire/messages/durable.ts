@@ -10,6 +10,7 @@ import {
   WAKE_TYPES_MAX,
 } from '../../domain/durable/bounds.ts';
 import { decisions, endStatuses, proposalOutcomes } from '../../domain/model/statuses.ts';
+import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
 import { Type } from '../schema.ts';
 import { Closed, type Shown } from '../views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
@@ -31,6 +32,9 @@ const {
 /** The payload and options of the task that a message starts if nothing holds the name. */
 export const StartSchema = Closed(startFields);
 
+/** `false` exempts a child or vote from the cancellation with which its owner's cleanup begins. Format 4. */
+const cancellable = Type.Optional(Type.Literal(false));
+
 /** Applied in one entry, all or nothing. Counts that exceed a limit are refused for this report alone, not by the schema. */
 export const ChangesSchema = Closed({
   /** A value replaces the one of the same name. `kind` and `tookMs` are for display. */
@@ -49,8 +53,10 @@ export const ChangesSchema = Closed({
   /** Keys of children to cancel and votes to withdraw, before `children` start. No message reports these ends, and an unread one is removed. */
   cancel: Type.Optional(Type.Array(Label)),
   /** A key is unique among the task's open children and votes. */
-  children: Type.Optional(Type.Array(Closed({ key: Label, task: TaskSchema }))),
-  votes: Type.Optional(Type.Array(Closed({ key: Label, proposal: ProposeSchema }))),
+  children: Type.Optional(Type.Array(Closed({ key: Label, task: TaskSchema, cancellable }))),
+  votes: Type.Optional(Type.Array(Closed({ key: Label, proposal: ProposeSchema, cancellable }))),
+  /** Tasks without a parent. For each, the task gets a `started` message with the same key. Format 4. */
+  starts: Type.Optional(Type.Array(Closed({ key: Label, task: TaskSchema }))),
   /** A message to a child that has ended is dropped. */
   sends: Type.Optional(
     Type.Array(
@@ -62,9 +68,17 @@ export const ChangesSchema = Closed({
         ]),
         message: Type.Unknown(),
         orStart: Type.Optional(StartSchema),
+        /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
+        once: Type.Optional(Type.Literal(true)),
       }),
     ),
   ),
+  /** Only with a result: the task ends, and a new one continues in its place. Format 4. */
+  successor: Type.Optional(Closed({ payload: Type.Unknown() })),
+  /** From now on, a cancellation or expiry leaves the task this long to clean up. Format 4. */
+  cleanupMs: Type.Optional(Type.Integer({ minimum: 1, maximum: YEAR_MS })),
+  /** Only with a suspension: the attempt knows of the cancellation. Without it, a task that is cleaning up is woken at once. */
+  isCancelSeen: Type.Optional(Type.Literal(true)),
   /** Where the task stands, such as "waits for 20 children of scan". */
   note: Type.Optional(Text(NOTE_LENGTH_MAX)),
   /** The active leaf states of a statechart, as dotted paths. */
@@ -150,6 +164,8 @@ const MessageSchema = Type.Union([
     /** People first. Absent if the vote ended before ledger format 4. */
     ballots: Type.Optional(Type.Array(AskBallotSchema)),
   }),
+  // The answer to one of `starts`. It wakes nothing.
+  Type.Object({ kind: Type.Literal('started'), ...stored, key: Label, id: Id }),
 ]);
 export type Message = Shown<typeof MessageSchema>;
 
@@ -163,6 +179,10 @@ const pageFields = {
   next: Type.Optional(Text(64)),
 };
 
+/** A task with `cleanupMs` was cancelled or has expired at this ledger time, and is cleaning up. */
+export const CancellationSchema = Type.Object({ at: Type.Number(), isExpiry: Type.Boolean() });
+export type Cancellation = Shown<typeof CancellationSchema>;
+
 /** Part of the assignment of a task that has durable state. */
 export const DurableInputSchema = Type.Object({
   /** Ledger time of the assignment. Messages stored after it are not shown, and wake the task once it has suspended. */
@@ -171,6 +191,7 @@ export const DurableInputSchema = Type.Object({
   now: Type.Number(),
   /** How often the task was retried with `from` or `fresh`. Default 0. */
   generation: Type.Optional(Count),
+  cancellation: Type.Optional(CancellationSchema),
   ...pageFields,
 });
 
