@@ -1,4 +1,6 @@
 /** Makes a task type of an XState machine. */
+import { FIRST_VERSION } from '../domain/versions/versions.ts';
+import { withVersion } from '../sdk/handler-version.ts';
 import type { AnyStateMachine, EventFromLogic, InputFrom, OutputFrom } from 'xstate';
 import { invalidField } from '../domain/model/errors.ts';
 import { given, isRecord } from '../domain/model/fields.ts';
@@ -70,9 +72,11 @@ export function defineMachine<
 ): MachineType<Machine, Input, Event, Output> {
   checkDefinition(machine, options);
   const { input = null, events = null, output = null, version = 1, migrate = null, defaults } = options;
+  // A machine may have version 0, which placement treats as the first.
+  const announced = Math.max(version, FIRST_VERSION);
   const taskType = defineTask<Input, unknown, unknown, Output>(
     type,
-    given({ payload: options.input, result: options.output, defaults }),
+    given({ payload: options.input, result: options.output, defaults, version: announced }),
   );
   const chart = chartOf(machine, { version, migrate, input, events, output });
   const shape = shapeOf(machine, version);
@@ -88,7 +92,7 @@ export function defineMachine<
     machine,
     version,
     events,
-    handle: () => ({ type, handler }),
+    handle: () => ({ type, handler: withVersion(handler, announced), version: announced }),
     [extendNamed]: (handle: NamedHandle, session: FleetSession) =>
       instanceOf(chart, handle, session) as unknown as MachineInstance<Machine, Input, Event, Output>,
   };

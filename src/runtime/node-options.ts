@@ -1,4 +1,5 @@
 /** The options of one process of a fleet. */
+import type { TypeVersions } from '../domain/versions/versions.ts';
 import type { Problem } from '../domain/model/errors.ts';
 import type { Candidate, Profile } from '../domain/model/events.ts';
 import type { AgentId } from '../domain/model/ids.ts';
@@ -19,6 +20,7 @@ export interface NodeOptions {
   readonly id: AgentId;
   readonly profile: Profile;
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
+  readonly versions?: TypeVersions;
   readonly vote: VoteHandler | null;
   readonly whileLeading?: LeaderWorkOptions['run'] | undefined;
   readonly version: string;

@@ -2,6 +2,7 @@
  * The public handle of a fleet member. It depends only on ports, so it also runs in the simulation; `joinFleet` connects it to
  * NATS.
  */
+import { versionsOfHandlers } from './handler-version.ts';
 import { DEFAULT_FLEET } from './defaults.ts';
 import { errorOf, problem as problemWith, type Problem } from '../domain/model/errors.ts';
 import type { Profile } from '../domain/model/events.ts';
@@ -156,7 +157,8 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
     if (problem === null) ended.resolve();
     else ended.reject(errorOf(problem));
   };
-  const handlers = withSteps(handlersOf(options.tasks));
+  const plainHandlers = handlersOf(options.tasks);
+  const handlers = withSteps(plainHandlers);
   const node = new FleetNode({
     ports,
     subjects,
@@ -164,6 +166,7 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
     id: options.id as AgentId,
     profile,
     handlers: openTelemetry === undefined ? handlers : traced(handlers, openTelemetry),
+    versions: versionsOfHandlers(plainHandlers),
     vote,
     whileLeading: whileLeading && ((term): unknown => whileLeading({ ...term, fleet })),
     inspect: options.inspect,

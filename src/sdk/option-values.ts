@@ -25,6 +25,10 @@ export function wholeNumber(value: unknown): string | null {
   return Number.isSafeInteger(value) && (value as number) >= 0 ? null : 'must be a whole number, 0 or more';
 }
 
+export function positiveNumber(value: unknown): string | null {
+  return Number.isSafeInteger(value) && (value as number) >= 1 ? null : 'must be a whole number, 1 or more';
+}
+
 export function ledgerBytes(value: unknown): string | null {
   return Number.isSafeInteger(value) && (value as number) >= LEDGER_BYTES_MIN
     ? null

@@ -1,4 +1,5 @@
 /** Options of `connectFleet` and `joinFleet`, and their validation. An error names every invalid field and its allowed values. */
+import { versionOfHandler, withVersion } from './handler-version.ts';
 import { inheritedMembers, warnOfInheritedHandlers } from '../compat/handler-objects.ts';
 import {
   effectiveSettings,
@@ -251,7 +252,7 @@ function handlersIn(
     const field = `tasks.${i}`;
     if (!isTaskHandler(each)) fields.push({ field, message: "must be the result of a task type's `handle`" });
     else if (handlers.has(each.type)) fields.push({ field, message: `is a second handler for ${each.type}` });
-    else handlers.set(each.type, each.handler);
+    else handlers.set(each.type, withVersion(each.handler, each.version ?? versionOfHandler(each.handler)));
   }
   return Object.fromEntries(handlers);
 }

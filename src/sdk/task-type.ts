@@ -10,7 +10,10 @@ import {
   type FieldProblem,
 } from '../domain/model/errors.ts';
 import { given, isRecord } from '../domain/model/fields.ts';
-import type { RunningTask } from '../runtime/agent/attempts.ts';
+import { FIRST_VERSION } from '../domain/versions/versions.ts';
+import type { AssignedTask } from '../runtime/agent/running-task.ts';
+import { withVersion } from './handler-version.ts';
+import { positiveNumber } from './option-values.ts';
 import type { Handler, HandlerContext } from './handler.ts';
 import { DEPTH_MAX } from '../wire/codec.ts';
 import { checkNames } from '../wire/unknown-name.ts';
@@ -34,6 +37,11 @@ export interface TaskTypeOptions<PayloadInput, Payload, ResultInput, Result> {
    * payload. Options given at submission take precedence. Default none.
    */
   readonly defaults?: TaskOptions | ((payload: PayloadInput) => TaskOptions) | undefined;
+  /**
+   * Raise it when earlier code could not continue or understand the tasks of this code. A task goes only to agents with at least the
+   * version that has run it, submitted it or sent it an unread message. Default 1.
+   */
+  readonly version?: number | undefined;
 }
 
 /** A handler and its task type, for the `tasks` list of `joinFleet`. */
@@ -41,6 +49,8 @@ export interface TaskHandler {
   /** The name given to `defineTask`. */
   readonly type: string;
   readonly handler: Handler;
+  /** The version that the agent announces for the type. Default: that of the type that made `handler`, or 1. */
+  readonly version?: number;
 }
 
 /** A task made by `TaskType.task`. `submit` validates its payload, and its result is typed. */
@@ -61,6 +71,8 @@ export interface TaskType<
   readonly payload: StandardSchema<PayloadInput, Payload> | null;
   /** Schema of the result, or null to accept any value. */
   readonly result: StandardSchema<ResultInput, Result> | null;
+  /** The version given to `defineTask`. Default 1. */
+  readonly version?: number;
   /** Builds a task for `submit` or `submitMany`. The payload is validated on submission. */
   task(payload: PayloadInput, options?: TaskOptions): TypedTask<Result>;
   /**
@@ -69,7 +81,7 @@ export interface TaskType<
    * version.
    */
   handle(
-    run: (task: RunningTask<Payload>, context: HandlerContext) => ResultInput | Promise<ResultInput>,
+    run: (task: AssignedTask<Payload>, context: HandlerContext) => ResultInput | Promise<ResultInput>,
   ): TaskHandler;
 }
 
@@ -93,11 +105,12 @@ export function defineTask<
   options: TaskTypeOptions<PayloadInput, Payload, ResultInput, Result> = {},
 ): TaskType<PayloadInput, Payload, ResultInput, Result> {
   checkDefinition(type, options);
-  const { payload = null, result = null, defaults = {} } = options;
+  const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
   const definition: TaskType<PayloadInput, Payload, ResultInput, Result> = {
     type,
     payload,
     result,
+    version,
     task: (sent, more = {}) => ({
       ...(typeof defaults === 'function' ? defaults(sent) : defaults),
       ...given(more),
@@ -108,12 +121,13 @@ export function defineTask<
     handle: (run) => {
       if (typeof run !== 'function') throw invalidField('handler', 'must be a function');
       const handler: Handler = async (task, context) => {
-        const taken = { ...task, payload: await received(payload, task.payload, 'payload') };
+        const { startVersion = version } = task;
+        const taken = { ...task, startVersion, payload: await received(payload, task.payload, 'payload') };
         const returned = await run(taken, context);
         if (result !== null) await checkResult(result, returned);
         return returned;
       };
-      return { type, handler };
+      return { type, handler: withVersion(handler, version), version };
     },
   };
   return definition;
@@ -124,6 +138,7 @@ function checkDefinition(type: string, options: object): void {
     payload: true,
     result: true,
     defaults: true,
+    version: positiveNumber,
   });
   const fields: FieldProblem[] = [];
   if (typeof type !== 'string' || !isTypeName(type))

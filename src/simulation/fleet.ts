@@ -1,4 +1,5 @@
 /** A fleet in a simulated world, with direct access to its nodes and clients. */
+import { versionsOfHandlers } from '../sdk/handler-version.ts';
 import { DEFAULT_FLEET } from '../sdk/defaults.ts';
 import type { Profile } from '../domain/model/events.ts';
 import { given } from '../domain/model/fields.ts';
@@ -78,6 +79,7 @@ export class SimulatedFleet implements Victims {
       id: id as AgentId,
       profile,
       handlers: withSteps(trackedHandlers(this.world, options.handlers ?? {})),
+      versions: versionsOfHandlers(options.handlers ?? {}),
       vote: options.vote === undefined ? null : trackedVote(this.world, options.vote),
       version: '0.0.0',
       log: this.#options.log?.(id) ?? silentLog,

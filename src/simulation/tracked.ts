@@ -1,4 +1,5 @@
 /** Registers the promises of user handlers with the world, so that their continuations run between simulation steps. */
+import { versionOfHandler, withVersion } from '../sdk/handler-version.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
 import type { Handler } from '../sdk/handler.ts';
 import type { WhileLeading } from '../sdk/while-leading.ts';
@@ -13,7 +14,12 @@ export function trackedHandlers(
     (handler: Handler): Handler =>
     (task, context) =>
       track(world, () => handler(task, context));
-  return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, tracked(handler)]));
+  return Object.fromEntries(
+    Object.entries(handlers).map(([type, handler]) => [
+      type,
+      withVersion(tracked(handler), versionOfHandler(handler)),
+    ]),
+  );
 }
 
 export function trackedVote(world: SimulatedWorld, vote: VoteHandler): VoteHandler {

@@ -2,6 +2,7 @@
  * The work that a leader has assigned to an agent: attempts, their pending reports, and votes. A draining agent returns new
  * assignments without running them.
  */
+import type { TypeVersions } from '../../domain/versions/versions.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import { attemptKey } from '../../domain/model/state.ts';
@@ -20,6 +21,7 @@ import { AgentOutput } from '../output/agent-output.ts';
 export interface WorkOptions extends AgentDependencies {
   readonly settings: Settings;
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
+  readonly versions?: TypeVersions;
   readonly vote: VoteHandler | null;
   readonly standing: () => Standing;
   readonly onTerm: (term: number) => void;

@@ -2,6 +2,7 @@
  * Runs an agent's handlers, one call per attempt, each with an AbortSignal. The return value or exception becomes a report. An
  * attempt that is running, or has ended here, is not started again.
  */
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { shareOf } from '../../domain/model/share.ts';
 import type { Problem } from '../../domain/model/errors.ts';
 import { attemptKey } from '../../domain/model/state.ts';
@@ -252,12 +253,25 @@ export class Attempts {
       target,
       priority,
       traceparent = null,
+      startVersion = FIRST_VERSION,
     } = assignment;
     const payload = unpacked(assignment.payload);
-    const task = { id, type, attempt, fencingToken, attemptToken, payload, target, priority, traceparent };
+    const task = {
+      id,
+      type,
+      attempt,
+      fencingToken,
+      attemptToken,
+      payload,
+      target,
+      priority,
+      traceparent,
+      startVersion,
+    };
     if (assignment.tracestate !== undefined) Object.assign(task, { tracestate: assignment.tracestate });
     if (assignment.tick !== undefined) Object.assign(task, { tick: assignment.tick });
     if (assignment.name !== undefined) Object.assign(task, { name: assignment.name });
+    if (assignment.group !== undefined) Object.assign(task, { group: assignment.group });
     if (assignment.parent !== undefined) Object.assign(task, { parent: assignment.parent });
     return handler(task, contextOf(running, this.#host));
   }

@@ -32,6 +32,10 @@ export interface DurableAttempt {
   readonly messages: readonly Message[];
   /** Keys of the open children and votes. */
   readonly open: ReadonlySet<string>;
+  /** This agent's version of the task's type. */
+  readonly version: number;
+  /** The version that first ran the task. */
+  readonly startVersion: number;
   /** Digests of the stored statecharts of the task's type. */
   readonly charts: readonly string[];
   /**

@@ -1,4 +1,5 @@
 /** Implements `DurableAttempt` for one running attempt, and holds back its last report until its commits are answered. */
+import { FIRST_VERSION, versionIn, type TypeVersions } from '../../domain/versions/versions.ts';
 import { ConclaveError, type Problem } from '../../domain/model/errors.ts';
 import type { Clock } from '../../ports.ts';
 import type { Cancellation, Changes, DurablePage, Message, Wake } from '../../wire/messages/durable.ts';
@@ -15,6 +16,7 @@ import type { Shortage } from './shortage.ts';
 export interface DurableHost extends PageFetcherOptions {
   readonly changesBytesMax: number;
   readonly shortage: Shortage;
+  readonly versions?: TypeVersions;
   /** This process's own estimate of ledger time, if it follows the ledger. */
   readonly ledgerNow: () => number | null;
   /** Time since the leader acknowledged that this agent is leaving; negative if it is not. */
@@ -39,6 +41,8 @@ export class Durable implements DurableAttempt, DurableControl {
   readonly saved = new Map<string, SavedValue>();
   readonly messages: Message[] = [];
   readonly open = new Set<string>();
+  readonly version: number;
+  readonly startVersion: number;
   readonly charts: readonly string[];
   readonly changesBytesMax: number;
   isReplaying = false;
@@ -62,6 +66,8 @@ export class Durable implements DurableAttempt, DurableControl {
     const { id, attempt, assignment, sentAt } = running;
     this.#running = running;
     this.#host = host;
+    this.version = versionIn(host.versions ?? {}, assignment.type);
+    this.startVersion = assignment.startVersion ?? FIRST_VERSION;
     this.charts = assignment.charts ?? [];
     this.cancellation = assignment.durable?.cancellation ?? null;
     this.changesBytesMax = host.changesBytesMax;

@@ -4,7 +4,7 @@
  */
 import { durableKey, type DurableAttempt } from './durable-attempt.ts';
 import type { RunningAttempt } from './running-attempt.ts';
-import type { RunningTask } from './running-task.ts';
+import type { AssignedTask } from './running-task.ts';
 
 export interface AttemptContext {
   /** Aborted when the task is cancelled, ran too long, or belongs to another agent now. */
@@ -26,7 +26,7 @@ export interface AttemptContext {
 }
 
 /** A handler as the runtime calls it. The SDK adds the steps to the context (`src/sdk/handler.ts`). */
-export type AttemptHandler = (task: RunningTask, context: AttemptContext) => unknown;
+export type AttemptHandler = (task: AssignedTask, context: AttemptContext) => unknown;
 
 /** What the members of a context do. One object serves all attempts of an agent. */
 export interface ContextHost {

@@ -35,4 +35,17 @@ export interface RunningTask<Payload = unknown> {
   readonly name?: string;
   /** Id of the task that submitted this one as its child, if any. */
   readonly parent?: string;
+  /** The task's group, if it has one. */
+  readonly group?: string;
+  /** See `AssignedTask`. A task that is built by hand may omit it. */
+  readonly startVersion?: number;
+}
+
+/** The task as an agent passes it to a handler. */
+export interface AssignedTask<Payload = unknown> extends RunningTask<Payload> {
+  /**
+   * The version of the type that first ran this task. It is the same in every later attempt, so `if (startVersion >= 2)` guards a step
+   * that version 2 added.
+   */
+  readonly startVersion: number;
 }

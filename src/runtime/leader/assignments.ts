@@ -43,6 +43,7 @@ export function assignmentOf({ spec, durable }: Task, attempt: Attempt, draft: D
   if (traceparent !== undefined)
     Object.assign(assignment, given({ traceparent, tracestate: options?.tracestate }));
   if (options?.name !== undefined) assignment.name = options.name;
+  if (options?.group !== undefined) assignment.group = options.group;
   if (spec.parent !== undefined) assignment.parent = spec.parent.id;
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;

@@ -98,6 +98,9 @@ export const InboxSchema = Type.Union([
         /** Only for a task of a schedule. An agent that does not know the field runs the task as any other. */
         tick: Type.Optional(Type.Object(TickSchema.properties)),
         name: Type.Optional(Type.String()),
+        group: Type.Optional(Type.String()),
+        /** The version of the type that first ran the task. Default 1. */
+        startVersion: Type.Optional(Count),
         /** Id of the task that submitted this one as its child. */
         parent: Type.Optional(Id),
         /** Only for a task that has saved, suspended or been sent a message, and only to an agent with the feature `durable`. */
