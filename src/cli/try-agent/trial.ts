@@ -35,7 +35,7 @@ export interface TrialOptions {
 }
 
 type Joining = Extract<JoinMessage, { kind: 'join' }>;
-export type Outcome = Exclude<SentReport, { kind: 'started' | 'saved' }>;
+export type Outcome = Exclude<SentReport, { kind: 'started' | 'saved' | 'late' }>;
 /** The task types that the checks assign. */
 export type TrialType = 'echo' | 'slow' | 'fail' | 'keep' | 'tell';
 
@@ -196,7 +196,11 @@ export class Trial {
   /** The outcomes that the agent has reported for an attempt. */
   outcomes({ id, attempt }: GivenAttempt): Received<Outcome>[] {
     return this.leader.reports.flatMap(({ at, value }) =>
-      value.kind !== 'started' && value.kind !== 'saved' && value.id === id && value.attempt === attempt
+      value.kind !== 'started' &&
+      value.kind !== 'saved' &&
+      value.kind !== 'late' &&
+      value.id === id &&
+      value.attempt === attempt
         ? [{ at, value }]
         : [],
     );

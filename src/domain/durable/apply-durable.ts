@@ -34,7 +34,17 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
   const task = present(state.tasks.get(id), 'task ', id);
   assert(!isEnded(task) && task.attempt === event.attempt, 'only the latest attempt of an open task saves');
   changeDurable(state, task, (durable) => {
-    for (const value of values) setValue(durable, { ...value, at: state.at });
+    for (const value of values) {
+      // A new step is progress, so steps do not share one count of retries.
+      if (state.format >= 4 && value.kind === 'step' && durable.saved.get(value.name)?.kind !== 'step')
+        task.failures = 0;
+      setValue(durable, { ...value, at: state.at });
+    }
+    durable.shown = event.shown ?? durable.shown;
+    if (event.late !== undefined) {
+      durable.late = { name: event.late, attempt: task.attempt };
+      if (task.status === 'suspended') state.waking.add(id);
+    }
     for (const number of read)
       removeMessage(durable, present(durable.mailbox.get(number), 'unread message of task ', id));
     for (const key of cancel) giveUp(state, durable, present(durable.children.get(key), 'child ', key));
@@ -80,8 +90,9 @@ export function suspend(state: FleetState, task: Task, { wake, note }: EventOf<'
   const durable = (task.durable ??= emptyDurable());
   durable.wake = wake;
   durable.note = note ?? null;
-  if ((wake.at ?? Infinity) <= state.at || wakingMessage(durable) !== undefined)
-    state.waking.add(task.spec.id);
+  if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
+  const isDue = (wake.at ?? Infinity) <= state.at || durable.late !== undefined;
+  if (isDue || wakingMessage(durable) !== undefined) state.waking.add(task.spec.id);
 }
 
 /** Call when the task leaves the status `suspended`. */

@@ -45,6 +45,8 @@ export interface TaskChanges {
   readonly note?: string;
   readonly states?: readonly string[];
   readonly chart?: ReportedChart;
+  /** Number of the latest message that the attempt has fetched. */
+  readonly shown?: number;
 }
 
 export const noChanges: TaskChanges = {
@@ -67,7 +69,8 @@ export interface Removals {
 const empty: Readonly<DurableData> = emptyDurable();
 
 export function removalsOf({ durable = empty }: Task, changes: TaskChanges): Removals {
-  const numbers = new Set(changes.read.filter((number) => number <= durable.shown));
+  const shown = Math.max(durable.shown, changes.shown ?? 0);
+  const numbers = new Set(changes.read.filter((number) => number <= shown));
   const named = [...new Set(changes.cancel)].flatMap((key) => durable.children.get(key) ?? []);
   return {
     read: [...numbers].flatMap((number) => durable.mailbox.get(number) ?? []),
@@ -83,8 +86,14 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
     refusalOfChildren(context, task, changes, removals) ??
     refusalOfSends(context, task, changes, true) ??
     refusalOfGrowth(context, task, changes, removals) ??
-    requireFormat(context, 3, 'a task that saves or waits')
+    requireFormatOf(context, changes)
   );
+}
+
+function requireFormatOf(context: DecisionContext, { values, shown }: TaskChanges): Refusal | null {
+  return shown !== undefined || values.some(({ journal }) => journal !== undefined)
+    ? requireFormat(context, 4, 'a workflow that records the order of its steps')
+    : requireFormat(context, 3, 'a task that saves or waits');
 }
 
 /** The part of the changes that goes with a result. No limit refuses a result, so values that do not fit are left out. */
@@ -95,9 +104,7 @@ export function finalChangesOf(task: Task, changes: TaskChanges): TaskChanges {
 
 /** Like `refusalOfChanges`, for what `finalChangesOf` returned. */
 export function refusalOfFinal(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
-  return (
-    refusalOfSends(context, task, changes, false) ?? requireFormat(context, 3, 'a task that saves or waits')
-  );
+  return refusalOfSends(context, task, changes, false) ?? requireFormatOf(context, changes);
 }
 
 /** By how much the changes grow `DurableData.savedBytes`. */

@@ -101,12 +101,12 @@ export function checkReferences(state: FleetState, check: InvariantCheck): void 
 /** Why this save should not have been recorded, or null. */
 export function saveProblem(
   { tasks }: FleetState,
-  { id, commit, read = [] }: EventOf<'task.saved'>,
+  { id, commit, read = [], shown }: EventOf<'task.saved'>,
 ): string | null {
   const durable = tasks.get(id)?.durable;
   if (commit !== undefined && commit <= (durable?.commit ?? 0))
     return `task ${id} records commit ${commit} twice`;
-  const unseen = read.find((number) => number > (durable?.shown ?? 0));
+  const unseen = read.find((number) => number > (shown ?? durable?.shown ?? 0));
   return unseen === undefined ? null : `task ${id} reads message ${unseen}, which it was not shown`;
 }
 

@@ -33,12 +33,19 @@ export function emitChanges(
     votes: unlessEmpty(votes),
     note: changes.note,
     states: changes.states,
+    shown: shownOf(task, changes),
   });
   if (Object.keys(fields).length > 0)
     context.emit({ type: 'task.saved', id, attempt: task.attempt, ...fields });
   for (const child of cancelled) if (context.state.orphans.has(child.id)) cancelOrphan(context, child.id);
   for (const child of changes.children) createReplacing(context, requestOf(task, child));
   for (const letter of lettersOf(task, changes.sends)) store(context, letter, { from: id });
+}
+
+/** Undefined unless the attempt has fetched further messages. */
+function shownOf({ durable }: Task, { shown = 0 }: TaskChanges): number | undefined {
+  const latest = Math.min(shown, durable?.numbered ?? 0);
+  return latest > (durable?.shown ?? 0) ? latest : undefined;
 }
 
 function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {

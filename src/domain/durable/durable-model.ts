@@ -23,7 +23,40 @@ export interface NamedValue {
   readonly value: unknown;
   readonly kind?: string;
   readonly tookMs?: number;
+  /** Format 4. */
+  readonly journal?: JournalEntry;
 }
+
+/** A saved value's place in the history of its workflow, which replay and repair follow. */
+export interface JournalEntry {
+  /** The highest `order` that the handler had been given when the work began. */
+  readonly after: number;
+  /** Position of the work's end among the task's ends, from 1. There may be gaps. Absent while the work is open. */
+  readonly order?: number;
+  /** The step that this failure, part or inner step belongs to. */
+  readonly of?: string;
+  /** The sent message that the work has read. The value is its data. */
+  readonly message?: { readonly number: number; readonly at: number; readonly type: string | null };
+  /** Ledger time. */
+  readonly startedAt?: number;
+  /** Only if the step was tried more than once, or is to be. */
+  readonly tries?: number;
+  /** The oldest step that was still running at this end. */
+  readonly beside?: string;
+  /** The step ran inside the one that `of` names. */
+  readonly isInner?: true;
+  /** Why the work has no result. */
+  readonly mark?: JournalMark;
+}
+
+/**
+ * - `timedOut`, `cancelled`, `withdrawn`: a wait ended by its timeout, the task's cancellation or its signal.
+ * - `refused`: the schema refused the message or result.
+ * - `dropped`: it was still open when the handler returned.
+ * - `dormant`: the handler no longer asks for this open wait.
+ */
+export type JournalMark = (typeof journalMarks)[number];
+export const journalMarks = ['timedOut', 'cancelled', 'withdrawn', 'refused', 'dropped', 'dormant'] as const;
 
 /** A `TaskRequest`, from which a message starts a task. Only its payload is read when events are applied. */
 export interface Start {
@@ -50,6 +83,10 @@ export interface DurableEvents {
     readonly votes?: readonly { readonly key: string; readonly id: ProposalId }[];
     readonly note?: string;
     readonly states?: readonly string[];
+    /** The attempt has fetched the messages up to this number, so they count as shown. Format 4. */
+    readonly shown?: number;
+    /** A branch reached this step after the attempt had suspended. The task wakes, and then waits for it. Format 4. */
+    readonly late?: string;
   };
   'task.suspended': OfAttempt & { readonly wake: WakeCondition; readonly note?: string };
   'task.woken': { readonly id: TaskId; readonly cause: WakeCause };

@@ -24,6 +24,7 @@ const valueRow = rowOf<StoredValue>('a saved value', {
   kind: column.optionalText,
   tookMs: { write: (ms) => ms ?? null, read: (fields) => fields.numberOrNull() ?? undefined },
   at: column.number,
+  journal: column.added(),
 });
 
 const childRow = rowOf<Child>('a child', {
@@ -67,6 +68,7 @@ const storedRow = rowOf<Omit<DurableData, keyof Totals>>('the durable state of a
   wake: column.opaque(),
   note: column.textOrNull(),
   states: column.texts,
+  late: column.added(),
 });
 
 export const durableRow: RowCodec<DurableData> = {

@@ -8,7 +8,7 @@ import type { endStatuses } from '../model/statuses.ts';
 import { valueBytes } from '../model/value-bytes.ts';
 import type { ProposalOutcome } from '../votes/proposal.ts';
 import { ENDED_CHILDREN_KEPT } from './bounds.ts';
-import type { NamedValue, Start, WakeCondition } from './durable-model.ts';
+import type { JournalEntry, NamedValue, Start, WakeCondition } from './durable-model.ts';
 
 export interface StoredValue extends NamedValue {
   /** Ledger time at which it was saved. */
@@ -67,6 +67,8 @@ export interface Totals {
   sentBytes: number;
   /** Open children and votes. */
   open: number;
+  /** Saved values that have a `journal`. */
+  journaled: number;
   /** Bytes of names, keys and fixed fields. */
   otherBytes: number;
 }
@@ -94,11 +96,14 @@ export interface DurableData extends Totals {
   wake: WakeCondition | null;
   note: string | null;
   states: readonly string[];
+  /** A step that a branch reached too late, and the latest attempt at that time. The attempt after that one waits for it. Format 4. */
+  late?: { readonly name: string; readonly attempt: number };
 }
 
 /** Fixed overhead in a snapshot. */
 const DURABLE_BYTES = 40;
 const VALUE_BYTES = 30;
+const JOURNAL_BYTES = 60;
 const MESSAGE_BYTES = 50;
 const CHILD_BYTES = 50;
 
@@ -122,6 +127,7 @@ export function emptyDurable(): DurableData {
     sent: 0,
     sentBytes: 0,
     open: 0,
+    journaled: 0,
     otherBytes: 0,
   };
 }
@@ -190,7 +196,7 @@ export function retireChild(durable: DurableData, child: Child): void {
 
 /** Recomputes the totals from the collections. */
 export function totalsOf({ saved, mailbox, children, past }: Omit<DurableData, keyof Totals>): Totals {
-  const totals = { savedBytes: 0, sent: 0, sentBytes: 0, open: 0, otherBytes: 0 };
+  const totals = { savedBytes: 0, sent: 0, sentBytes: 0, open: 0, journaled: 0, otherBytes: 0 };
   for (const value of saved.values()) countValue(totals, value, 1);
   for (const message of mailbox.values()) countMessage(totals, message, 1);
   for (const child of children.values()) countChild(totals, child, 1);
@@ -200,9 +206,17 @@ export function totalsOf({ saved, mailbox, children, past }: Omit<DurableData, k
 
 type Sign = 1 | -1;
 
-function countValue(totals: Totals, { name, value }: StoredValue, sign: Sign): void {
+function countValue(totals: Totals, { name, value, journal }: StoredValue, sign: Sign): void {
   totals.savedBytes += sign * valueBytes(value);
-  totals.otherBytes += sign * (VALUE_BYTES + valueBytes(name));
+  totals.otherBytes += sign * (VALUE_BYTES + valueBytes(name) + journalBytes(journal));
+  if (journal !== undefined) totals.journaled += sign;
+}
+
+export function journalBytes(journal: JournalEntry | undefined): number {
+  if (journal === undefined) return 0;
+  const { of, beside, message } = journal;
+  const read = message === undefined ? 0 : MESSAGE_BYTES + valueBytes(message.type);
+  return JOURNAL_BYTES + valueBytes(of) + valueBytes(beside) + read;
 }
 
 function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void {

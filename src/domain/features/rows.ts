@@ -8,6 +8,8 @@ import { Fields } from '../model/fields.ts';
 export interface Column<T> {
   readonly write: (value: T) => unknown;
   readonly read: (fields: Fields) => T;
+  /** See `column.added`. */
+  readonly isAdded?: true;
 }
 
 export interface RowCodec<T> {
@@ -20,16 +22,29 @@ export function rowOf<T>(
   what: string,
   columns: { readonly [K in keyof Required<T>]: Column<T[K]> },
 ): RowCodec<T> {
-  const list = Object.entries(columns) as [keyof T, Column<T[keyof T]>][];
+  const all = Object.entries(columns) as [keyof T, Column<T[keyof T]>][];
+  const list = all.filter(([, { isAdded }]) => isAdded !== true);
+  const added = all.filter(([, { isAdded }]) => isAdded === true).map(([name]) => name);
   return {
-    write: (record) => list.map(([name, { write }]) => write(record[name])),
+    write: (record) => {
+      const row = list.map(([name, { write }]) => write(record[name]));
+      const present = added.filter((name) => record[name] !== undefined);
+      if (present.length > 0) row.push(Object.fromEntries(present.map((name) => [name, record[name]])));
+      return row;
+    },
     read: (row) => {
-      const fields = Fields.row(row, list.length, what);
+      const hasAdded = added.length > 0 && Array.isArray(row) && row.length > list.length;
+      const fields = Fields.row(row, list.length + Number(hasAdded), what);
       const record: Partial<T> = {};
       for (const [name, { read }] of list) {
         const value = read(fields);
         if (value !== undefined) record[name] = value;
       }
+      if (hasAdded)
+        Object.assign(
+          record,
+          fields.entries((value) => value),
+        );
       return record as T;
     },
   };
@@ -53,6 +68,14 @@ export const column = {
   flag: plain((fields) => fields.flag()),
   /** A user's value, or other immutable data that the domain does not look into. */
   opaque: <T = unknown>(): Column<T> => plain((fields) => fields.any() as T),
+  /**
+   * An optional, immutable field of a later format. Those that are present share one object at the end of the row, so a record
+   * without any keeps the shape of the earlier format.
+   */
+  added: <T>(): Column<T | undefined> => ({
+    ...plain((fields) => fields.any() as T | undefined),
+    isAdded: true,
+  }),
   row: <T>({ write, read }: RowCodec<T>): Column<T> => ({ write, read: (fields) => read(fields.any()) }),
   rowOrNull: <T>({ write, read }: RowCodec<T>): Column<T | null> => ({
     write: (value) => (value === null ? null : write(value)),

@@ -11,6 +11,7 @@ const descriptions = {
   wideNames: 'types with characters other than A-Z a-z 0-9 _ -',
   anyKeys: 'values with a key named constructor, prototype or __proto__',
   durable: 'tasks with saved values, messages or children',
+  journal: 'workflows that record failures and the order of their steps',
   output: 'requests for output that a reader has missed',
 } as const;
 

@@ -38,6 +38,13 @@ export function obstacleTo(context: DecisionContext, format: number): string | n
   return `these electable agents run an older release or have a lower formatMax: ${namesAndRest(ids)}`;
 }
 
+/** The highest format that the fleet is in, or could be raised to now. */
+export function reachableFormat(context: DecisionContext): number {
+  let format = supportedFormat(context.settings);
+  while (format > context.state.format && obstacleTo(context, format) !== null) format -= 1;
+  return Math.max(format, context.state.format);
+}
+
 /**
  * Call before deciding a request that needs `format`. Raises the fleet at once if every electable member allows it, and otherwise
  * returns `CONFLICT`. `feature` names what was requested.

@@ -12,15 +12,16 @@ import { Heap } from '../../lib/heap.ts';
 import { groupOf, isGroupScope, isKindScope, kindScopeOf, sharedScopesOf } from '../limits/scopes.ts';
 import { mustRunAlone } from '../tasks/running-alone.ts';
 import { Turns, type TurnTaker } from './turns.ts';
-import { requirementOf, signatureOf, type Requirement, type Waiting } from './waiting.ts';
+import type { AgentFeature } from '../formats/agent-features.ts';
+import { durableFeatureOf, requirementOf, signatureOf, type Requirement, type Waiting } from './waiting.ts';
 
 export interface Queue {
   readonly signature: string;
   readonly requirement: Requirement;
   /** Its tasks must run alone. */
   readonly isAlone: boolean;
-  /** Its tasks have durable state. */
-  readonly isDurable: boolean;
+  /** The feature that its tasks' durable state needs. */
+  readonly feature: AgentFeature | null;
   /** Highest priority first. */
   readonly levels: Level[];
   /** Cached by `scopesOfQueue`. */
@@ -108,9 +109,11 @@ export class Queues {
     const group = name === undefined ? this.#ungrouped : this.#groups.get(name);
     if (group === undefined) return;
     unpark(group);
-    // It may have been queued before it had durable state.
-    const forms = task.durable === undefined ? [task] : [task, { spec: task.spec }];
-    for (const signature of forms.map(signatureOf))
+    // It may have been queued before it had durable state, or a journal.
+    const { spec, durable } = task;
+    const forms =
+      durable === undefined ? [task] : [task, { spec }, { spec, durable: { ...durable, journaled: 0 } }];
+    for (const signature of new Set(forms.map(signatureOf)))
       for (const queues of [this.#queues, this.#queuesAlone]) {
         const level = queues.get(signature)?.levels.find(({ priority }) => priority === task.spec.priority);
         const bucket = level?.buckets.get(group);
@@ -175,8 +178,8 @@ export class Queues {
     const queues = isAlone ? this.#queuesAlone : this.#queues;
     let queue = queues.get(signature);
     if (queue === undefined) {
-      const isDurable = task.durable !== undefined;
-      queue = { signature, requirement: requirementOf(task), isAlone, isDurable, levels: [], scopes: null };
+      const feature = durableFeatureOf(task.durable);
+      queue = { signature, requirement: requirementOf(task), isAlone, feature, levels: [], scopes: null };
       queues.set(signature, queue);
     }
     return queue;
@@ -302,8 +305,8 @@ function isOlder(a: Waiting, b: Waiting): boolean {
 
 /** A task stops needing to run alone if its losses are excused, and gets durable state with its first message. */
 function belongs(task: Waiting, { level }: Bucket): boolean {
-  const { isAlone, isDurable } = level.queue;
+  const { isAlone, feature } = level.queue;
   return (
-    task.status === 'pending' && mustRunAlone(task) === isAlone && (task.durable !== undefined) === isDurable
+    task.status === 'pending' && mustRunAlone(task) === isAlone && durableFeatureOf(task.durable) === feature
   );
 }

@@ -1,13 +1,23 @@
 /** What a pending task requires of an agent, and the order of pending tasks. `queues.ts` indexes them. */
+import type { DurableData } from '../durable/durable.ts';
 import type { TaskSpec } from '../model/events.ts';
 import { maxPayloadFor } from './message-size.ts';
 import type { Attempt } from '../model/state.ts';
 import { featuresFor, type AgentFeature } from '../formats/agent-features.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 
+/** What placement reads of a task's durable state. */
+type Kept = Pick<DurableData, 'journaled'>;
+
+/** The feature that an agent needs to continue from this state, if any. */
+export function durableFeatureOf(durable: Kept | undefined): 'durable' | 'journal' | null {
+  if (durable === undefined) return null;
+  return durable.journaled > 0 ? 'journal' : 'durable';
+}
+
 export interface Waiting {
   readonly spec: TaskSpec;
-  readonly durable?: object;
+  readonly durable?: Kept;
   readonly ordinal: number;
   readonly status: string;
   readonly attempts: readonly Pick<Attempt, 'loss' | 'startedAt'>[];
@@ -32,7 +42,8 @@ export function goesFirst(a: Waiting, b: Waiting): boolean {
 /** What a task asks of the agent that runs it. */
 export function requirementOf({ spec, durable }: Pick<Waiting, 'spec' | 'durable'>): Requirement {
   const features = featuresFor(spec.type, spec.payload);
-  if (durable !== undefined) features.push('durable');
+  const feature = durableFeatureOf(durable);
+  if (feature !== null) features.push(feature);
   const requirement = {
     type: spec.type,
     capabilities: spec.requiredCapabilities,
@@ -49,13 +60,13 @@ export function signatureOf({
   durable,
 }: {
   readonly spec: Pick<TaskSpec, 'type' | 'requiredCapabilities'> & Partial<TaskSpec>;
-  readonly durable?: object;
+  readonly durable?: Kept;
 }): string {
   const maxPayload = maxPayloadFor(spec);
   const sized = maxPayload === 0 ? spec.type : `${spec.type}>${maxPayload}`;
   const keyed = hasReservedKey(spec.payload) ? `${sized}>anyKeys` : sized;
   const agent = spec.options?.agent;
-  const featured = durable === undefined ? keyed : `${keyed}>durable`;
+  const featured = durable === undefined ? keyed : `${keyed}>${durableFeatureOf(durable) ?? ''}`;
   const type = agent === undefined ? featured : `${featured}=${agent}`;
   return spec.requiredCapabilities.length === 0 ? type : `${type} ${spec.requiredCapabilities.join(' ')}`;
 }

@@ -3,7 +3,8 @@ import { assertNever, present } from '../../lib/assert.ts';
 import type { DecisionContext, Refusal } from '../model/decision.ts';
 import type { Blame, TaskError } from '../model/events.ts';
 import type { AgentId, TaskId } from '../model/ids.ts';
-import { attemptKey, currentAttempt, type Attempt, type Task } from '../model/state.ts';
+import { requireFormat } from '../formats/format.ts';
+import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from '../model/state.ts';
 import { fail, interrupt, start, takeBack } from './decide-attempts.ts';
 import { isResumable, type Reporter } from './late-results.ts';
 import { defer, type Deferral } from './retry-later.ts';
@@ -31,6 +32,7 @@ export type Report = { readonly id: TaskId; readonly attempt: number } & (
       readonly blame?: Blame;
     }
   | { readonly kind: 'returned' }
+  | { readonly kind: 'late'; readonly step: string }
 );
 
 type ReportOf<Kind extends Report['kind']> = Extract<Report, { readonly kind: Kind }>;
@@ -48,6 +50,7 @@ export function decideReport(context: DecisionContext, from: Reporter, report: R
   if (task === undefined || attempt === undefined) return releaseForgotten(context, from, report);
   if (attempt.agent !== from.agent || attempt.incarnation !== from.incarnation) return 'stale';
   if (report.kind === 'saved') return save(context, task, attempt, report);
+  if (report.kind === 'late') return noteLateBranch(context, task, report);
   if (attempt.end === null) return record(context, task, report) ?? 'recorded';
   return afterTheEnd(context, attempt, report);
 }
@@ -63,7 +66,7 @@ export function recordLateEnd(context: DecisionContext, from: Reporter, report: 
 function record(
   context: DecisionContext,
   task: Task,
-  report: Exclude<Report, ReportOf<'saved'>>,
+  report: Exclude<Report, ReportOf<'saved' | 'late'>>,
 ): Refusal | null {
   if (task.status === 'cancelling') {
     if (report.kind !== 'started') endCancelled(context, task);
@@ -105,6 +108,14 @@ function save(
   if (report.commit <= (task.durable?.commit ?? 0)) return 'recorded';
   const refusal = refusalOfChanges(context, task, report.changes);
   if (refusal === null) emitChanges(context, task, report.changes, report.commit);
+  return refusal ?? 'recorded';
+}
+
+/** A branch of a suspended attempt has reached a step. Later attempts may have begun and suspended since, and missed it too. */
+function noteLateBranch(context: DecisionContext, task: Task, { id, step }: ReportOf<'late'>): ReportAnswer {
+  if (isEnded(task) || task.durable === undefined) return 'recorded';
+  const refusal = requireFormat(context, 4, `step ${step}, which follows other I/O beside a wait,`);
+  if (refusal === null) context.emit({ type: 'task.saved', id, attempt: task.attempt, late: step });
   return refusal ?? 'recorded';
 }
 
@@ -167,7 +178,7 @@ function lingers({ state }: DecisionContext, agent: AgentId, { id, attempt }: Re
 
 /** The handler that outlived its attempt has returned. */
 function release(context: DecisionContext, agent: AgentId, { id, attempt, kind }: Report): ReportAnswer {
-  if (kind === 'started' || kind === 'saved') return 'stale';
+  if (kind === 'started' || kind === 'saved' || kind === 'late') return 'stale';
   context.emit({ type: 'attempt.released', id, attempt, agent });
   return 'recorded';
 }

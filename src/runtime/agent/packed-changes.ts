@@ -1,5 +1,6 @@
 /** Checks an attempt's changes and converts their values to the stored form, so that bad input fails where it was given. */
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX } from '../../domain/durable/bounds.ts';
+import { journalBytes } from '../../domain/durable/durable.ts';
 import { ConclaveError, errorOf, invalidField } from '../../domain/model/errors.ts';
 import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
 import { encode } from '../../wire/codec.ts';
@@ -49,8 +50,8 @@ export function packedChanges({ values, ...others }: Changes): Changes {
 /** Estimates the size of packed changes in a report. */
 export function changesBytesOf({ values = [], ...others }: Changes = {}): number {
   let bytes = Object.keys(others).length === 0 ? 0 : encode(others, 'msgpack').length;
-  for (const { name, value } of values)
-    bytes += VALUE_BYTES + 3 * name.length + storedBytes(value as StoredForm);
+  for (const { name, value, journal } of values)
+    bytes += VALUE_BYTES + 3 * name.length + 2 * journalBytes(journal) + storedBytes(value as StoredForm);
   return bytes;
 }
 

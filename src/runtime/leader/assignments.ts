@@ -51,5 +51,7 @@ export function assignmentOf({ spec, durable }: Task, attempt: Attempt, draft: D
   const payloadBytes = valueBytes(payload);
   const { page, bytes } = pageOf(durable, { format, bytesMax: draft.bytesMax - payloadBytes });
   draft.bytes += payloadBytes + bytes;
-  return Object.assign(assignment, { durable: { at: attempt.assignedAt, now, ...page } });
+  const { shown, late } = durable;
+  const input = { at: attempt.assignedAt, now, shown, ...page };
+  return Object.assign(assignment, { durable: late === undefined ? input : { ...input, late: late.name } });
 }

@@ -32,6 +32,7 @@ import {
   voteRequest,
   type Outbox,
 } from './work-items.ts';
+import { FORMAT_LATEST } from '../../domain/formats/format-numbers.ts';
 import { agentFeatures, type FeaturesOf } from '../../domain/formats/agent-features.ts';
 
 export interface DispatchOptions extends InboxCaller {
@@ -44,6 +45,8 @@ export interface DispatchOptions extends InboxCaller {
   readonly maxPayloadOf?: MaxPayloadOf;
   /** Default: every agent has every feature. */
   readonly featuresOf?: FeaturesOf;
+  /** Default: the fleet's format. */
+  readonly reachableFormat?: () => number;
   /** Notified of how each inbox responds. */
   readonly liveness: Pick<Liveness, 'answered' | 'unanswered' | 'unreachable'>;
   /** An agent replied with a higher term, so ours may be over. */
@@ -312,7 +315,11 @@ export class Dispatch {
       vote,
       isUnknown: false,
     };
-    if (assign.length > 0) message.at = draft.now;
+    if (assign.length === 0) return message;
+    message.at = draft.now;
+    message.format = state.format;
+    const reachable = state.format < FORMAT_LATEST ? this.#options.reachableFormat?.() : undefined;
+    if (reachable !== undefined) message.reachableFormat = reachable;
     return message;
   }
 

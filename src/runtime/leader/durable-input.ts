@@ -4,13 +4,14 @@
  */
 import {
   contentBytes,
+  journalBytes,
   type DurableData,
   type StoredValue,
   type StoredMessage,
 } from '../../domain/durable/durable.ts';
 import { valueBytes } from '../../domain/model/value-bytes.ts';
 import type { Format } from '../../wire/codec.ts';
-import type { DurablePage, Message } from '../../wire/messages/durable.ts';
+import { NEWS_CURSOR, type DurablePage, type Message } from '../../wire/messages/durable.ts';
 import { encodedFor } from '../../wire/packed.ts';
 
 /** Upper bound of an item's size without its name and value. */
@@ -47,11 +48,29 @@ export function pageOf(
           name: item.name,
           value: encodedFor(format, item.value),
           ...(item.kind !== undefined && { kind: item.kind }),
+          ...(item.journal !== undefined && { journal: item.journal }),
         });
     }
     position += 1;
   }
   return { page, bytes };
+}
+
+/** The unread messages after a number, for an attempt that waits for them while a step runs. */
+export function newsOf(
+  durable: DurableData | undefined,
+  { format, bytesMax, from }: Required<PageOptions>,
+): DurablePage {
+  const page = { saved: [], messages: [] as Message[], open: [] };
+  let bytes = 0;
+  for (let number = from + 1; number <= (durable?.numbered ?? 0); number += 1) {
+    const message = durable?.mailbox.get(number);
+    if (message === undefined) continue;
+    bytes += ITEM_BYTES + sizeOf(message);
+    if (bytes > bytesMax && page.messages.length > 0) return { ...page, next: `${NEWS_CURSOR}${number - 1}` };
+    page.messages.push(messageFor(format, message));
+  }
+  return page;
 }
 
 type Item = StoredValue | StoredMessage | string;
@@ -68,7 +87,7 @@ function* itemsOf({ saved, mailbox, children, shown }: DurableData): Iterable<It
 
 function sizeOf(item: Item): number {
   if (typeof item === 'string') return valueBytes(item);
-  if (!('number' in item)) return valueBytes(item.name) + valueBytes(item.value);
+  if (!('number' in item)) return valueBytes(item.name) + valueBytes(item.value) + journalBytes(item.journal);
   return item.kind === 'sent'
     ? valueBytes(item.type) + valueBytes(item.data)
     : valueBytes(item.key) + contentBytes(item);

@@ -1,6 +1,6 @@
 /** Raises the fleet's ledger format once every electable member has announced a higher one for `formatDelayMs`. */
 import type { DecisionContext } from '../../domain/model/decision.ts';
-import { obstacleTo, supportedFormat } from '../../domain/formats/format.ts';
+import { reachableFormat, supportedFormat } from '../../domain/formats/format.ts';
 import { Timeout } from '../messaging/timeout.ts';
 import type { LeaderOptions } from './options.ts';
 
@@ -36,10 +36,9 @@ export class FormatWatch {
     const { clock, settings } = this.#leader.options;
     const context = this.#leader.context();
     const current = context.state.format;
-    let format = supportedFormat(settings);
-    if (format <= current) return;
+    if (supportedFormat(settings) <= current) return;
     this.#timer.set(settings.heartbeatIntervalMs, () => this.start());
-    while (format > current && obstacleTo(context, format) !== null) format -= 1;
+    const format = reachableFormat(context);
     if (format !== this.#agreed.format) this.#agreed = { format, since: clock.now() };
     if (format === current || clock.now() - this.#agreed.since < settings.formatDelayMs) return;
     context.mayBreak?.();

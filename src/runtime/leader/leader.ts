@@ -23,6 +23,7 @@ import { Alarm } from './alarm.ts';
 import { Committer } from './committer.ts';
 import { Dispatch } from './dispatch.ts';
 import { Feed } from './feed.ts';
+import { reachableFormat } from '../../domain/formats/format.ts';
 import { FormatWatch } from './format-watch.ts';
 import { LedgerWatch } from './ledger-watch.ts';
 import type { Liveness } from './liveness.ts';
@@ -117,6 +118,7 @@ export class Leader {
       maxPayloadOf: announcedMaxPayload(options.roster),
       featuresOf: announcedFeatures(options.roster),
       liveness: this.liveness,
+      reachableFormat: () => reachableFormat(this.context()),
       onHigherTerm: () => this.verify(),
     });
     this.#feed = new Feed({ ...options, state });

@@ -2,6 +2,7 @@
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX, SENDS_MAX } from '../../domain/durable/bounds.ts';
 import type { ChildRequest, Send, TaskChanges } from '../../domain/durable/changes.ts';
 import type { Letter } from '../../domain/durable/decide-send.ts';
+import { journalBytes } from '../../domain/durable/durable.ts';
 import { ConclaveError, errorOf, invalidField, invalidFields, renamed } from '../../domain/model/errors.ts';
 import { given, isRecord } from '../../domain/model/fields.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
@@ -79,7 +80,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       to: send.to as Send['to'],
       ...readLetter(send, `sends.${i}.`, source),
     })),
-    ...given({ note, states, chart: changes.chart }),
+    ...given({ note, states, chart: changes.chart, shown: changes.shown }),
   };
 }
 
@@ -106,7 +107,8 @@ export function readLetter({ to, message, orStart }: Addressed, at: string, sour
 export function bytesOfChanges(changes: TaskChanges, state: FleetState): number {
   const { values, read, cancel, children, votes, sends, note, states } = changes;
   let bytes = EVENT_BYTES + valueBytes(read) + valueBytes(note) + valueBytes(states);
-  for (const { name, value } of values) bytes += ITEM_BYTES + valueBytes(name) + storedBytes(value as string);
+  for (const { name, value, journal } of values)
+    bytes += ITEM_BYTES + valueBytes(name) + 2 * journalBytes(journal) + storedBytes(value as string);
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * EVENT_BYTES + valueBytes(changes.chart);
   for (const key of cancel) bytes += EVENT_BYTES + valueBytes(key);
   for (const { key } of [...children, ...votes]) bytes += EVENT_BYTES + ITEM_BYTES + valueBytes(key);

@@ -15,12 +15,17 @@ import { isResumable } from '../../domain/tasks/late-results.ts';
 import type { Incoming } from '../../ports.ts';
 import type { ReportReply } from '../../wire/answers.ts';
 import { encode, formatOf, type Format } from '../../wire/codec.ts';
-import type { Changes, FetchMessage, FetchReply } from '../../wire/messages/durable.ts';
+import {
+  NEWS_CURSOR,
+  type Changes,
+  type FetchMessage,
+  type FetchReply,
+} from '../../wire/messages/durable.ts';
 import type { ReportMessage } from '../../wire/messages/work.ts';
 import { storedBytes, storedFrom } from '../../wire/packed.ts';
 import { announcedMaxPayload } from '../heartbeats/max-payload.ts';
 import { answerFormat } from '../messaging/respond.ts';
-import { pageOf } from './durable-input.ts';
+import { newsOf, pageOf } from './durable-input.ts';
 import type { Leader } from './leader.ts';
 import { bytesOfChanges, inheritedBytesOf, readChanges } from './read-changes.ts';
 import { DEFERRAL_BYTES } from './request-bytes.ts';
@@ -103,6 +108,7 @@ function withoutChanges({ options }: Leader, agent: AgentId, sent: WireReport, f
     };
   }
   if (each.kind === 'suspended') return { report: each, bytes: encode(each.wake, 'msgpack').length };
+  if (each.kind === 'late') return { report: each, bytes: storedBytes(each.step) };
   if (each.kind !== 'failed') return { report: each, bytes: 0 };
   const { id, attempt, error } = each;
   options.log.debug({ task: id, attempt, agent, err: error }, 'an attempt failed');
@@ -146,7 +152,9 @@ export function fetchPage(
   message: Incoming,
 ): void {
   const { requestQueue, state, options } = leader;
-  if (!/^\d{1,9}$/.test(fetch.cursor)) {
+  const isNews = fetch.cursor.startsWith(NEWS_CURSOR);
+  const position = fetch.cursor.slice(isNews ? NEWS_CURSOR.length : 0);
+  if (!/^\d{1,9}$/.test(position)) {
     requestQueue.reject(
       message,
       invalid([{ field: 'fetch.cursor', message: 'is not the `next` of a page' }]),
@@ -165,12 +173,16 @@ export function fetchPage(
   const durable = isOwned ? task?.durable : undefined;
   const maxPayload = (member === undefined ? null : announcedMaxPayload(options.roster)(member)) ?? Infinity;
   const bytesMax = Math.min(requestQueue.limitFor(message).answerBytesMax, maxPayload) / 3;
+  const { term } = options.author;
+  const wanted = { format: answerFormat(message), bytesMax, from: Number(position) };
+  if (isNews && isOwned) {
+    const news = (): FetchReply => ({ term, page: newsOf(task?.durable, wanted), now: leader.committer.at });
+    requestQueue.read(message, news, false);
+    return;
+  }
   const view = (): FetchReply => ({
-    term: options.author.term,
-    page:
-      durable === undefined
-        ? null
-        : pageOf(durable, { format: answerFormat(message), bytesMax, from: Number(fetch.cursor) }).page,
+    term,
+    page: durable === undefined ? null : pageOf(durable, wanted).page,
   });
   requestQueue.read(message, view, durable === undefined);
 }

@@ -155,7 +155,15 @@ function withoutValues(event: TaskEvent): object {
     return fields;
   }
   if (event.type !== 'task.saved') return event;
-  const { values = [], read = [], cancel: _, votes: _votes, commit: _commit, ...fields } = event;
+  const {
+    values = [],
+    read = [],
+    cancel: _,
+    votes: _votes,
+    commit: _commit,
+    shown: _shown,
+    ...fields
+  } = event;
   return {
     ...fields,
     names: values.slice(0, NAMES_LISTED).map(({ name }) => name),

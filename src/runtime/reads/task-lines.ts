@@ -124,8 +124,9 @@ const wakeWords: Readonly<Record<WakeCause, string>> = {
 
 function savedLine(
   what: string,
-  { values = [], read = [], states }: EventOf<'task.saved'>,
+  { values = [], read = [], states, late }: EventOf<'task.saved'>,
 ): Omit<LineText, 'about'> {
+  if (late !== undefined) return plain(`${what} reached ${clipped(late)} after it had suspended`, null);
   const detail = read.length === 0 ? null : `it read ${counted(read.length, 'message')}`;
   if (states !== undefined && states.length > 0)
     return plain(`${what} is in ${clipped(states.join(', '))}`, detail);

@@ -11,6 +11,7 @@ import {
 } from '../../domain/durable/bounds.ts';
 import { decisions, endStatuses, proposalOutcomes } from '../../domain/model/statuses.ts';
 import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
+import { journalMarks } from '../../domain/durable/durable-model.ts';
 import { Type } from '../schema.ts';
 import { Closed, type Shown } from '../views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
@@ -34,6 +35,20 @@ export const StartSchema = Closed(startFields);
 
 /** `false` exempts a child or vote from the cancellation with which its owner's cleanup begins. Format 4. */
 const cancellable = Type.Optional(Type.Literal(false));
+/** A value's place in the history of its workflow: see `JournalEntry`. A task that has one goes only to agents with the feature `journal`. */
+const journalFields = {
+  after: Count,
+  order: Type.Optional(Count),
+  of: Type.Optional(Label),
+  message: Type.Optional(
+    Closed({ number: Count, at: Elapsed, type: Type.Union([Text(NAME_LENGTH_MAX), Type.Null()]) }),
+  ),
+  startedAt: Type.Optional(Elapsed),
+  tries: Type.Optional(Count),
+  beside: Type.Optional(Label),
+  isInner: Type.Optional(Type.Literal(true)),
+  mark: Type.Optional(Type.Enum([...journalMarks])),
+};
 
 /** Applied in one entry, all or nothing. Counts that exceed a limit are refused for this report alone, not by the schema. */
 export const ChangesSchema = Closed({
@@ -45,11 +60,14 @@ export const ChangesSchema = Closed({
         value: Type.Unknown(),
         kind: Type.Optional(Text(KIND_LENGTH_MAX)),
         tookMs: Type.Optional(Elapsed),
+        journal: Type.Optional(Closed(journalFields)),
       }),
     ),
   ),
   /** Numbers of the messages that were read. */
   read: Type.Optional(Type.Array(Count)),
+  /** Number of the latest message that the attempt has fetched while it ran. Messages up to it may be read, and do not wake the task. */
+  shown: Type.Optional(Count),
   /** Keys of children to cancel and votes to withdraw, before `children` start. No message reports these ends, and an unread one is removed. */
   cancel: Type.Optional(Type.Array(Label)),
   /** A key is unique among the task's open children and votes. */
@@ -170,7 +188,14 @@ const MessageSchema = Type.Union([
 export type Message = Shown<typeof MessageSchema>;
 
 const pageFields = {
-  saved: Type.Array(Type.Object({ name: Label, value: Type.Unknown(), kind: Type.Optional(Type.String()) })),
+  saved: Type.Array(
+    Type.Object({
+      name: Label,
+      value: Type.Unknown(),
+      kind: Type.Optional(Type.String()),
+      journal: Type.Optional(Type.Object(journalFields)),
+    }),
+  ),
   /** Unread, in ledger order. */
   messages: Type.Array(MessageSchema),
   /** Keys of the children and votes that were open at the assignment. */
@@ -189,13 +214,23 @@ export const DurableInputSchema = Type.Object({
   at: Type.Number(),
   /** The leader's ledger time when it sent this. */
   now: Type.Number(),
+  /** Number of the latest message that the attempt is shown, read or not. Not from a leader of 0.3.0. */
+  shown: Type.Optional(Count),
+  /** A step that an earlier attempt reached after it had suspended. This one must wait for it before it suspends. */
+  late: Type.Optional(Label),
   /** How often the task was retried with `from` or `fresh`. Default 0. */
   generation: Type.Optional(Count),
   cancellation: Type.Optional(CancellationSchema),
   ...pageFields,
 });
 
-/** Fetches the next page of an assignment's `durable`. It is sent on the agent's report subject, so it needs no further permission. */
+/** With a message's number after it, the cursor of the later messages. */
+export const NEWS_CURSOR = 'after-';
+
+/**
+ * Fetches the next page of an assignment's `durable`, or the messages that were stored since. It is sent on the agent's report subject,
+ * so it needs no further permission.
+ */
 export const FetchSchema = Closed({ incarnation: Id, fetch: Closed({ ...ofAttempt, cursor: Text(64) }) });
 export type FetchMessage = Shown<typeof FetchSchema>;
 
@@ -203,6 +238,8 @@ export type FetchMessage = Shown<typeof FetchSchema>;
 export const FetchReplySchema = Type.Object({
   term: Count,
   page: Type.Union([Type.Object(pageFields), Type.Null()]),
+  /** The leader's ledger time. The last page of later messages has all that were stored before it. */
+  now: Type.Optional(Type.Number()),
 });
 export type FetchReply = Shown<typeof FetchReplySchema>;
 export type DurablePage = NonNullable<FetchReply['page']>;

@@ -2,7 +2,7 @@
 import { Type, type Static } from '../schema.ts';
 import { Closed, TickSchema, type Shown } from '../views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
-import { BlameSchema, ChangesSchema, DurableInputSchema, WakeSchema } from './durable.ts';
+import { BlameSchema, ChangesSchema, DurableInputSchema, Label, WakeSchema } from './durable.ts';
 import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
 import { ReportedOutputSchema } from './output.ts';
 
@@ -47,6 +47,8 @@ const OneReportSchema = Type.Union([
     output,
   }),
   Closed({ kind: Type.Literal('returned'), ...ofAttempt, output }),
+  // A branch reached this step after its attempt had suspended. The task is woken, and its next attempt is told. Format 4.
+  Closed({ kind: Type.Literal('late'), ...ofAttempt, step: Label }),
   // The attempt continues. `commit` grows from 1 within an attempt, so that a repeat is applied once.
   Closed({
     kind: Type.Literal('saved'),
@@ -79,6 +81,10 @@ export const InboxSchema = Type.Union([
     to: Id,
     /** The leader's ledger time. Only with assignments, and only from a leader that supports tasks that wait. */
     at: Type.Optional(Type.Number()),
+    /** The fleet's ledger format. Only with assignments, and not from a leader of 0.3.0 or earlier. */
+    format: Type.Optional(Count),
+    /** The format to which the leader would raise the fleet now, if a report needed it. Default: `format`. */
+    reachableFormat: Type.Optional(Count),
     assign: Type.Array(
       Type.Object({
         ...ofAttempt,
