@@ -2,6 +2,7 @@
  * An invented fleet on a real NATS server: its ledger, its snapshots and its heartbeats come from this process. Whoever follows
  * it notices no difference; nobody could work for it.
  */
+import { FORMAT_LATEST } from '../src/domain/formats/format-numbers.ts';
 import type { AgentId } from '../src/domain/model/ids.ts';
 import { intervalFor } from '../src/domain/members/pace.ts';
 import { settingsFrom } from '../src/domain/settings/settings.ts';
@@ -149,7 +150,7 @@ export class WrittenFleet {
       isStandby: false,
       ledgerAt: Date.now(),
       term: 1,
-      format: 3,
+      format: FORMAT_LATEST,
       running: [],
       reportsPending: 0,
       ...of,

@@ -2,6 +2,7 @@
  * What it costs a leader to submit, place and complete a task in memory: its rules and its index alone, without the wire, for fleets
  * of any size whose agents could all take the task.
  */
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
 import { charts } from '../../actors/table.ts';
 import { apply, beginEntry, type Author } from '../../src/domain/apply.ts';
 import type { LedgerEvent, TaskSpec } from '../../src/domain/model/events.ts';
@@ -71,7 +72,7 @@ export function placingFleet(of: {
   readonly backlog: number;
 }): (tasks: number) => number {
   const { placement, emit } = fleetInMemory(BATCH / SLOTS);
-  emit({ type: 'format.raised', format: 3 });
+  emit({ type: 'format.raised', format: FORMAT_LATEST });
   emit({ type: 'limit.set', id: 'tenant:*', running: BATCH / Math.min(of.groups, BATCH), rate: null });
   let made = 0;
   const submit = (): void => {

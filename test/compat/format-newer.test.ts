@@ -1,6 +1,7 @@
 /** A ledger that a later release has raised and purged: only its snapshots show that this process is too old. */
 import { connect } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
 import { joinFleet, replayLedger, verifyLedger } from '../../src/index.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -29,14 +30,14 @@ test.each(['whole', 'purged'])(
       const entry = { ...last, term: last.term + 1, previous: hashOf(data), events: [start, ...events] };
       return (await nc.jetstream().publish(`_conclave.${fleet}.ledger`, encode(entry, 'msgpack'))).seq;
     };
-    const sequence = await append([{ type: 'format.raised', format: 4 }]);
+    const sequence = await append([{ type: 'format.raised', format: FORMAT_LATEST + 1 }]);
     await append([]);
     if (fleet === 'purged') {
       const ports = await openNatsPorts({ ...address, role: 'test', id: 'newer' });
       const connection = await connectLedger(ports.ledger);
       await new Promise((resolve) =>
         connection?.snapshots.saveSnapshot(
-          { sequence, data: encode({ v: 8, sequence }, 'msgpack') },
+          { sequence, data: encode({ v: FORMAT_LATEST + 5, sequence }, 'msgpack') },
           resolve,
         ),
       );

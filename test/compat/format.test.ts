@@ -1,5 +1,6 @@
 /** Negotiation of the ledger format, in the simulation. */
 import { expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
 import { rendered } from '../../src/cli/output/styled.ts';
 import { statusText } from '../../src/cli/commands/status.ts';
 import { requireFormat } from '../../src/domain/formats/format.ts';
@@ -18,9 +19,10 @@ async function fleetAtFormat2() {
 }
 
 test.each([
-  [{}, 3],
+  [{}, FORMAT_LATEST],
   [{ formatMax: 2 }, 2],
-  [{ formatMax: 9 }, 3],
+  [{ formatMax: 3 }, 3],
+  [{ formatMax: 99 }, FORMAT_LATEST],
 ])('a new fleet with settings %j starts at format %i', async (settings, current) => {
   const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'a', settings });
   expect((await fleet.status()).format?.current).toBe(current);
@@ -39,12 +41,12 @@ test('formatMax holds the fleet back, and the format is raised a minute after th
     health: 'healthy',
     format: { current: 2, behind: [{ id: 'first', format: 2 }] },
   });
-  expect(rendered(statusText(status), false)).toContain('format 3 waits for first');
+  expect(rendered(statusText(status), false)).toContain(`format ${FORMAT_LATEST} waits for first`);
   await first.leave();
   await simulation.pass(55_000);
   expect(await format()).toBe(2);
   await simulation.pass(10_000);
-  expect(await format()).toBe(3);
+  expect(await format()).toBe(FORMAT_LATEST);
   expect(simulation.report().problems).toEqual([]);
 });
 
@@ -59,7 +61,7 @@ test('an old electable agent restarts the minute; a dead one and a non-electable
   await simulation.pass(55_000);
   expect(await format()).toBe(2);
   await simulation.pass(20_000);
-  expect(await format()).toBe(3);
+  expect(await format()).toBe(FORMAT_LATEST);
 });
 
 test('an agent below the format is never made a standby, and the status names it', async () => {

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
 import * as current from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { conclave, startConclave, type Running } from '../support/command.ts';
@@ -130,7 +131,7 @@ test.skipIf(release === null)(
     expect((await current.verifyLedger(address)).problems).toEqual([]);
 
     await replaceAll({});
-    await until(async () => (await client.status()).format?.current === 3);
+    await until(async () => (await client.status()).format?.current === FORMAT_LATEST);
     await snapshotAhead();
 
     // An electable agent of 0.2.0 that joins now works, is named by the status, and never stands by.

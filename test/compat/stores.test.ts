@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
 import {
   joinFleet,
   replayLedger,
@@ -55,7 +56,7 @@ function inVotes(proposal: ProposalView, unit: number): object {
 }
 
 describe.each([
-  { commit: '688384a', weightUnit: 1_000, formatAtStart: 3 },
+  { commit: '688384a', weightUnit: 1_000, formatAtStart: FORMAT_LATEST },
   { commit: 'c4dd4a9', weightUnit: 1, formatAtStart: 2 },
 ])('the store of $commit', ({ commit, weightUnit, formatAtStart }) => {
   let storeDir: string;

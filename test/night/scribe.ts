@@ -5,6 +5,7 @@
  *
  * What needs a fleet to find out, the story says: how long an attempt takes and how it ends, when a dead agent is found.
  */
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
 import { charts } from '../../actors/table.ts';
 import { abilityOf, canTake } from '../../src/domain/placement/ability.ts';
 import { apply, beginEntry, type Author } from '../../src/domain/apply.ts';
@@ -287,7 +288,7 @@ export class Scribe {
       at: Math.max(at, state.at),
       chance: () => this.#random.next(),
       healthOf: () => 1,
-      announcedFormat: () => 3,
+      announcedFormat: () => FORMAT_LATEST,
       calendar: cronCalendar,
       clockReading: { lowMs: 0, highMs: 0 },
       emit: (event) => {

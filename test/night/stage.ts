@@ -4,6 +4,7 @@
  * statecharts stand. Nobody leads in truth, so what somebody asks the fleet to do is not done.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
 import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
 import { isPresent, usedSlots, type Member } from '../../src/domain/model/state.ts';
 import type { makeToken } from '../../src/http/access/tokens.ts';
@@ -165,7 +166,7 @@ class Fleet {
       isStandby: profile.electable,
       ledgerAt,
       term: state.term,
-      format: 3,
+      format: FORMAT_LATEST,
       running: [...member.held].flatMap((task) => this.#runningOf(task)),
       reportsPending: 0,
       ...(isLeader ? { appends: { buckets: [], sumMs: 0, count: 0 } } : {}),

@@ -2,6 +2,7 @@
  * Plays what a scenario says is done, on a simulated fleet, and hears everything that comes of it. Tasks and proposals
  * have names of the scenario's own; these stand in the trace in place of their ids.
  */
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
 import type { AgentId, ProposalId, TaskId } from '../../src/domain/model/ids.ts';
 import type { Bus, Incoming } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -36,7 +37,7 @@ export class Scene {
         if (line !== null) this.#say(logged.id, line);
       }),
       onEntry: (sequence, entry) => {
-        for (const line of eventsIn(sequence, entry)) this.#say('ledger', line);
+        for (const line of eventsIn(sequence, entry)) this.#say('ledger', withoutLatestFormat(line));
       },
     });
   }
@@ -277,6 +278,10 @@ export class Scene {
     this.#came.push(`${at.padStart(7)} ${who.padEnd(8)} ${what}`);
   }
 }
+
+/** A new release raises the latest format, which must not change the transcripts. */
+const withoutLatestFormat = (line: string): string =>
+  line.replace(new RegExp(`to format ${FORMAT_LATEST}$`), 'to the latest format');
 
 const valuesOf = (options: Command['options']): Record<string, unknown> =>
   Object.fromEntries(Object.entries(options).map(([name, value]) => [name, valueOf(value)]));

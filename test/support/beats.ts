@@ -1,4 +1,5 @@
 /** Heartbeats as a process of its own making would say them. */
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
 import type { Heartbeat } from '../../src/wire/messages/heartbeats.ts';
 
 let number = 0;
@@ -21,7 +22,7 @@ export function heartbeatOf(change: Partial<Heartbeat> = {}): Heartbeat {
     term: 1,
     running: [],
     reportsPending: 0,
-    format: 3,
+    format: FORMAT_LATEST,
     ...change,
   };
 }

@@ -1,5 +1,6 @@
 /** Whatever can happen to a fleet, at random: steps for fast-check, and what each does where it makes sense. */
 import fc from 'fast-check';
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
 import {
   decideDeath,
   decideDrain,
@@ -264,7 +265,8 @@ export function act(fleet: Harness, step: Exclude<Step, { kind: 'place' }>, soft
       fleet.lead(`leader-${step.nth % 2}`);
       break;
     case 'raise':
-      if (fleet.state.format < 3) fleet.emit({ type: 'format.raised', format: 3 });
+      if (fleet.state.format < FORMAT_LATEST)
+        fleet.emit({ type: 'format.raised', format: fleet.state.format + 1 });
       break;
     default:
       actOn(fleet, step);

@@ -31,7 +31,7 @@ import {
 } from './snapshot-rows.ts';
 import { emptyState, isEnded, isGate, type Counts, type FleetState } from '../model/state.ts';
 
-/** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3. */
+/** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3, and so on. */
 const VERSION_OFFSET = 4;
 
 /** Plain data: arrays, objects, primitives and user-supplied values. */

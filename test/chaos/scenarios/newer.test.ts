@@ -1,6 +1,7 @@
 /** A fleet that is upgraded agent by agent: an entry of a newer release comes before an agent that cannot read it. */
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
+import { FORMAT_LATEST } from '../../../src/domain/formats/format-numbers.ts';
 import { openLedgerGauge } from '../../../bench/gauge.ts';
 import { startHttpServer, verifyLedger } from '../../../src/index.ts';
 import { decodeTrusted, encode } from '../../../src/wire/codec.ts';
@@ -36,7 +37,7 @@ test.each([
   ['of a newer version', { v: 2 }, 'written by a newer release: upgrade this process'],
   [
     'of a newer format',
-    { events: [{ type: 'format.raised', format: 4 }] },
+    { events: [{ type: 'format.raised', format: FORMAT_LATEST + 1 }] },
     'written by a newer release: upgrade this process',
   ],
 ])(

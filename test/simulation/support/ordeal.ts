@@ -1,4 +1,5 @@
 /** One seed's ordeal: a random fleet at work under a nemesis, then a healed world in which everything must end. */
+import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/formats/format-numbers.ts';
 import { charts } from '../../../actors/table.ts';
 import { isEnded } from '../../../src/domain/model/state.ts';
 import {
@@ -60,12 +61,15 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
   const course = courseOf(seed, random);
   const { troubledMs = course.troubledMs } = options;
   const { log } = options;
+  const firstFormat = firstFormatOf(seed);
+  const isUpgraded = firstFormat < FORMAT_LATEST;
   const fleet = new SimulatedFleet(world, {
     ...(log === undefined ? {} : { log: logsTo((logged) => log(logged, world.now)) }),
-    settings: { ...course.settings, ...(isUpgraded(seed) ? { formatMax: 2, formatDelayMs: 1_000 } : {}) },
+    settings: { ...course.settings, ...(isUpgraded ? { formatMax: firstFormat, formatDelayMs: 1_000 } : {}) },
   });
-  // All nodes share this object, so they start to announce format 3 in the middle of the faults.
-  if (isUpgraded(seed)) world.after(troubledMs / 2, () => Object.assign(fleet.settings, { formatMax: 3 }));
+  // All nodes share this object, so they start to announce the latest format in the middle of the faults.
+  if (isUpgraded)
+    world.after(troubledMs / 2, () => Object.assign(fleet.settings, { formatMax: FORMAT_LATEST }));
   const witness = new Witness(fleet, charts, options.onEntry);
   const work = {
     fleet,
@@ -131,8 +135,11 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
   };
 }
 
-/** A fifth of the fleets start in format 2 and are raised with work in flight. */
-const isUpgraded = (seed: number): boolean => seed % 5 === 2;
+/** A fifth of the fleets start in the base format and a fifth in the previous one. Both are raised with work in flight. */
+function firstFormatOf(seed: number): number {
+  if (seed % 5 === 2) return FORMAT_BASE;
+  return seed % 5 === 4 ? FORMAT_LATEST - 1 : FORMAT_LATEST;
+}
 
 /** Two fifths of the fleets have groups and limits. */
 const hasLimits = (seed: number): boolean => seed % 5 === 1 || seed % 5 === 4;
