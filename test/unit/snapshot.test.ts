@@ -194,7 +194,7 @@ describe('what is no snapshot is refused:', () => {
 
   it('one of another version, which it names', () => {
     expect(() => restore({ ...snapshot(), v: 1 })).toThrow('version is 1');
-    expect(() => restore({ ...snapshot(), v: 8 })).toThrow(
+    expect(() => restore({ ...snapshot(), v: 99 })).toThrow(
       'written by a newer release: upgrade this process',
     );
   });
