@@ -29,7 +29,7 @@ TAG ?=#        the version that `release-notes` is about
 IMAGE ?=#      where `release-image` pushes to
 DIR ?=#        the tree that `demo` hunts through (default: node_modules); where `up` keeps its data
 ROWS ?=#       the only rows that `bench` measures, as batches,single; the payloads of `bench-memory`
-WITH ?=#       the only contestants of `bench`: 0.2.0, bullmq, graphile-worker, jetstream, etcd, limit
+WITH ?=#       the only contestants of `bench`: 0.3.0, bullmq, graphile-worker, jetstream, etcd, limit
 ROUNDS ?=#     turns of each contestant in `bench` (default: 7)
 VITEST_FLAGS ?=# passed to every vitest run
 

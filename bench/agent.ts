@@ -4,14 +4,14 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { resultFor } from './contestants/values.ts';
 import type { AgentOptions, Question, Usage } from './crew.ts';
-import { libraryAt } from './library.ts';
+import { moduleOf } from './library.ts';
 import { startProfile, type Profile } from './report/profile.ts';
 
 const { library, isDurable, ...given } = JSON.parse(process.argv[2] ?? '') as AgentOptions;
-const { joinFleet } = libraryAt(library);
+const { joinFleet } = moduleOf('conclave', library);
 const tasks: JoinOptions['tasks'] =
   isDurable === true
-    ? (await import('./contestants/durable-types.ts')).durableHandlers
+    ? (await import('./contestants/durable-types.ts')).durableTypesOf(library).handlers
     : { work: ({ payload }) => resultFor(payload) };
 const agent = await joinFleet({ slots: 200, tasks, ...given });
 let profile: Profile | undefined;

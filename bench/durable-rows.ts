@@ -10,16 +10,18 @@ import { startDbos } from './contestants/dbos.ts';
 import { startDurableConclave, type DurableConclave } from './contestants/durable-conclave.ts';
 import type { DurableContestant } from './contestants/durable.ts';
 import { Missing } from './contestants/programs.ts';
+import type { Release } from './contestants/release.ts';
 import { startRestate } from './contestants/restate.ts';
 import { isolatingPrefix } from './isolation.ts';
 import type { Finding } from './measures/finding.ts';
 import { openInstancesOf, suspendedOf } from './measures/suspended.ts';
-import { eventsOf, workflowsOf, type DurablePace } from './measures/workflows.ts';
+import { eventsOf, workflowsOf, type DurablePace, type DurableSides } from './measures/workflows.ts';
 import type { ContestantName, Row } from './selection.ts';
 
 export interface DurableRequest extends DurablePace {
   readonly rows: readonly Row[];
   readonly contestants: readonly ContestantName[];
+  readonly release: Release | null;
   /** The number of suspended tasks. There are half as many open statecharts. */
   readonly suspended: number;
 }
@@ -45,7 +47,7 @@ export async function measureDurableRows(request: DurableRequest): Promise<Durab
 }
 
 async function measure(request: DurableRequest, { url, pid }: PrivateServer): Promise<DurableResults> {
-  const { rows, contestants, suspended } = request;
+  const { rows, contestants, release, suspended } = request;
   const results: DurableResults = { findings: [], rivals: [], skipped: [] };
   const rivalOf = async (
     name: ContestantName,
@@ -69,12 +71,26 @@ async function measure(request: DurableRequest, { url, pid }: PrivateServer): Pr
     results.findings.push(...(await run(ours)));
     await ours.close();
   };
+  const besideRelease = (
+    fleet: string,
+    run: (sides: Pick<DurableSides, 'ours' | 'release'>) => Promise<Finding[]>,
+  ): Promise<void> =>
+    inNewFleet(fleet, async (ours) => {
+      const options = { servers: url, fleet: `${fleet}-release` };
+      const earlier = release === null ? null : await startDurableConclave({ ...options, release });
+      if (earlier !== null) results.rivals.push(earlier.name);
+      const findings = await run({ ours, release: earlier });
+      await earlier?.close();
+      return findings;
+    });
   const [hasWorkflows, hasEvents] = [rows.includes('workflows'), rows.includes('statecharts')];
   const restate = hasWorkflows || hasEvents ? await rivalOf('restate', startRestate) : null;
   const dbos = hasWorkflows ? await rivalOf('dbos', startDbos) : null;
-  if (hasWorkflows) await inNewFleet('workflows', (ours) => workflowsOf({ ours, restate, dbos }, request));
+  if (hasWorkflows)
+    await besideRelease('workflows', (sides) => workflowsOf({ ...sides, restate, dbos }, request));
   await dbos?.close();
-  if (hasEvents) await inNewFleet('events', (ours) => eventsOf({ ours, restate, dbos: null }, request));
+  if (hasEvents)
+    await besideRelease('events', (sides) => eventsOf({ ...sides, restate, dbos: null }, request));
   await restate?.close();
   if (rows.includes('suspended')) {
     await inNewFleet('suspended', (ours) => suspendedOf(ours, suspended, request));

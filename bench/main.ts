@@ -12,7 +12,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startClusterServers, type ClusterServers } from '../test/support/cluster-servers.ts';
 import { freePort } from '../test/support/free-port.ts';
-import { oldRelease } from '../test/support/old-release.ts';
 import { startBareElection } from './contestants/bare-election.ts';
 import { startBare } from './contestants/bare.ts';
 import { startBullMq } from './contestants/bullmq.ts';
@@ -23,6 +22,7 @@ import { startFleetElection } from './contestants/fleet-election.ts';
 import { startGraphileWorker } from './contestants/graphile-worker.ts';
 import { startJetStreamQueue } from './contestants/jetstream.ts';
 import { Missing } from './contestants/programs.ts';
+import { previousRelease } from './contestants/release.ts';
 import { measureDurableRows } from './durable-rows.ts';
 import { backlogOf, backlogSettings } from './measures/backlog.ts';
 import { failOverOf } from './measures/fail-over.ts';
@@ -35,7 +35,7 @@ import { throughputOf, type Sides, type Throughput } from './measures/throughput
 import { machineText } from './report/machine.ts';
 import { pageOf, profilesOf, withPage } from './report/page.ts';
 import { plotOf } from './report/plot.ts';
-import { selectionOf, type ContestantName, type Row } from './selection.ts';
+import { RELEASE, selectionOf, type ContestantName, type Row } from './selection.ts';
 
 const selection = selectionOf(process.argv.slice(2));
 const { isShort, isComplete } = selection;
@@ -61,7 +61,6 @@ const defaults = isShort
       agents: [10, 1_000, 10_000],
     };
 const scale = { ...defaults, rounds: selection.rounds ?? defaults.rounds };
-const RELEASE = '0.2.0';
 const BULLMQ = 'BullMQ';
 const JETSTREAM = 'JetStream';
 const binary = process.env['CONCLAVE_NATS_SERVER'];
@@ -157,10 +156,7 @@ async function ifAsked<Rival>(name: ContestantName, start: () => Promise<Rival>)
 }
 
 async function startRelease(options: ConclaveOptions): Promise<Contestant> {
-  const built = await oldRelease(RELEASE);
-  if (built === null) throw new Missing(`release ${RELEASE} cannot be built from a shallow clone`);
-  const release = { name: `Conclave ${RELEASE}`, library: built.index };
-  return startConclave({ ...options, fleet: 'release', release });
+  return startConclave({ ...options, fleet: 'release', release: await previousRelease() });
 }
 
 /** Starts both releases and the limit on one broker, warms up all but the limit, and measures. */
@@ -241,7 +237,9 @@ async function measureGroups({ url, pid }: PrivateServer): Promise<void> {
 
 /** Returns the names of the rivals. */
 async function measureDurable(): Promise<readonly string[]> {
-  const asked = { rows: [...selection.rows], contestants: [...selection.contestants] };
+  // Built here, because the process that measures has no network.
+  const release = await ifAsked(RELEASE, previousRelease);
+  const asked = { rows: [...selection.rows], contestants: [...selection.contestants], release };
   const results = await measureDurableRows({ ...scale, ...asked });
   for (const reason of results.skipped) console.log(`SKIPPED: ${reason}`);
   skipped.push(...results.skipped);
@@ -274,10 +272,10 @@ if (isAsked('idle')) add(await idleLeadersOf(server.url, scale.agents, scale));
 await server.stop();
 const engines = isAsked('workflows', 'statecharts', 'suspended') ? await measureDurable() : [];
 
-const others = new Set([...warm].map(({ name }) => name).filter((name) => name !== 'Conclave'));
+const others = [...warm].map(({ name }) => name).filter((name) => name !== 'Conclave');
 const settings = [
   `${PROCESSES} processes that do ${SLOTS} jobs at once each; ${scale.warmMs / 1_000} s of work for each contestant first; turns of ${scale.turnMs} ms: one to warm up, then ${scale.rounds}`,
-  `Conclave on nats-server ${server.version} with \`sync_interval: always\`; beside ${[...others, ...elections, ...engines].join('; ') || 'nobody'}`,
+  `Conclave on nats-server ${server.version} with \`sync_interval: always\`; beside ${[...new Set([...others, ...elections, ...engines])].join('; ') || 'nobody'}`,
 ];
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
 const page = pageOf({ findings, machine, version, settings, skipped });

@@ -23,9 +23,12 @@ export const rows = [
 ] as const;
 export type Row = (typeof rows)[number];
 
-/** `0.2.0` is that release of Conclave. `limit` is the same traffic without any logic. */
+/** The release that the working tree is compared with. */
+export const RELEASE = '0.3.0';
+
+/** `limit` is the same traffic without any logic. */
 export const contestants = [
-  '0.2.0',
+  RELEASE,
   'bullmq',
   'graphile-worker',
   'jetstream',

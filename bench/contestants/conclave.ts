@@ -1,10 +1,12 @@
 /** Conclave as its users have it: four agents, one of which leads, and a client. Also says what a task costs each of them. */
 import type { Fleet, GivenSettings } from 'conclave';
 import { readFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
 import { startCrew, type Crew, type Usage } from '../crew.ts';
-import { libraryAt } from '../library.ts';
+import { moduleOf } from '../library.ts';
 import { startProfile, type Share } from '../report/profile.ts';
 import { PATIENCE_MS, PROCESSES, type Contestant } from './contestant.ts';
+import type { Release } from './release.ts';
 import { trafficOf, type Traffic } from './traffic.ts';
 
 const TYPE = 'work';
@@ -48,7 +50,7 @@ export interface ConclaveOptions {
   /** Spreads the tasks over so many groups, each limited to two at once. Default: plain tasks. */
   readonly groups?: number;
   /** An earlier release, for agents and client alike. Default: the working tree. */
-  readonly release?: { readonly name: string; readonly library: string };
+  readonly release?: Release;
 }
 
 export async function startConclave(options: ConclaveOptions): Promise<Conclave> {
@@ -58,13 +60,14 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
     ...address,
     agents: PROCESSES,
     replicas,
-    // A new fleet would otherwise change its ledger format after a minute, in the middle of some turn.
-    settings: release === undefined ? { formatDelayMs: 1, ...settings } : settings,
+    // A fleet must not change its ledger format in the middle of a turn.
+    settings: { formatDelayMs: 1, ...settings },
     library: release?.library,
     isDurable: options.isDurable,
   });
-  const { connectFleet } = libraryAt(release?.library);
+  const { connectFleet } = moduleOf('conclave', release?.library);
   const fleet = await connectFleet({ ...address, timeoutMs: PATIENCE_MS });
+  await untilLatestFormat(fleet);
   if (groups !== undefined) await fleet.limit('tenant:*', { running: 2 });
   let made = 0;
   const taskOf =
@@ -107,6 +110,16 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
       await crew.end();
     },
   };
+}
+
+async function untilLatestFormat(fleet: Fleet): Promise<void> {
+  const deadline = performance.now() + PATIENCE_MS;
+  for (;;) {
+    const { format } = await fleet.status();
+    if (format !== undefined && format.current === format.latest) return;
+    if (performance.now() > deadline) throw new Error(`fleet ${fleet.name} is not in its latest format`);
+    await delay(50);
+  }
 }
 
 async function costsOf(crew: Crew, pids: readonly number[]): Promise<Costs> {

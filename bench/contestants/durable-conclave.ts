@@ -1,6 +1,6 @@
 /** Conclave with workflows and statecharts, in its default settings. */
 import { startConclave, type Conclave, type ConclaveOptions } from './conclave.ts';
-import { counter, steps } from './durable-types.ts';
+import { durableTypesOf } from './durable-types.ts';
 import { checkResult, type DurableContestant } from './durable.ts';
 
 export type DurableConclave = Conclave & DurableContestant;
@@ -8,6 +8,7 @@ export type DurableConclave = Conclave & DurableContestant;
 export async function startDurableConclave(options: ConclaveOptions): Promise<DurableConclave> {
   const conclave = await startConclave({ ...options, isDurable: true });
   const { fleet } = conclave;
+  const { counter, steps } = durableTypesOf(options.release?.library);
   const odd = new Set<number>();
   return {
     ...conclave,

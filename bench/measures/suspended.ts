@@ -2,12 +2,13 @@
 import type { TaskInput } from 'conclave';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Conclave } from '../contestants/conclave.ts';
-import { reminder, sleeper, steps } from '../contestants/durable-types.ts';
+import { durableTypesOf } from '../contestants/durable-types.ts';
 import { findingOf, type Finding } from './finding.ts';
 import type { Pace } from './throughput.ts';
 
 const BATCH = 500;
 const POLL_MS = 50;
+const { reminder, sleeper, steps } = durableTypesOf();
 
 /** Submitting throws if the tasks do not fit. The fleet must be new, and has lost its leader afterwards. */
 export async function suspendedOf(conclave: Conclave, tasks: number, { turnMs }: Pace): Promise<Finding[]> {

@@ -2,6 +2,7 @@
 import type { Bare } from '../contestants/bare.ts';
 import type { Conclave } from '../contestants/conclave.ts';
 import { rateOf, tasksOf, type Contestant, type Load } from '../contestants/contestant.ts';
+import { BESIDE_RELEASE } from '../contestants/release.ts';
 import { inTurns, quantile } from './figures.ts';
 import { findingOf, type Finding, type Target } from './finding.ts';
 import { withReasons } from './reasons.ts';
@@ -27,9 +28,6 @@ export interface Throughput {
   /** A row for each: beside the best of the rivals, or beside the one whose name begins so. */
   readonly beside: readonly { readonly rival: string | null; readonly target?: Target }[];
 }
-
-/** A release may not be slower than the one before it. */
-const BESIDE_RELEASE: Target = { of: 'ratio', is: 'at least', value: 1 };
 
 export async function throughputOf(
   { ours, rivals, release, limit }: Sides,

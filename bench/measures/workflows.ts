@@ -1,6 +1,7 @@
 /** Steps of workflows and events of statecharts: how many per second, and how long one takes alone. */
 import type { DurableConclave } from '../contestants/durable-conclave.ts';
 import { callsWithin, INSTANCES, STEPS, UNDER_WAY, type DurableContestant } from '../contestants/durable.ts';
+import { BESIDE_RELEASE } from '../contestants/release.ts';
 import { inTurns, quantile } from './figures.ts';
 import { atLeast, findingOf, type Finding, type Target } from './finding.ts';
 import type { LatencyOptions } from './latency.ts';
@@ -9,6 +10,8 @@ import type { Pace } from './throughput.ts';
 
 export interface DurableSides {
   readonly ours: DurableConclave;
+  /** The previous release of Conclave. */
+  readonly release: DurableContestant | null;
   readonly restate: DurableContestant | null;
   readonly dbos: DurableContestant | null;
 }
@@ -33,10 +36,10 @@ type Call = (instance: number) => Promise<void>;
 const noSlower: Target = { of: 'ratio', is: 'at most', value: 1 };
 
 export async function workflowsOf(
-  { ours, restate, dbos }: DurableSides,
+  { ours, release, restate, dbos }: DurableSides,
   pace: DurablePace,
 ): Promise<Finding[]> {
-  for (const side of [ours, restate, dbos])
+  for (const side of [ours, release, restate, dbos])
     if (side !== null) await callsWithin(pace.warmMs, () => side.workflow());
   const many = await compare(ours, pace, {
     measure: `workflows of ${STEPS} steps, ${UNDER_WAY} under way`,
@@ -45,30 +48,38 @@ export async function workflowsOf(
     beside: [
       { rival: restate, target: atLeast(3) },
       { rival: dbos, target: atLeast(10) },
+      { rival: release, target: BESIDE_RELEASE },
     ],
   });
   const alone = await compare(ours, pace, {
     measure: 'one such workflow alone, median',
     unit: 'ms',
     turn: (side) => medianOf(() => side.workflow(), Math.ceil(pace.tasksInTurn / STEPS)),
-    beside: [{ rival: restate, target: noSlower }, { rival: dbos }],
+    beside: [{ rival: restate, target: noSlower }, { rival: dbos }, { rival: release }],
   });
   return [...many, ...alone];
 }
 
-export async function eventsOf({ ours, restate }: DurableSides, pace: DurablePace): Promise<Finding[]> {
-  for (const side of [ours, restate]) if (side !== null) await callsWithin(pace.warmMs, eventOf(side));
+export async function eventsOf(
+  { ours, release, restate }: DurableSides,
+  pace: DurablePace,
+): Promise<Finding[]> {
+  for (const side of [ours, release, restate])
+    if (side !== null) await callsWithin(pace.warmMs, eventOf(side));
   const many = await compare(ours, pace, {
     measure: `events to ${INSTANCES} statecharts, ${UNDER_WAY} under way`,
     unit: 'events/s',
     turn: (side) => rateOf(eventOf(side), { ms: pace.turnMs, each: 1 }),
-    beside: [{ rival: restate, target: atLeast(3) }],
+    beside: [
+      { rival: restate, target: atLeast(3) },
+      { rival: release, target: BESIDE_RELEASE },
+    ],
   });
   const alone = await compare(ours, pace, {
     measure: 'one event alone, until its new state is stored, median',
     unit: 'ms',
     turn: (side) => medianOf(eventOf(side), Math.ceil(pace.tasksInTurn / 2)),
-    beside: [{ rival: restate, target: noSlower }],
+    beside: [{ rival: restate, target: noSlower }, { rival: release }],
   });
   return [...many, ...alone];
 }

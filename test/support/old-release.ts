@@ -1,8 +1,8 @@
 /** Earlier releases, built from their commits and cached in `.local/releases`. */
 import { execa } from 'execa';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 
 /** Found by the package's name, because the benchmark runs a copy of this file from `dist`. */
 const root = dirname(createRequire(import.meta.url).resolve('conclave/package.json'));
@@ -17,6 +17,12 @@ const releases = {
   },
   '0.2.0': {
     commit: 'c4dd4a9',
+    build: ['rolldown', '-c', 'rolldown.config.ts'],
+    index: 'dist/lib/index.cjs',
+    command: 'dist/lib/command.cjs',
+  },
+  '0.3.0': {
+    commit: 'ac2d228f',
     build: ['rolldown', '-c', 'rolldown.config.ts'],
     index: 'dist/lib/index.cjs',
     command: 'dist/lib/command.cjs',
@@ -46,7 +52,10 @@ export async function oldRelease(version: keyof typeof releases): Promise<OldRel
   return { index: join(folder, index), command: join(folder, command) };
 }
 
-/** Builds beside `folder` and renames, so that concurrent tests never see half a build. */
+/**
+ * Builds beside `folder` and renames, so that concurrent tests never see half a build. A release whose locked packages are all
+ * installed in this checkout uses them, which saves most of the time.
+ */
 async function buildInto(
   folder: string,
   commit: string,
@@ -56,10 +65,23 @@ async function buildInto(
   const cwd = mkdtempSync(`${folder}-`);
   try {
     await execa('git', ['archive', commit], { cwd: root, buffer: false }).pipe('tar', ['-x'], { cwd });
-    await execa('npm', ['ci', '--ignore-scripts', '--prefer-offline'], { cwd });
+    const installed = lockedPackages(root);
+    // The build folder and the release's folder are equally deep, so a relative link survives the rename.
+    if ([...lockedPackages(cwd)].every((each) => installed.has(each)))
+      symlinkSync(relative(cwd, join(root, 'node_modules')), join(cwd, 'node_modules'));
+    else await execa('npm', ['ci', '--ignore-scripts', '--prefer-offline'], { cwd });
     await execa(join(cwd, 'node_modules/.bin', tool), args, { cwd });
     if (!existsSync(folder)) renameSync(cwd, folder);
   } finally {
     rmSync(cwd, { recursive: true, force: true });
   }
+}
+
+/** The place and version of each package in the lock file of `folder`. */
+function lockedPackages(folder: string): Set<string> {
+  const { packages } = JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8')) as {
+    packages: Record<string, { version?: string }>;
+  };
+  const dependencies = Object.entries(packages).filter(([path]) => path !== '');
+  return new Set(dependencies.map(([path, { version = '' }]) => `${path}@${version}`));
 }

@@ -44,9 +44,9 @@ it('says neither yes nor no where the rival is missing', () => {
 it('publishes only a run of everything', () => {
   const all = selectionOf(['--rows', '', '--with', '', '--rounds', '']);
   expect([all.isComplete, [...all.rows]]).toEqual([true, rows]);
-  const part = selectionOf(['--rows', 'single,batches', '--with', '0.2.0', '--rounds', '15']);
+  const part = selectionOf(['--rows', 'single,batches', '--with', '0.3.0', '--rounds', '15']);
   expect(part).toMatchObject({ isComplete: false, rounds: 15 });
-  expect([...part.rows, ...part.contestants]).toEqual(['batches', 'single', '0.2.0']);
+  expect([...part.rows, ...part.contestants]).toEqual(['batches', 'single', '0.3.0']);
   expect(() => selectionOf(['--rows', 'batch'])).toThrow('ROWS has no batch; choose from batches');
 });
 
