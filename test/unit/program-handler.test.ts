@@ -6,14 +6,14 @@ import pino from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { handlersOfPrograms } from '../../src/cli/agent/program-handler.ts';
 
-function run(source: string) {
+function run(source: string, args = '') {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-program-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'job.sh');
   writeFileSync(path, source, { mode: 0o755 });
   const warnings: string[] = [];
   const log = pino({ level: 'warn' }, { write: (line) => warnings.push(JSON.parse(line).msg as string) });
-  const handler = handlersOfPrograms({ job: path }, log).tasks['job']!;
+  const handler = handlersOfPrograms({ job: `${path} ${args}` }, log).tasks['job']!;
   const context = { signal: new AbortController().signal, progress: () => undefined, log: () => undefined };
   return {
     warnings,
@@ -46,6 +46,24 @@ test.each([
 test('the attempt ends with the script, and its background process keeps running', async () => {
   const pid = (await run('#!/bin/sh\nsleep 600 &\necho $!').result) as number;
   expect(process.kill(pid)).toBe(true);
+});
+
+test('warns that output is lost if a background process holds it beyond the exit', async () => {
+  const { result, warnings } = run('#!/bin/sh\nsleep 600 &\necho $!');
+  process.kill((await result) as number);
+  expect(warnings).toEqual([expect.stringMatching(/job\.sh: .*not part of the result/)]);
+});
+
+test('a background process with redirected output gives no warning', async () => {
+  const { result, warnings } = run('#!/bin/sh\nsleep 600 >/dev/null &\necho $!');
+  process.kill((await result) as number);
+  expect(warnings).toEqual([]);
+});
+
+test('removes a backslash as a shell does, and warns at the start that 0.2.0 kept it', async () => {
+  const { result, warnings } = run('#!/bin/sh\nprintf %s "$2"', String.raw`first \d+`);
+  expect(warnings).toEqual([expect.stringMatching(/^argument 2 .* 0\.2\.0/)]);
+  expect(await result).toEqual({ output: 'd+' });
 });
 
 test('endless output is refused, even if the program ignores SIGTERM', async () => {

@@ -96,16 +96,20 @@ describe('variables', () => {
     ['CONCLAVE_AGENT_RUN', 'scan=./scan.sh --opt a=1,b=2', 'agent.run', { scan: './scan.sh --opt a=1,b=2' }],
     ['CONCLAVE_AGENT_RUN', 'a=python3 a.py,b=cat', 'agent.run', { a: 'python3 a.py', b: 'cat' }],
     ['CONCLAVE_AGENT_RUN', 'a=./a "x=y,z=w",b=./b', 'agent.run', { a: './a "x=y,z=w"', b: './b' }],
+    [
+      'CONCLAVE_AGENT_RUN',
+      'a=node x.js --mode=fast,b=node y.js',
+      'agent.run',
+      { a: 'node x.js --mode=fast', b: 'node y.js' },
+    ],
+    ['CONCLAVE_AGENT_RUN', 'a=./a x=y,*=cat', 'agent.run', { a: './a x=y', '*': 'cat' }],
   ])('%s=%j', async (variable, text, path, value) => {
     expect((await configured('', { [variable]: text })).value(path)).toEqual(value);
   });
 
-  test.each([
-    ['CONCLAVE_SETTINGS_ENDED_TASKS_MAX', '50.000'],
-    ['CONCLAVE_AGENT_RUN', 'a=./a x=y,z=w'],
-  ])('%s=%s is ambiguous', async (variable, text) => {
-    await expect(configured('', { [variable]: text })).rejects.toThrow(
-      new RegExp(`is ambiguous.*${variable}`),
+  test('an ambiguous number is refused, and the error names the variable', async () => {
+    await expect(configured('', { CONCLAVE_SETTINGS_ENDED_TASKS_MAX: '50.000' })).rejects.toThrow(
+      /is ambiguous.*CONCLAVE_SETTINGS_ENDED_TASKS_MAX/,
     );
   });
 

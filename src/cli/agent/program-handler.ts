@@ -11,6 +11,7 @@ import { parsedOrThrow } from '../../domain/model/parsed.ts';
 import { parseCommandLine } from '../../lib/parse/command-line.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import { parseJson } from '../../wire/json.ts';
+import { lineWarning } from './earlier-readings.ts';
 import type { HandlerSet } from './handler-module.ts';
 import { codeOf } from '../input/values.ts';
 import { parseJson as checkJson } from '../../lib/parse/json.ts';
@@ -25,6 +26,9 @@ const EXIT_DO_NOT_RETRY = 65;
 const EXIT_NOT_FOUND = 127;
 /** Matches the start of broken JSON, but not a log line such as `[INFO] done`. */
 const MEANT_AS_JSON = /^\s*(?:\{|(?:\[\s*)?(?:NaN|-?Infinity)\b|\[\s*(?:["'[{]|-?[\d.]+\s*,))/;
+const OUTPUT_OPEN =
+  'has exited, but a process that it started still holds its standard output, and what that writes later is not part of the result. ' +
+  'Wait for that process before exiting, or redirect its output';
 const STDERR_LINES = 10;
 /** `progress 0.4 half of the hosts` */
 const PROGRESS_LINE = /^progress ([01]|[01]?\.\d+)(?: +(\S.*))?$/;
@@ -41,9 +45,9 @@ function handlerOf(type: string, line: string, log: Log): Handler {
   const [program, ...words] = parsedOrThrow('run', parseCommandLine(line));
   if (program === undefined) throw invalidField('run', `must name a program for ${type}`);
   if (program.includes('/')) checkProgram(program);
-  // Only a warning: the agent's other programs may work.
-  const problem = scriptProblem(program);
-  if (problem !== null) log.warn({ type }, problem);
+  // Only warnings: the agent's other programs may work.
+  for (const problem of [scriptProblem(program), lineWarning(line, [program, ...words])])
+    if (problem !== null) log.warn({ type }, problem);
   return (task, context) => run({ program, words, task, context, log });
 }
 
@@ -92,6 +96,10 @@ async function run({ program, words, task, context, log }: Run): Promise<unknown
       throw new Error(`${program} was killed by ${end.signal}${why}`);
     case 'exited': {
       const warn = (problem: string): void => log.warn({ task: task.id }, `${program}: ${problem}`);
+      if (end.code === 0 && end.isOutputOpen) {
+        warn(OUTPUT_OPEN);
+        context.log(`${program}: ${OUTPUT_OPEN}`);
+      }
       if (end.code === 0) return resultOf(textIn(end.output, program), warn);
       throwIfDeferred(end.code, lastLines);
       if (end.code === EXIT_DO_NOT_RETRY) throw new DoNotRetry(`${program} rejected the task${why}`);

@@ -22,7 +22,13 @@ export interface ProcessOptions {
 }
 
 export type ProcessEnd =
-  | { readonly kind: 'exited'; readonly code: number; readonly output: Buffer }
+  | {
+      readonly kind: 'exited';
+      readonly code: number;
+      readonly output: Buffer;
+      /** A background process still holds standard output, so `output` may be incomplete. */
+      readonly isOutputOpen: boolean;
+    }
   | { readonly kind: 'killed'; readonly signal: string }
   | { readonly kind: 'overflowed' }
   | { readonly kind: 'unstarted'; readonly reason: string };
@@ -55,6 +61,7 @@ export async function runProcess(
     });
   });
   clearTimeout(timer);
+  const isOutputOpen = !stdout.readableEnded;
   release();
   flushLine();
   stdin.destroy();
@@ -65,7 +72,7 @@ export async function runProcess(
   }
   if (bytes > OUTPUT_BYTES_MAX) return { kind: 'overflowed' };
   if (child.exitCode === null) return { kind: 'killed', signal: child.signalCode ?? 'a signal' };
-  return { kind: 'exited', code: child.exitCode, output: Buffer.concat(chunks) };
+  return { kind: 'exited', code: child.exitCode, output: Buffer.concat(chunks), isOutputOpen };
 }
 
 /** Returns a function that delivers an unterminated last line. */

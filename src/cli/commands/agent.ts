@@ -5,6 +5,8 @@ import { invalidField } from '../../domain/model/errors.ts';
 import type { Configuration } from '../config/configuration.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';
+import { variableWarning } from '../agent/earlier-readings.ts';
+import { variable } from '../input/environment.ts';
 import type { HandlerSet } from '../agent/handler-module.ts';
 import { healthAddress, openHealthPort } from '../agent/health-port.ts';
 import { printItem, remark } from '../output/terminal.ts';
@@ -36,7 +38,8 @@ const help = `
            CONCLAVE_ATTEMPT_TOKEN (grows with each attempt: refuse a lower one than you have seen) and
            CONCLAVE_FENCING_TOKEN (grows with each leader) in the environment
   output   the result as JSON on standard output; anything else becomes {"output": "…"}. At most 4 MiB is read.
-           The attempt ends when the program exits, even if it leaves a background process
+           The attempt ends when the program exits, even if it leaves a background process.
+           What that process writes later is lost, with a warning
   progress a line "progress 0.4 some words" on standard error: the fraction done and an optional note
   failure  a non-zero exit code; the last lines of standard error are the message. 65 (EX_DATAERR): do not retry
   later    a line "retry-later 30s" or "retry-later 30s type:NAME" on standard error, then exit code 75 (EX_TEMPFAIL):
@@ -164,7 +167,11 @@ async function handlersOf(
   if (module !== undefined) return (await import('../agent/handler-module.ts')).handlersOfModule(module);
   if (run !== undefined) {
     const { loggerOf } = await import('../output/logger.ts');
-    return (await import('../agent/program-handler.ts')).handlersOfPrograms(run, loggerOf(shared, id));
+    const log = loggerOf(shared, id);
+    const { source } = configuration.entry('agent.run');
+    const warning = source.kind === 'variable' ? variableWarning(variable(source.variable) ?? '', run) : null;
+    if (warning !== null) log.warn({}, warning);
+    return (await import('../agent/program-handler.ts')).handlersOfPrograms(run, log);
   }
   return (await import('../up/demo-handlers.ts')).demoHandlers;
 }

@@ -144,7 +144,7 @@ interface MapKind {
   readonly keyPattern: string;
   readonly parseKey: (field: string) => Parser<string>;
   /** Splits a variable into its pairs. */
-  readonly split: (field: string, text: string) => readonly string[];
+  readonly split: (text: string) => readonly string[];
 }
 
 /** `key=value` pairs: comma-separated in a variable, a repeated option, or a map in the file. */
@@ -165,7 +165,7 @@ function map({ allowed, keyPattern, parseKey, split }: MapKind): ValueShape<Text
   return {
     allowed,
     schema: { type: 'object', patternProperties: { [keyPattern]: values }, additionalProperties: false },
-    parse: (field) => (given) => fromList(field, split(field, given)),
+    parse: (field) => (given) => fromList(field, split(given)),
     parseOption: (field) => (given, before) => ({ ...before, ...fromMap(field, [pair(field, given)]) }),
     fromList,
     fromMap,
