@@ -74,6 +74,7 @@ export type {
 } from './runtime/output/pieces.ts';
 export type { BulkOptions, BulkResult, TaskSelection } from './sdk/bulk.ts';
 export type {
+  CancelOptions,
   CompletedTask,
   Receipt,
   RetryOptions,

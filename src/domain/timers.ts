@@ -14,6 +14,7 @@ import type { Settings } from './settings/settings.ts';
 import { currentAttempt, type FleetState, type Task } from './model/state.ts';
 import { keptFailedTasks, keptTasks } from './retention/task-retention.ts';
 import { expiryOf } from './tasks/expiry.ts';
+import { cleanupDeadlineOf } from './lifetime/cleanup.ts';
 
 export type Timer =
   | { readonly kind: 'task.due'; readonly at: number; readonly id: TaskId }
@@ -62,7 +63,7 @@ export class Timers {
           this.#watchTask(this.#state.tasks.get(event.task.id));
         break;
       case 'task.assigned':
-        if (event.attempt > 1) this.#set(event.id, null);
+        if (event.attempt > 1) this.#watchTask(this.#state.tasks.get(event.id));
         break;
       case 'format.raised':
         for (const task of this.#state.tasks.values()) this.#watchTask(task);
@@ -160,9 +161,9 @@ export class Timers {
   }
 }
 
-/** The task's expiry, unless `timer` comes before it. */
+/** The task's expiry or the deadline of its cleanup, unless `timer` comes before it. */
 function orExpiry(task: Task, timer: Timer | null): Timer | null {
-  const at = expiryOf(task);
+  const at = expiryOf(task) ?? cleanupDeadlineOf(task);
   return at === null || (timer !== null && timer.at < at)
     ? timer
     : { kind: 'task.expiry', at, id: task.spec.id };

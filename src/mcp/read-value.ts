@@ -9,6 +9,7 @@ import { closed, Count, Nullable } from '../wire/views.ts';
 import { isWithinBudget } from './budget.ts';
 import { toolOf, type Ask } from './tool.ts';
 import { isUntrusted, prefixOf, textOf, UNTRUSTED_BYTES_MAX } from './untrusted.ts';
+import { latestTask } from './workflows.ts';
 
 const owners = ['task', 'proposal', 'agent', 'status', 'step'] as const;
 
@@ -82,5 +83,7 @@ async function fieldValue(ask: Ask, address: FieldAddress): Promise<unknown> {
 async function ownerOf(ask: Ask, { of, id, field }: FieldAddress): Promise<object> {
   if (of === 'status') return ask('status', {});
   if (id === undefined) throw invalidField('id', `is required to read a field of a ${of}`);
-  return of === 'task' && field === 'why' ? { why: (await ask('explain', { id })).text } : ask(of, { id });
+  if (of !== 'task') return ask(of, { id });
+  const task = await latestTask(ask, id);
+  return field === 'why' ? { why: (await ask('explain', { id: task.id })).text } : task;
 }

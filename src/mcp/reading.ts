@@ -13,7 +13,7 @@ import { pick, toolOf, type Ask, type ToolContext } from './tool.ts';
 import { shapes } from './views.ts';
 import { unmatchedNames, warningsField, type NamedChoice } from '../wire/unmatched-names.ts';
 import { pageWithinBudget } from './budget.ts';
-import { outlineOf } from './workflows.ts';
+import { latestTask, outlineOf } from './workflows.ts';
 
 /** Below the one-minute timeout that clients apply to a tool call. */
 const WAIT_MS = 50_000;
@@ -91,10 +91,8 @@ export const explainTask = toolOf({
   says: { id: 'task id' },
   gives: shapes.explained,
   run: async ({ ask }, { id }) => {
-    const [task, { text: why, agents, agentsTotal }] = await Promise.all([
-      ask('task', { id }),
-      ask('explain', { id }),
-    ]);
+    const task = await latestTask(ask, id);
+    const { text: why, agents, agentsTotal } = await ask('explain', { id: task.id });
     const outline = task.waiting === undefined ? {} : { workflow: await outlineOf(ask, task) };
     return { ...task, ...outline, why, agents: agents.slice(0, AGENTS_MAX), agentsTotal };
   },

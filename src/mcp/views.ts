@@ -85,7 +85,7 @@ const ExplainedSchema = Type.Object(
     ...ListedTaskSchema.properties,
     ...pick(task, ...storedOptions.map(viewNameOf)),
     why: explanation.text,
-    parent: task.parent,
+    ...pick(task, 'parent', 'predecessor'),
     workflow: WorkflowSchema,
     ...pick(task, 'payload', 'result', 'error', 'progress', 'attempts', 'isShortened'),
     ...pick(explanation, 'agents', 'agentsTotal'),

@@ -18,6 +18,12 @@ import { pick, toolOf, type Ask, type Tool } from './tool.ts';
 const STEPS_SHOWN = 20;
 const ITEMS_SHOWN = 10;
 
+/** The task or, if it was continued, its latest successor. */
+export async function latestTask(ask: Ask, id: string): Promise<TaskView> {
+  const task = await ask('task', { id });
+  return task.successor === undefined ? task : ask('task', { id, latest: true });
+}
+
 export async function outlineOf(ask: Ask, task: TaskView): Promise<object> {
   const query = { id: task.id, preview: OUTLINE_PREVIEW_LENGTH };
   const pages: WorkflowView[] = [await ask('workflow', query)];

@@ -13,6 +13,8 @@ import { pick, toolOf, type Tool } from './tool.ts';
 import { optionNamesFor } from '../domain/tasks/option-fields.ts';
 import { visibleLine } from '../lib/visible-text.ts';
 import { gatedTaskOf } from '../wire/approval.ts';
+import { CancelSchema } from '../wire/messages/tasks.ts';
+import { latestTask } from './workflows.ts';
 
 const { id: Id } = ByIdSchema.properties;
 const Key = Type.String({ minLength: 1, maxLength: 255 });
@@ -120,16 +122,17 @@ export const cancelTool = toolOf({
   name: 'cancel_task',
   description: 'Cancels a task after a person confirms.',
   hints: { readOnlyHint: false, destructiveHint: true, idempotentHint: true },
-  takes: ByIdSchema,
-  says: { id: 'task id' },
+  takes: Type.Object(pick(CancelSchema.properties, 'id', 'force'), closed),
+  says: { id: 'task id', force: 'skip its cleanup' },
   gives: changed,
-  question: async ({ ask }, { id }) => {
-    const { type, target, agent } = await ask('task', { id });
+  question: async ({ ask }, { id, force = false }) => {
+    const { type, target, agent } = await latestTask(ask, id);
     const about = target === null ? '' : `, about ${quoted(target)}`;
     const where = agent === null ? '' : ` It is assigned to ${agent}.`;
-    return { about: id, text: `Cancel task ${id} (${type}${about})?${where}` };
+    const how = force ? ' at once, without its cleanup' : '';
+    return { about: `${id}${how}`, text: `Cancel task ${id} (${type}${about})${how}?${where}` };
   },
-  run: ({ ask }, { id }) => ask('cancel', { id, key: randomUUID() }),
+  run: ({ ask }, { id, force }) => ask('cancel', { id, ...(force === true && { force }), key: randomUUID() }),
 });
 
 function quoted(text: string): string {

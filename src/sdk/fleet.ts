@@ -23,6 +23,7 @@ import { duration } from './option-values.ts';
 import type { BallotInput, ProposalFilter, ProposalInput, ProposalPage, ProposalResult } from './proposal.ts';
 import type { PayloadOf, TaskType, TypedTask } from './task-type.ts';
 import type {
+  CancelOptions,
   Receipt,
   RetryOptions,
   SendOptions,
@@ -206,10 +207,12 @@ export class Fleet {
 
   /**
    * Cancels a task. Returns `cancelled` if no agent had it. Otherwise returns `cancelling` and signals the handler to stop; the
-   * task then ends as cancelled even if the handler finishes its work. Throws `NOT_FOUND` or `ALREADY_ENDED`.
+   * task then ends as cancelled even if the handler finishes its work. A task with `cleanupMs` cleans up first, and also gives
+   * `cancelling`. So does a failed task that left descendants running: they are cancelled, and it stays failed. Throws `NOT_FOUND`
+   * or `ALREADY_ENDED`.
    */
-  cancel(id: string): Promise<'cancelled' | 'cancelling'> {
-    return cancelTask(this.#session, id);
+  cancel(id: string, options: CancelOptions = {}): Promise<'cancelled' | 'cancelling'> {
+    return cancelTask(this.#session, id, options);
   }
 
   /** Cancels the selected tasks in batches of 1,000. If it throws, call it again to continue. */

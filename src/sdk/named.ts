@@ -8,6 +8,11 @@ export interface NamedSendOptions<Input = unknown> extends SendOptions {
    * task too. Default: `send` throws `NOT_FOUND` instead.
    */
   readonly orStart?: Input | undefined;
+  /**
+   * With `orStart`: starts no second task. If the name's task has ended and is still kept, `send` throws `ALREADY_ENDED`, and a message
+   * that the holder leaves unread starts nothing. Default false.
+   */
+  readonly once?: boolean | undefined;
   /** Options of the task that `orStart` starts. Default: those of the task type. */
   readonly startOptions?:
     | Omit<TaskOptions, 'name' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | 'approval'>

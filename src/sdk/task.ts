@@ -80,7 +80,8 @@ export interface UnfinishedTask extends EndedTask {
 
 /**
  * A handle for a submitted task. `assigned`, `outcome` and `result` wait indefinitely, across elections and reconnects. They throw
- * `NOT_FOUND` if the task does not exist or was dropped, `FORBIDDEN` if access is denied, and `CLOSED` if the client is closed.
+ * `NOT_FOUND` if the task does not exist or was dropped, `FORBIDDEN` if access is denied, and `CLOSED` if the client is closed. If the
+ * task was continued with `continueAsNew`, every method but `output` addresses its latest successor.
  */
 export interface TaskHandle<Result = unknown> {
   /** Id of the task. Any process can pass it to `fleet.handle` to get a new handle. */
@@ -99,13 +100,18 @@ export interface TaskHandle<Result = unknown> {
    */
   output(options?: OutputOptions): AsyncIterableIterator<OutputPiece>;
   /** Cancels the task, like `fleet.cancel`. */
-  cancel(): Promise<'cancelled' | 'cancelling'>;
+  cancel(options?: CancelOptions): Promise<'cancelled' | 'cancelling'>;
   /** Sends the task a message, like `fleet.send`. */
   send(message: unknown, options?: SendOptions): Promise<Receipt>;
 }
 
+export interface CancelOptions {
+  /** Ends the task now, without waiting for its cleanup or for its handler to stop. Default false. */
+  readonly force?: boolean | undefined;
+}
+
 export interface SendOptions {
-  /** A message to the same address with the same key is stored once, for an hour (`idempotencyWindowMs`). Default none. */
+  /** A message to the same address with the same key is stored once, until an hour (`idempotencyWindowMs`) after its recipient has ended. Default none. */
   readonly idempotencyKey?: string | undefined;
 }
 

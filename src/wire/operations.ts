@@ -11,8 +11,15 @@ import { FailuresSchema, FailuresViewSchema } from './failures.ts';
 import { TypesSchema, TypesViewSchema } from './task-types.ts';
 import { TermViewSchema } from './history.ts';
 import { AgentsSchema } from './messages/members.ts';
-import { BulkSchema, OneTaskSchema, OutcomesSchema, RetrySchema, TasksSchema } from './messages/tasks.ts';
-import { ByIdSchema, ChangeSchema, Count, Id, NothingSchema } from './messages/fields.ts';
+import {
+  BulkSchema,
+  CancelSchema,
+  OneTaskSchema,
+  OutcomesSchema,
+  RetrySchema,
+  TasksSchema,
+} from './messages/tasks.ts';
+import { ByIdSchema, Count, Id, NothingSchema } from './messages/fields.ts';
 import { AdminSchema, StatusSchema } from './messages/admin.ts';
 import { ProposalsSchema, ProposeSchema, VoteSchema, type BallotMessage } from './messages/votes.ts';
 import { SubmitManySchema, TaskSchema } from './messages/submit.ts';
@@ -88,7 +95,7 @@ export const operations = {
   types: { asks: TypesSchema, answers: TypesViewSchema, isRead: true, isNew: true },
   explain: { asks: ByIdSchema, answers: ExplanationViewSchema, isRead: true },
   cancel: {
-    asks: ChangeSchema,
+    asks: CancelSchema,
     bulkRequest: BulkSchema,
     answers: Type.Union([
       Type.Object({ id: Id, status: Type.Union([Type.Literal('cancelled'), Type.Literal('cancelling')]) }),

@@ -137,6 +137,17 @@ const taskFields = {
   ...outcomeFields,
   tick: Type.Optional(TickSchema),
   parent: Type.Optional(Text('id of the task whose child it is')),
+  predecessor: Type.Optional(Text('id of the task that it continues')),
+  successor: Type.Optional(
+    Text('id of the task that continues it; the outcome is that of the latest successor'),
+  ),
+  cleanup: Type.Optional(
+    Described('only while the task cleans up after it was cancelled or has expired', {
+      since: Time('when the cleanup began'),
+      until: Time('when the task ends at the latest'),
+      isExpiry: Flag('it has expired, and will fail with EXPIRED'),
+    }),
+  ),
   waiting: Type.Optional(
     Described('only of a task that has saved, suspended or been sent a message', {
       note: Nullable(Type.String(), 'where it stands, in its own words'),

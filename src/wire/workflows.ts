@@ -27,6 +27,11 @@ const letter = {
   ...address,
   message: Type.Unknown(described('any value; a task can wait for a message by its field `type`')),
   orStart: Type.Optional(StartSchema),
+  once: Type.Optional(
+    Type.Boolean(
+      described('starts no second task: a name whose task has ended and is still kept gives ALREADY_ENDED'),
+    ),
+  ),
 };
 
 /** Several messages, stored in their order, all or none. */
@@ -43,7 +48,7 @@ export const SendSchema = Closed({
       minLength: 1,
       maxLength: NAME_LENGTH_MAX,
       description:
-        'a message to the same address with the same key is stored once within the key window (1 h)',
+        'a message to the same address with the same key is stored once, until the key window (1 h) after its recipient has ended',
     }),
   ),
 });

@@ -10,11 +10,13 @@ import { withFleet, type Connected } from '../fleet-connection.ts';
 import { confirm, remark } from '../output/terminal.ts';
 import { withTaskFilters } from '../input/task-filter-options.ts';
 import { integer, oneOf, recordId } from '../input/values.ts';
+import type { TaskView } from '../../wire/views.ts';
 
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;
   readonly dryRun?: true;
   readonly yes?: true;
+  readonly force?: true;
   readonly fresh?: true;
   readonly skip?: true;
 }
@@ -27,12 +29,23 @@ export function addCancel(program: Command): void {
     program,
     'cancel',
     'cancel one task, or all that match a filter',
-    async ({ fleet, print }, id) => {
-      const status = await fleet.cancel(id);
-      const how = status === 'cancelled' ? 'cancelled' : 'being cancelled: its handler was told to stop';
-      print({ id, status }, () => `task ${id} is ${how}`);
+    async ({ fleet, print }, id, { force }) => {
+      const status = await fleet.cancel(id, given({ force }));
+      // The command has succeeded even if this client may not read the task.
+      const task = status === 'cancelled' ? null : await fleet.task(id).catch(() => null);
+      print(
+        { id, status },
+        () => `task ${id} ${status === 'cancelled' ? 'is cancelled' : cancellingText(task)}`,
+      );
     },
-  );
+  ).option('--force', 'with an id: end it now, without waiting for its cleanup or its handler');
+}
+
+function cancellingText(task: TaskView | null): string {
+  if (task?.cleanup !== undefined) return 'is cleaning up; --force ends it now';
+  if (task?.status === 'failed')
+    return 'has failed; the descendants that it left running are being cancelled';
+  return 'is being cancelled: its handler was told to stop';
 }
 
 /** Retrying a failed task resets its retry budget. */
@@ -81,7 +94,7 @@ function checkChoice(id: string | undefined, options: object): void {
   const first = [...filters, 'before', 'dryRun'].find((key) => key in options);
   if (id !== undefined && first !== undefined)
     throw invalidField(first, 'selects many tasks and cannot be combined with a task id');
-  const single = ['fresh', 'skip'].find((key) => key in options);
+  const single = ['force', 'fresh', 'skip'].find((key) => key in options);
   if (id === undefined && single !== undefined)
     throw invalidField(single, 'applies to one task: pass its id instead of a filter');
   if (id === undefined && !filters.some((key) => key in options))

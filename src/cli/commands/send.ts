@@ -11,6 +11,7 @@ interface Options {
   readonly type?: string;
   readonly name?: string;
   readonly orStart?: JsonOption;
+  readonly once?: true;
   readonly key?: string;
 }
 
@@ -32,20 +33,25 @@ export function addSend(program: Command): void {
       'if no open task has the name, start one with this payload',
       jsonOption('or-start'),
     )
-    .option('--key <key>', 'idempotency key: a repeat within an hour stores nothing', text('key', label))
+    .option('--once', 'with --or-start: fail instead of starting a second task of that name')
+    .option(
+      '--key <key>',
+      'idempotency key: a repeat stores nothing, until an hour after the task has ended',
+      text('key', label),
+    )
     .addHelpText('after', help)
     .action(send);
 }
 
 async function send(id: string | undefined, options: Options, command: Command): Promise<void> {
   const to = addressOf(id, options);
-  const { message, orStart, key: idempotencyKey } = options;
+  const { message, orStart, once, key: idempotencyKey } = options;
   await withFleet(command, async ({ fleet, print }) => {
     const receipt = await (typeof to === 'string'
       ? fleet.send(to, message.value, { idempotencyKey })
       : fleet
           .named(to.type, to.name)
-          .send(message.value, { idempotencyKey, orStart: orStart?.value })
+          .send(message.value, { idempotencyKey, orStart: orStart?.value, once })
           .catch(withFlagName));
     const started = receipt.isStarted ? ', which it started' : '';
     print(receipt, () => `message ${receipt.number} is stored for task ${receipt.id}${started}`);
@@ -58,6 +64,7 @@ function addressOf(
   options: Options,
 ): string | { readonly type: string; readonly name: string } {
   const { type, name: taskName, orStart } = options;
+  if (options.once === true && orStart === undefined) throw invalidField('once', 'needs --or-start');
   if (id !== undefined) {
     if ((type ?? taskName) !== undefined)
       throw invalidField('id', 'cannot be combined with --type or --name');

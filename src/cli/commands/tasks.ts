@@ -199,7 +199,7 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
     ['task', task.id],
     ['type', task.type],
     ['status', task.status],
-    ...waitingFacts(task),
+    ...waitingFacts(task, now),
     ...standing,
     ['priority', task.priority],
     ['target', task.target],
@@ -220,14 +220,22 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
   ];
 }
 
-function waitingFacts({ parent, waiting, endedAt }: TaskView): Fact[] {
+function waitingFacts(task: TaskView, now: number): Fact[] {
+  const { parent, predecessor, successor, cleanup, waiting, endedAt } = task;
   const note = endedAt === null ? waiting?.note : null;
   const facts = [
+    ['cleaning up', cleanup === undefined ? null : cleanupText(cleanup, now)],
+    ['continued by', successor],
+    ['continues', predecessor],
     ['parent', parent],
     ['states', waiting?.states.join(', ')],
     ['note', note],
   ] as const;
   return facts.filter(([, value]) => (value ?? '') !== '');
+}
+
+function cleanupText({ since, until, isExpiry }: NonNullable<TaskView['cleanup']>, now: number): string {
+  return `${isExpiry ? 'expired' : 'cancelled'} ${ago(since, now)}; ends within ${duration(Math.max(0, until - now))}`;
 }
 
 function progressText(progress: TaskView['progress']): Cell {

@@ -105,7 +105,7 @@ function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
   const { agent, expiresMs } = spec.options ?? {};
   if (agent !== undefined)
     check((current?.agent ?? agent) === agent, `${what}: is for ${agent}, but ran elsewhere`);
-  if (expiresMs !== undefined && current !== undefined)
+  if (expiresMs !== undefined && current !== undefined && task.durable?.cleanup === undefined)
     check(
       current.assignedAt < (task.retriedAt ?? task.submittedAt) + expiresMs,
       `${what}: was assigned after it expired`,

@@ -10,6 +10,7 @@ import {
   clearValues,
   durableBytes,
   emptyDurable,
+  isStopping,
   removeMessage,
   retireChild,
   setChild,
@@ -30,7 +31,7 @@ export function changeDurable(state: FleetState, task: Task, change: (durable: D
 }
 
 export function applySaved(state: FleetState, event: EventOf<'task.saved'>): void {
-  const { id, values = [], read = [], cancel = [], votes = [] } = event;
+  const { id, values = [], read = [], cancel = [], votes = [], started = [] } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   assert(!isEnded(task) && task.attempt === event.attempt, 'only the latest attempt of an open task saves');
   changeDurable(state, task, (durable) => {
@@ -48,11 +49,15 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
     for (const number of read)
       removeMessage(durable, present(durable.mailbox.get(number), 'unread message of task ', id));
     for (const key of cancel) giveUp(state, durable, present(durable.children.get(key), 'child ', key));
-    for (const { key, id: proposal } of votes) {
+    for (const vote of votes) {
+      const { key, id: proposal } = vote;
       const { type } = present(state.proposals.get(proposal), 'proposal ', proposal).spec;
-      addChild(durable, { key, kind: 'vote', id: proposal, type });
+      addChild(durable, { ...vote, kind: 'vote', type });
       state.voteOwners.set(proposal, { proposal, task: id, key });
     }
+    for (const each of started)
+      addMessage(durable, { kind: 'started', number: durable.numbered + 1, at: state.at, ...each });
+    if (event.cleanupMs !== undefined) durable.cleanupMs = event.cleanupMs;
     durable.commit = event.commit ?? durable.commit;
     durable.note = event.note ?? durable.note;
     durable.states = event.states ?? durable.states;
@@ -81,7 +86,8 @@ export function deliver(state: FleetState, id: TaskId, durable: DurableData, mes
 }
 
 /** Call when the attempt has ended. A task that suspends has made progress, so its earlier failures and losses are forgotten. */
-export function suspend(state: FleetState, task: Task, { wake, note }: EventOf<'task.suspended'>): void {
+export function suspend(state: FleetState, task: Task, event: EventOf<'task.suspended'>): void {
+  const { wake, note, missedCleanup = false } = event;
   task.failures = task.interruptions = task.falseDeaths = 0;
   if (task.attempts.length > SUSPENDED_ATTEMPTS_KEPT)
     task.attempts = task.attempts.slice(-SUSPENDED_ATTEMPTS_KEPT);
@@ -91,7 +97,7 @@ export function suspend(state: FleetState, task: Task, { wake, note }: EventOf<'
   durable.wake = wake;
   durable.note = note ?? null;
   if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
-  const isDue = (wake.at ?? Infinity) <= state.at || durable.late !== undefined;
+  const isDue = (wake.at ?? Infinity) <= state.at || durable.late !== undefined || missedCleanup;
   if (isDue || wakingMessage(durable) !== undefined) state.waking.add(task.spec.id);
 }
 
@@ -136,7 +142,7 @@ export function abandonChildren(state: FleetState, task: Task): void {
 }
 
 /** Frees the child's key. The task will not hear of its end. */
-function giveUp(state: FleetState, durable: DurableData, child: Child): void {
+export function giveUp(state: FleetState, durable: DurableData, child: Child): void {
   if (child.message !== null) {
     removeMessage(durable, present(durable.mailbox.get(child.message), 'end of child ', child.key));
     return;
@@ -144,5 +150,6 @@ function giveUp(state: FleetState, durable: DurableData, child: Child): void {
   const ended: Child = { ...child, status: child.kind === 'vote' ? 'withdrawn' : 'cancelled' };
   setChild(durable, ended);
   retireChild(durable, ended);
-  if (state.tasks.get(child.id as TaskId)?.status !== 'cancelling') state.orphans.add(child.id);
+  const task = state.tasks.get(child.id as TaskId);
+  if (task === undefined || !isStopping(task)) state.orphans.add(child.id);
 }

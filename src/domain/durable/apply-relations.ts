@@ -21,6 +21,8 @@ import {
   type VoteMessage,
 } from './durable.ts';
 import { holderOf, nameKeyOf, nameRecordOf } from './names.ts';
+import { given } from '../model/fields.ts';
+import { dropChain } from '../lifetime/chains.ts';
 
 /** Length of a child's error message if its parent has no room for the whole error. */
 const SHORT_ERROR_LENGTH = 200;
@@ -41,7 +43,13 @@ export function relateNew(state: FleetState, task: Task, event: EventOf<'task.su
   const { id, type, parent, options } = task.spec;
   if (parent !== undefined)
     changeDurable(state, present(state.tasks.get(parent.id), 'parent ', parent.id), (durable) => {
-      addChild(durable, { key: parent.key, kind: 'child', id, type });
+      addChild(durable, {
+        key: parent.key,
+        kind: 'child',
+        id,
+        type,
+        ...given({ cancellable: parent.cancellable }),
+      });
     });
   if (options?.name === undefined) return;
   const key = nameKeyOf(type, options.name);
@@ -79,6 +87,7 @@ export function relateEnded(state: FleetState, task: Task): void {
 /** Call before the task is dropped. */
 export function relateDropped(state: FleetState, task: Task): void {
   abandonChildren(state, task);
+  dropChain(state, task);
   const record = nameRecordOf(state, task.spec);
   if (record?.latest === task.spec.id) state.names.delete(record.key);
 }

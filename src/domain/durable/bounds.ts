@@ -28,6 +28,10 @@ export const STATES_MAX = 64;
 export const WAKE_TYPES_MAX = 64;
 /** Messages that one report may send. */
 export const SENDS_MAX = 1_000;
+/** Tasks that one has started without a parent, and whose ids it has not read. */
+export const UNREAD_STARTS_MAX = 1_000;
+/** A message's idempotency key outlives its window while it is among this many of its open recipient's latest messages. */
+export const KEYED_MESSAGES_KEPT = 10_000;
 
 /** While tasks are suspended, clients may fill this share of `keptBytesMax`. The rest is for work that has begun. */
 export const CLIENTS_BYTES_SHARE = 0.8;

@@ -9,7 +9,13 @@ import { valueBytes } from '../model/value-bytes.ts';
 import type { ReportedChart } from '../statecharts/statecharts-model.ts';
 import type { TaskRequest } from '../tasks/create-task.ts';
 import { refusalOf, type ProposalRequest } from '../votes/decide-proposals.ts';
-import { LEVELS_MAX, OPEN_CHILDREN_MAX, SAVED_BYTES_MAX, SAVED_VALUES_MAX } from './bounds.ts';
+import {
+  LEVELS_MAX,
+  OPEN_CHILDREN_MAX,
+  SAVED_BYTES_MAX,
+  SAVED_VALUES_MAX,
+  UNREAD_STARTS_MAX,
+} from './bounds.ts';
 import { growthLimitOf, startsLimitOf } from './capacity.ts';
 import { namesakeOf, refusalOfName } from './decide-names.ts';
 import {
@@ -19,15 +25,26 @@ import {
   type AddressedLetter,
   type Letter,
 } from './decide-send.ts';
-import { contentBytes, emptyDurable, type Child, type DurableData, type StoredMessage } from './durable.ts';
+import {
+  contentBytes,
+  emptyDurable,
+  isEnd,
+  isStopping,
+  type Child,
+  type DurableData,
+  type StoredMessage,
+} from './durable.ts';
 import type { NamedValue } from './durable-model.ts';
 import { holderOf, nameKeyOf } from './names.ts';
+import { keyLimitOf } from '../keys/request-keys.ts';
+import { keyedIn, planOf } from '../tasks/submit-task.ts';
 
 export interface ChildRequest {
   readonly key: string;
   readonly task: TaskRequest;
   /** No priority was given. */
   readonly inheritsPriority: boolean;
+  readonly cancellable?: false;
 }
 
 export interface Send extends Letter {
@@ -40,11 +57,20 @@ export interface TaskChanges {
   readonly read: readonly number[];
   readonly cancel: readonly string[];
   readonly children: readonly ChildRequest[];
-  readonly votes: readonly { readonly key: string; readonly proposal: ProposalRequest }[];
+  readonly votes: readonly {
+    readonly key: string;
+    readonly proposal: ProposalRequest;
+    readonly cancellable?: false;
+  }[];
+  /** Tasks without a parent. */
+  readonly starts?: readonly ChildRequest[];
   readonly sends: readonly Send[];
   readonly note?: string;
   readonly states?: readonly string[];
   readonly chart?: ReportedChart;
+  readonly successor?: { readonly payload: unknown };
+  readonly cleanupMs?: number;
+  readonly isCancelSeen?: true;
   /** Number of the latest message that the attempt has fetched. */
   readonly shown?: number;
 }
@@ -84,13 +110,19 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
   return (
     refusalOfValues(task, changes, removals) ??
     refusalOfChildren(context, task, changes, removals) ??
+    refusalOfStarts(context, task, changes, true) ??
     refusalOfSends(context, task, changes, true) ??
     refusalOfGrowth(context, task, changes, removals) ??
     requireFormatOf(context, changes)
   );
 }
 
-function requireFormatOf(context: DecisionContext, { values, shown }: TaskChanges): Refusal | null {
+function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusal | null {
+  const { values, shown, children, votes } = changes;
+  const field = (['starts', 'successor', 'cleanupMs'] as const).find((each) => changes[each] !== undefined);
+  if (field !== undefined) return requireFormat(context, 4, `a report with ${field}`);
+  if ([...children, ...votes].some(({ cancellable }) => cancellable === false))
+    return requireFormat(context, 4, 'a child or vote that is not cancellable');
   return shown !== undefined || values.some(({ journal }) => journal !== undefined)
     ? requireFormat(context, 4, 'a workflow that records the order of its steps')
     : requireFormat(context, 3, 'a task that saves or waits');
@@ -104,7 +136,11 @@ export function finalChangesOf(task: Task, changes: TaskChanges): TaskChanges {
 
 /** Like `refusalOfChanges`, for what `finalChangesOf` returned. */
 export function refusalOfFinal(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
-  return refusalOfSends(context, task, changes, false) ?? requireFormatOf(context, changes);
+  return (
+    refusalOfStarts(context, task, changes, false) ??
+    refusalOfSends(context, task, changes, false) ??
+    requireFormatOf(context, changes)
+  );
 }
 
 /** By how much the changes grow `DurableData.savedBytes`. */
@@ -158,9 +194,7 @@ function refusalOfChildren(
       'TOO_LARGE',
       `a task has at most ${OPEN_CHILDREN_MAX} open children and votes, this one would have ${open}; start them in batches`,
     );
-  const freed = new Set(
-    [...removals.read, ...removals.cancelled].flatMap((each) => ('key' in each ? each.key : [])),
-  );
+  const freed = new Set([...removals.read.filter(isEnd), ...removals.cancelled].map(({ key }) => key));
   const keys = new Set<string>();
   for (const { key } of [...children, ...votes]) {
     if (keys.has(key) || (durable.children.has(key) && !freed.has(key)))
@@ -194,7 +228,7 @@ function refusalOfDuplicates(
     }
     if (options?.name === undefined) continue;
     const holder = namesakeOf(state, task);
-    const isLeaving = holder?.status === 'cancelling' || cancelled.has(holder?.spec.id ?? '');
+    const isLeaving = holder !== undefined && (isStopping(holder) || cancelled.has(holder.spec.id));
     if (
       names.has(nameKeyOf(type, options.name)) ||
       (holder !== undefined && !(isLeaving && task.approval === null))
@@ -221,6 +255,38 @@ function isNamedAbove(state: FleetState, task: Task | undefined, request: TaskRe
   const { parent } = task.spec;
   if (holderOf(state, request) === task) return true;
   return parent !== undefined && isNamedAbove(state, state.tasks.get(parent.id), request);
+}
+
+/** Keys and names behave as in a client's submit. */
+function refusalOfStarts(
+  context: DecisionContext,
+  { durable = empty }: Task,
+  { starts, read }: TaskChanges,
+  hasLimits: boolean,
+): Refusal | null {
+  if (starts === undefined) return null;
+  const numbers = new Set(read);
+  const unread = [...durable.mailbox.values()].filter(
+    ({ kind, number }) => kind === 'started' && !numbers.has(number),
+  );
+  if (unread.length + starts.length > UNREAD_STARTS_MAX)
+    return refused(
+      'TOO_LARGE',
+      `a task starts at most ${UNREAD_STARTS_MAX} tasks before it reads their ids; start them in batches`,
+    );
+  const plan = planOf(
+    context,
+    starts.map(({ task }) => task),
+  );
+  if (plan.kind === 'refused') return plan;
+  const { created, namesakes } = plan.value;
+  const keyed = keyedIn(created) + keyedIn(namesakes);
+  const limit = hasLimits && keyed > 0 ? keyLimitOf(context, {}, keyed) : null;
+  if (limit !== null) return refused('LIMIT_REACHED', limit);
+  return refusalOf(
+    context,
+    created.flatMap(({ approval }) => approval ?? []),
+  );
 }
 
 /** The sends with children addressed by id. Those to a key that has no open child are left out. */
@@ -254,11 +320,11 @@ function refusalOfGrowth(
   changes: TaskChanges,
   removals: Removals,
 ): Refusal | null {
-  const { children, votes, sends } = changes;
-  const tasks = children.length + sends.filter(({ start }) => start !== null).length;
+  const { children, votes, sends, starts = [] } = changes;
+  const tasks = children.length + starts.length + sends.filter(({ start }) => start !== null).length;
   let growth = savedGrowthOf(task, changes, removals);
   for (const message of removals.read) if (message.kind === 'sent') growth -= contentBytes(message);
-  if (growth <= 0 && children.length + votes.length + sends.length === 0) return null;
+  if (growth <= 0 && tasks + votes.length + sends.length === 0) return null;
   const limit = growthLimitOf(context, task) ?? (tasks === 0 ? null : startsLimitOf(context, task, tasks));
   return limit === null ? null : refused('LIMIT_REACHED', limit);
 }

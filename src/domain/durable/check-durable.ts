@@ -5,6 +5,8 @@ import type { ProposalId, TaskId } from '../model/ids.ts';
 import { isEnded, type FleetState, type Task } from '../model/state.ts';
 import { LEVELS_MAX, OPEN_CHILDREN_MAX, SAVED_VALUES_MAX } from './bounds.ts';
 import {
+  isEnd,
+  isStopping,
   messagesToPassOn,
   totalsOf,
   wakingMessage,
@@ -64,7 +66,7 @@ function checkContents(durable: DurableData, what: string, check: InvariantCheck
       `${what}: message ${message.number} is out of order`,
     );
     last = message.number;
-    if (message.kind !== 'sent')
+    if (isEnd(message))
       check(durable.children.get(message.key)?.message === last, `${what}: message ${last} is of no child`);
   }
 }
@@ -93,7 +95,7 @@ export function checkReferences(state: FleetState, check: InvariantCheck): void 
   for (const id of orphans) {
     const task = tasks.get(id as TaskId);
     const isOpen =
-      task === undefined ? voteOwners.has(id as ProposalId) : !isEnded(task) && task.status !== 'cancelling';
+      task === undefined ? voteOwners.has(id as ProposalId) : !isEnded(task) && !isStopping(task);
     check(isOpen, `${id} is to be cancelled, but is not open`);
   }
 }

@@ -10,6 +10,7 @@ import { lettersOf, removalsOf, type ChildRequest, type TaskChanges } from './ch
 import { cancelOrphan } from './decide-follow-ups.ts';
 import { createReplacing } from './decide-names.ts';
 import { store } from './decide-send.ts';
+import { submitOne } from '../tasks/submit-task.ts';
 
 /** `commit` is given if the attempt continues. */
 export function emitChanges(
@@ -21,8 +22,8 @@ export function emitChanges(
   const { id } = task.spec;
   if (changes.chart !== undefined) decideChart(context, task.spec.type, changes.chart);
   const { read, cancelled } = removalsOf(task, changes);
-  const votes = changes.votes.map(({ key, proposal }) => ({
-    key,
+  const votes = changes.votes.map(({ proposal, ...vote }) => ({
+    ...vote,
     id: openProposal(context, proposal, null).id,
   }));
   const fields: Omit<EventOf<'task.saved'>, 'type' | 'id' | 'attempt'> = given({
@@ -33,12 +34,20 @@ export function emitChanges(
     votes: unlessEmpty(votes),
     note: changes.note,
     states: changes.states,
+    cleanupMs: changes.cleanupMs === task.durable?.cleanupMs ? undefined : changes.cleanupMs,
     shown: shownOf(task, changes),
   });
   if (Object.keys(fields).length > 0)
     context.emit({ type: 'task.saved', id, attempt: task.attempt, ...fields });
   for (const child of cancelled) if (context.state.orphans.has(child.id)) cancelOrphan(context, child.id);
-  for (const child of changes.children) createReplacing(context, requestOf(task, child));
+  for (const child of changes.children) createReplacing(context, childRequestOf(task, child));
+  if (changes.starts !== undefined) {
+    const started = changes.starts.map((each) => ({
+      key: each.key,
+      id: submitOne(context, requestOf(task, each)),
+    }));
+    context.emit({ type: 'task.saved', id, attempt: task.attempt, started });
+  }
   for (const letter of lettersOf(task, changes.sends)) store(context, letter, { from: id });
 }
 
@@ -52,8 +61,15 @@ function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
   return list.length === 0 ? undefined : list;
 }
 
-/** A child inherits its parent's priority, group and trace, unless it has its own. */
-function requestOf({ spec }: Task, { key, task, inheritsPriority }: ChildRequest): TaskRequest {
+function childRequestOf(parent: Task, child: ChildRequest): TaskRequest {
+  const { id, parent: above } = parent.spec;
+  const { key, cancellable } = child;
+  const level = (above?.level ?? 0) + 1;
+  return { ...requestOf(parent, child), parent: { id, key, level, ...given({ cancellable }) } };
+}
+
+/** A task inherits the priority, group and trace of the one that starts it, unless it has its own. */
+function requestOf({ spec }: Task, { task, inheritsPriority }: ChildRequest): TaskRequest {
   const trace = task.traceparent === undefined ? spec : undefined;
   const options = {
     ...given({ group: spec.options?.group, tracestate: trace?.options?.tracestate }),
@@ -64,6 +80,5 @@ function requestOf({ spec }: Task, { key, task, inheritsPriority }: ChildRequest
     priority: inheritsPriority ? spec.priority : task.priority,
     ...given({ traceparent: trace?.traceparent }),
     ...(Object.keys(options).length === 0 ? {} : { options }),
-    parent: { id: spec.id, key, level: (spec.parent?.level ?? 0) + 1 },
   };
 }

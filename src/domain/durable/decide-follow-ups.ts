@@ -5,7 +5,7 @@ import type { ProposalId, TaskId } from '../model/ids.ts';
 import type { FleetState, Task } from '../model/state.ts';
 import { cancelOpen } from '../tasks/cancel-task.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
-import { wakingMessage } from './durable.ts';
+import { isEnd, wakingMessage } from './durable.ts';
 import type { WakeCause } from './durable-model.ts';
 import { lacksItsName } from './names.ts';
 
@@ -41,6 +41,6 @@ export function wakeIfDue(context: DecisionContext, task: Task): void {
 function causeOf({ attempt, durable }: Task): WakeCause {
   if (attempt === 0 || durable === undefined) return 'name';
   const message = wakingMessage(durable);
-  if (message === undefined) return 'time';
-  return message.kind === 'sent' ? 'message' : 'child';
+  if (message === undefined) return durable.cleanup?.attempt === attempt ? 'cleanup' : 'time';
+  return isEnd(message) ? 'child' : 'message';
 }

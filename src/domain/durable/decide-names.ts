@@ -24,9 +24,10 @@ export function createReplacing(context: DecisionContext, request: TaskRequest):
   const holder = holderOf(state, request);
   if (record === undefined || holder === undefined || isEnded(holder))
     return createTask(context, bounded(request, at, at));
-  const queued = holder.attempt > 0 ? ({ isQueued: true } as const) : {};
+  const hasBegun = holder.attempt > 0 || holder.durable?.predecessor !== undefined;
+  const queued = hasBegun ? ({ isQueued: true } as const) : {};
   const waiting = record.next === null ? undefined : state.tasks.get(record.next);
-  const replaced = holder.attempt > 0 ? waiting : holder;
+  const replaced = hasBegun ? waiting : holder;
   if (replaced === undefined) return createTask(context, bounded(request, at, at), queued);
   emitCancelled(context, replaced, { reason: 'replaced by a task of the same name' });
   const { burstAt } = record;

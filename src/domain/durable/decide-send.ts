@@ -11,8 +11,9 @@ import { createTask, tasksLimitOf, type TaskRequest } from '../tasks/create-task
 import { noTask } from '../tasks/missing-task.ts';
 import { UNREAD_BYTES_MAX, UNREAD_MAX } from './bounds.ts';
 import { newWorkLimitOf } from './capacity.ts';
-import { failedHolderText, holderOf, lacksItsName, nameKeyOf, noNamedTask } from './names.ts';
+import { failedHolderText, holderOf, lacksItsName, latestNamed, nameKeyOf, noNamedTask } from './names.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
+import { latestOf } from '../lifetime/chains.ts';
 
 export type Address = { readonly id: TaskId } | { readonly type: string; readonly name: string };
 
@@ -23,6 +24,8 @@ export interface Letter {
   readonly data: unknown;
   /** The task to start if nothing holds the name, which is in its options. */
   readonly start: TaskRequest | null;
+  /** `start` applies only if no task of the name is kept. */
+  readonly once?: true;
 }
 
 export interface AddressedLetter extends Letter {
@@ -52,9 +55,10 @@ export function decideSend(
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   const refusal = requireFormat(context, 3, 'a message to a task');
   if (refusal !== null) return refusal;
+  // Below format 4 the key still holds for its window, so a refusal is no reason to reject the message.
+  if (request.isIdempotency === true) requireFormat(context, 4, 'the key of a message');
   const sender = given({ by: context.asked?.by });
   const receipts = letters.flatMap((letter) => store(context, letter, sender) ?? []);
-  // Without `tasks`, the key does not live as long as the task, which may get messages for ever.
   context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: [], receipts });
   return accepted(receipts);
 }
@@ -82,15 +86,21 @@ export function deliveriesOf(state: FleetState, letters: readonly AddressedLette
 }
 
 /** The open task at this address, or null if the letter starts it. */
-function recipientOf(state: FleetState, { to, start }: AddressedLetter): Verdict<Task | null> {
-  const task =
-    'id' in to ? state.tasks.get(to.id) : holderOf(state, { type: to.type, options: { name: to.name } });
+function recipientOf(state: FleetState, letter: AddressedLetter): Verdict<Task | null> {
+  const { to, start, once } = letter;
+  const task = taskAt(state, letter);
   if (task === undefined) return start === null ? noRecipient(state, to) : accepted(null);
   if (!isEnded(task)) return accepted(task);
   const keepsName =
     task.status === 'failed' && task.spec.options?.name !== undefined && !lacksItsName(state, task);
-  if (keepsName) return refused('CONFLICT', failedHolderText(task));
+  if (keepsName && once !== true) return refused('CONFLICT', failedHolderText(task));
   return refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
+}
+
+function taskAt(state: FleetState, { to, once }: AddressedLetter): Task | undefined {
+  if ('id' in to) return latestOf(state, to.id);
+  const { type, name } = to;
+  return once === true ? latestNamed(state, type, name) : holderOf(state, { type, options: { name } });
 }
 
 function noRecipient(state: FleetState, to: Address): Refusal {
@@ -118,10 +128,10 @@ export function store(
   const found = recipientOf(context.state, letter);
   if (found.kind === 'refused') return null;
   const task = found.value;
-  const { type, data, start } = letter;
+  const { type, data, start, once } = letter;
   const id = task?.spec.id ?? createTask(context, start as TaskRequest);
   const number = (context.state.tasks.get(id)?.durable?.numbered ?? 0) + 1;
-  const restart = task === null || start === null ? {} : { start };
+  const restart = task === null || start === null || once === true ? {} : { start };
   context.emit({ type: 'task.messaged', id, number, messageType: type, data, ...restart, ...sender });
   return { id, number, isStarted: task === null };
 }

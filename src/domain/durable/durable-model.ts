@@ -63,9 +63,9 @@ export interface Start {
   readonly payload: unknown;
 }
 
-/** `name`: the task waited for the previous holder of its name. */
+/** `name`: the task waited for the previous holder of its name. `cleanup`: it was cancelled or has expired. */
 export type WakeCause = (typeof wakeCauses)[number];
-export const wakeCauses = ['time', 'message', 'child', 'name'] as const;
+export const wakeCauses = ['time', 'message', 'child', 'name', 'cleanup'] as const;
 
 type OfAttempt = { readonly id: TaskId; readonly attempt: number };
 
@@ -80,7 +80,15 @@ export interface DurableEvents {
     /** Keys of the children and votes that the task gives up. */
     readonly cancel?: readonly string[];
     /** The proposals that were just opened for the task. */
-    readonly votes?: readonly { readonly key: string; readonly id: ProposalId }[];
+    readonly votes?: readonly {
+      readonly key: string;
+      readonly id: ProposalId;
+      readonly cancellable?: false;
+    }[];
+    /** The tasks that were just submitted for it without a parent. Each becomes a message. Format 4. */
+    readonly started?: readonly { readonly key: string; readonly id: TaskId }[];
+    /** Format 4. */
+    readonly cleanupMs?: number;
     readonly note?: string;
     readonly states?: readonly string[];
     /** The attempt has fetched the messages up to this number, so they count as shown. Format 4. */
@@ -88,7 +96,12 @@ export interface DurableEvents {
     /** A branch reached this step after the attempt had suspended. The task wakes, and then waits for it. Format 4. */
     readonly late?: string;
   };
-  'task.suspended': OfAttempt & { readonly wake: WakeCondition; readonly note?: string };
+  'task.suspended': OfAttempt & {
+    readonly wake: WakeCondition;
+    readonly note?: string;
+    /** The task began to clean up during this attempt, which did not learn of it. Format 4. */
+    readonly missedCleanup?: true;
+  };
   'task.woken': { readonly id: TaskId; readonly cause: WakeCause };
   /** A message was sent to the task. The ends of children and votes become messages without an event. */
   'task.messaged': {

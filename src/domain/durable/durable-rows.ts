@@ -16,6 +16,7 @@ export const parentRow = rowOf<Parent>('a parent', {
   id: column.text(),
   key: column.text(),
   level: column.count,
+  cancellable: column.added(),
 });
 
 const valueRow = rowOf<StoredValue>('a saved value', {
@@ -34,12 +35,13 @@ const childRow = rowOf<Child>('a child', {
   type: column.text(),
   status: column.oneOf([...endStatuses, ...proposalStatuses]),
   message: column.numberOrNull,
+  cancellable: column.added(),
 });
 
-/** Messages are immutable and of three shapes, so they are stored as they are. */
+/** Messages are immutable and of several shapes, so they are stored as they are. */
 function messageIn(value: unknown): StoredMessage {
   const field = Fields.named(value, 'a message');
-  field('kind').oneOf(['sent', 'child', 'vote']);
+  field('kind').oneOf(['sent', 'child', 'vote', 'started']);
   field('number').count();
   field('at').number();
   return value as StoredMessage;
@@ -69,6 +71,10 @@ const storedRow = rowOf<Omit<DurableData, keyof Totals>>('the durable state of a
   note: column.textOrNull(),
   states: column.texts,
   late: column.added(),
+  cleanupMs: column.added(),
+  cleanup: column.added(),
+  predecessor: column.added(),
+  successor: column.added(),
 });
 
 export const durableRow: RowCodec<DurableData> = {

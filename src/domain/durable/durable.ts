@@ -9,6 +9,7 @@ import { valueBytes } from '../model/value-bytes.ts';
 import type { ProposalOutcome } from '../votes/proposal.ts';
 import { ENDED_CHILDREN_KEPT } from './bounds.ts';
 import type { JournalEntry, NamedValue, Start, WakeCondition } from './durable-model.ts';
+import type { Cleanup } from '../lifetime/lifetime-model.ts';
 
 export interface StoredValue extends NamedValue {
   /** Ledger time at which it was saved. */
@@ -45,7 +46,19 @@ export interface VoteMessage extends Stored {
   readonly status: ProposalOutcome;
 }
 
-export type StoredMessage = SentMessage | ChildMessage | VoteMessage;
+/** The id of a task that was started without a parent. */
+export interface StartedMessage extends Stored {
+  readonly kind: 'started';
+  readonly key: string;
+  readonly id: TaskId;
+}
+
+export type StoredMessage = SentMessage | ChildMessage | VoteMessage | StartedMessage;
+
+/** Whether the message reports the end of a child or vote. */
+export function isEnd(message: StoredMessage): message is ChildMessage | VoteMessage {
+  return message.kind === 'child' || message.kind === 'vote';
+}
 
 /** A child task or a vote. */
 export interface Child {
@@ -56,6 +69,8 @@ export interface Child {
   readonly status: 'open' | ChildMessage['status'] | ProposalOutcome;
   /** Number of the message that reports its end, or null if there is none. */
   readonly message: number | null;
+  /** It is not cancelled when the task begins to clean up. Format 4. */
+  readonly cancellable?: false;
 }
 
 /** Totals that follow from the collections. */
@@ -67,7 +82,7 @@ export interface Totals {
   sentBytes: number;
   /** Open children and votes. */
   open: number;
-  /** Saved values that have a `journal`. */
+  /** Saved values that have a `journal`, and `started` messages. */
   journaled: number;
   /** Bytes of names, keys and fixed fields. */
   otherBytes: number;
@@ -98,6 +113,13 @@ export interface DurableData extends Totals {
   states: readonly string[];
   /** A step that a branch reached too late, and the latest attempt at that time. The attempt after that one waits for it. Format 4. */
   late?: { readonly name: string; readonly attempt: number };
+  /** How long the task may clean up when it is cancelled or expires. Format 4, like the fields below. */
+  cleanupMs?: number;
+  /** Set from the start of its cleanup. */
+  cleanup?: Cleanup;
+  /** The task that it continues, and the one that continues it. */
+  predecessor?: TaskId;
+  successor?: TaskId;
 }
 
 /** Fixed overhead in a snapshot. */
@@ -137,9 +159,16 @@ export function copyOfDurable(durable: DurableData): DurableData {
   return { ...durable, saved: new Map(saved), mailbox: new Map(mailbox), children: new Map(children) };
 }
 
-export function durableBytes({ savedBytes, sentBytes, otherBytes, wake, note, states }: DurableData): number {
+export function durableBytes(durable: DurableData): number {
+  const { savedBytes, sentBytes, otherBytes, wake, note, states, cleanup, predecessor, successor } = durable;
+  const lifetime = valueBytes(cleanup) + valueBytes(predecessor) + valueBytes(successor);
   const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states);
-  return DURABLE_BYTES + savedBytes + sentBytes + otherBytes + standing;
+  return DURABLE_BYTES + savedBytes + sentBytes + otherBytes + standing + lifetime;
+}
+
+/** Whether an open task has been told to end: its handler must stop, or it is cleaning up. */
+export function isStopping(task: { readonly status: string; readonly durable?: DurableData }): boolean {
+  return task.status === 'cancelling' || task.durable?.cleanup !== undefined;
 }
 
 /** Messages that were sent to the task and that it has not read. */
@@ -175,7 +204,7 @@ export function addMessage(durable: DurableData, message: StoredMessage): void {
 export function removeMessage(durable: DurableData, message: StoredMessage): void {
   durable.mailbox.delete(message.number);
   countMessage(durable, message, -1);
-  const child = message.kind === 'sent' ? undefined : durable.children.get(message.key);
+  const child = isEnd(message) ? durable.children.get(message.key) : undefined;
   if (child !== undefined) retireChild(durable, child);
 }
 
@@ -224,6 +253,7 @@ function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void 
   totals[isSent ? 'sentBytes' : 'savedBytes'] += sign * contentBytes(message);
   totals.otherBytes += sign * (MESSAGE_BYTES + valueBytes(isSent ? message.type : message.key));
   if (isSent) totals.sent += sign;
+  if (message.kind === 'started') totals.journaled += sign;
 }
 
 function countChild(totals: Totals, { key, type, status }: Child, sign: Sign): void {
@@ -234,6 +264,7 @@ function countChild(totals: Totals, { key, type, status }: Child, sign: Sign): v
 /** Whether this message is a reason to wake the task now. */
 export function wakes({ wake, open }: DurableData, message: StoredMessage): boolean {
   if (wake === null) return false;
+  if (message.kind === 'started') return true;
   const { messages = 'any', children = 'any' } = wake;
   if (message.kind !== 'sent') return children === 'any' || (children === 'all' && open === 0);
   return messages === 'any' || (message.type !== null && messages.includes(message.type));

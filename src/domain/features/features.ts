@@ -11,6 +11,7 @@ import type { FeatureEventFields, FeatureName } from './models.ts';
 import { schedulesFeature } from '../schedules/schedules-feature.ts';
 import { durableFeature } from '../durable/durable-feature.ts';
 import { incidentsFeature } from '../incidents/incidents-feature.ts';
+import { lifetimeFeature } from '../lifetime/lifetime-feature.ts';
 
 const features = Object.values({
   votes: votesFeature,
@@ -20,6 +21,7 @@ const features = Object.values({
   schedules: schedulesFeature,
   durable: durableFeature,
   incidents: incidentsFeature,
+  lifetime: lifetimeFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

@@ -9,6 +9,7 @@ import type { StatePart } from './state-parts.ts';
 import { schedulesModel } from '../schedules/schedules-model.ts';
 import { durableModel } from '../durable/durable-model.ts';
 import { incidentsModel } from '../incidents/incidents-model.ts';
+import { lifetimeModel } from '../lifetime/lifetime-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -19,6 +20,7 @@ const models = {
   schedules: schedulesModel,
   durable: durableModel,
   incidents: incidentsModel,
+  lifetime: lifetimeModel,
 };
 
 export type FeatureName = keyof typeof models;

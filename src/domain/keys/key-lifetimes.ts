@@ -1,13 +1,18 @@
 /**
  * How long an idempotency key lives. In format 2: for its window from the request on. From format 3 on: while one of its tasks or its
- * proposal is open, and for its window after the last of them has ended.
+ * proposal is open, and for its window after the last of them has ended. From format 4 on, a message's key lives likewise with its
+ * recipient. A task that has a successor counts as open while its latest successor is.
  *
  * `state.keys` stays in order of expiry: a key moves to the end when its work ends, and when it would expire while its work is open.
  */
 import { keyBytes } from '../model/bytes.ts';
 import { idsIn } from '../model/id-runs.ts';
-import type { ProposalId, TaskId } from '../model/ids.ts';
+import { chainOf, type ProposalId, type TaskId } from '../model/ids.ts';
 import { isEnded, type FleetState, type Remembered } from '../model/state.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+import { KEYED_MESSAGES_KEPT } from '../durable/bounds.ts';
+import { latestIdOf, latestOf } from '../lifetime/chains.ts';
+import type { MessageReceipt } from '../model/request-fields.ts';
 
 type WorkId = TaskId | ProposalId;
 type KeyState = Omit<FleetState, 'bytes'>;
@@ -46,24 +51,42 @@ export function restartWindowsOf(state: FleetState, id: WorkId): void {
   if (!canEnd(state, id)) state.keysByWork.delete(id);
 }
 
+/** Call when a task that was sent messages has ended without a successor. */
+export function restartMessageWindowsOf(state: FleetState, id: TaskId): void {
+  const keys =
+    state.format < 4 || state.keysByRecipient.size === 0 ? undefined : state.keysByRecipient.get(chainOf(id));
+  // Sorted, so that a restored state renews them in the same order as a replayed one.
+  for (const key of [...(keys ?? [])].sort()) restartWindow(state, key);
+}
+
+/** Call when a task has got a successor. */
+export function passKeysOn({ keysByWork }: FleetState, from: TaskId, to: TaskId): void {
+  const keys = keysByWork.get(from);
+  if (keys === undefined) return;
+  keysByWork.delete(from);
+  keysByWork.set(to, keys);
+}
+
 /** Call when the format has been raised. Keys of format 2 do not record their window: it follows from when their work was created. */
 export function adoptKeys(state: FleetState): void {
   for (const [key, remembered] of state.keys) {
-    const times = workOf(remembered).flatMap((id) => createdAt(state, id) ?? []);
+    const times = workOf(state, remembered).flatMap((id) => createdAt(state, id) ?? []);
     if (times.length === 0 || remembered.windowMs !== undefined) continue;
     state.keys.set(key, { ...remembered, windowMs: Math.max(1, remembered.expiresAt - Math.max(...times)) });
   }
   linkKeys(state);
 }
 
-/** Fills `keysByWork`, which a snapshot does not hold. */
+/** Fills `keysByWork` and `keysByRecipient`, which a snapshot does not hold. */
 export function linkKeys(state: KeyState): void {
   for (const [key, remembered] of state.keys) link(state, key, remembered);
 }
 
 function link(state: KeyState, key: string, remembered: Remembered): void {
   if (remembered.windowMs === undefined) return;
-  for (const id of workOf(remembered)) {
+  const receipt = receiptOf(remembered);
+  if (receipt !== undefined) getOrMake(state.keysByRecipient, chainOf(receipt.id), () => new Set()).add(key);
+  for (const id of workOf(state, remembered)) {
     const keys = state.keysByWork.get(id) ?? [];
     // Sorted, so that a restored state renews them in the same order as a replayed one.
     if (canEnd(state, id) && !keys.includes(key)) state.keysByWork.set(id, [...keys, key].sort());
@@ -73,8 +96,14 @@ function link(state: KeyState, key: string, remembered: Remembered): void {
 function removeKey(state: FleetState, key: string, remembered: Remembered): void {
   state.keys.delete(key);
   state.bytes.kept -= keyBytes(key, remembered);
+  const receipt = receiptOf(remembered);
+  if (receipt !== undefined) {
+    const chain = chainOf(receipt.id);
+    const keys = state.keysByRecipient.get(chain);
+    if (keys?.delete(key) === true && keys.size === 0) state.keysByRecipient.delete(chain);
+  }
   if (state.keysByWork.size === 0) return;
-  for (const id of workOf(remembered)) {
+  for (const id of workOf(state, remembered)) {
     const others = state.keysByWork.get(id)?.filter((each) => each !== key) ?? [];
     if (others.length === 0) state.keysByWork.delete(id);
     else state.keysByWork.set(id, others);
@@ -88,11 +117,17 @@ function restartWindow({ keys, at }: FleetState, key: string): void {
   keys.set(key, { ...known, expiresAt: at + known.windowMs });
 }
 
-function isOpen({ tasks, proposals }: FleetState, remembered: Remembered): boolean {
+function isOpen(state: FleetState, remembered: Remembered): boolean {
   if (remembered.windowMs === undefined) return false;
-  if (remembered.proposal !== null) return proposals.get(remembered.proposal)?.status === 'open';
+  if (remembered.proposal !== null) return state.proposals.get(remembered.proposal)?.status === 'open';
+  const receipt = state.format >= 4 ? receiptOf(remembered) : undefined;
+  if (receipt !== undefined) {
+    const task = latestOf(state, receipt.id);
+    // A recipient may live for ever, and must not fill `requestKeysMax`.
+    return task?.endedAt === null && (task.durable?.numbered ?? 0) - receipt.number < KEYED_MESSAGES_KEPT;
+  }
   return idsIn(remembered.tasks).some((id) => {
-    const task = tasks.get(id);
+    const task = latestOf(state, id);
     return task !== undefined && !isEnded(task);
   });
 }
@@ -108,6 +143,12 @@ function createdAt({ tasks, proposals }: FleetState, id: WorkId): number | undef
   return tasks.get(id as TaskId)?.submittedAt ?? proposals.get(id as ProposalId)?.openedAt;
 }
 
-function workOf({ tasks, proposal }: Remembered): WorkId[] {
-  return proposal === null ? idsIn(tasks) : [proposal];
+function workOf(state: KeyState, { tasks, proposal }: Remembered): WorkId[] {
+  return proposal === null ? idsIn(tasks).map((id) => latestIdOf(state, id)) : [proposal];
+}
+
+/** Only of a message's key. A submit that found the holder of its name has a receipt with the number 0. */
+function receiptOf({ receipts }: Remembered): MessageReceipt | undefined {
+  const receipt = receipts?.[0];
+  return receipt?.number === 0 ? undefined : receipt;
 }

@@ -32,7 +32,7 @@ export function rememberedKey({ at, settings }: DecisionContext, request: NamedR
 /** Reason why this key and those of `keyedTasks` tasks would exceed the limit, or null. Keys are never evicted early. */
 export function keyLimitOf(
   { state, settings }: DecisionContext,
-  { isIdempotency }: NamedRequest,
+  { isIdempotency }: Pick<NamedRequest, 'isIdempotency'>,
   keyedTasks = 0,
 ): string | null {
   const { requestKeysMax } = settings;

@@ -6,6 +6,7 @@ import { ruleText, type LimitRule } from './limits-model.ts';
 import { exceededLimitOf } from './limits.ts';
 import { scopeProblem } from './scope-names.ts';
 import { costOf } from './scopes.ts';
+import { endFailed } from '../lifetime/cleanup.ts';
 
 export const LIMITS_MAX = 1_000;
 
@@ -60,11 +61,12 @@ function invalid(field: string, message: string): Refusal {
 }
 
 /** Fails a pending task if its cost exceeds a rate limit. */
-export function failIfOverpriced(context: DecisionContext, { spec }: Task): void {
+export function failIfOverpriced(context: DecisionContext, task: Task): void {
+  const { spec } = task;
   const limit = exceededLimitOf(context.state, spec);
   if (limit === undefined) return;
   const allowed = ruleText({ running: null, rate: limit.rate });
   const message = `its cost of ${costOf(spec)} exceeds the limit ${limit.name} of ${allowed}; submit a cheaper task, or raise the limit and retry this one`;
   const error = { message, code: 'COST_EXCEEDS_LIMIT' };
-  context.emit({ type: 'task.failed', id: spec.id, end: null, error, lingers: false });
+  endFailed(context, task, { end: null, error, lingers: false });
 }

@@ -87,6 +87,8 @@ export interface Parent {
   readonly key: string;
   /** 1 for the child of a task that has no parent. */
   readonly level: number;
+  /** It is not cancelled when its parent begins to clean up. Format 4. */
+  readonly cancellable?: false;
 }
 
 /** How a new task gets its name. Format 3. */
@@ -185,7 +187,13 @@ interface EventFields extends FeatureEventFields {
     /** Only for messages. Format 3. */
     readonly receipts?: readonly MessageReceipt[];
   };
-  'task.submitted': Naming & { readonly task: TaskSpec; readonly key?: RequestKey; readonly by?: string };
+  'task.submitted': Naming & {
+    readonly task: TaskSpec;
+    readonly key?: RequestKey;
+    readonly by?: string;
+    /** It takes the place of this task, which has just completed. Format 4. */
+    readonly predecessor?: TaskId;
+  };
   'task.approved': OfTask & { readonly notBefore: number | null };
   'task.due': OfTask;
   'task.assigned': OfAttempt & { readonly agent: AgentId };
@@ -194,7 +202,11 @@ interface EventFields extends FeatureEventFields {
     /** Ledger time at which the attempt began. Default: the entry's time. */
     readonly since?: number;
   };
-  'task.completed': OfAttempt & { readonly result: unknown };
+  'task.completed': OfAttempt & {
+    readonly result: unknown;
+    /** The task continues under this id, which the next event submits. Format 4. */
+    readonly successor?: TaskId;
+  };
   /** This attempt failed or ran too long; another follows at `retryAt`. */
   'task.attemptFailed': OfAttempt & {
     readonly end: 'failed' | 'timedOut';
@@ -232,6 +244,8 @@ interface EventFields extends FeatureEventFields {
     Asked & {
       /** The handler ignored the abort until its time limit, and keeps its slot. Format 3. */
       readonly lingers?: true;
+      /** Why its cleanup was not finished. Format 4. */
+      readonly error?: TaskError;
     };
   'task.retried': OfTask & Asked & Discards;
   /** Retention removed these ended tasks. */
@@ -301,6 +315,19 @@ export function isDescribed(event: LedgerEvent): event is DescribedEvent {
 
 export function descriptionOf(event: DescribedEvent): EventDescription {
   return (eventTable[event.type].describe as (event: LedgerEvent) => EventDescription)(event);
+}
+
+const besideLifecycle = [
+  'task.saved',
+  'task.messaged',
+  'task.cleanupStarted',
+  'task.descendantsCancelled',
+] as const;
+/** An event about a task that leaves its status as it is. */
+export type StatusKeepingEvent = EventOf<(typeof besideLifecycle)[number]>;
+
+export function keepsStatus(event: LedgerEvent): event is StatusKeepingEvent {
+  return (besideLifecycle as readonly string[]).includes(event.type);
 }
 
 /** The task that this event changes, or null if it changes none or several. */

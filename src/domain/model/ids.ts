@@ -18,7 +18,9 @@ export const ALPHABET = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 /** Length of the prefix that ids created together usually share. */
 export const STEM_LENGTH = ID_LENGTH - 5;
 const digits = Int8Array.from({ length: 128 }, (_, code) => ALPHABET.indexOf(String.fromCharCode(code)));
-const MARKS = { task: '0', proposal: 'P' } as const;
+const MARKS = { task: '0', successor: 'S', proposal: 'P' } as const;
+/** How many ordinals an id can hold. */
+const ORDINALS = 32 ** 9;
 
 /**
  * An id that sorts by time, then by order of creation, and is unique across kinds and fleets: 10 characters of
@@ -39,13 +41,31 @@ export function timeOrderedId(of: {
   return last.stem + ALPHABET.charAt(ordinal % 32);
 }
 
-/** The parts of a task id of the fleet with this genesis, or null if the text is not one. */
+/**
+ * The id of the task that continues `id` at ledger time `at`. It holds the ordinal of their first task, so one record per chain finds
+ * the latest task from any earlier id. The time is added to that ordinal, because `IdMap` hashes an id's last characters.
+ */
+export function successorId(id: TaskId, at: number): TaskId {
+  const time = Math.max(Math.floor(at), numberIn(id.slice(0, 10)) + 1);
+  const ordinal = base32((chainOf(id) + time) % ORDINALS, 9);
+  return `${base32(time, 10)}${id.slice(10, 16)}${MARKS.successor}${ordinal}` as TaskId;
+}
+
+/** The ordinal of the task or, for a successor, of the first task of its chain. */
+export function chainOf(id: string): number {
+  const ordinal = numberIn(id.slice(17));
+  if (id[16] !== MARKS.successor) return ordinal;
+  return (ordinal + ORDINALS - (numberIn(id.slice(0, 10)) % ORDINALS)) % ORDINALS;
+}
+
+/** The parts of a task id of the fleet with this genesis, or null if the text is not one. `ordinal` is that of `chainOf`. */
 export function parseTaskId(
   id: string,
   genesis: string,
 ): { readonly at: number; readonly ordinal: number } | null {
-  if (id.length !== ID_LENGTH || id.slice(10, 17) !== tagOf(genesis) + MARKS.task) return null;
-  const [at, ordinal] = [numberIn(id.slice(0, 10)), numberIn(id.slice(17))];
+  if (id.length !== ID_LENGTH || id.slice(10, 16) !== tagOf(genesis)) return null;
+  if (id[16] !== MARKS.task && id[16] !== MARKS.successor) return null;
+  const [at, ordinal] = [numberIn(id.slice(0, 10)), chainOf(id)];
   return Number.isNaN(at + ordinal) ? null : { at, ordinal };
 }
 

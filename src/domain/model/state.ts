@@ -85,7 +85,7 @@ export interface Task {
   /** Order of submission in this fleet. */
   readonly ordinal: number;
   readonly submittedAt: number;
-  /** Only of a task with `expiresMs`: ledger time of its latest manual retry, from which the expiry counts again. */
+  /** Only of a task with `expiresMs`: ledger time from which the expiry counts, if that is a manual retry or a predecessor's submission. */
   retriedAt?: number;
   status: TaskStatus;
   /** Ledger time of the next step while `scheduled` or `suspended`. */
@@ -224,6 +224,8 @@ export interface FleetState extends FeatureState {
   readonly keys: Map<string, Remembered>;
   /** The idempotency keys, sorted, of each task or proposal that can still end. Follows from `keys`. Empty in format 2. */
   readonly keysByWork: IdMap<TaskId | ProposalId, readonly string[]>;
+  /** The idempotency keys of messages, by `chainOf` their recipient. Follows from `keys`. */
+  readonly keysByRecipient: Map<number, Set<string>>;
   /** Tasks that have ended and are kept, in the order of their ends, except those in `failed`. */
   readonly ended: IdSet<TaskId>;
   /** Failed tasks that are kept, in the same order. They have a retention of their own. Empty in format 2. */
@@ -255,6 +257,7 @@ export function emptyState(): FleetState {
     requests: new Map(),
     keys: new Map(),
     keysByWork: new IdMap(),
+    keysByRecipient: new Map(),
     ended: new IdSet(),
     failed: new IdSet(),
     tasksCreated: 0,

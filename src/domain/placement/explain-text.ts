@@ -20,6 +20,7 @@ import {
 import { expiryOf } from '../tasks/expiry.ts';
 import { RETRY_LATER } from '../tasks/retry-later.ts';
 import { suspensionText } from '../durable/suspension-text.ts';
+import { cleanupDeadlineOf } from '../lifetime/cleanup.ts';
 
 /** The input for the text. `chances` covers all agents, not only the listed ones. */
 export type Facts = Omit<Explanation, 'text'> & {
@@ -33,6 +34,11 @@ export type Facts = Omit<Explanation, 'text'> & {
 };
 
 export function explanationText(facts: Facts): string {
+  const deadline = cleanupDeadlineOf(facts.task);
+  if (deadline !== null) {
+    const cause = facts.task.durable?.cleanup?.expiry === undefined ? 'was cancelled' : 'has expired';
+    return `${cause} and is cleaning up, for ${span(deadline - facts.now)} more at most: it ${statusText(facts)}`;
+  }
   const expiry = expiryOf(facts.task);
   return statusText(facts) + (expiry === null ? '' : `; it expires in ${span(expiry - facts.now)}`);
 }
@@ -59,6 +65,7 @@ function statusText(facts: Facts): string {
     case 'cancelling':
       return `is being cancelled: the handler on ${runText(facts)} was told to stop and has not ended yet`;
     case 'completed':
+      if (task.durable?.successor !== undefined) return `continues as task ${task.durable.successor}`;
       return `was completed by ${currentAttempt(task)?.agent ?? 'nobody'} in attempt ${task.attempt}`;
     case 'failed':
       return `has failed ${triesText(task)}: ${errorText(task.error)}`;

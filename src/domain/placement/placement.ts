@@ -15,7 +15,7 @@
  */
 import { abilityKeyOf, abilityOf, canTake, type Ability } from './ability.ts';
 import { Heap, KeyedHeap } from '../../lib/heap.ts';
-import { memberOf, taskOf, type LedgerEvent } from '../model/events.ts';
+import { keepsStatus, memberOf, taskOf, type LedgerEvent } from '../model/events.ts';
 import { RECEIVABLE_BYTES, type MaxPayloadOf } from './message-size.ts';
 import { pauseOf } from '../pauses/pauses.ts';
 import type { AgentId, TaskId } from '../model/ids.ts';
@@ -134,6 +134,7 @@ export class Placement {
         this.#look(task, true);
       return;
     }
+    if (keepsStatus(event)) return;
     const task = taskOf(event);
     if (task !== null) this.#look(this.#state.tasks.get(task), endsWait(event));
     const member = memberOf(event);

@@ -111,8 +111,7 @@ export class Queues {
     unpark(group);
     // It may have been queued before it had durable state, or a journal.
     const { spec, durable } = task;
-    const forms =
-      durable === undefined ? [task] : [task, { spec }, { spec, durable: { ...durable, journaled: 0 } }];
+    const forms = durable === undefined ? [task] : [task, { spec }, { spec, durable: { journaled: 0 } }];
     for (const signature of new Set(forms.map(signatureOf)))
       for (const queues of [this.#queues, this.#queuesAlone]) {
         const level = queues.get(signature)?.levels.find(({ priority }) => priority === task.spec.priority);

@@ -7,12 +7,12 @@ import { featuresFor, type AgentFeature } from '../formats/agent-features.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 
 /** What placement reads of a task's durable state. */
-type Kept = Pick<DurableData, 'journaled'>;
+type Kept = Pick<DurableData, 'journaled' | 'cleanupMs'>;
 
 /** The feature that an agent needs to continue from this state, if any. */
 export function durableFeatureOf(durable: Kept | undefined): 'durable' | 'journal' | null {
   if (durable === undefined) return null;
-  return durable.journaled > 0 ? 'journal' : 'durable';
+  return durable.journaled > 0 || durable.cleanupMs !== undefined ? 'journal' : 'durable';
 }
 
 export interface Waiting {

@@ -77,6 +77,16 @@ export function noteScheduledTask(state: FleetState, { spec, status, endedAt }: 
   });
 }
 
+/** Call when a task has got a successor. Its run lasts until the latest successor ends. */
+export function passRunOn(state: FleetState, from: TaskId, { spec }: Task): void {
+  const name = spec.tick?.schedule;
+  if (name === undefined || !state.schedules.has(name)) return;
+  change(state, name, ({ runs, lastTask }) => ({
+    runs: runs.map((run) => (run.task === from ? { ...run, task: spec.id } : run)),
+    ...(lastTask === from && { lastTask: spec.id, openTask: spec.id }),
+  }));
+}
+
 function addRun(state: FleetState, name: string, id: TaskId): void {
   const task = present(state.tasks.get(id), 'task ', id);
   const { at: tickAt, isManual } = present(task.spec.tick, 'the tick of task ', id);

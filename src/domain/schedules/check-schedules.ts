@@ -30,9 +30,9 @@ export function checkSchedules({ schedules, tasks, pauses }: FleetState, check: 
 /** No two retained tasks have the same tick. Tick times may repeat once after the clock went back. */
 export function checkTickTasks({ tasks, schedules, serverClock }: FleetState, check: InvariantCheck): void {
   const seen = new Set<string>();
-  for (const { spec, submittedAt } of tasks.values()) {
+  for (const { spec, submittedAt, durable } of tasks.values()) {
     const { tick } = spec;
-    if (tick === undefined || tick.isManual) continue;
+    if (tick === undefined || tick.isManual || durable?.predecessor !== undefined) continue;
     if (
       submittedAt <= Math.max(serverClock?.wentBackAt ?? 0, schedules.get(tick.schedule)?.since ?? Infinity)
     )
@@ -44,8 +44,8 @@ export function checkTickTasks({ tasks, schedules, serverClock }: FleetState, ch
 }
 
 export const scheduleHistory: NonNullable<Feature<'schedules'>['checkHistory']> = {
-  'task.submitted': (_, { task: { id, tick } }, { events }) => {
-    if (tick === undefined) return null;
+  'task.submitted': (_, { task: { id, tick }, predecessor }, { events }) => {
+    if (tick === undefined || predecessor !== undefined) return null;
     const type = tick.isManual ? 'schedule.triggered' : 'schedule.ticked';
     const isRecorded = events.some((each) => each.type === type && each.task === id);
     return isRecorded ? null : `task ${id} of schedule ${tick.schedule} has no tick in its entry`;

@@ -39,7 +39,9 @@ export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
 
 /** Every field of the state must be saved, unless it follows from the others. `failed` is saved from format 3 on. */
 type SnapshotFields = Record<
-  Exclude<keyof FleetState, 'format' | 'keysByWork' | 'bytes' | 'failed'> | 'v' | 'lastHash',
+  | Exclude<keyof FleetState, 'format' | 'keysByWork' | 'keysByRecipient' | 'bytes' | 'failed'>
+  | 'v'
+  | 'lastHash',
   unknown
 >;
 
@@ -130,6 +132,7 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
     requests: new Map(field('requests').list(rememberedIn)),
     keys: new Map(field('keys').list(rememberedIn)),
     keysByWork: new IdMap(),
+    keysByRecipient: new Map(),
     ended: new IdSet(field('ended').texts<TaskId>()),
     failed: new IdSet(format >= 3 ? field('failed').texts<TaskId>() : []),
     ...restoreFeatureState(field, format),

@@ -2,8 +2,15 @@
 import { assertNever, InvariantBroken, present } from '../../lib/assert.ts';
 import { taskBytes, valueBytes, valuesIn } from '../model/bytes.ts';
 import { addEnded, removeEnded } from '../retention/ended-tasks.ts';
-import type { AttemptEnd, EventAbout, EventOf, Loss, TaskError } from '../model/events.ts';
-import { restartWindowsOf } from '../keys/key-lifetimes.ts';
+import type {
+  AttemptEnd,
+  EventAbout,
+  EventOf,
+  Loss,
+  StatusKeepingEvent,
+  TaskError,
+} from '../model/events.ts';
+import { restartMessageWindowsOf, restartWindowsOf } from '../keys/key-lifetimes.ts';
 import { countsAsFailure, isItsOwn, mustRunAlone } from './running-alone.ts';
 import {
   attemptKey,
@@ -20,11 +27,13 @@ import {
 import { follow, type Chart, type EventGuards } from '../model/transitions.ts';
 import { recordStart } from '../limits/apply-starts.ts';
 import { noteScheduledTask } from '../schedules/apply-schedule.ts';
-import { endSuspension, prepareRetry, suspend } from '../durable/apply-durable.ts';
+import { abandonChildren, endSuspension, prepareRetry, suspend } from '../durable/apply-durable.ts';
 import { hasRelations, relateEnded, relateNew, restartedSpec } from '../durable/apply-relations.ts';
+import { emptyDurable } from '../durable/durable.ts';
+import { takeOver } from '../lifetime/apply-successor.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
-export type TaskEvent = Exclude<EventAbout<'task'>, { readonly type: 'task.saved' | 'task.messaged' }>;
+export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
 
 /** Attempts retained per task. The oldest are dropped. */
 const ATTEMPTS_KEPT_MAX = 100;
@@ -57,14 +66,18 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   state.counts.tasks[status] += 1;
   task.status = status;
   task.changed = state.sequence;
-  if (isEnded(task)) {
-    addEnded(state, task);
+  // The keys, the name, the parent and the schedule of a task that continues wait for the end of its successor.
+  const isContinued = task.durable?.successor !== undefined;
+  if (isEnded(task)) addEnded(state, task);
+  if (isContinued) abandonChildren(state, task);
+  else if (isEnded(task)) {
     restartWindowsOf(state, event.id);
+    if (task.durable !== undefined) restartMessageWindowsOf(state, event.id);
     if (hasRelations(task)) relateEnded(state, task);
   }
   if (isEnded(task) === wasEnded) return;
   noteEnd(state, task);
-  if (task.spec.tick !== undefined) noteScheduledTask(state, task);
+  if (task.spec.tick !== undefined && !isContinued) noteScheduledTask(state, task);
 }
 
 /** Updates the counts for a task that has just ended or been retried manually. */
@@ -100,7 +113,8 @@ function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Char
   state.tasksCreated += 1;
   state.counts.tasks[status] += 1;
   state.counts.tasksByType.set(spec.type, (state.counts.tasksByType.get(spec.type) ?? 0) + 1);
-  if (hasRelations(task)) relateNew(state, task, event);
+  if (event.predecessor !== undefined) takeOver(state, task, event.predecessor);
+  else if (hasRelations(task)) relateNew(state, task, event);
 }
 
 function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: 'task.submitted' }>): void {
@@ -120,6 +134,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
     case 'task.completed':
       isCurrent(task, event.attempt);
       endAttempt(state, task, { end: 'completed', error: null, lingers: false });
+      if (event.successor !== undefined) (task.durable ??= emptyDurable()).successor = event.successor;
       task.result = event.result;
       task.valueBytes += valueBytes(event.result);
       task.endedAt = state.at;
@@ -176,6 +191,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       if (task.status === 'cancelling') {
         endAttempt(state, task, { end: 'cancelled', error: null, lingers: event.lingers === true });
       }
+      if (event.error !== undefined) noteCleanupError(task, event.error);
       task.endedAt = state.at;
       break;
     case 'task.retried':
@@ -186,6 +202,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       // `beside` losses are not excused: the task may still be what crashes its agents.
       for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
       if (task.durable !== undefined) prepareRetry(state, task.durable, event, task.error);
+      if (task.status === 'failed') delete task.durable?.cleanup;
       task.error = null;
       task.endedAt = null;
       if (event.fresh === true && task.output !== undefined)
@@ -194,6 +211,12 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
     default:
       assertNever(event);
   }
+}
+
+/** A cancelled task has no error of its own. */
+function noteCleanupError(task: Task, error: TaskError): void {
+  const attempt = currentAttempt(task);
+  if (attempt !== undefined) attempt.error = error;
 }
 
 function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>): void {

@@ -3,17 +3,33 @@ import type { DecisionContext } from '../model/decision.ts';
 import type { Asked } from '../model/events.ts';
 import type { Task } from '../model/state.ts';
 import { takeBack } from './decide-attempts.ts';
-import { endCancelled } from './end-task.ts';
+import { endAtOnce, endCancelled, isActive } from './end-task.ts';
 import { emptiedFor } from './running-alone.ts';
+import { requireFormat } from '../formats/format.ts';
+import { beginCleanup } from '../lifetime/cleanup.ts';
 
-/** `cancelling`: its handler must stop first. */
+export interface Urgency {
+  /** Ends the task now, without waiting for its cleanup or for its handler to stop. */
+  readonly force?: boolean;
+}
+
+/** `cancelling`: its handler must stop or clean up first. */
 export function cancelOpen(
   context: DecisionContext,
   task: Task,
   asked: Asked = {},
+  { force = false }: Urgency = {},
 ): 'cancelled' | 'cancelling' {
+  if (!force && task.durable?.cleanupMs !== undefined) {
+    if (task.durable.cleanup === undefined) beginCleanup(context, task, asked);
+    return 'cancelling';
+  }
   // A task that is waiting to run alone has not been sent to its agent, so there is no handler to abort.
   if (emptiedFor(context.state, task) !== null) takeBack(context, task);
+  if (force && isActive(task) && requireFormat(context, 3, 'force') === null) {
+    endAtOnce(context, task, { ...asked, lingers: true });
+    return 'cancelled';
+  }
   switch (task.status) {
     case 'cancelling':
       return 'cancelling';

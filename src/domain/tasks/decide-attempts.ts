@@ -6,6 +6,7 @@ import { currentAttempt, type Task } from '../model/state.ts';
 import { interruptionLimitOf, stallHintOf } from './interruptions.ts';
 import { isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
 import { endCancelled } from './end-task.ts';
+import { endFailed } from '../lifetime/cleanup.ts';
 
 /** Records that the latest attempt started at `begunAt` (ledger time), but no earlier than it was sent. */
 export function start(context: DecisionContext, task: Task, begunAt: number): void {
@@ -37,7 +38,7 @@ export function fail(
   const failures = task.failures + 1;
   const { id, maxRetries } = task.spec;
   if (how.isFinal || failures > maxRetries) {
-    context.emit({ type: 'task.failed', id, end: how.end, error: how.error, lingers });
+    endFailed(context, task, { end: how.end, error: how.error, lingers });
     return;
   }
   const delay = how.delayMs ?? backoffOf(context, task.spec, failures);
@@ -82,8 +83,8 @@ export function lose(
     return;
   }
   const error = { message: `${reason}${verdict}${stallHintOf(task)}` };
-  const failed = { type: 'task.failed', id, end: 'lost', error, lingers: false } as const;
-  context.emit(context.state.format >= 3 ? { ...failed, loss } : failed);
+  const failed = { end: 'lost', error, lingers: false } as const;
+  endFailed(context, task, context.state.format >= 3 ? { ...failed, loss } : failed);
 }
 
 /** The suffix for the final error if this loss fails the task, or null if the task continues. */
@@ -122,7 +123,7 @@ export function interrupt(context: DecisionContext, task: Task, reason: string):
     return;
   }
   const error = { message: `${reason}${verdict}` };
-  context.emit({ type: 'task.failed', id, end: 'returned', error, lingers: false });
+  endFailed(context, task, { end: 'returned', error, lingers: false });
 }
 
 /** Takes the current attempt back from an agent that leaves. This never counts against the task. */

@@ -24,6 +24,8 @@ export const changeable: Readonly<Record<BulkChange, readonly TaskStatus[]>> = {
 
 /** Whether the change applies to a task with a matching status. Retrying a task that was not approved would bypass the vote. */
 export function canBeChanged(state: FleetState, task: Task, change: BulkChange): boolean {
+  // Such a task has been cancelled already, or needs a retry with options.
+  if (task.durable?.cleanup !== undefined) return false;
   return change === 'cancel' || !(wasNotApproved(task) || lacksItsName(state, task));
 }
 

@@ -18,6 +18,8 @@ import {
 import { emitChanges } from '../durable/decide-changes.ts';
 import type { WakeCondition } from '../durable/durable-model.ts';
 import { endCancelled, endCompleted } from './end-task.ts';
+import { endCleanup } from '../lifetime/cleanup.ts';
+import { endContinued } from '../lifetime/decide-successor.ts';
 
 export type Report = { readonly id: TaskId; readonly attempt: number } & (
   | { readonly kind: 'started'; /** Time since the start. Default 0. */ readonly agoMs?: number }
@@ -84,7 +86,8 @@ function record(
       const { error, isFinal, retryLater } = report;
       const failure =
         retryLater === undefined || isFinal ? { error } : defer(context, task, retryLater, error);
-      if (failure !== null) fail(context, task, { end: 'failed', isFinal, ...failure });
+      const isLast = isFinal || task.durable?.cleanup !== undefined;
+      if (failure !== null) fail(context, task, { end: 'failed', isFinal: isLast, ...failure });
       return null;
     }
     case 'returned':
@@ -126,7 +129,15 @@ function suspend(context: DecisionContext, task: Task, report: ReportOf<'suspend
   if (refusal !== null) return refusal;
   resumeIfLate(context, task);
   emitChanges(context, task, changes);
-  context.emit({ type: 'task.suspended', id, attempt, wake, ...(note === undefined ? {} : { note }) });
+  const isUntold = task.durable?.cleanup?.attempt === attempt && changes.isCancelSeen !== true;
+  context.emit({
+    type: 'task.suspended',
+    id,
+    attempt,
+    wake,
+    ...(note !== undefined && { note }),
+    ...(isUntold && { missedCleanup: true }),
+  });
   return null;
 }
 
@@ -136,7 +147,10 @@ function complete(context: DecisionContext, task: Task, report: ReportOf<'comple
   if (refusal !== null) return refusal;
   resumeIfLate(context, task);
   if (changes !== null) emitChanges(context, task, changes);
-  endCompleted(context, task, report.result);
+  const cleanup = task.durable?.cleanup;
+  if (cleanup !== undefined) endCleanup(context, task, cleanup, { end: 'failed', lingers: false });
+  else if (changes?.successor === undefined) endCompleted(context, task, report.result);
+  else endContinued(context, task, report.result, changes.successor.payload);
   return null;
 }
 

@@ -5,9 +5,8 @@ import type { Discards } from '../model/events.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import { idsIn, runsOf } from '../model/id-runs.ts';
 import type { TaskId } from '../model/ids.ts';
-import { liveKey } from '../keys/key-lifetimes.ts';
-import { cancelOpen } from './cancel-task.ts';
-import { createTask, tasksLimitOf, type TaskRequest } from './create-task.ts';
+import { cancelOpen, type Urgency } from './cancel-task.ts';
+import { tasksLimitOf, type TaskRequest } from './create-task.ts';
 import { noTask } from './missing-task.ts';
 import { isEnded } from '../model/state.ts';
 import { requireFormat } from '../formats/format.ts';
@@ -16,8 +15,10 @@ import { requireFormatOfTasks } from '../formats/wide-input.ts';
 import { wasNotApproved } from './unapproved.ts';
 import type { Tick } from '../schedules/schedule.ts';
 import { newWorkLimitOf } from '../durable/capacity.ts';
-import { createReplacing, namesakeOf, refusalOfName } from '../durable/decide-names.ts';
 import { lacksItsName } from '../durable/names.ts';
+import { latestOf } from '../lifetime/chains.ts';
+import { cancelDescendants, hasOpenDescendants } from '../lifetime/descendants.ts';
+import { keyedIn, planOf, submitOne } from './submit-task.ts';
 
 export type { TaskRequest };
 
@@ -27,24 +28,11 @@ export interface SubmitRequest extends NamedRequest {
 
 /** Stores all tasks or none. A retry returns the original ids. */
 export function decideSubmit(context: DecisionContext, request: SubmitRequest): Verdict<readonly TaskId[]> {
-  const { state } = context;
   const repeat = repeatOf(context, request);
   if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(idsIn(repeat.tasks));
-  const digests = new Map<string, string>();
-  const created: TaskRequest[] = [];
-  const namesakes: TaskRequest[] = [];
-  for (const task of request.tasks) {
-    const key = task.idempotencyKey;
-    const digest = key === null ? undefined : (liveKey(state, key, context.at)?.digest ?? digests.get(key));
-    if (digest === undefined) {
-      const conflict = refusalOfName(state, task);
-      if (conflict !== null) return conflict;
-      (namesakeOf(state, task) === undefined ? created : namesakes).push(task);
-    } else if (digest !== task.digest) {
-      return refused('CONFLICT', `idempotency key ${key ?? ''} was already used with a different request`);
-    }
-    if (key !== null) digests.set(key, task.digest);
-  }
+  const plan = planOf(context, request.tasks);
+  if (plan.kind === 'refused') return plan;
+  const { created, namesakes } = plan.value;
   // All tasks are duplicates, so nothing is stored and no limit applies.
   if (created.length + namesakes.length === 0)
     return accepted(request.tasks.map((task) => submitOne(context, task)));
@@ -82,39 +70,23 @@ function requireFormatFor(context: DecisionContext, tasks: readonly TaskRequest[
   return needed === null ? null : requireFormat(context, needed.format, `the task option ${needed.name}`);
 }
 
-function keyedIn(tasks: readonly TaskRequest[]): number {
-  return tasks.filter((task) => task.idempotencyKey !== null).length;
-}
-
-function submitOne(context: DecisionContext, request: TaskRequest): TaskId {
-  const { state, at } = context;
-  const { idempotencyKey: key } = request;
-  const remembered = key === null ? undefined : liveKey(state, key, at);
-  const known = remembered?.tasks[0] ?? remembered?.receipts?.[0]?.id;
-  if (typeof known === 'string') return known;
-  if (request.options?.name === undefined) return createTask(context, request);
-  const id = namesakeOf(state, request)?.spec.id;
-  if (id === undefined) return createReplacing(context, request);
-  if (key === null) return id;
-  // As for a message, the key does not live as long as the holder, which may be submitted again for ever.
-  context.emit({
-    type: 'request.accepted',
-    request: rememberedKey(context, { key, digest: request.digest, isIdempotency: true }),
-    tasks: [],
-    receipts: [{ id, number: 0, isStarted: false }],
-  });
-  return id;
-}
-
 export interface CancelAnswer {
   readonly status: 'cancelled' | 'cancelling';
 }
 
-export function decideCancel(context: DecisionContext, id: TaskId): Verdict<CancelAnswer> {
-  const task = context.state.tasks.get(id);
-  if (task === undefined) return refused('NOT_FOUND', noTask(id, context.state));
-  if (isEnded(task)) return refused('ALREADY_ENDED', `task ${id} is ${task.status}`);
-  return accepted({ status: cancelOpen(context, task, context.asked) });
+/** A failed task stays failed, but the descendants that it left running are cancelled. */
+export function decideCancel(
+  context: DecisionContext,
+  id: TaskId,
+  options: Urgency = {},
+): Verdict<CancelAnswer> {
+  const { state, asked } = context;
+  const task = latestOf(state, id);
+  if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
+  if (!isEnded(task)) return accepted({ status: cancelOpen(context, task, asked, options) });
+  if (task.status !== 'failed' || !hasOpenDescendants(state, task))
+    return refused('ALREADY_ENDED', `task ${id} is ${task.status}`);
+  return cancelDescendants(context, task, asked) ?? accepted({ status: 'cancelling' });
 }
 
 /** A manual retry: the failed task gets a fresh retry budget. */
@@ -132,6 +104,11 @@ export function decideRetry(
     return refused(
       'CONFLICT',
       `task ${id} was not approved, or expired before it ran; submit it again to request a new approval`,
+    );
+  if (task.durable?.cleanup !== undefined && fresh !== true)
+    return refused(
+      'CONFLICT',
+      `task ${id} has expired and cleaned up, which may have undone its steps; retry it with from or fresh`,
     );
   if (lacksItsName(context.state, task))
     return refused(

@@ -6,6 +6,7 @@ import type { EventOf } from '../model/events.ts';
 import type { Task } from '../model/state.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
 import { createTask, type TaskRequest } from './create-task.ts';
+import { cancelDescendants } from '../lifetime/descendants.ts';
 
 type Cancellation = Omit<EventOf<'task.cancelled'>, 'type' | 'id'>;
 
@@ -16,7 +17,21 @@ export function endCompleted(context: DecisionContext, task: Task, result: unkno
 
 export function endCancelled(context: DecisionContext, task: Task, how: Cancellation = {}): void {
   emitCancelled(context, task, how);
-  if (task.durable !== undefined) restartForUnread(context, task);
+  if (task.durable === undefined) return;
+  cancelDescendants(context, task);
+  restartForUnread(context, task);
+}
+
+/** Whether the task has an attempt that has not ended. */
+export function isActive({ status }: Task): boolean {
+  return status === 'assigned' || status === 'running' || status === 'cancelling';
+}
+
+/** Like `endCancelled`, for a task in any open status. With `lingers`, its handler is aborted and keeps its slot until it returns. */
+export function endAtOnce(context: DecisionContext, task: Task, how: Cancellation): void {
+  if (isActive(task) && task.status !== 'cancelling')
+    context.emit({ type: 'task.cancelling', id: task.spec.id });
+  endCancelled(context, task, how);
 }
 
 /** Like `endCancelled`, for a caller that gives the name to another task at once. */

@@ -1,38 +1,53 @@
-/** A task with `expiresMs` fails with `EXPIRED` when it waits at or after its expiry time. A running attempt is never cut short. */
+/**
+ * A task with `expiresMs` fails with `EXPIRED` when it waits at or after its expiry time, and its descendants are cancelled. A running
+ * attempt is never cut short. A task with `cleanupMs` begins its cleanup instead, also while it runs.
+ */
 import { duration } from '../../lib/duration.ts';
 import type { DecisionContext } from '../model/decision.ts';
 import { errorText } from '../model/error-text.ts';
 import { currentAttempt, type Task } from '../model/state.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
+import { beginCleanup, endCleanupIfDue } from '../lifetime/cleanup.ts';
+import { cancelDescendants } from '../lifetime/descendants.ts';
 
 /** The code of the task's error. It is not an `ErrorCode`, which clients of 0.2.0 would not know. */
 export const EXPIRED = 'EXPIRED';
 
-/** Ledger time at which the task expires, or null if it has no `expiresMs` or is not waiting. */
-export function expiryOf({ spec, status, submittedAt, retriedAt }: Task): number | null {
+/** Ledger time at which the task expires, or null if it has no `expiresMs` or cannot expire now. */
+export function expiryOf({ spec, status, submittedAt, retriedAt, durable }: Task): number | null {
   const expiresMs = spec.options?.expiresMs;
-  if (expiresMs === undefined) return null;
+  if (expiresMs === undefined || durable?.cleanup !== undefined) return null;
   const isWaiting =
     status === 'pending' ||
     status === 'scheduled' ||
     status === 'suspended' ||
     status === 'awaiting_approval';
-  return isWaiting ? (retriedAt ?? submittedAt) + expiresMs : null;
+  const canCleanUp = durable?.cleanupMs !== undefined && (status === 'assigned' || status === 'running');
+  return isWaiting || canCleanUp ? (retriedAt ?? submittedAt) + expiresMs : null;
 }
 
-/** Fails the task if it has expired, and says whether it did. */
+/** Acts on the task's expiry, or on the deadline of its cleanup, if that has come. Says whether the task has ended. */
 export function expireIfDue(context: DecisionContext, task: Task | undefined): boolean {
-  if (task === undefined || (expiryOf(task) ?? Infinity) > context.at) return false;
+  if (task === undefined) return false;
+  if (task.durable?.cleanup !== undefined) return endCleanupIfDue(context, task);
+  if ((expiryOf(task) ?? Infinity) > context.at) return false;
   const { id, proposal, options } = task.spec;
   const message = `expired after ${duration(options?.expiresMs ?? 0)} ${circumstancesOf(task)}`;
+  const error = { message, code: EXPIRED };
+  if (task.durable?.cleanupMs !== undefined) {
+    beginCleanup(context, task, { expiry: error });
+    return false;
+  }
   if (proposal !== null) withdrawProposal(context, proposal);
-  context.emit({ type: 'task.failed', id, end: null, error: { message, code: EXPIRED }, lingers: false });
+  context.emit({ type: 'task.failed', id, end: null, error, lingers: false });
+  cancelDescendants(context, task);
   return true;
 }
 
 function circumstancesOf(task: Task): string {
   if (task.status === 'awaiting_approval') return 'while waiting for approval';
   if (task.status === 'suspended') return 'while suspended';
+  if (task.status === 'assigned' || task.status === 'running') return 'while running';
   const last = currentAttempt(task);
   if (last !== undefined && last.error !== null)
     return `while waiting for a retry; attempt ${last.attempt}: ${errorText(last.error)}`;

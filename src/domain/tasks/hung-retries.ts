@@ -10,6 +10,7 @@ import type { DecisionContext } from '../model/decision.ts';
 import { duration } from '../../lib/duration.ts';
 import { currentAttempt, isPresent, type FleetState, type Task } from '../model/state.ts';
 import { requirementOf } from '../placement/waiting.ts';
+import { endFailed } from '../lifetime/cleanup.ts';
 
 /** How long after a timeout a retry waits for timed-out handlers to return, and how often that is checked afterwards. */
 export const HUNG_RETRY_WAIT_MS = 300_000;
@@ -25,7 +26,7 @@ export function decideHungRetry(context: DecisionContext, task: Task): void {
   if (held === null) return;
   const message = `ran longer than ${String(task.spec.runTimeoutMs)} ms, and could not be retried within ${duration(HUNG_RETRY_WAIT_MS)}: timed-out handlers that never returned hold ${held}; restart those agents`;
   const error = { message, code: 'TIMED_OUT' };
-  context.emit({ type: 'task.failed', id: task.spec.id, end: null, error, lingers: false });
+  endFailed(context, task, { end: null, error, lingers: false });
 }
 
 /** False if no agent can take the task at all: it then waits for one, like any other task. */

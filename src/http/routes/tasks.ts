@@ -2,20 +2,21 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { TaskInput } from '../../sdk/client.ts';
 import { SubmitManySchema } from '../../wire/messages/submit.ts';
-import { RetrySchema } from '../../wire/messages/tasks.ts';
+import { CancelSchema, RetrySchema } from '../../wire/messages/tasks.ts';
 import { given } from '../../domain/model/fields.ts';
 import { traceContextIn } from '../../wire/trace-context.ts';
-import type { TasksPage } from '../../wire/views.ts';
+import type { TasksPage, TaskView } from '../../wire/views.ts';
 import type { Backend } from '../backend.ts';
 import { IDEMPOTENCY_HEADER } from '../requests/headers.ts';
 import { answers, problems, ref, written } from '../schemas/openapi.ts';
 import { byId, pages, queries } from '../schemas/pages.ts';
 import { inputHeaders } from '../schemas/header-schemas.ts';
 import { fieldPath } from '../../wire/naming.ts';
-import { addItem, addView } from '../requests/read-route.ts';
+import { addItem, addView, reading } from '../requests/read-route.ts';
 import { exactly, examples, shapes } from '../schemas/schemas.ts';
 import { compileEither } from '../schemas/validation.ts';
 import { keysOf, ownKey } from '../requests/writes.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
 
 const path = '/coordination/tasks';
 const oneTask = { ...shapes.taskInput.schema, title: 'one task' };
@@ -116,14 +117,27 @@ export function addTasks(app: FastifyInstance, { reads }: Backend): void {
 }
 
 export function addTask(app: FastifyInstance, { reads, queries: fleet }: Backend): void {
-  addItem(app, reads, `${path}/:task_id`, {
+  const schema = {
     operationId: 'getTask',
     tags: ['tasks'],
     summary: 'Get a task with its attempts',
-    gives: answers('the task', ref('Task')),
-    look: 'task',
-    missing: (id) => fleet.missingTask(id),
-  });
+    params: byId('task_id'),
+    querystring: queries.task,
+    gives: answers('the task or, if it was continued, its latest successor', ref('Task')),
+  };
+  app.get<ById & { Querystring: { readonly exact?: boolean } }>(
+    `${path}/:task_id`,
+    reading(reads, schema),
+    (request, reply) => {
+      const { task_id: id } = request.params;
+      const bodyOf = (task: TaskView | null): object => {
+        if (task === null) throw new ConclaveError('NOT_FOUND', fleet.missingTask(id));
+        return shapes.task.outward(task);
+      };
+      const look = request.query.exact === true ? 'task' : 'latestTask';
+      return reads.show({ request, reply }, { look, asked: id, bodyOf });
+    },
+  );
 }
 
 export function addExplanation(app: FastifyInstance, { reads, queries: fleet }: Backend): void {
@@ -144,7 +158,7 @@ function pageBody({ tasks, total, next, byStatus, byType }: TasksPage): object {
 }
 
 export function addCancel(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
-  app.delete<ById>(
+  app.delete<ById & { Querystring: { readonly force?: boolean } }>(
     `${path}/:task_id`,
     {
       config: { scope: 'operate' },
@@ -153,8 +167,14 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
         tags: ['tasks'],
         summary: 'Cancel a task',
         description:
-          'A waiting task is cancelled at once; a running task once its handler has been told to stop.',
+          'A waiting task is cancelled at once; a running task once its handler has been told to stop; a task with `cleanupMs` once it has cleaned up. A failed task stays failed, and the descendants that it left running are cancelled.',
         params: byId('task_id'),
+        // Other parameters are allowed, because earlier releases ignored the query.
+        querystring: {
+          type: 'object',
+          properties: { force: CancelSchema.properties.force },
+          additionalProperties: true,
+        },
         response: {
           200: answers('cancelled', changed),
           202: answers('being cancelled', changed),
@@ -164,9 +184,10 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
     },
     async (request, reply) => {
       const { task_id: id } = request.params;
-      const answer = await writes.write({ request, reply }, 'cancel', { id, key: freshKey() });
+      const force = request.query.force === true && { force: true };
+      const answer = await writes.write({ request, reply }, 'cancel', { id, ...force, key: freshKey() });
       const status = 'status' in answer ? answer.status : 'cancelling';
-      const task = queries.task(id);
+      const task = queries.latestTask(id);
       void reply.code((task?.status ?? status) === 'cancelled' ? 200 : 202);
       return reads.answer(reply, shapes.task.outward(task ?? { id }));
     },
@@ -197,7 +218,7 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
       const { task_id: id } = request.params;
       const how = given({ fresh: request.body?.fresh, skip: request.body?.skip });
       await writes.write({ request, reply }, 'retry', { id, ...how, key: freshKey() });
-      return reads.answer(reply, shapes.task.outward(queries.task(id) ?? { id }));
+      return reads.answer(reply, shapes.task.outward(queries.latestTask(id) ?? { id }));
     },
   );
 }

@@ -5,7 +5,7 @@ import { TypesSchema } from '../../wire/task-types.ts';
 import { AgentsSchema } from '../../wire/messages/members.ts';
 import { ProposalsSchema } from '../../wire/messages/votes.ts';
 import { TasksSchema } from '../../wire/messages/tasks.ts';
-import { AgentsPageSchema, ProposalsPageSchema, TasksPageSchema } from '../../wire/views.ts';
+import { AgentsPageSchema, Closed, ProposalsPageSchema, TasksPageSchema } from '../../wire/views.ts';
 import { atParameter, timeParameter } from './moment-query.ts';
 import { shapeOf, type Difference, type JsonSchema } from '../../wire/naming.ts';
 import { ref } from './openapi.ts';
@@ -13,6 +13,7 @@ import { asOf, exactly, says, someOf, taskFilterDescriptions } from './schemas.t
 import { warningsJsonSchema } from '../../wire/warnings.ts';
 import { WorkflowSchema } from '../../wire/workflows.ts';
 import { SchedulesPageSchema, SchedulesSchema } from '../../wire/schedules.ts';
+import { Type } from '../../wire/schema.ts';
 
 const consistent: JsonSchema = {
   type: 'boolean',
@@ -43,6 +44,9 @@ const taskFilters = {
 export const queries = {
   /** The query of a request for a single item. */
   one: queryOf(someOf({}), {}),
+  task: queryOf(Closed({ exact: Type.Optional(Type.Boolean()) }), {
+    exact: says('the task with this id, even if it was continued; default: its latest successor'),
+  }),
   tasks: queryOf(TasksSchema, {
     ...taskFilters,
     status: says('tasks with this status; open: all that have not ended'),

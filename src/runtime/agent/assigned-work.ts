@@ -91,11 +91,13 @@ export class AssignedWork {
     return this.unanswered + this.#tooLate.length;
   }
 
-  take({ isUnknown, at, assign, abort, vote }: WorkMessage): void {
+  take({ isUnknown, at, assign, abort, cleanup, vote }: WorkMessage): void {
     if (isUnknown) this.#options.onUnknown();
     if (this.#options.isDraining()) for (const assignment of assign) this.#turnAway(assignment);
     else this.attempts.start(assign, at);
     for (const { id, attempt, reason } of abort) this.#abort(id as TaskId, attempt, reason);
+    for (const { id, attempt, at: since, isExpiry } of cleanup ?? [])
+      this.attempts.cancelled(id, attempt, { at: since, isExpiry });
     for (const request of vote) this.#options.ballots.ask(request);
   }
 

@@ -23,6 +23,7 @@ import type { RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
 import { deferralOf } from './retry-later.ts';
 import type { AgentOutput } from '../output/agent-output.ts';
+import type { Cancellation } from '../../wire/messages/durable.ts';
 
 export type { RunningTask };
 
@@ -144,6 +145,12 @@ export class Attempts {
     if (running === undefined) return;
     running.isRevoked = true;
     stop(running, reason);
+  }
+
+  /** The attempt's task has begun to clean up. */
+  cancelled(id: string, attempt: number, cancellation: Cancellation): void {
+    const running = this.#running.get(keyOf(id, attempt));
+    if (running !== undefined) this.#durableOf(running).cancelled(cancellation);
   }
 
   abortAll(reason: string): void {

@@ -182,6 +182,12 @@ export class Durable implements DurableAttempt, DurableControl {
     this.#commits.answered(refusal);
   }
 
+  cancelled(cancellation: Cancellation): void {
+    if (this.cancellation !== null) return;
+    this.cancellation = cancellation;
+    if (!this.isEnding) this.onCancellation?.();
+  }
+
   close(reason: string): void {
     this.#commits.close(
       new ConclaveError('CONFLICT', `attempt ${this.#running.attempt} cannot save: ${reason}`),

@@ -1,7 +1,7 @@
 /** The state of an attempt that this agent has accepted and not yet ended. */
 import type { Problem } from '../../domain/model/errors.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
-import type { DurablePage } from '../../wire/messages/durable.ts';
+import type { Cancellation, DurablePage } from '../../wire/messages/durable.ts';
 import type { Assignment } from '../../wire/messages/work.ts';
 import type { Progress } from '../heartbeats/progress.ts';
 import type { TimerHandle } from '../../ports.ts';
@@ -37,6 +37,8 @@ export interface DurableControl {
   handlerEnded(report: AgentReport | null): void;
   /** The leader's answer to the commit in flight. `refusal` is null if it was recorded. */
   answered(refusal: Problem | null): void;
+  /** The leader's notice of a cleanup, which may be repeated. */
+  cancelled(cancellation: Cancellation): void;
   /** No further commit of this attempt can be recorded. */
   close(reason: string): void;
 }

@@ -7,6 +7,8 @@ import type { Format } from '../../wire/codec.ts';
 import { isLongPayload, type Assignment } from '../../wire/messages/work.ts';
 import { encodedFor } from '../../wire/packed.ts';
 import { pageOf } from './durable-input.ts';
+import type { DurableData } from '../../domain/durable/durable.ts';
+import type { Cancellation } from '../../wire/messages/durable.ts';
 
 /** One work message while it is being composed. */
 export interface Draft {
@@ -52,6 +54,12 @@ export function assignmentOf({ spec, durable }: Task, attempt: Attempt, draft: D
   const { page, bytes } = pageOf(durable, { format, bytesMax: draft.bytesMax - payloadBytes });
   draft.bytes += payloadBytes + bytes;
   const { shown, late } = durable;
-  const input = { at: attempt.assignedAt, now, shown, ...page };
+  const cancellation = cancellationOf(durable);
+  const input = { at: attempt.assignedAt, now, shown, ...page, ...(cancellation && { cancellation }) };
   return Object.assign(assignment, { durable: late === undefined ? input : { ...input, late: late.name } });
+}
+
+/** What an agent is told of a task that is cleaning up. */
+export function cancellationOf({ cleanup }: DurableData): Cancellation | undefined {
+  return cleanup === undefined ? undefined : { at: cleanup.at, isExpiry: cleanup.expiry !== undefined };
 }

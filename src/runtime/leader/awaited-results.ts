@@ -6,6 +6,7 @@ import { IdMap } from '../../domain/model/id-map.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
 import type { FleetState } from '../../domain/model/state.ts';
 import type { Clock, Incoming } from '../../ports.ts';
+import { latestIdOf } from '../../domain/lifetime/chains.ts';
 
 /** How long after the end of its request a client still counts as waiting. It covers a lost reply and a reconnect. */
 export const WAITER_GRACE_MS = 15_000;
@@ -36,7 +37,8 @@ export class AwaitedResults {
   add(request: Incoming, ids: readonly TaskId[], waitMs: number): void {
     const client = clientOf(request);
     const own = [{ client, until: this.#clock.now() + waitMs + WAITER_GRACE_MS }];
-    for (const id of ids) {
+    for (const asked of ids) {
+      const id = latestIdOf(this.#state, asked);
       if (!this.#state.tasks.has(id)) continue;
       const others = this.#othersOf(id, client);
       this.#waiters.set(id, others === null ? own : [...others, ...own]);
@@ -46,11 +48,20 @@ export class AwaitedResults {
   /** The outcomes of these tasks go into the reply to `request`. */
   delivered(request: Incoming, ids: readonly TaskId[]): void {
     const client = clientOf(request);
-    for (const id of ids) {
+    for (const asked of ids) {
+      const id = latestIdOf(this.#state, asked);
       const others = this.#othersOf(id, client);
       if (others === null) this.#waiters.delete(id);
       else this.#waiters.set(id, others);
     }
+  }
+
+  /** Those who waited for a task wait for its successor. */
+  continued(id: TaskId, successor: TaskId): void {
+    const waiters = this.#waiters.get(id);
+    if (waiters === undefined) return;
+    this.#waiters.delete(id);
+    this.#waiters.set(successor, waiters);
   }
 
   dropped(ids: readonly TaskId[]): void {

@@ -45,6 +45,8 @@ import { changeLimit, listLimits } from './limit-requests.ts';
 import { submit } from './submit-endpoint.ts';
 import { runSchedule, setSchedule } from './schedule-requests.ts';
 import { send } from './send-endpoint.ts';
+import { latestIdOf, latestOf } from '../../domain/lifetime/chains.ts';
+import { endStatuses, isOneOf } from '../../domain/model/statuses.ts';
 
 type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
 
@@ -61,8 +63,8 @@ const tooManyWait = problem('LIMIT_REACHED', 'too many clients are waiting for o
 
 const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Handler<RequestOf<V>> } = {
   submit,
-  task: one(({ queries }, id, limit, { preview }) => {
-    const whole = queries.task(id, preview);
+  task: one(({ queries }, id, limit, { preview, latest }) => {
+    const whole = latest === true ? queries.latestTask(id, preview) : queries.task(id, preview);
     return whole === null ? null : fittingTask(whole, limit);
   }, noTask),
   tasks: list(({ queries }, filter, limit) => {
@@ -186,11 +188,12 @@ function order(leader: Leader, operation: AdminCommandName, body: AdminMessage, 
 function cancel(leader: Leader, body: RequestOf<'cancel'>, message: Incoming): void {
   if ('id' in body) {
     const id = body.id as TaskId;
-    const { tasks } = leader.state;
     change(leader, message, body, {
       tasks: [id],
-      decide: (context) => decideCancel(context, id),
-      again: () => ({ status: tasks.get(id)?.status === 'cancelled' ? 'cancelled' : 'cancelling' }),
+      decide: (context) => decideCancel(context, id, body),
+      again: () => ({
+        status: latestOf(leader.state, id)?.status === 'cancelled' ? 'cancelled' : 'cancelling',
+      }),
     });
   } else changeMany(leader, body, message, 'cancel');
 }
@@ -198,7 +201,8 @@ function cancel(leader: Leader, body: RequestOf<'cancel'>, message: Incoming): v
 function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): void {
   if ('id' in body) {
     const id = body.id as TaskId;
-    const decide = (context: DecisionContext): Verdict<null> => decideRetry(context, id, body);
+    const decide = (context: DecisionContext): Verdict<null> =>
+      decideRetry(context, latestIdOf(context.state, id), body);
     change(leader, message, body, { tasks: [id], decide, again: () => null });
   } else changeMany(leader, body, message, 'retry');
 }
@@ -271,18 +275,21 @@ function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming
   const { waitMs = null } = body;
   const { state, waits, requestQueue, retention } = leader;
   if (waitMs !== null) retention.awaited.add(message, ids, waitMs);
-  const tasks = ids.map((id) => state.tasks.get(id));
+  const asked = ids.map((id) => ({ id, task: latestOf(state, id) }));
   // Reporting a task as unknown requires a consistent read, which confirms that this leader still leads.
-  const areAllShown = waitMs === null || tasks.includes(undefined);
-  const shown = areAllShown ? tasks : tasks.filter((task) => task !== undefined && isEnded(task));
+  const areAllShown = waitMs === null || asked.some(({ task }) => task === undefined);
+  const shown = areAllShown ? asked : asked.filter(({ task }) => task !== undefined && isEnded(task));
   if (waitMs === null || shown.length > 0 || ids.length === 0) {
     const view = (): object => {
       const format = answerFormat(message);
-      const views = shown.map((task) => (task === undefined ? null : outcomeView(task, format)));
+      // The read may have been held back, and the task continued meanwhile.
+      const views = shown.map(({ id, task }) =>
+        task === undefined ? null : Object.assign(outcomeView(latestOf(state, id) ?? task, format), { id }),
+      );
       const sent = fittingOutcomes(views, requestQueue.limitFor(message), format);
       const ended = shown
         .slice(0, sent.length)
-        .flatMap((task) => (task !== undefined && isEnded(task) ? task.spec.id : []));
+        .flatMap(({ id }, i) => (isOneOf(endStatuses, views[i]?.status ?? '') ? id : []));
       retention.awaited.delivered(message, ended);
       if (!sent.includes(null)) return { outcomes: sent };
       return { outcomes: sent, dropped: ids.slice(0, sent.length).filter((id) => wasDropped(state, id)) };

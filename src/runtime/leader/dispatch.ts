@@ -1,5 +1,5 @@
 /**
- * Sends the leader's messages to agents: assignments, aborts, vote requests and probes. Work is derived from committed state and
+ * Sends the leader's messages to agents: assignments, aborts, notices of cleanups, vote requests and probes. Work is derived from committed state and
  * resent until acknowledged, so a new leader only has to derive it again. Duplicates are harmless, because every item names its
  * attempt and every message its target incarnation.
  */
@@ -27,8 +27,10 @@ import {
   acknowledge,
   ITEMS_MAX,
   likelyToFit,
+  needsNotice,
   receivableVote,
   take,
+  takeNotices,
   voteRequest,
   type Outbox,
 } from './work-items.ts';
@@ -79,7 +81,7 @@ export class Dispatch {
   }
 
   /** A committed event. Call `flush` after the last one of an entry. */
-  observe(event: LedgerEvent): void {
+  observe(event: LedgerEvent, sequence = Infinity): void {
     switch (event.type) {
       case 'task.assigned':
         if (this.#expected.get(event.id) === event.attempt) this.#expected.delete(event.id);
@@ -91,6 +93,14 @@ export class Dispatch {
         break;
       case 'task.cancelling':
         this.#abortCurrent(event.id, 'cancelled');
+        break;
+      case 'task.cleanupStarted':
+        this.#tellCleanup(event.id);
+        break;
+      case 'task.attemptResumed':
+        // A cleanup that began later is told when its own event is committed.
+        if ((this.#options.state.tasks.get(event.id)?.durable?.cleanup?.sequence ?? Infinity) <= sequence)
+          this.#tellCleanup(event.id);
         break;
       case 'task.attemptFailed':
       case 'task.failed':
@@ -172,8 +182,16 @@ export class Dispatch {
       const task = this.#options.state.tasks.get(id);
       if (task?.status === 'assigned') this.#box(member.id).assign.set(id, task.attempt);
       if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');
+      this.#tellCleanup(id);
     }
     for (const key of member.lingering) this.#box(member.id).abort.set(key, 'its attempt is over');
+  }
+
+  /** Call only when the start of the task's cleanup, if there is one, is committed. */
+  #tellCleanup(id: TaskId): void {
+    const task = this.#options.state.tasks.get(id);
+    const attempt = task === undefined ? undefined : currentAttempt(task);
+    if (attempt?.end === null && needsNotice(task)) this.#box(attempt.agent).cleanup.set(id, attempt.attempt);
   }
 
   /** Aborts the handlers still running on a member that was declared dead and has rejoined. */
@@ -185,7 +203,10 @@ export class Dispatch {
   #abortCurrent(id: TaskId, reason: string): void {
     const task = this.#options.state.tasks.get(id);
     const attempt = task === undefined ? undefined : currentAttempt(task);
-    if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, reason);
+    if (attempt === undefined) return;
+    const lingering = this.#options.state.members.get(attempt.agent)?.lingering;
+    if (attempt.end === null || lingering?.has(attemptKey(id, attempt.attempt)) === true)
+      this.abort(attempt.agent, { id, attempt: attempt.attempt }, reason);
   }
 
   /** Aborts the attempt that the event ended. The state may already hold a later attempt, or have dropped the task. */
@@ -228,7 +249,7 @@ export class Dispatch {
     this.#ready.add(id);
     let box = this.#boxes.get(id);
     if (box === undefined) {
-      box = { assign: new Map(), abort: new Map(), vote: new Map(), isBusy: false };
+      box = { assign: new Map(), abort: new Map(), cleanup: new Map(), vote: new Map(), isBusy: false };
       this.#boxes.set(id, box);
     }
     return box;
@@ -296,7 +317,10 @@ export class Dispatch {
     const maxPayload = this.#maxPayloadOf(member);
     if (later !== undefined) this.#emptied.add(id);
     const mustWait = (task: TaskId): boolean =>
-      task === later || maxPayloadFor(state.tasks.get(task)?.spec ?? {}) > (maxPayload ?? RECEIVABLE_BYTES);
+      task === later ||
+      // The assignment would show a cleanup whose start is not committed yet.
+      (needsNotice(state.tasks.get(task)) && !box.cleanup.has(task)) ||
+      maxPayloadFor(state.tasks.get(task)?.spec ?? {}) > (maxPayload ?? RECEIVABLE_BYTES);
     const vote = take(box.vote, itemsMax, ([each]) =>
       receivableVote(voteRequest(state, id, each), maxPayload, featuresOf(member)),
     );
@@ -305,7 +329,8 @@ export class Dispatch {
       return assignment !== null && mustWait(task) ? 'later' : assignment;
     });
     const abort = [...box.abort].slice(0, itemsMax).map(([key, reason]) => ({ ...partsOfKey(key), reason }));
-    if (assign.length + abort.length + vote.length === 0) return null;
+    const cleanup = takeNotices(state, box, assign, itemsMax);
+    if (assign.length + abort.length + vote.length + cleanup.length === 0) return null;
     const message: WorkMessage = {
       kind: 'work',
       term,
@@ -315,6 +340,7 @@ export class Dispatch {
       vote,
       isUnknown: false,
     };
+    if (cleanup.length > 0) message.cleanup = cleanup;
     if (assign.length === 0) return message;
     message.at = draft.now;
     message.format = state.format;

@@ -103,6 +103,8 @@ function messageFor(format: Format, message: StoredMessage): Message {
       return message.result === undefined
         ? message
         : { ...message, result: encodedFor(format, message.result) };
+    case 'started':
+      return message;
     case 'vote':
       return { ...message, approved: message.status === 'approved' };
   }

@@ -284,7 +284,7 @@ export class Leader {
 
   #committed(entry: Entry, sequence: number): void {
     for (const event of entry.events) {
-      this.dispatch.observe(event);
+      this.dispatch.observe(event, sequence);
       this.waits.observe(event, entry.at);
       if (event.type === 'member.joined') this.directives.joined(event.id);
       if (event.type === 'format.raised')

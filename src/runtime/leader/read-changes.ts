@@ -14,7 +14,7 @@ import { CHART_EVENTS_MAX } from '../../domain/statecharts/decide-statecharts.ts
 import type { TaskRequest } from '../../domain/tasks/decide-tasks.ts';
 import type { ProposalRequest } from '../../domain/votes/decide-proposals.ts';
 import type { Incoming } from '../../ports.ts';
-import { formatOf } from '../../wire/codec.ts';
+import { encode, formatOf } from '../../wire/codec.ts';
 import type { Changes } from '../../wire/messages/durable.ts';
 import type { TaskMessage } from '../../wire/messages/submit.ts';
 import type { ProposeMessage } from '../../wire/messages/votes.ts';
@@ -31,7 +31,7 @@ interface Reading {
 }
 
 type WireSend = NonNullable<Changes['sends']>[number];
-type Addressed = Pick<WireSend, 'message' | 'orStart'> & { readonly to: object };
+type Addressed = Pick<WireSend, 'message' | 'orStart'> & { readonly to: object; readonly once?: boolean };
 
 /** The statechart library's own events, such as its timers, have types with this prefix. */
 const RESERVED_PREFIX = 'xstate.';
@@ -48,6 +48,10 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
     children = [],
     votes = [],
     sends = [],
+    starts = [],
+    successor,
+    cleanupMs,
+    isCancelSeen,
     note,
     states,
   } = changes;
@@ -63,29 +67,37 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
     return [each.name, { ...each, value }] as const;
   });
   const proposer = `task:${id}`;
+  const tasksOf = (list: typeof children, field: string): ChildRequest[] =>
+    list.map(({ task, ...others }, i) => ({
+      ...others,
+      task: readTask(task as TaskMessage, `${field}.${i}.task`, proposer, source),
+      inheritsPriority: task.priority === undefined,
+    }));
+  const payload = successor === undefined ? undefined : storedFrom(successor.payload, format);
+  if (payload !== undefined)
+    checkSize("the successor's payload", storedBytes(payload), source.settings.payloadBytesMax);
   return {
     values: [...new Map(stored).values()],
     read,
     cancel,
-    children: children.map(({ key, task }, i): ChildRequest => ({
-      key,
-      task: readTask(task as TaskMessage, `children.${i}.task`, proposer, source),
-      inheritsPriority: task.priority === undefined,
-    })),
-    votes: votes.map(({ key, proposal }, i) => ({
-      key,
+    children: tasksOf(children, 'children'),
+    votes: votes.map(({ proposal, ...others }, i) => ({
+      ...others,
       proposal: readProposal({ proposer, ...(proposal as ProposeMessage) }, `votes.${i}.proposal.`, source),
     })),
     sends: sends.map((send, i): Send => ({
       to: send.to as Send['to'],
       ...readLetter(send, `sends.${i}.`, source),
     })),
+    ...(starts.length > 0 && { starts: tasksOf(starts, 'starts') }),
+    ...(payload !== undefined && { successor: { payload } }),
+    ...given({ cleanupMs, isCancelSeen }),
     ...given({ note, states, chart: changes.chart, shown: changes.shown }),
   };
 }
 
 /** `at` is the prefix for field names in errors. */
-export function readLetter({ to, message, orStart }: Addressed, at: string, source: Reading): Letter {
+export function readLetter({ to, message, orStart, once }: Addressed, at: string, source: Reading): Letter {
   const data = storedFrom(message, formatOf(source.message.data, source.message.headers));
   checkSize('the message', storedBytes(data), source.settings.payloadBytesMax);
   const value = unpacked(data);
@@ -97,19 +109,23 @@ export function readLetter({ to, message, orStart }: Addressed, at: string, sour
     );
   if ((type?.length ?? 0) > NAME_LENGTH_MAX)
     throw invalidField(`${at}message.type`, `must have at most ${NAME_LENGTH_MAX} characters`);
+  if (orStart === undefined && once === true) throw invalidField(`${at}once`, 'requires orStart');
   if (orStart === undefined) return { type, data, start: null };
   if (!('name' in to))
     throw invalidField(`${at}orStart`, 'requires type and name: only a name can be started');
-  return { type, data, start: readTask({ ...orStart, ...to } as TaskMessage, `${at}orStart`, '', source) };
+  const start = readTask({ ...orStart, ...to } as TaskMessage, `${at}orStart`, '', source);
+  return { type, data, start, ...(once === true && { once }) };
 }
 
 /** Upper bound of the size that the changes take in an entry. */
 export function bytesOfChanges(changes: TaskChanges, state: FleetState): number {
-  const { values, read, cancel, children, votes, sends, note, states } = changes;
+  const { values, read, cancel, votes, sends, note, states, starts = [], successor } = changes;
+  const children = [...changes.children, ...starts];
   let bytes = EVENT_BYTES + valueBytes(read) + valueBytes(note) + valueBytes(states);
   for (const { name, value, journal } of values)
     bytes += ITEM_BYTES + valueBytes(name) + 2 * journalBytes(journal) + storedBytes(value as string);
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * EVENT_BYTES + valueBytes(changes.chart);
+  if (successor !== undefined) bytes += storedBytes(successor.payload as string);
   for (const key of cancel) bytes += EVENT_BYTES + valueBytes(key);
   for (const { key } of [...children, ...votes]) bytes += EVENT_BYTES + ITEM_BYTES + valueBytes(key);
   for (const send of sends) bytes += bytesOfLetter(send, state);
@@ -124,11 +140,15 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   );
 }
 
-/** Upper bound of the size of the group and trace that each child of this task inherits. */
-export function inheritedBytesOf(parent: Task | undefined): number {
-  const { traceparent, options } = parent?.spec ?? {};
+/** Upper bound of what new tasks inherit of this one: each its group and trace, and a successor everything but the payload. */
+export function inheritedBytesOf(task: Task | undefined, { children, starts, successor }: Changes): number {
+  if (task === undefined) return 0;
+  const { traceparent, options } = task.spec;
   const texts = [traceparent, options?.tracestate, options?.group].filter((text) => text !== undefined);
-  return texts.reduce((sum, text) => sum + FIELD_BYTES + storedBytes(text), 0);
+  const each = texts.reduce((sum, text) => sum + FIELD_BYTES + storedBytes(text), 0);
+  const bytes = ((children?.length ?? 0) + (starts?.length ?? 0)) * each;
+  if (successor === undefined) return bytes;
+  return bytes + EVENT_BYTES + encode({ ...task.spec, payload: null }, 'msgpack').length;
 }
 
 export function bytesOfLetter({ type, data, start }: Letter, state: FleetState): number {

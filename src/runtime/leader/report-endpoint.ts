@@ -1,7 +1,7 @@
 /** Handles what agents send on their report subject: reports on attempts, and requests for the rest of an attempt's input. */
 import type { TaskChanges } from '../../domain/durable/changes.ts';
 import { accepted, refused, type Refusal, type Verdict } from '../../domain/model/decision.ts';
-import { ConclaveError, invalid, problem, problemOf } from '../../domain/model/errors.ts';
+import { ConclaveError, invalid, invalidField, problem, problemOf } from '../../domain/model/errors.ts';
 import type { AgentId, Incarnation, TaskId } from '../../domain/model/ids.ts';
 import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
 import { currentAttempt, presentMember } from '../../domain/model/state.ts';
@@ -31,6 +31,7 @@ import { bytesOfChanges, inheritedBytesOf, readChanges } from './read-changes.ts
 import { DEFERRAL_BYTES } from './request-bytes.ts';
 import { entryBytesMaxOf } from './request-queue.ts';
 import { OUTPUT_EVENT_BYTES, recordOutput } from '../../domain/output/record-output.ts';
+import { needsNotice } from './work-items.ts';
 
 type WireReport = ReportMessage['reports'][number];
 
@@ -121,13 +122,15 @@ function withChanges(leader: Leader, read: Read, sent: Changes, message: Incomin
   const { settings, bus } = leader.options;
   const each = read.report as Report;
   // An agent cannot budget for what children inherit, so that counts only against the size of a NATS message.
-  const inherited = (sent.children?.length ?? 0) * inheritedBytesOf(leader.state.tasks.get(each.id));
+  const inherited = inheritedBytesOf(leader.state.tasks.get(each.id), sent);
   const bytesMax = entryBytesMaxOf({ entryBytesMax: settings.entryBytesMax + inherited }, bus);
   const sized = (changes: TaskChanges): Read => ({
     report: { ...each, changes } as Report,
     bytes: read.bytes + inherited + bytesOfChanges(changes, leader.state),
   });
   try {
+    if (sent.successor !== undefined && each.kind !== 'completed')
+      throw invalidField('changes.successor', 'goes only with a report of the kind completed');
     const changes = readChanges(sent, each.id, { message, settings });
     const whole = sized(changes);
     if (whole.bytes <= bytesMax) return whole;
@@ -136,7 +139,13 @@ function withChanges(leader: Leader, read: Read, sent: Changes, message: Incomin
     if (chart !== undefined) return withChanges(leader, read, withoutChart, message);
     // A result is not refused for values that no attempt will read.
     const lean = each.kind === 'completed' ? sized({ ...changes, values: [] }) : whole;
-    if (lean.bytes <= bytesMax || (each.kind === 'completed' && changes.sends.length === 0)) return lean;
+    if (
+      lean.bytes <= bytesMax ||
+      (each.kind === 'completed' &&
+        changes.sends.length === 0 &&
+        (changes.starts ?? changes.successor) === undefined)
+    )
+      return lean;
     const what = `these changes take ${lean.bytes} bytes in the ledger, and one entry has at most ${bytesMax} (entryBytesMax); report them in smaller parts`;
     return { report: refused('TOO_LARGE', what), bytes: 0 };
   } catch (error) {
@@ -170,7 +179,8 @@ export function fetchPage(
     attempt.agent === agent &&
     attempt.incarnation === incarnation &&
     (attempt.end === null || isResumable(state, attempt, { id, attempt: fetch.attempt }));
-  const durable = isOwned ? task?.durable : undefined;
+  // The start of a cleanup gives up children, which shifts the pages. The next attempt gets them whole.
+  const durable = isOwned && !needsNotice(task) ? task?.durable : undefined;
   const maxPayload = (member === undefined ? null : announcedMaxPayload(options.roster)(member)) ?? Infinity;
   const bytesMax = Math.min(requestQueue.limitFor(message).answerBytesMax, maxPayload) / 3;
   const { term } = options.author;

@@ -27,6 +27,8 @@ export class LeaderRetention {
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     if (event.type === 'tasks.dropped') this.awaited.dropped(event.ids);
+    else if (event.type === 'task.completed' && event.successor !== undefined)
+      this.awaited.continued(event.id, event.successor);
   }
 
   /** Call before deciding on new work. If results fill the limit, drops some now rather than at the next scheduled drop. */

@@ -13,6 +13,8 @@ import type { Leader } from './leader.ts';
 import { bytesOfLetter, checkSize, readLetter } from './read-changes.ts';
 import { entryBytesMaxOf } from './request-queue.ts';
 import { nameOf } from './submission.ts';
+import { firstIdOf } from '../../domain/lifetime/chains.ts';
+import type { FleetState } from '../../domain/model/state.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
@@ -37,7 +39,7 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   }
   const request =
     'idempotencyKey' in body
-      ? keyedRequest(body.idempotencyKey, letters[0] as AddressedLetter)
+      ? keyedRequest(leader.state, body.idempotencyKey, letters[0] as AddressedLetter)
       : nameOf(body, message.data, () => random.id());
   leader.retention.makeRoom();
   leader.requestQueue.decide(message, {
@@ -47,8 +49,9 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   });
 }
 
-/** An idempotency key belongs to its address, so one event can be sent to many tasks under one key. */
-function keyedRequest(idempotencyKey: string, { to, data }: AddressedLetter): NamedRequest {
+/** An idempotency key belongs to its address, so one event can be sent to many tasks under one key. A task's successors share its address. */
+function keyedRequest(state: FleetState, idempotencyKey: string, letter: AddressedLetter): NamedRequest {
+  const to = 'id' in letter.to ? { id: firstIdOf(state, letter.to.id) } : letter.to;
   const key = `${idempotencyKey} to ${'id' in to ? to.id : `${to.type} ${to.name}`}`;
-  return { key, digest: digestOfValue({ to, message: unpacked(data) }), isIdempotency: true };
+  return { key, digest: digestOfValue({ to, message: unpacked(letter.data) }), isIdempotency: true };
 }

@@ -1,9 +1,10 @@
 /**
  * Long polls for task outcomes. A request is answered when all of its tasks have ended, shortly after the first has ended, or on
- * timeout; the client then asks for the rest. Only committed outcomes are sent.
+ * timeout; the client then asks for the rest. Only committed outcomes are sent. The outcome of a task that was continued is that of its
+ * latest successor, under the id that was asked for.
  */
 import type { LedgerEvent } from '../../domain/model/events.ts';
-import type { TaskId } from '../../domain/model/ids.ts';
+import { chainOf, type TaskId } from '../../domain/model/ids.ts';
 import type { FleetState } from '../../domain/model/state.ts';
 import type { Clock, Incoming, TimerHandle } from '../../ports.ts';
 import type { AwaitedResults } from './awaited-results.ts';
@@ -11,7 +12,9 @@ import { fittingOutcomes } from './fitting.ts';
 import type { Format } from '../../wire/codec.ts';
 import { answerFormat } from '../messaging/respond.ts';
 import type { RequestQueue } from './request-queue.ts';
-import { isOutcome, outcomeOf } from '../reads/public-events.ts';
+import { isOutcome, outcomeOf, type OutcomeEvent } from '../reads/public-events.ts';
+import { latestIdOf } from '../../domain/lifetime/chains.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
 
 export interface WaitsOptions {
   readonly clock: Clock;
@@ -37,6 +40,8 @@ export class Waits {
   readonly #options: WaitsOptions;
   readonly #questions = new Set<Question>();
   readonly #byTask = new Map<TaskId, Question | Set<Question>>();
+  /** The ids in `#byTask` whose task has a successor, by `chainOf`. */
+  readonly #continued = new Map<number, Set<TaskId>>();
   #waited = 0;
   readonly #due = new Set<Question>();
 
@@ -57,6 +62,7 @@ export class Waits {
     this.#questions.add(question);
     this.#waited += ids.length;
     for (const id of ids) {
+      if (latestIdOf(this.#options.state, id) !== id) this.#noteContinued(id);
       const others = this.#byTask.get(id);
       if (others === undefined) this.#byTask.set(id, question);
       else this.#byTask.set(id, (others instanceof Set ? others : new Set([others])).add(question));
@@ -66,14 +72,35 @@ export class Waits {
   /** A committed event. Call `flush` after the last one of an entry. */
   observe(event: LedgerEvent, at: number): void {
     if (this.#byTask.size === 0 || !isOutcome(event)) return;
-    const questions = this.#byTask.get(event.id);
+    if (event.type === 'task.completed' && event.successor !== undefined) {
+      if (this.#byTask.has(event.id)) this.#noteContinued(event.id);
+      return;
+    }
+    this.#settle(event.id, event, at);
+    if (this.#continued.size === 0) return;
+    for (const id of this.#continued.get(chainOf(event.id)) ?? []) this.#settle(id, event, at);
+  }
+
+  #settle(id: TaskId, event: OutcomeEvent, at: number): void {
+    const questions = this.#byTask.get(id);
     if (questions === undefined) return;
     const task = this.#options.state.tasks.get(event.id);
-    this.#byTask.delete(event.id);
+    this.#forget(id);
     for (const question of questions instanceof Set ? questions : [questions]) {
-      const count = question.outcomes.push(outcomeOf(event, { task, at, format: question.format }));
+      const outcome = outcomeOf(event, { task, at, format: question.format });
+      const count = question.outcomes.push(id === event.id ? outcome : { ...outcome, id });
       if (count === 1 || count === question.ids.length) this.#due.add(question);
     }
+  }
+
+  #noteContinued(id: TaskId): void {
+    getOrMake(this.#continued, chainOf(id), () => new Set()).add(id);
+  }
+
+  #forget(id: TaskId): void {
+    this.#byTask.delete(id);
+    const ids = this.#continued.size === 0 ? undefined : this.#continued.get(chainOf(id));
+    if (ids?.delete(id) === true && ids.size === 0) this.#continued.delete(chainOf(id));
   }
 
   flush(): void {
@@ -91,6 +118,7 @@ export class Waits {
     for (const { timer } of this.#questions) this.#options.clock.clearTimeout(timer);
     this.#questions.clear();
     this.#byTask.clear();
+    this.#continued.clear();
   }
 
   #answer(question: Question): void {
@@ -101,7 +129,7 @@ export class Waits {
     for (const id of outcomes.length < ids.length ? ids : []) {
       const others = this.#byTask.get(id);
       if (others instanceof Set) others.delete(question);
-      if (others instanceof Set ? others.size === 0 : others === question) this.#byTask.delete(id);
+      if (others instanceof Set ? others.size === 0 : others === question) this.#forget(id);
     }
     const { requestQueue, retention } = this.#options;
     // Outcomes that do not fit are returned at once by the client's next request.

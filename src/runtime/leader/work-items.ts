@@ -1,11 +1,12 @@
 /** An agent's outbox: chooses the items of one message, and removes them once they are acknowledged. */
 import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
 import { RECEIVABLE_BYTES } from '../../domain/placement/message-size.ts';
-import { attemptKey, type FleetState } from '../../domain/model/state.ts';
+import { attemptKey, type FleetState, type Task } from '../../domain/model/state.ts';
 import type { VoteRequest, WorkMessage } from '../../wire/messages/work.ts';
 import { HEADER_BYTES } from '../messaging/respond.ts';
 import { storedBytes } from '../../wire/packed.ts';
 import { featuresFor } from '../../domain/formats/agent-features.ts';
+import { cancellationOf } from './assignments.ts';
 
 /** What one agent has yet to acknowledge. */
 export interface Outbox {
@@ -13,6 +14,8 @@ export interface Outbox {
   readonly assign: Map<TaskId, number>;
   /** Abort reason by `task/attempt`. */
   readonly abort: Map<string, string>;
+  /** The attempt to tell, by task, of a cleanup whose start is committed. */
+  readonly cleanup: Map<TaskId, number>;
   readonly vote: Map<ProposalId, null>;
   isBusy: boolean;
   /** The incarnation that last replied `hasPayloads: true`. */
@@ -57,11 +60,34 @@ export function take<K, V, T>(
   return items;
 }
 
-export function acknowledge(box: Outbox, { assign, abort, vote }: WorkMessage): void {
+export function acknowledge(box: Outbox, { assign, abort, vote, cleanup = [] }: WorkMessage): void {
+  for (const { id, attempt } of cleanup)
+    if (box.cleanup.get(id as TaskId) === attempt) box.cleanup.delete(id as TaskId);
   for (const { id, attempt } of assign)
     if (box.assign.get(id as TaskId) === attempt) box.assign.delete(id as TaskId);
   for (const { id, attempt } of abort) box.abort.delete(attemptKey(id, attempt));
   for (const { id } of vote) box.vote.delete(id as ProposalId);
+}
+
+/** Whether the task began to clean up after its latest attempt was assigned. */
+export function needsNotice(task: Task | undefined): boolean {
+  return task?.durable?.cleanup !== undefined && task.durable.cleanup.attempt === task.attempt;
+}
+
+/** The notices for one message. None goes before its assignment, since an agent ignores one for an attempt that it lacks. */
+export function takeNotices(
+  state: FleetState,
+  box: Outbox,
+  assign: WorkMessage['assign'],
+  itemsMax: number,
+): NonNullable<WorkMessage['cleanup']> {
+  return take(box.cleanup, itemsMax, ([id, attempt]) => {
+    const durable = state.tasks.get(id)?.durable;
+    const cancellation = durable === undefined ? undefined : cancellationOf(durable);
+    if (cancellation === undefined) return null;
+    const isEarly = box.assign.has(id) && !assign.some((each) => each.id === id);
+    return isEarly ? 'later' : { id, attempt, ...cancellation };
+  });
 }
 
 /** An agent is not asked for a vote that it cannot receive. `maxPayload` and `features` are null until its first heartbeat. */

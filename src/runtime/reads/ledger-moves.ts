@@ -5,7 +5,14 @@
 import { charts, statePaths } from '../../../actors/table.ts';
 import { proposalGuards } from '../../domain/votes/apply-proposal.ts';
 import { taskGuards } from '../../domain/tasks/apply-task.ts';
-import { memberOf, proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/model/events.ts';
+import {
+  keepsStatus,
+  memberOf,
+  proposalOf,
+  taskOf,
+  type Entry,
+  type LedgerEvent,
+} from '../../domain/model/events.ts';
 import { follow, type EventGuards } from '../../domain/model/transitions.ts';
 import { MOVES_MAX, type LedgerChart, type MoveView } from '../../wire/machines.ts';
 import { lineOf, sentenceOf, type Names, type Written } from './event-lines.ts';
@@ -82,7 +89,7 @@ export class LedgerMoves {
 
 /** The id of the member, task or proposal whose chart the event drives, or null. */
 function idOf(event: LedgerEvent): string | null {
-  if (event.type === 'task.saved' || event.type === 'task.messaged') return null;
+  if (keepsStatus(event)) return null;
   return taskOf(event) ?? memberOf(event) ?? proposalOf(event);
 }
 

@@ -38,7 +38,7 @@ export interface PublicEvent {
 }
 
 type TaskEvent = EventAbout<'task'>;
-type OutcomeEvent = EventOf<'task.completed' | 'task.failed' | 'task.cancelled'>;
+export type OutcomeEvent = EventOf<'task.completed' | 'task.failed' | 'task.cancelled'>;
 
 export class PublicEvents {
   readonly #state: () => FleetState;
@@ -133,6 +133,7 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): PublicEvent 
     const { id, type, priority, target, parent, options } = event.task;
     const item: Record<string, unknown> = { id, type, priority, target };
     if (parent !== undefined) item['parent'] = parent.id;
+    if (event.predecessor !== undefined) item['predecessor'] = event.predecessor;
     if (options?.name !== undefined) item['name'] = options.name;
     return { kind, item, agent: null, type };
   }
@@ -160,6 +161,7 @@ function withoutValues(event: TaskEvent): object {
     read = [],
     cancel: _,
     votes: _votes,
+    started: _started,
     commit: _commit,
     shown: _shown,
     ...fields
@@ -219,7 +221,8 @@ function endOf(event: OutcomeEvent, { task, at, format }: Ending): Outcome {
       const { attempt } = event;
       const result = safelyEncodedFor(format, event.result);
       const agent = attemptOf(task, attempt)?.agent ?? null;
-      return { id, status: 'completed', result, agent, attempt };
+      const outcome = { id, status: 'completed', result, agent, attempt };
+      return event.successor === undefined ? outcome : { ...outcome, successor: event.successor };
     }
     case 'task.failed': {
       const { end, error } = event;

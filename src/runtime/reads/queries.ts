@@ -65,6 +65,7 @@ import type { SchedulesPage, SchedulesQuery } from '../../wire/schedules.ts';
 import { schedulesPage } from './schedule-views.ts';
 import type { WorkflowQuery, WorkflowView } from '../../wire/workflows.ts';
 import { workflowView } from './workflow-views.ts';
+import { keptOrLatest, latestOf } from '../../domain/lifetime/chains.ts';
 
 /** Maximum pending tasks examined for one explanation. */
 const EXPLAINED_MAX = 10_000;
@@ -115,7 +116,13 @@ export class Queries {
   }
 
   task(id: string, preview?: number): TaskView | null {
-    const task = this.#stateNow().tasks.get(id as TaskId);
+    const task = keptOrLatest(this.#stateNow(), id as TaskId);
+    return task === undefined ? null : this.#taskView(task, preview);
+  }
+
+  /** Like `task`, but a task that was continued gives its latest successor. */
+  latestTask(id: string, preview?: number): TaskView | null {
+    const task = latestOf(this.#stateNow(), id as TaskId);
     return task === undefined ? null : this.#taskView(task, preview);
   }
 
@@ -127,7 +134,7 @@ export class Queries {
   /** Why a task has its current status. */
   explain(id: string): ExplanationView | null {
     const state = this.#stateNow();
-    const task = state.tasks.get(id as TaskId);
+    const task = keptOrLatest(state, id as TaskId);
     if (task === undefined) return null;
     const oldest = { skip: 0, take: EXPLAINED_MAX, order: 'oldest' } as const;
     const isPending = task.status === 'pending';

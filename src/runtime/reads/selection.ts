@@ -7,6 +7,7 @@ import type { BulkMessage } from '../../wire/messages/tasks.ts';
 import { searchCostOf, type TimeRange } from '../../domain/tasks/filters.ts';
 import type { Catalog } from './catalog.ts';
 import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from './page.ts';
+import { latestOf } from '../../domain/lifetime/chains.ts';
 
 export type Selection = Omit<BulkMessage, 'all' | 'dryRun' | 'key' | keyof TimeRange> & TimeRange;
 
@@ -72,8 +73,7 @@ function* candidates(
 ): Iterable<Task> {
   const statuses = status === undefined ? changeable[change] : [status];
   if (ids === undefined) for (const each of statuses) yield* catalog.each({ ...filter, status: each });
-  for (const id of new Set(ids)) {
-    const task = catalog.state.tasks.get(id as TaskId);
+  for (const task of new Set(ids?.map((id) => latestOf(catalog.state, id as TaskId)))) {
     if (task !== undefined && statuses.includes(task.status)) yield task;
   }
 }

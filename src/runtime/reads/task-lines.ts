@@ -62,6 +62,7 @@ export function taskLine(
         attemptWords(event.attempt),
       );
     case 'task.completed': {
+      if (event.successor !== undefined) return plain(`${what} continues as a new task`, event.successor);
       const text = agent === undefined ? `${what} completed` : `${agent} completed ${what}`;
       return plain(text, resultWords(event.result));
     }
@@ -108,8 +109,17 @@ export function taskLine(
       return { tone: 'bad', text: `${what} failed`, detail: failureWords(event, at, task) };
     case 'task.cancelling':
       return plain(`${what} is being cancelled`, askedDetail(event));
+    case 'task.cleanupStarted':
+      return plain(`${what} is cleaning up`, event.expiry?.message ?? `it was cancelled${askedText(event)}`);
+    case 'task.descendantsCancelled':
+      return plain(`the descendants of ${what} are being cancelled`, askedDetail(event));
     case 'task.cancelled':
-      return plain(`${what} was cancelled`, askedDetail(event));
+      if (event.error === undefined) return plain(`${what} was cancelled`, askedDetail(event));
+      return {
+        tone: 'warn',
+        text: `${what} was cancelled without finishing its cleanup`,
+        detail: clipped(errorText(event.error)),
+      };
     case 'task.retried':
       return plain(`${what} was retried`, `manually${askedText(event)}`);
   }
@@ -119,14 +129,16 @@ const wakeWords: Readonly<Record<WakeCause, string>> = {
   time: 'its time has come',
   message: 'it has a message',
   child: 'a child or vote has ended',
+  cleanup: 'it must clean up',
   name: 'the previous task of its name has ended',
 };
 
 function savedLine(
   what: string,
-  { values = [], read = [], states, late }: EventOf<'task.saved'>,
+  { values = [], read = [], started, states, late }: EventOf<'task.saved'>,
 ): Omit<LineText, 'about'> {
   if (late !== undefined) return plain(`${what} reached ${clipped(late)} after it had suspended`, null);
+  if (started !== undefined) return plain(`${what} started ${counted(started.length, 'task')}`);
   const detail = read.length === 0 ? null : `it read ${counted(read.length, 'message')}`;
   if (states !== undefined && states.length > 0)
     return plain(`${what} is in ${clipped(states.join(', '))}`, detail);

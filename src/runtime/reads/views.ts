@@ -39,6 +39,8 @@ import { viewedOptions } from '../../domain/tasks/stored-options.ts';
 import { outputOf, type OutputRecord } from '../../domain/output/records.ts';
 import { unreadOf } from '../../domain/durable/durable.ts';
 import { waitingView } from './workflow-views.ts';
+import { cleanupDeadlineOf } from '../../domain/lifetime/cleanup.ts';
+import { given } from '../../domain/model/fields.ts';
 
 /** A task's status and, once it has ended, its result or error, for a message in this format. */
 export function outcomeView(task: Task, format: Format): OutcomeView {
@@ -80,8 +82,16 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
   if (spec.tick !== undefined) Object.assign(view, { tick: spec.tick });
   if (spec.parent !== undefined) Object.assign(view, { parent: spec.parent.id });
   if (task.durable !== undefined || task.status === 'suspended')
-    Object.assign(view, { waiting: waitingView(task) });
+    Object.assign(view, { waiting: waitingView(task) }, lifetimeView(task));
   return options === undefined ? view : Object.assign(view, viewedOptions(options));
+}
+
+function lifetimeView(task: Task): Pick<TaskView, 'predecessor' | 'successor' | 'cleanup'> {
+  const { predecessor, successor, cleanup } = task.durable ?? {};
+  const until = cleanupDeadlineOf(task);
+  const links = given({ predecessor, successor });
+  if (cleanup === undefined || until === null) return links;
+  return { ...links, cleanup: { since: cleanup.at, until, isExpiry: cleanup.expiry !== undefined } };
 }
 
 function outputView(

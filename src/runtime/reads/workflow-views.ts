@@ -10,6 +10,7 @@ import { PAGE_ITEMS_MAX, type PreviewView, type TaskView } from '../../wire/view
 import type { ChildView, MessageView, SavedView, WorkflowQuery, WorkflowView } from '../../wire/workflows.ts';
 import type { Cut } from './cursor.ts';
 import { previewOf } from './previews.ts';
+import { keptOrLatest } from '../../domain/lifetime/chains.ts';
 
 type Addressed = Pick<WorkflowQuery, 'id' | 'type' | 'name'>;
 
@@ -59,7 +60,7 @@ export function workflowView(state: FleetState, query: WorkflowQuery, cut: Cut):
     states: durable?.states ?? [],
     totals: {
       saved: durable?.saved.size ?? 0,
-      messages: durable?.mailbox.size ?? 0,
+      messages: messagesOf(durable).length,
       children: (durable?.past.length ?? 0) + (durable?.children.size ?? 0),
     },
     saved: page.flatMap((each) => ('saved' in each ? each.saved : [])),
@@ -73,26 +74,33 @@ function addressedTask(state: FleetState, address: Addressed): Task {
   const fields = wrongAddress(address);
   if (fields.length > 0) throw invalidFields(fields);
   const { id, type = '', name = '' } = address;
-  const task = id === undefined ? latestNamed(state, type, name) : state.tasks.get(id as TaskId);
+  const task = id === undefined ? latestNamed(state, type, name) : keptOrLatest(state, id as TaskId);
   if (task !== undefined) return task;
   throw new ConclaveError('NOT_FOUND', id === undefined ? noNamedTask(type, name) : noTask(id, state));
+}
+
+/** The ids of started tasks are left out: the task reads them at once, and clients of 0.3.0 would reject their kind. */
+type ShownMessage = Exclude<StoredMessage, { readonly kind: 'started' }>;
+
+function messagesOf(durable: DurableData | undefined): ShownMessage[] {
+  return [...(durable?.mailbox.values() ?? [])].filter((each) => each.kind !== 'started');
 }
 
 function listsOf(
   durable: DurableData | undefined,
   { value, message }: WorkflowQuery,
-): { readonly saved: StoredValue[]; readonly messages: StoredMessage[]; readonly children: Child[] } {
+): { readonly saved: StoredValue[]; readonly messages: ShownMessage[]; readonly children: Child[] } {
   if (durable === undefined) return { saved: [], messages: [], children: [] };
-  const { saved, mailbox, past, children } = durable;
+  const { saved, past, children } = durable;
   if (value === undefined && message === undefined)
     return {
       saved: [...saved.values()],
-      messages: [...mailbox.values()],
+      messages: messagesOf(durable),
       children: [...past, ...children.values()],
     };
   return {
     saved: [saved.get(value ?? '') ?? []].flat(),
-    messages: [mailbox.get(message ?? 0) ?? []].flat(),
+    messages: messagesOf(durable).filter(({ number }) => number === message),
     children: [],
   };
 }
@@ -109,7 +117,7 @@ function savedView({ name, value, kind, at, tookMs }: StoredValue, preview: numb
   return { name, kind: kind ?? null, at, tookMs: tookMs ?? null, ...shownValue(value, preview) };
 }
 
-function messageView(message: StoredMessage, preview: number | undefined): MessageView {
+function messageView(message: ShownMessage, preview: number | undefined): MessageView {
   const { number, at, kind } = message;
   if (kind === 'sent')
     return { number, at, kind, type: message.type, key: null, ...shownValue(message.data, preview) };

@@ -17,6 +17,7 @@ import type { TaskHandle, TaskInput } from '../task.ts';
 import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';
 import { sendMessage, taskHandle } from './tasks.ts';
+import { flag } from '../option-values.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {
   const definition = isTaskType(given) ? given : null;
@@ -35,18 +36,32 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
     assigned: async () => (await current()).assigned(),
     outcome: async () => (await current()).outcome(),
     result: async () => (await current()).result(),
-    cancel: async () => (await current()).cancel(),
+    cancel: async (options) => (await current()).cancel(options),
     async *output(options) {
       yield* (await current()).output(options);
     },
     workflow: (options = {}) => readWorkflow(session, { type, name }, options),
     send: async (message, options = {}) => {
-      checkNames<NamedSendOptions>(options, { idempotencyKey: true, orStart: true, startOptions: true });
+      checkNames<NamedSendOptions>(options, {
+        idempotencyKey: true,
+        orStart: true,
+        once: flag,
+        startOptions: true,
+      });
       const { orStart: payload, startOptions, idempotencyKey } = options;
+      const once = options.once === true && { once: true };
+      if (once && payload === undefined) throw invalidField('once', 'requires orStart');
       if (payload === undefined) return await sendMessage(session, { type, name, message, idempotencyKey });
       const task = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
       const checked = hasSchema(task) ? await checkedStart(session, task, definition) : asSent(session, task);
-      return await sendMessage(session, { type, name, message, idempotencyKey, orStart: asStart(checked) });
+      return await sendMessage(session, {
+        type,
+        name,
+        message,
+        idempotencyKey,
+        orStart: asStart(checked),
+        ...once,
+      });
     },
   };
   const extend = (definition as Partial<NamingType<unknown>> | null)?.[extendNamed];

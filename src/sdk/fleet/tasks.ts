@@ -6,6 +6,7 @@ import { atCall } from '../stack.ts';
 import { checkedOutcomeOf, outcomeOf, type TaskType } from '../task-type.ts';
 import {
   resultOf,
+  type CancelOptions,
   type Receipt,
   type RetryOptions,
   type SendOptions,
@@ -18,6 +19,7 @@ import type { FleetSession } from './session.ts';
 import { readOutput } from './output.ts';
 import type { Outbound } from '../sends.ts';
 import { flag } from '../option-values.ts';
+import type { TaskView } from '../../wire/views.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,
@@ -38,14 +40,19 @@ export function taskHandle<Result>(
   };
   return {
     id,
-    status: async () => (await session.caller.call('task', { id })).status,
+    status: () => statusOf(session, id),
     assigned: () => assignments.wait(id),
     outcome,
     result: async () => resultOf(await outcome()),
     output: (options) => readOutput(session, id, options),
-    cancel: () => cancelTask(session, id),
+    cancel: (options = {}) => cancelTask(session, id, options),
     send: (message, options = {}) => sendToTask(session, id, message, options),
   };
+}
+
+async function statusOf({ caller }: FleetSession, id: string): Promise<TaskView['status']> {
+  const { status, successor } = await caller.call('task', { id });
+  return successor === undefined ? status : (await caller.call('task', { id, latest: true })).status;
 }
 
 export async function listTasks({ caller }: FleetSession, filter: TaskFilter): Promise<TaskPage> {
@@ -56,8 +63,12 @@ export async function listTasks({ caller }: FleetSession, filter: TaskFilter): P
 export async function cancelTask(
   { caller, random }: FleetSession,
   id: string,
+  options: CancelOptions,
 ): Promise<'cancelled' | 'cancelling'> {
-  const answer = await caller.call('cancel', { id, key: random.id() });
+  checkNames<CancelOptions>(options, { force: flag });
+  // A 0.3.0 leader does not know the field.
+  const { force } = options;
+  const answer = await caller.call('cancel', { id, key: random.id(), ...(force === true && { force }) });
   return 'status' in answer ? answer.status : 'cancelling';
 }
 

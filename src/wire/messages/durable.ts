@@ -182,7 +182,7 @@ const MessageSchema = Type.Union([
     /** People first. Absent if the vote ended before ledger format 4. */
     ballots: Type.Optional(Type.Array(AskBallotSchema)),
   }),
-  // The answer to one of `starts`. It wakes nothing.
+  // The answer to one of `starts`. It wakes the task, whatever its `wake` says.
   Type.Object({ kind: Type.Literal('started'), ...stored, key: Label, id: Id }),
 ]);
 export type Message = Shown<typeof MessageSchema>;

@@ -3,7 +3,7 @@ import { FILTER_TEXT_MAX, mapTaskFilters } from '../../domain/tasks/filters.ts';
 import { Type, type Static } from '../schema.ts';
 import { taskStatuses } from '../../domain/model/statuses.ts';
 import { Closed } from '../views.ts';
-import { Count, Id, key, Ms, Name, order, page, preview, TypeName } from './fields.ts';
+import { ChangeSchema, Count, Id, key, Ms, Name, order, page, preview, TypeName } from './fields.ts';
 
 const FilterText = Type.String({ minLength: 1, maxLength: FILTER_TEXT_MAX });
 const filterValues = { id: Name, type: TypeName, text: FilterText, time: FilterText };
@@ -32,6 +32,12 @@ export const BulkSchema = Closed({
   key,
 });
 export type BulkMessage = Static<typeof BulkSchema>;
+export const CancelSchema = Closed({
+  ...ChangeSchema.properties,
+  force: Type.Optional(
+    Type.Boolean({ description: 'end it now, without waiting for its cleanup or for its handler to stop' }),
+  ),
+});
 export const RetrySchema = Closed({
   id: Id,
   fresh: Type.Optional(
@@ -55,5 +61,5 @@ export const TasksSchema = Closed({
 });
 export type TasksQuery = Static<typeof TasksSchema>;
 
-/** A 0.2.0 leader rejects `preview`. */
-export const OneTaskSchema = Closed({ id: Id, preview });
+/** A 0.2.0 leader rejects `preview`. With `latest`, which a 0.3.0 leader rejects, a task that was continued gives its latest successor. */
+export const OneTaskSchema = Closed({ id: Id, preview, latest: Type.Optional(Type.Boolean()) });

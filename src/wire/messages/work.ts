@@ -2,7 +2,14 @@
 import { Type, type Static } from '../schema.ts';
 import { Closed, TickSchema, type Shown } from '../views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
-import { BlameSchema, ChangesSchema, DurableInputSchema, Label, WakeSchema } from './durable.ts';
+import {
+  BlameSchema,
+  CancellationSchema,
+  ChangesSchema,
+  DurableInputSchema,
+  Label,
+  WakeSchema,
+} from './durable.ts';
 import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
 import { ReportedOutputSchema } from './output.ts';
 
@@ -117,6 +124,8 @@ export const InboxSchema = Type.Union([
     ),
     /** Handlers to stop: cancelled, timed out, or no longer assigned to this agent. */
     abort: Type.Array(Type.Object({ ...ofAttempt, reason: Text(255) })),
+    /** Attempts whose task has begun to clean up. Their handlers go on. Only for tasks that have stored `cleanupMs`. */
+    cleanup: Type.Optional(Type.Array(Type.Object({ ...ofAttempt, ...CancellationSchema.properties }))),
     vote: Type.Array(
       Type.Object({
         id: Id,

@@ -45,6 +45,8 @@ interface FleetFacts {
 
 export function reasonOf(task: Task, facts: FleetFacts): string {
   const { overview, now } = facts;
+  const lifetime = lifetimeText(task, now);
+  if (lifetime !== null) return lifetime;
   switch (task.status) {
     case 'awaiting_approval':
       return voteText(task, overview);
@@ -59,6 +61,12 @@ export function reasonOf(task: Task, facts: FleetFacts): string {
     default:
       return task.agent ?? '';
   }
+}
+
+/** What matters more than the status: that the task is cleaning up, or was continued. Null otherwise. */
+export function lifetimeText({ cleanup, successor }: Task, now: number): string | null {
+  if (cleanup === undefined) return successor === undefined ? null : 'continued as a new task';
+  return `cleaning up after its ${cleanup.is_expiry ? 'expiry' : 'cancellation'}, until ${clock(cleanup.until, now)} at most`;
 }
 
 function suspendedText({ waiting }: Task, now: number): string {

@@ -24,14 +24,15 @@ import { Failure } from './failure.tsx';
 import { canChange, type Change } from './filter.ts';
 import { Holds } from './holds.tsx';
 import { Output } from './output.tsx';
-import { isStuck, markOf, retriesText, sentenceOf } from './standing.ts';
+import { isStuck, lifetimeText, markOf, retriesText, sentenceOf } from './standing.ts';
 import { WorkflowSections } from './workflow.tsx';
 import { optionFacts } from '../../../domain/tasks/option-fields.ts';
 import { snakeCase } from '../../../lib/snake-case.ts';
 
 export function TaskPanel({ id }: { readonly id: string }) {
   const path = `tasks/${encodeURIComponent(id)}`;
-  const { data: task, problem } = useFetched<Task>(path);
+  const exact = `${path}?exact=true`;
+  const { data: task, problem } = useFetched<Task>(exact);
   const { data: why } = useFetched<Explanation>(`${path}/explanation`);
   const terms = useTerms();
   if (task === null) return <Panel title="Task" state={problem ?? '…'} />;
@@ -51,12 +52,12 @@ export function TaskPanel({ id }: { readonly id: string }) {
       {why !== null && (
         <Chances why={why} isPending={task.status === 'pending' && why.limits === undefined} />
       )}
-      {task.result !== undefined && (
+      {task.result !== undefined && task.successor === undefined && (
         <section class="region">
           <header>
             <h2>Result</h2>
           </header>
-          <Json value={task.result} from={path} />
+          <Json value={task.result} from={exact} />
         </section>
       )}
       <section class="region">
@@ -64,7 +65,7 @@ export function TaskPanel({ id }: { readonly id: string }) {
           <h2>Payload</h2>
           {task.result === undefined && <span>no result{task.ended_at === null ? ' yet' : ''}</span>}
         </header>
-        <Json value={task.payload} from={path} />
+        <Json value={task.payload} from={exact} />
       </section>
     </Panel>
   );
@@ -79,7 +80,9 @@ function useTerms(): readonly Term[] {
 
 function Standing({ task, why }: { readonly task: Task; readonly why: Explanation | null }) {
   const { glyph, tone } = markOf(task, isStuck(task, overview.value));
-  const text = why === null ? task.status.replace('_', ' ') : sentenceOf(task.status, briefOf(task, why));
+  const text =
+    lifetimeText(task, shownAt.value) ??
+    (why === null ? task.status.replace('_', ' ') : sentenceOf(task.status, briefOf(task, why)));
   return (
     <span class={tone === 'bad' ? 'bad' : ''}>
       <Icon of={glyph} tone={tone} /> <Sentence text={text} />
@@ -89,6 +92,14 @@ function Standing({ task, why }: { readonly task: Task; readonly why: Explanatio
           {' '}
           <a class="accent" href={hrefOf({ view: 'votes', id: task.proposal })}>
             View the vote
+          </a>
+        </>
+      )}
+      {task.successor !== undefined && (
+        <>
+          {' '}
+          <a class="accent" href={taskHref(task.successor)}>
+            View the successor
           </a>
         </>
       )}
@@ -129,6 +140,13 @@ function factsOf(task: Task): readonly Fact[] {
         View the parent
       </a>,
     ]);
+  if (task.predecessor !== undefined)
+    facts.push([
+      'Continues',
+      <a class="accent" href={taskHref(task.predecessor)}>
+        View the predecessor
+      </a>,
+    ]);
   if (task.tick !== undefined) {
     const { schedule } = task.tick;
     facts.push([
@@ -156,6 +174,34 @@ function Actions({ task }: { readonly task: Task }) {
       act: () => change('DELETE', path),
     });
   };
+  const cancelChildren = (): void =>
+    ask({
+      title: `Cancel the children of ${task.task_type} ${task.target ?? ''}?`,
+      detail: 'The task stays failed, and can still be retried.',
+      yes: 'Cancel its children',
+      no: 'Keep them',
+      command: `conclave cancel ${task.task_id}`,
+      act: () => change('DELETE', path),
+    });
+  const force = (): void =>
+    ask({
+      title: `End ${task.task_type} ${task.target ?? ''} now?`,
+      points: [
+        task.cleanup === undefined
+          ? { glyph: 'cancelled', tone: 'warn', text: 'Its handler may still be running' }
+          : {
+              glyph: 'cancelled',
+              tone: 'warn',
+              text: 'Its cleanup is cut short',
+              more: 'so what it holds may not be released',
+            },
+      ],
+      yes: 'Force cancel',
+      no: 'Keep waiting',
+      command: `conclave cancel ${task.task_id} --force`,
+      act: () => change('DELETE', `${path}?force=true`),
+    });
+  const isStopping = task.cleanup !== undefined || task.status === 'cancelling';
   const button = (how: Change, name: string, press: () => void) =>
     canChange(how, task.status) && (
       <ActButton why={whyNot.value} isBusy={isBusy} onPress={press}>
@@ -169,7 +215,18 @@ function Actions({ task }: { readonly task: Task }) {
           {problem}
         </span>
       )}
-      {button('cancel', 'Cancel', cancel)}
+      {isStopping ? (
+        <ActButton why={whyNot.value} isBusy={isBusy} tone="danger" onPress={force}>
+          Force cancel
+        </ActButton>
+      ) : (
+        button('cancel', 'Cancel', cancel)
+      )}
+      {task.status === 'failed' && (task.waiting?.open_children ?? 0) > 0 && (
+        <ActButton why={whyNot.value} isBusy={isBusy} onPress={cancelChildren}>
+          Cancel its children
+        </ActButton>
+      )}
       {/* A task that was never approved has no attempt to retry. */}
       {(task.attempt > 0 || task.proposal === null) &&
         button('retry', 'Retry', () => act(() => change('POST', `${path}/retry`)))}

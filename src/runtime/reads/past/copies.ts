@@ -35,6 +35,7 @@ export function copyOf(state: FleetState): FleetState {
     requests: new Map(state.requests),
     keys: new Map(state.keys),
     keysByWork: new IdMap(state.keysByWork),
+    keysByRecipient: mapped(state.keysByRecipient, (keys) => new Set(keys)),
     ended: new IdSet(state.ended),
     failed: new IdSet(state.failed),
     counts: structuredClone(state.counts),

@@ -17,6 +17,7 @@ const questions = {
   election: (queries: Queries, _: null) => ({ status: queries.status(), terms: queries.terms() }) as const,
   limits: (queries: Queries, _: null) => queries.limits(),
   task: (queries: Queries, id: string) => queries.task(id),
+  latestTask: (queries: Queries, id: string) => queries.latestTask(id),
   explanation: (queries: Queries, id: string) => queries.explain(id),
   tasks: (queries: Queries, query: TasksQuery) => queries.tasks(query),
   failures: (queries: Queries, query: FailuresQuery) => queries.failures(query),

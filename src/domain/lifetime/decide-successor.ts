@@ -1,0 +1,16 @@
+/** Ends a task and starts its successor in one entry. */
+import type { DecisionContext } from '../model/decision.ts';
+import { successorId } from '../model/ids.ts';
+import type { Task } from '../model/state.ts';
+
+/** The successor replaces an open task, so no limit refuses it. It waits for no delay and no approval. */
+export function endContinued(context: DecisionContext, task: Task, result: unknown, payload: unknown): void {
+  const { spec, attempt } = task;
+  const id = successorId(spec.id, context.at);
+  context.emit({ type: 'task.completed', id: spec.id, attempt, result, successor: id });
+  context.emit({
+    type: 'task.submitted',
+    task: { ...spec, id, payload, notBefore: null, proposal: null },
+    predecessor: spec.id,
+  });
+}

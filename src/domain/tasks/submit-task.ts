@@ -1,0 +1,60 @@
+/** Submits tasks that may be found instead of created, by their idempotency key or their name. */
+import { createReplacing, namesakeOf, refusalOfName } from '../durable/decide-names.ts';
+import { liveKey } from '../keys/key-lifetimes.ts';
+import { rememberedKey } from '../keys/request-keys.ts';
+import { accepted, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
+import type { TaskId } from '../model/ids.ts';
+import { createTask, type TaskRequest } from './create-task.ts';
+
+/** The tasks that are in neither list are known by their key. */
+interface Plan {
+  readonly created: readonly TaskRequest[];
+  /** An open task has their name. */
+  readonly namesakes: readonly TaskRequest[];
+}
+
+/** Refuses if a key was used for another task, or a failed task keeps a name. */
+export function planOf(context: DecisionContext, tasks: readonly TaskRequest[]): Verdict<Plan> {
+  const { state } = context;
+  const digests = new Map<string, string>();
+  const created: TaskRequest[] = [];
+  const namesakes: TaskRequest[] = [];
+  for (const task of tasks) {
+    const key = task.idempotencyKey;
+    const digest = key === null ? undefined : (liveKey(state, key, context.at)?.digest ?? digests.get(key));
+    if (digest === undefined) {
+      const conflict = refusalOfName(state, task);
+      if (conflict !== null) return conflict;
+      (namesakeOf(state, task) === undefined ? created : namesakes).push(task);
+    } else if (digest !== task.digest) {
+      return refused('CONFLICT', `idempotency key ${key ?? ''} was already used with a different request`);
+    }
+    if (key !== null) digests.set(key, task.digest);
+  }
+  return accepted({ created, namesakes });
+}
+
+export function keyedIn(tasks: readonly TaskRequest[]): number {
+  return tasks.filter((task) => task.idempotencyKey !== null).length;
+}
+
+/** Submits a task that `planOf` has accepted, and returns its id or that of the task that it found. */
+export function submitOne(context: DecisionContext, request: TaskRequest): TaskId {
+  const { state, at } = context;
+  const { idempotencyKey: key } = request;
+  const remembered = key === null ? undefined : liveKey(state, key, at);
+  const known = remembered?.tasks[0] ?? remembered?.receipts?.[0]?.id;
+  if (typeof known === 'string') return known;
+  if (request.options?.name === undefined) return createTask(context, request);
+  const id = namesakeOf(state, request)?.spec.id;
+  if (id === undefined) return createReplacing(context, request);
+  if (key === null) return id;
+  // As for a message, the key does not live as long as the holder, which may be submitted again for ever.
+  context.emit({
+    type: 'request.accepted',
+    request: rememberedKey(context, { key, digest: request.digest, isIdempotency: true }),
+    tasks: [],
+    receipts: [{ id, number: 0, isStarted: false }],
+  });
+  return id;
+}
