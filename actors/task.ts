@@ -45,7 +45,10 @@ export const taskMachine = setup({
           },
         },
         scheduled: { id: 'scheduled', on: { 'task.due': 'pending', 'task.failed': '#failed' } },
-        suspended: { id: 'suspended', on: { 'task.woken': 'pending', 'task.failed': '#failed' } },
+        suspended: {
+          id: 'suspended',
+          on: { 'task.woken': 'pending', 'task.retried': 'pending', 'task.failed': '#failed' },
+        },
         pending: {
           id: 'pending',
           on: {

@@ -33,6 +33,13 @@ function olderTask(task: object, now: number, cause: unknown): object {
   return { ...older, delayMs: time.value - now };
 }
 
+/** A leader before 0.4.0 rejects `from` as an unknown field. Returns any other error unchanged. */
+export function explainOlderRetry(error: unknown): unknown {
+  const fields = error instanceof ConclaveError ? error.fields : [];
+  const isUnknown = fields.some(({ field, message }) => field === 'from' && message.startsWith('is unknown'));
+  return isUnknown ? needsUpgrade('a retry from a step', error) : error;
+}
+
 function needsUpgrade(feature: string, cause: unknown): ConclaveError {
   const message = `${feature} is not supported by the leader, which runs an older release: upgrade the electable agents`;
   return new ConclaveError('CONFLICT', message, { cause });

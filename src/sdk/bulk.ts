@@ -2,6 +2,7 @@
 import type { BulkChange } from '../domain/tasks/decide-bulk.ts';
 import type { TaskChoice } from '../domain/tasks/filters.ts';
 import { ConclaveError } from '../domain/model/errors.ts';
+import { given } from '../domain/model/fields.ts';
 import type { BulkMessage } from '../wire/messages/tasks.ts';
 import { plain } from '../wire/plain.ts';
 import type { AnswerTo, BulkAnswer, Sendable } from '../wire/operations.ts';
@@ -29,6 +30,8 @@ export interface BulkResult {
   readonly count: number;
   /** The ledger sequence at which the tasks were selected. Pass a dry run's value as `before` to the real call. */
   readonly before: number;
+  /** Number of matching failed tasks that a retry left out, such as children whose parent has gone on. Absent if there are none. */
+  readonly skipped?: number;
 }
 
 /** `ask` performs one batch, retrying with the same key. If it throws, so does this function; calling again continues the work. */
@@ -55,7 +58,7 @@ export async function inSteps(
       throw new ConclaveError('INTERNAL', 'the leader answered a bulk request with a single task');
     count += answer.count;
     before = answer.before;
-    if (answer.isDone) return { count, before };
+    if (answer.isDone) return { count, before, ...given({ skipped: answer.skipped }) };
   }
 }
 

@@ -221,14 +221,15 @@ export class Fleet {
   }
 
   /**
-   * Runs a failed task again with a fresh retry budget. Throws `NOT_FOUND`, or `CONFLICT` if the task has not failed, was not
-   * approved, or has lost its name to another task. It keeps its saved values, messages and children, unless `options` say otherwise.
+   * Runs a failed task again with a fresh retry budget, together with the failed children that it waits for. It keeps its saved
+   * values, messages and children, unless `options` say otherwise. Throws `NOT_FOUND`, `INVALID` for an unknown step, or `CONFLICT`
+   * if the task has not failed, was not approved, has lost its name, or was ended by a stored failure, which needs `from` or `fresh`.
    */
   retry(id: string, options: RetryOptions = {}): Promise<void> {
     return retryTask(this.#session, id, options);
   }
 
-  /** Runs the selected failed tasks again, in batches like `cancelMany`. Skips tasks that were not approved. */
+  /** Runs the selected failed tasks again, in batches like `cancelMany`. Skips and counts those that `retry` refuses, and children whose parent no longer waits for them. */
   retryMany(tasks: TaskSelection, options: BulkOptions = {}): Promise<BulkResult> {
     return changeTasks(this.#session, 'retry', tasks, options);
   }

@@ -122,8 +122,15 @@ export type Receipt = ReceiptView;
 export interface RetryOptions {
   /** Discards its saved values and cancels its open children, so that it starts from the beginning. Default false. */
   readonly fresh?: boolean | undefined;
-  /** Discards its first unread message, such as one that makes it fail. Default false. */
+  /**
+   * Forgets the step of this name and all that ended after it, and continues there. Those steps get new keys, their children are
+   * cancelled, and their messages are unread again. The task may also be suspended. Default: after its last saved step.
+   */
+  readonly from?: string | undefined;
+  /** Drops the message that made it fail. After `ChildFailed`, submits again the children that cannot be retried. Default false. */
   readonly skip?: boolean | undefined;
+  /** Gets each warning, for example that the task's parent no longer waits for it. Default: the fleet's log gets them. */
+  readonly onWarning?: ((warning: string) => void) | undefined;
 }
 
 /** Strips the `tasks.0` prefix from the error's field paths, since the caller submitted a single task. */

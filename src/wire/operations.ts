@@ -71,8 +71,13 @@ export interface OperationSpec {
 
 const IdSchema = Type.Object({ id: Id });
 
-/** `isDone` means that no matching tasks remain. */
-const BulkAnswerSchema = Type.Object({ count: Count, before: Count, isDone: Type.Boolean() });
+/** `isDone` means that no matching tasks remain. The last answer to a retry counts the matching tasks that were `skipped`, if any. */
+const BulkAnswerSchema = Type.Object({
+  count: Count,
+  before: Count,
+  isDone: Type.Boolean(),
+  skipped: Type.Optional(Count),
+});
 export type BulkAnswer = Shown<typeof BulkAnswerSchema>;
 
 const order = { asks: AdminSchema, answers: Type.Object({ id: AdminSchema.properties.id }) };
@@ -102,7 +107,14 @@ export const operations = {
       BulkAnswerSchema,
     ]),
   },
-  retry: { asks: RetrySchema, bulkRequest: BulkSchema, answers: Type.Union([IdSchema, BulkAnswerSchema]) },
+  retry: {
+    asks: RetrySchema,
+    bulkRequest: BulkSchema,
+    answers: Type.Union([
+      Type.Object({ id: Id, warnings: Type.Optional(Type.Array(Type.String())) }),
+      BulkAnswerSchema,
+    ]),
+  },
   outcomes: {
     asks: OutcomesSchema,
     answers: Type.Object({

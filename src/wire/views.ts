@@ -102,6 +102,13 @@ export const AttemptViewSchema = Closed({
     'how it ended: completed, failed, timedOut, lost, returned, cancelled or suspended',
   ),
   error: Nullable(ErrorViewSchema, 'why it failed'),
+  blame: Type.Optional(
+    Described('what made it fail, if its agent reported that', {
+      step: Type.Optional(Text('the step or wait that threw')),
+      message: Type.Optional(Count('number of the message that a retry with `skip` drops')),
+      isStored: Type.Optional(Flag('a stored failure ended the handler, so a retry needs `from` or `fresh`')),
+    }),
+  ),
   log: Type.Optional(Text('the last 4 KiB of its log; only if its handler logged and then threw')),
 });
 export type AttemptView = Shown<typeof AttemptViewSchema>;
@@ -184,6 +191,15 @@ const taskFields = {
   attempts: Type.Array(AttemptViewSchema, described('its latest attempts, oldest first')),
   output: Type.Optional(
     Type.Array(OutputRecordSchema, described('the latest 32 attempts that are known to have written output')),
+  ),
+  retryAdvice: Type.Optional(
+    Described('only of a failed task that is read by its id, if a plain retry is refused or may not help', {
+      allows: words(
+        ['any', 'restart', 'none'],
+        'which retries are accepted; restart means `from` or `fresh`',
+      ),
+      text: Text('the reason, and the remedy if there is one'),
+    }),
   ),
   payloadPreview: Type.Optional(PreviewSchema),
   resultPreview: Type.Optional(PreviewSchema),

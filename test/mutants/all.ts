@@ -17,6 +17,7 @@ import { operations } from './operations.ts';
 import { output } from './output.ts';
 import { permissions } from './permissions.ts';
 import { reading } from './reading.ts';
+import { repairs } from './repairs.ts';
 import { schedules } from './schedules.ts';
 import { steps } from './steps.ts';
 import { topology } from './topology.ts';
@@ -44,6 +45,7 @@ export const mutants: readonly Mutant[] = [
   ...taskOptions,
   ...schedules,
   ...waiting,
+  ...repairs,
   ...machines,
   ...steps,
   ...output,

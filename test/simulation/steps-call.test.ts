@@ -70,8 +70,9 @@ test('throws the first failure, or returns the outcomes, and a retry of the pare
     return ran.length;
   };
   expect([await retried({}), await retried({ skip: true }), await retried({ fresh: true })]).toEqual([
-    1, 2, 3,
+    2, 3, 4,
   ]);
+  expect((await fleet.tasks({ parent: failed.id })).total).toBe(2);
 });
 
 test('eight levels run on one slot, and a ninth fails with the limit', async () => {

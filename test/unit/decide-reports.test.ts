@@ -1,7 +1,8 @@
 /** What agents say of their attempts. */
 import { describe, expect, it } from 'vitest';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
-import { decideCancel, decideRetry } from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
+import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideReport } from '../../src/domain/tasks/decide-reports.ts';
 import { lose } from '../../src/domain/tasks/decide-attempts.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';

@@ -2,12 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { decideLeave } from '../../src/domain/members/decide-members.ts';
 import { decideBallot } from '../../src/domain/votes/decide-proposals.ts';
-import {
-  decideCancel,
-  decideRetry,
-  decideSubmit,
-  type TaskRequest,
-} from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
+import { decideCancel, decideSubmit, type TaskRequest } from '../../src/domain/tasks/decide-tasks.ts';
 import type { ProposalId, TaskId } from '../../src/domain/model/ids.ts';
 import type { Settings } from '../../src/domain/settings/settings.ts';
 import type { TaskStatus } from '../../src/domain/model/state.ts';

@@ -6,14 +6,11 @@ import { canonical } from '../../src/domain/checks/state-hash.ts';
 import type { TaskChanges } from '../../src/domain/durable/changes.ts';
 import { decideFollowUps } from '../../src/domain/durable/decide-follow-ups.ts';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
+import type { Blame } from '../../src/domain/model/events.ts';
 import type { TaskId } from '../../src/domain/model/ids.ts';
 import { emptyState, isEnded, type Task } from '../../src/domain/model/state.ts';
-import {
-  decideCancel,
-  decideRetry,
-  decideSubmit,
-  type TaskRequest,
-} from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
+import { decideCancel, decideSubmit, type TaskRequest } from '../../src/domain/tasks/decide-tasks.ts';
 import { applyShared, copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { proposalOf, taskOf } from './harness.ts';
 import { child, named, WaitingHarness } from './waiting-harness.ts';
@@ -41,9 +38,12 @@ function requestOf(draw: Draw): Partial<TaskRequest> {
 function changesOf(draw: Draw, other: TaskId): Partial<TaskChanges> {
   const key = (): string => oneOf(draw, ['k', 'l', 'm', 'n']);
   const letter = { type: oneOf(draw, [null, 'go']), data: 'data', start: null };
+  const message = { number: draw(5), at: 0, type: null };
+  const journal = { after: draw(3), ...oneOf(draw, [{}, { of: key() }, { order: 1 + draw(4), message }]) };
   const start = { to: { type: 'scan', name: 'a' }, start: taskOf(named('a')) };
   return {
-    values: draw(2) === 0 ? [] : [{ name: key(), value: 'x'.repeat(draw(9)) }],
+    values:
+      draw(2) === 0 ? [] : [{ name: key(), value: 'x'.repeat(draw(9)), ...oneOf(draw, [{}, { journal }]) }],
     read: some(draw, () => 1 + draw(4)),
     cancel: some(draw, key),
     children: some(draw, () => child(key(), requestOf(draw))),
@@ -87,6 +87,19 @@ function step(fleet: WaitingHarness, draw: Draw): void {
     reporting((id, changes) => fleet.save(id, changes)),
     reporting((id, changes) => fleet.finish(id, changes)),
     reporting((id) => fleet.failed(id, draw(3) > 0)),
+    reporting((id) => {
+      const blame = oneOf<Blame>(draw, [{ step: 'k' }, { message: draw(5) }, { isStored: true }]);
+      fleet.report(id, {
+        kind: 'failed',
+        error: { name: 'ChildFailed', message: 'x' },
+        isFinal: true,
+        blame,
+      });
+    }),
+    pick(
+      ({ status }) => status === 'failed' || status === 'suspended',
+      (id) => decideRetry(fleet, id, oneOf(draw, [{}, { from: 'k' }, { from: 'l' }])),
+    ),
     () =>
       decideSubmit(fleet, {
         key: `${fleet.state.tasksCreated}`,
@@ -121,6 +134,8 @@ test('every history keeps the invariants, replays, and leaves earlier copies unc
     fc.array(fc.nat(), { minLength: 1_000, maxLength: 1_000 }).map((each) => [...each]),
     (numbers) => {
       const fleet = new WaitingHarness({ endedTasksMax: 4, failedTasksMax: 2 });
+      // The first part of a history is in format 3.
+      Object.assign(fleet, { announcedFormat: () => (numbers.length < 800 ? 4 : 3) });
       while (numbers.length > 0) {
         step(fleet, (count) => (numbers.pop() ?? 0) % count);
         const found = violations(fleet.state);

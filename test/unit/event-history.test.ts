@@ -1,7 +1,7 @@
 /** Elections, deaths, pauses and outages are found behind noise, and at times that people type. */
 import { describe, expect, it } from 'vitest';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
-import { decideRetry } from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { localTimeText, parseLocalTime, parseZone, zoneText } from '../../src/lib/parse/local-time.ts';
 import { News } from '../../src/runtime/reads/overview/news.ts';
 import { Chronicle } from '../../src/runtime/reads/past/chronicle.ts';

@@ -1,6 +1,6 @@
 /** Retention from format 3 on: failed tasks have limits of their own, and young results use free room. */
 import { expect, test } from 'vitest';
-import { decideRetry } from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import type { TaskId } from '../../src/domain/model/ids.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
 import { defaultSettings, settingsFrom, type Settings } from '../../src/domain/settings/settings.ts';

@@ -86,9 +86,9 @@ describe('failures', () => {
       { type: 'charge', rootCause: { message: 'declined' } },
     ]);
     const cause = view.groups[0]?.cause ?? '';
-    expect(queries.count({ cause }, 'retry')).toBe(3);
-    expect(queries.count({ cause, since: firstAt }, 'retry')).toBe(2);
-    expect(queries.count({ code: 'ECONNREFUSED' }, 'retry')).toBe(4);
+    expect(queries.selected({ cause }, 'retry').count()).toBe(3);
+    expect(queries.selected({ cause, since: firstAt }, 'retry').count()).toBe(2);
+    expect(queries.selected({ code: 'ECONNREFUSED' }, 'retry').count()).toBe(4);
     expect(queries.failures({ until: '1h' }).total).toBe(1);
     expect(queries.failures({ cause, type: 'mail' }).total).toBe(0);
     expect(queries.failures({ error: 'econnrefused', limit: 1 })).toMatchObject({ total: 4, unlisted: 1 });
@@ -162,9 +162,11 @@ describe('a text search', () => {
       next: null,
     });
     expect(stage.queries.failures({ search: 'xx' })).toMatchObject({ isComplete: false });
-    expect(stage.queries.oversizedSearch({ search: 'x' }, 'retry')).toBeNull();
+    expect(stage.queries.selected({ search: 'x' }, 'retry').oversizedSearch()).toBeNull();
     for (let i = 0; i < 3 * count; i += 1) run(stage, 'big', { payload, error: refused('db') });
-    expect(stage.queries.oversizedSearch({ search: 'x' }, 'retry')?.message).toMatch(/add a filter/);
+    expect(stage.queries.selected({ search: 'x' }, 'retry').oversizedSearch()?.message).toMatch(
+      /add a filter/,
+    );
   });
 });
 

@@ -6,7 +6,7 @@ import {
   decideLeave,
   decideRemove,
 } from '../../src/domain/members/decide-members.ts';
-import { decideRetry } from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { interrupt, lose } from '../../src/domain/tasks/decide-attempts.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
 import { HUNG_RETRY_WAIT_MS } from '../../src/domain/tasks/hung-retries.ts';

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
-import { decideRetry } from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import type { Entry } from '../../src/domain/model/events.ts';
 import type { FleetState } from '../../src/domain/model/state.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';

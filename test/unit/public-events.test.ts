@@ -10,7 +10,8 @@ import {
   decideRemove,
 } from '../../src/domain/members/decide-members.ts';
 import { decideBallot, decidePropose } from '../../src/domain/votes/decide-proposals.ts';
-import { decideCancel, decideRetry } from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
+import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { lose } from '../../src/domain/tasks/decide-attempts.ts';
 import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/model/events.ts';
 import { emptyState } from '../../src/domain/model/state.ts';

@@ -10,7 +10,8 @@ import {
   decideResume,
 } from '../../src/domain/members/decide-members.ts';
 import { decideBallot, decidePropose } from '../../src/domain/votes/decide-proposals.ts';
-import { decideCancel, decideRetry, decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
+import { decideCancel, decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideReport } from '../../src/domain/tasks/decide-reports.ts';
 import { decidePlacement } from '../../src/domain/placement/decide-placement.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';

@@ -2,7 +2,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideJoin, decideRemove } from '../../src/domain/members/decide-members.ts';
-import { decideCancel, decideRetry } from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
+import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { decideTimer } from '../../src/domain/decide-time.ts';
 import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
 import { explain } from '../../src/domain/placement/explain.ts';

@@ -2,7 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { violations } from '../../src/domain/checks/invariants.ts';
 import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
-import { decideRetry, decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
+import { decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
 import { taskOptions, type Storage } from '../../src/domain/tasks/options.ts';
 import { storedOptionNames, viewNameOf } from '../../src/domain/tasks/stored-options.ts';
 import { readSubmission } from '../../src/runtime/leader/submission.ts';

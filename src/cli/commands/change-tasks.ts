@@ -7,7 +7,7 @@ import { invalidField } from '../../domain/model/errors.ts';
 import type { BulkOptions, BulkResult, TaskSelection } from '../../index.ts';
 import { taskStatuses } from '../../domain/model/statuses.ts';
 import { withFleet, type Connected } from '../fleet-connection.ts';
-import { confirm, remark } from '../output/terminal.ts';
+import { confirm, printWarnings, remark } from '../output/terminal.ts';
 import { withTaskFilters } from '../input/task-filter-options.ts';
 import { integer, oneOf, recordId } from '../input/values.ts';
 import type { TaskView } from '../../wire/views.ts';
@@ -18,6 +18,7 @@ interface Options extends Omit<TaskSelection, 'ids'> {
   readonly yes?: true;
   readonly force?: true;
   readonly fresh?: true;
+  readonly from?: string;
   readonly skip?: true;
 }
 
@@ -54,13 +55,18 @@ export function addRetry(program: Command): void {
     program,
     'retry',
     'retry one failed task, or all that match a filter',
-    async ({ fleet, print }, id, { fresh, skip }) => {
-      await fleet.retry(id, given({ fresh, skip }));
+    async ({ fleet, print, shared }, id, { fresh, from, skip }) => {
+      const onWarning = (warning: string): void => printWarnings(shared.isJson, [warning]);
+      await fleet.retry(id, { fresh, from, skip, onWarning });
       print({ id }, () => `task ${id} is queued for retry`);
     },
   )
     .option('--fresh', 'with an id: discard its saved steps and cancel its open children')
-    .option('--skip', 'with an id: discard its first unread message');
+    .option(
+      '--from <step>',
+      'with an id: forget this step and all that ended after it; also of a suspended task',
+    )
+    .option('--skip', 'with an id: drop the message that made it fail');
 }
 
 function addChange(
@@ -94,7 +100,7 @@ function checkChoice(id: string | undefined, options: object): void {
   const first = [...filters, 'before', 'dryRun'].find((key) => key in options);
   if (id !== undefined && first !== undefined)
     throw invalidField(first, 'selects many tasks and cannot be combined with a task id');
-  const single = ['force', 'fresh', 'skip'].find((key) => key in options);
+  const single = ['force', 'fresh', 'from', 'skip'].find((key) => key in options);
   if (id === undefined && single !== undefined)
     throw invalidField(single, 'applies to one task: pass its id instead of a filter');
   if (id === undefined && !filters.some((key) => key in options))
@@ -113,9 +119,9 @@ async function changeMany(
   const act = (how: BulkOptions): Promise<BulkResult> =>
     change === 'cancel' ? fleet.cancelMany(selection, how) : fleet.retryMany(selection, how);
   const found = await act({ dryRun: true, ...given({ before: since }) });
-  if (found.count === 0) await warnOfUnknown(selection);
+  if (found.count === 0 && found.skipped === undefined) await warnOfUnknown(selection);
   if (dryRun === true) {
-    print(found, () => `${tasksOf(found.count)}, as of entry ${found.before}`);
+    print(found, () => `${tasksOf(found.count)}, as of entry ${found.before}${skippedText(found)}`);
     return;
   }
   if (found.count > 0 && yes !== true && !(await isConfirmed(`${tasksOf(found.count)}: ${change}?`))) {
@@ -124,7 +130,11 @@ async function changeMany(
   }
   const done = found.count === 0 ? found : await act({ before: found.before });
   const past = change === 'cancel' ? 'cancelled, or told to stop' : 'queued for retry';
-  print(done, () => `${tasksOf(done.count)} ${past}`);
+  print(done, () => `${tasksOf(done.count)} ${past}${skippedText(done)}`);
+}
+
+function skippedText({ skipped }: BulkResult): string {
+  return skipped === undefined ? '' : `; ${tasksOf(skipped)} skipped, and \`conclave task\` tells why`;
 }
 
 function tasksOf(count: number): string {

@@ -217,7 +217,18 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
     ],
     ['result', brief(task.result, 200)],
     ['error', task.error === undefined ? null : errorText(task.error)],
+    ...repairFacts(task),
   ];
+}
+
+function repairFacts({ status, attempts, retryAdvice }: TaskView): Fact[] {
+  const { step, message } = (status === 'failed' ? attempts.at(-1)?.blame : undefined) ?? {};
+  const facts = [
+    ['failed step', step],
+    ['failed message', message],
+    ['retry', retryAdvice?.text],
+  ] as const;
+  return facts.filter(([, value]) => value !== undefined);
 }
 
 function waitingFacts(task: TaskView, now: number): Fact[] {
@@ -247,14 +258,14 @@ function progressText(progress: TaskView['progress']): Cell {
 function attemptsOf(task: TaskView): Printable[] {
   if (task.attempts.length === 0) return [];
   const rows = task.attempts.map(
-    ({ attempt, agent, fencingToken, attemptToken, assignedAt, startedAt, endedAt, end, error }) => [
+    ({ attempt, agent, fencingToken, attemptToken, assignedAt, startedAt, endedAt, end, error, blame }) => [
       attempt,
       agent,
       fencingToken,
       attemptToken ?? fencingToken,
       end ?? (startedAt === null ? 'assigned' : 'running'),
       endedAt === null ? '' : duration(endedAt - (startedAt ?? assignedAt)),
-      error === null ? null : errorText(error),
+      error === null ? null : `${blame?.step === undefined ? '' : `step ${blame.step}: `}${errorText(error)}`,
     ],
   );
   return [tableOf(['attempt', 'agent', 'fencing token', 'attempt token', 'end', 'took', 'error'], rows)];

@@ -1,13 +1,12 @@
 /** How events change a task's saved values, mailbox and children. */
 import { assert, present } from '../../lib/assert.ts';
-import type { EventOf, TaskError } from '../model/events.ts';
+import type { EventOf } from '../model/events.ts';
 import type { TaskId } from '../model/ids.ts';
 import { isEnded, type FleetState, type Task } from '../model/state.ts';
 import { addGrowth } from '../retention/ended-tasks.ts';
 import { SUSPENDED_ATTEMPTS_KEPT } from './bounds.ts';
 import {
   addMessage,
-  clearValues,
   durableBytes,
   emptyDurable,
   isStopping,
@@ -110,28 +109,6 @@ export function endSuspension(state: FleetState, task: Task): void {
 
 /** The `name` of the error of a task that failed because its children did. */
 export const CHILD_FAILED = 'ChildFailed';
-
-/** Applies the options of a manual retry. `error` is the one with which the task failed. */
-export function prepareRetry(
-  state: FleetState,
-  durable: DurableData,
-  { fresh, skip }: EventOf<'task.retried'>,
-  error: TaskError | null,
-): void {
-  if (skip === true) for (const message of skippedOf(durable, error)) removeMessage(durable, message);
-  if (fresh !== true) return;
-  clearValues(durable);
-  for (const child of durable.children.values()) giveUp(state, durable, child);
-  durable.note = null;
-  durable.states = [];
-}
-
-/** The first unread message, or the failures that ended the task. Dropping a sibling's result instead would run that child again. */
-function skippedOf({ mailbox }: DurableData, error: TaskError | null): StoredMessage[] {
-  const unread = [...mailbox.values()];
-  const failures = unread.filter((each) => each.kind === 'child' && each.status !== 'completed');
-  return error?.name === CHILD_FAILED && failures.length > 0 ? failures : unread.slice(0, 1);
-}
 
 /** Leaves the task's open children and votes for the leader to cancel. */
 export function abandonChildren(state: FleetState, task: Task): void {

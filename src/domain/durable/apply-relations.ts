@@ -71,7 +71,7 @@ export function relateEnded(state: FleetState, task: Task): void {
   const { id, parent } = task.spec;
   if (parent !== undefined) {
     state.orphans.delete(id);
-    tellOwner(state, parent.id, parent.key, id, (durable) => endOfChild(task, durable));
+    tellParent(state, task);
   }
   // A failed task may be retried, and then still wants its children.
   if (task.status !== 'failed') abandonChildren(state, task);
@@ -82,6 +82,13 @@ export function relateEnded(state: FleetState, task: Task): void {
   state.names.set(record.key, { ...record, latest: record.next, next: null });
   succeed(state, task, next, false);
   if ((next.dueAt ?? 0) <= state.at) state.waking.add(record.next);
+}
+
+/** Puts the end of this task into its parent's mailbox. */
+export function tellParent(state: FleetState, task: Task): void {
+  const { id, parent } = task.spec;
+  if (parent !== undefined)
+    tellOwner(state, parent.id, parent.key, id, (durable) => endOfChild(task, durable));
 }
 
 /** Call before the task is dropped. */

@@ -219,7 +219,10 @@ function refusalOfDuplicates(
   for (const { key, task } of children) {
     const { idempotencyKey, type, options } = task;
     if (idempotencyKey !== null) {
-      if (keys.has(idempotencyKey) || liveKey(state, idempotencyKey, at) !== undefined)
+      const known = liveKey(state, idempotencyKey, at);
+      const isUsed =
+        known !== undefined && !isEarlierRun(state.tasks.get(known.tasks[0] as TaskId), parent, key);
+      if (keys.has(idempotencyKey) || isUsed)
         return refused(
           'CONFLICT',
           `child ${key} must be a new task, but its idempotency key ${idempotencyKey} is in use`,
@@ -243,10 +246,16 @@ function refusalOfDuplicates(
         'CONFLICT',
         `child ${key} would wait for ever for the name ${options.name}, which its own ancestor holds; give it another name`,
       );
-    const refusal = refusalOfName(state, task);
+    const refusal = isEarlierRun(holderOf(state, task), parent, key) ? null : refusalOfName(state, task);
     if (refusal !== null) return refusal;
   }
   return null;
+}
+
+/** Whether the task is the child that a retry with `skip`, `from` or `fresh` has discarded, and that is now submitted again. */
+function isEarlierRun(task: Task | undefined, parent: Task, key: string): boolean {
+  const { id, key: earlierKey } = task?.spec.parent ?? {};
+  return id === parent.spec.id && earlierKey === key && parent.durable?.children.has(key) !== true;
 }
 
 /** Whether the task, or an open ancestor of it, holds the request's name. */

@@ -189,15 +189,36 @@ export function setValue(durable: DurableData, value: StoredValue): void {
   countValue(durable, value, 1);
 }
 
-export function clearValues(durable: DurableData): void {
-  for (const value of durable.saved.values()) countValue(durable, value, -1);
-  durable.saved.clear();
+export function removeValue(durable: DurableData, value: StoredValue): void {
+  durable.saved.delete(value.name);
+  countValue(durable, value, -1);
 }
 
 export function addMessage(durable: DurableData, message: StoredMessage): void {
   durable.mailbox.set(message.number, message);
   durable.numbered = message.number;
   countMessage(durable, message, 1);
+}
+
+/** Makes messages unread again. Agents report their numbers, so one that the task never had, or still has, is ignored. */
+export function restoreMessages(durable: DurableData, messages: readonly SentMessage[]): void {
+  if (messages.length === 0) return;
+  const { mailbox, numbered } = durable;
+  for (const message of messages) {
+    if (message.number < 1 || message.number > numbered || mailbox.has(message.number)) continue;
+    mailbox.set(message.number, message);
+    countMessage(durable, message, 1);
+  }
+  const sorted = [...mailbox.values()].sort((a, b) => a.number - b.number);
+  mailbox.clear();
+  for (const message of sorted) mailbox.set(message.number, message);
+}
+
+/** Takes back the unread end of a child. */
+export function reopenChild(durable: DurableData, child: Child, end: ChildMessage): void {
+  durable.mailbox.delete(end.number);
+  countMessage(durable, end, -1);
+  setChild(durable, { ...child, status: 'open', message: null });
 }
 
 /** Removes a message. If it reports an end, the key is free again. */

@@ -31,7 +31,9 @@ export function valuesIn({ spec, result }: Pick<Task, 'spec' | 'result'>): numbe
 export function taskBytes({ spec, valueBytes: values, attempts, error, output, durable }: Task): number {
   let bytes = TASK_BYTES + values + spec.type.length + (spec.target?.length ?? 0);
   for (const each of spec.requiredCapabilities) bytes += each.length;
-  for (const each of attempts) bytes += ATTEMPT_BYTES + each.agent.length + errorBytes(each.error);
+  for (const { agent, error: thrown, blame } of attempts)
+    bytes +=
+      ATTEMPT_BYTES + agent.length + errorBytes(thrown) + (blame === undefined ? 0 : valueBytes(blame));
   if (output !== undefined) bytes += outputBytes(output);
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
   if (durable !== undefined) bytes += durableBytes(durable);

@@ -105,8 +105,12 @@ export interface Naming {
 export interface Discards {
   /** The saved values and the children. */
   readonly fresh?: boolean;
-  /** The first unread message. */
+  /** The messages in `dropped` or, without that field, the first unread message. */
   readonly skip?: boolean;
+  /** The numbers of the messages that `skip` drops. Format 4. */
+  readonly dropped?: readonly number[];
+  /** This step, and what ended after it. Format 4. */
+  readonly from?: string;
 }
 
 export interface ErrorCause {
@@ -212,6 +216,7 @@ interface EventFields extends FeatureEventFields {
     readonly end: 'failed' | 'timedOut';
     readonly error: TaskError;
     readonly retryAt: number;
+    readonly blame?: Blame;
     /** The handler asked to run again later, so the attempt uses no retry. Format 3. */
     readonly isDeferred?: true;
     /** The handler has not returned yet and keeps its slot. */
@@ -238,6 +243,7 @@ interface EventFields extends FeatureEventFields {
     readonly lingers: boolean;
     /** If `end` is `lost`. Default: `alone`. Format 3. */
     readonly loss?: Loss;
+    readonly blame?: Blame;
   };
   'task.cancelling': OfTask & Asked;
   'task.cancelled': OfTask &
@@ -247,7 +253,12 @@ interface EventFields extends FeatureEventFields {
       /** Why its cleanup was not finished. Format 4. */
       readonly error?: TaskError;
     };
-  'task.retried': OfTask & Asked & Discards;
+  'task.retried': OfTask &
+    Asked &
+    Discards & {
+      /** Nobody named it: an ancestor was retried. Format 4. */
+      readonly isWithParent?: true;
+    };
   /** Retention removed these ended tasks. */
   'tasks.dropped': { readonly ids: readonly TaskId[] };
 }

@@ -7,6 +7,7 @@
  */
 import type {
   AttemptEnd,
+  Blame,
   Candidate,
   ElectionCause,
   HandoverReason,
@@ -78,6 +79,8 @@ export interface Attempt {
   /** Null unless the attempt was lost. */
   loss: Loss | null;
   error: TaskError | null;
+  /** Only of a failed attempt whose agent reported it. Replaced, never changed in place. Format 4. */
+  blame?: Blame;
 }
 
 export interface Task {
@@ -87,6 +90,10 @@ export interface Task {
   readonly submittedAt: number;
   /** Only of a task with `expiresMs`: ledger time from which the expiry counts, if that is a manual retry or a predecessor's submission. */
   retriedAt?: number;
+  /** How often it was retried with `from` or `fresh`, if ever. Format 4. */
+  generation?: number;
+  /** Its latest manual retry came with that of its parent. Format 4. */
+  isRetriedWithParent?: true;
   status: TaskStatus;
   /** Ledger time of the next step while `scheduled` or `suspended`. */
   dueAt: number | null;

@@ -60,7 +60,9 @@ export function taskRow(task: Task, format: number): Row {
   // `push` would double the capacity of each row.
   const full: readonly unknown[] = row.concat(task.interruptions, task.falseDeaths);
   const { durable } = task;
-  if ((spec.options ?? spec.tick ?? task.output ?? spec.parent ?? durable) === undefined) return full;
+  const added = addedOf(task);
+  if ((spec.options ?? spec.tick ?? task.output ?? spec.parent ?? durable ?? added) === undefined)
+    return full;
   return full.concat([
     spec.options ?? null,
     task.retriedAt ?? null,
@@ -68,14 +70,25 @@ export function taskRow(task: Task, format: number): Row {
     task.output?.map((record) => outputRow.write(record)) ?? [],
     spec.parent === undefined ? null : parentRow.write(spec.parent),
     durable === undefined ? null : durableRow.write(durable),
+    ...(added === undefined ? [] : [added]),
   ]);
+}
+
+/** Optional, immutable fields of format 4. Those that a task has share one object at the end of its row. */
+const addedFields = ['generation', 'isRetriedWithParent'] as const satisfies readonly (keyof Task)[];
+
+function addedOf(task: Task): object | undefined {
+  let added: object | undefined;
+  for (const name of addedFields) if (task[name] !== undefined) added = { ...added, [name]: task[name] };
+  return added;
 }
 
 export function taskIn(row: unknown, format: number): Task {
   const length = TASK_FIELDS + (format >= 3 ? 2 : 0);
   // The stored options, `retriedAt`, tick, output records, parent and durable state come last, and only if the task has any.
   const hasExtras = format >= 3 && Array.isArray(row) && row.length > length;
-  const fields = Fields.row(row, hasExtras ? length + 6 : length, 'a task');
+  const hasAdded = hasExtras && format >= 4 && row.length > length + 6;
+  const fields = Fields.row(row, hasExtras ? length + 6 + Number(hasAdded) : length, 'a task');
   // One literal, in the field order of a submitted task: on Node 20, a spread with added fields gives each task a hidden
   // class of its own, which doubles its memory.
   const task: Task & {
@@ -128,6 +141,11 @@ export function taskIn(row: unknown, format: number): Task {
     const durable = fields.orNull(durableRow.read);
     if (durable !== null) task.durable = durable;
   }
+  if (hasAdded)
+    Object.assign(
+      task,
+      fields.entries((value) => value),
+    );
   task.valueBytes = valuesIn(task);
   return task;
 }
@@ -144,11 +162,13 @@ function attemptRow(of: Attempt, format: number): Row {
   const { attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error } = of;
   const row = [attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error];
   if (format >= 3) row.push(of.attemptToken);
-  return row;
+  return of.blame === undefined ? row : [...row, of.blame];
 }
 
 function attemptIn(row: unknown, format: number): Attempt {
-  const fields = Fields.row(row, ATTEMPT_FIELDS + (format >= 3 ? 1 : 0), 'an attempt');
+  const length = ATTEMPT_FIELDS + (format >= 3 ? 1 : 0);
+  const hasBlame = format >= 4 && Array.isArray(row) && row.length > length;
+  const fields = Fields.row(row, length + Number(hasBlame), 'an attempt');
   const attempt = {
     attempt: fields.count(),
     agent: fields.text() as AgentId,
@@ -163,7 +183,7 @@ function attemptIn(row: unknown, format: number): Attempt {
     error: fields.orNull(errorIn),
   };
   attempt.attemptToken = format >= 3 ? fields.count() : attempt.fencingToken;
-  return attempt;
+  return hasBlame ? Object.assign(attempt, { blame: fields.entries((value) => value) }) : attempt;
 }
 
 function errorIn(value: unknown): TaskError {

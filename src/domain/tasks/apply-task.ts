@@ -4,6 +4,7 @@ import { taskBytes, valueBytes, valuesIn } from '../model/bytes.ts';
 import { addEnded, removeEnded } from '../retention/ended-tasks.ts';
 import type {
   AttemptEnd,
+  Blame,
   EventAbout,
   EventOf,
   Loss,
@@ -11,6 +12,7 @@ import type {
   TaskError,
 } from '../model/events.ts';
 import { restartMessageWindowsOf, restartWindowsOf } from '../keys/key-lifetimes.ts';
+import { given } from '../model/fields.ts';
 import { countsAsFailure, isItsOwn, mustRunAlone } from './running-alone.ts';
 import {
   attemptKey,
@@ -27,7 +29,8 @@ import {
 import { follow, type Chart, type EventGuards } from '../model/transitions.ts';
 import { recordStart } from '../limits/apply-starts.ts';
 import { noteScheduledTask } from '../schedules/apply-schedule.ts';
-import { abandonChildren, endSuspension, prepareRetry, suspend } from '../durable/apply-durable.ts';
+import { abandonChildren, endSuspension, suspend } from '../durable/apply-durable.ts';
+import { followRetries, prepareRetry, renewEnds } from '../durable/apply-retry.ts';
 import { hasRelations, relateEnded, relateNew, restartedSpec } from '../durable/apply-relations.ts';
 import { emptyDurable } from '../durable/durable.ts';
 import { takeOver } from '../lifetime/apply-successor.ts';
@@ -56,6 +59,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
   const task = present(state.tasks.get(event.id), 'task ', event.id);
   const from = { what: 'task ', id: event.id, status: task.status };
   const status = follow(chart, taskGuards, from, event) as TaskStatus;
+  if (event.type === 'task.assigned' && task.durable !== undefined) renewEnds(state, task);
   const wasEnded = isEnded(task);
   if (wasEnded) removeEnded(state, task);
   state.bytes.kept -= taskBytes(task);
@@ -75,6 +79,7 @@ export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): vo
     if (task.durable !== undefined) restartMessageWindowsOf(state, event.id);
     if (hasRelations(task)) relateEnded(state, task);
   }
+  if (task.durable !== undefined || task.spec.parent !== undefined) followRetries(state, task);
   if (isEnded(task) === wasEnded) return;
   noteEnd(state, task);
   if (task.spec.tick !== undefined && !isContinued) noteScheduledTask(state, task);
@@ -169,7 +174,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
     case 'task.failed':
       if (event.end !== null) {
         const loss = event.end === 'lost' ? (event.loss ?? 'alone') : null;
-        endAttempt(state, task, { end: event.end, error: event.error, lingers: event.lingers, loss });
+        endAttempt(state, task, { ...event, end: event.end, loss });
         task.failures += 1;
       }
       if (task.status === 'scheduled') task.dueAt = null;
@@ -195,18 +200,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       task.endedAt = state.at;
       break;
     case 'task.retried':
-      if (task.spec.options?.expiresMs !== undefined) task.retriedAt = state.at;
-      task.failures = 0;
-      task.interruptions = 0;
-      task.falseDeaths = 0;
-      // `beside` losses are not excused: the task may still be what crashes its agents.
-      for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
-      if (task.durable !== undefined) prepareRetry(state, task.durable, event, task.error);
-      if (task.status === 'failed') delete task.durable?.cleanup;
-      task.error = null;
-      task.endedAt = null;
-      if (event.fresh === true && task.output !== undefined)
-        task.output = task.output.map((record) => ({ ...record, isDiscarded: true }));
+      retry(state, task, event);
       break;
     default:
       assertNever(event);
@@ -217,6 +211,28 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
 function noteCleanupError(task: Task, error: TaskError): void {
   const attempt = currentAttempt(task);
   if (attempt !== undefined) attempt.error = error;
+}
+
+function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): void {
+  if (task.spec.options?.expiresMs !== undefined) task.retriedAt = state.at;
+  task.failures = 0;
+  task.interruptions = 0;
+  task.falseDeaths = 0;
+  // `beside` losses are not excused: the task may still be what crashes its agents.
+  for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
+  if (task.durable !== undefined) prepareRetry(state, task.durable, event, task.error);
+  if (task.status === 'failed') delete task.durable?.cleanup;
+  task.error = null;
+  task.endedAt = null;
+  if (event.fresh === true && task.output !== undefined)
+    task.output = task.output.map((record) => ({ ...record, isDiscarded: true }));
+  if (state.format < 4) return;
+  if (event.fresh === true || event.from !== undefined) task.generation = (task.generation ?? 0) + 1;
+  if (event.isWithParent === true) task.isRetriedWithParent = true;
+  else if (task.isRetriedWithParent === true) delete task.isRetriedWithParent;
+  // The task may fail again before its next attempt. The rest of the blame must not decide that retry.
+  const last = currentAttempt(task);
+  if (last?.blame !== undefined) last.blame = given({ step: last.blame.step });
 }
 
 function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>): void {
@@ -278,6 +294,7 @@ interface Ending {
   readonly error?: TaskError | null;
   readonly lingers: boolean;
   readonly loss?: Loss | null;
+  readonly blame?: Blame;
 }
 
 function endAttempt(state: FleetState, task: Task, ending: Ending): void {
@@ -286,6 +303,7 @@ function endAttempt(state: FleetState, task: Task, ending: Ending): void {
   attempt.end = ending.end;
   attempt.loss = ending.loss ?? null;
   attempt.error = ending.error ?? null;
+  if (ending.blame !== undefined) attempt.blame = ending.blame;
   const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
   member.held.delete(task.spec.id);
   if (member.apart === task.spec.id) member.apart = null;

@@ -1,7 +1,7 @@
 /** How an attempt starts, and how it ends without a result: failed, lost or taken back. */
 import { backoffMs } from '../../lib/backoff.ts';
 import type { DecisionContext } from '../model/decision.ts';
-import type { Loss, TaskError, TaskSpec } from '../model/events.ts';
+import type { Blame, Loss, TaskError, TaskSpec } from '../model/events.ts';
 import { currentAttempt, type Task } from '../model/state.ts';
 import { interruptionLimitOf, stallHintOf } from './interruptions.ts';
 import { isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
@@ -31,14 +31,15 @@ export function startAccepted(context: DecisionContext, task: Task): void {
 export function fail(
   context: DecisionContext,
   task: Task,
-  how: { end: 'failed' | 'timedOut'; error: TaskError; isFinal: boolean; delayMs?: number },
+  how: { end: 'failed' | 'timedOut'; error: TaskError; isFinal: boolean; delayMs?: number; blame?: Blame },
 ): void {
   const { at } = context;
   const lingers = how.end === 'timedOut';
   const failures = task.failures + 1;
   const { id, maxRetries } = task.spec;
+  const blamed = how.blame === undefined ? {} : { blame: how.blame };
   if (how.isFinal || failures > maxRetries) {
-    endFailed(context, task, { end: how.end, error: how.error, lingers });
+    endFailed(context, task, { end: how.end, error: how.error, lingers, ...blamed });
     return;
   }
   const delay = how.delayMs ?? backoffOf(context, task.spec, failures);
@@ -51,6 +52,7 @@ export function fail(
     error,
     retryAt: at + delay,
     lingers,
+    ...blamed,
   });
 }
 

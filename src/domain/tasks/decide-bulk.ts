@@ -3,13 +3,12 @@
  * the caller repeats it until a step finds fewer than the maximum.
  */
 import { accepted, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
-import { decideCancel, decideRetry } from './decide-tasks.ts';
+import { decideRetry, isRetriedInBulk } from './decide-retry.ts';
+import { decideCancel } from './decide-tasks.ts';
 import { idsIn, runsOf } from '../model/id-runs.ts';
 import type { TaskId } from '../model/ids.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import type { FleetState, Task, TaskStatus } from '../model/state.ts';
-import { wasNotApproved } from './unapproved.ts';
-import { lacksItsName } from '../durable/names.ts';
 
 /** Maximum number of tasks per step. Together with their proposals, they fit in one entry. */
 export const BULK_STEP_MAX = 1_000;
@@ -22,11 +21,10 @@ export const changeable: Readonly<Record<BulkChange, readonly TaskStatus[]>> = {
   retry: ['failed'],
 };
 
-/** Whether the change applies to a task with a matching status. Retrying a task that was not approved would bypass the vote. */
+/** Whether the change applies to a task with a matching status. */
 export function canBeChanged(state: FleetState, task: Task, change: BulkChange): boolean {
-  // Such a task has been cancelled already, or needs a retry with options.
-  if (task.durable?.cleanup !== undefined) return false;
-  return change === 'cancel' || !(wasNotApproved(task) || lacksItsName(state, task));
+  // A task that is cleaning up has been cancelled already.
+  return change === 'cancel' ? task.durable?.cleanup === undefined : isRetriedInBulk(state, task);
 }
 
 /** `find` returns at most `BULK_STEP_MAX` eligible tasks. Returns the number changed; a retry gets the same answer. */

@@ -83,11 +83,14 @@ function record(
     case 'suspended':
       return suspend(context, task, report);
     case 'failed': {
-      const { error, isFinal, retryLater } = report;
+      const { error, retryLater, blame } = report;
+      const isFinal = report.isFinal || blame?.isStored === true;
       const failure =
         retryLater === undefined || isFinal ? { error } : defer(context, task, retryLater, error);
       const isLast = isFinal || task.durable?.cleanup !== undefined;
-      if (failure !== null) fail(context, task, { end: 'failed', isFinal: isLast, ...failure });
+      if (failure === null) return null;
+      const isKept = blame !== undefined && requireFormat(context, 4, 'blame') === null;
+      fail(context, task, { end: 'failed', isFinal: isLast, ...failure, ...(isKept && { blame }) });
       return null;
     }
     case 'returned':

@@ -1,7 +1,6 @@
-/** Decisions on clients' requests about tasks: submit, cancel and retry. */
+/** Decisions on clients' requests about tasks: submit and cancel. */
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
 import { refusalOf } from '../votes/decide-proposals.ts';
-import type { Discards } from '../model/events.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import { idsIn, runsOf } from '../model/id-runs.ts';
 import type { TaskId } from '../model/ids.ts';
@@ -12,10 +11,8 @@ import { isEnded } from '../model/state.ts';
 import { requireFormat } from '../formats/format.ts';
 import { formatNeededBy } from './stored-options.ts';
 import { requireFormatOfTasks } from '../formats/wide-input.ts';
-import { wasNotApproved } from './unapproved.ts';
 import type { Tick } from '../schedules/schedule.ts';
 import { newWorkLimitOf } from '../durable/capacity.ts';
-import { lacksItsName } from '../durable/names.ts';
 import { latestOf } from '../lifetime/chains.ts';
 import { cancelDescendants, hasOpenDescendants } from '../lifetime/descendants.ts';
 import { keyedIn, planOf, submitOne } from './submit-task.ts';
@@ -87,39 +84,6 @@ export function decideCancel(
   if (task.status !== 'failed' || !hasOpenDescendants(state, task))
     return refused('ALREADY_ENDED', `task ${id} is ${task.status}`);
   return cancelDescendants(context, task, asked) ?? accepted({ status: 'cancelling' });
-}
-
-/** A manual retry: the failed task gets a fresh retry budget. */
-export function decideRetry(
-  context: DecisionContext,
-  id: TaskId,
-  { fresh, skip }: Discards = {},
-): Verdict<null> {
-  const task = context.state.tasks.get(id);
-  if (task === undefined) return refused('NOT_FOUND', noTask(id, context.state));
-  if (task.status !== 'failed')
-    return refused('CONFLICT', `task ${id} is ${task.status}; only a failed one can be retried`);
-  // A retry would bypass the vote.
-  if (wasNotApproved(task))
-    return refused(
-      'CONFLICT',
-      `task ${id} was not approved, or expired before it ran; submit it again to request a new approval`,
-    );
-  if (task.durable?.cleanup !== undefined && fresh !== true)
-    return refused(
-      'CONFLICT',
-      `task ${id} has expired and cleaned up, which may have undone its steps; retry it with from or fresh`,
-    );
-  if (lacksItsName(context.state, task))
-    return refused(
-      'CONFLICT',
-      `task ${id} no longer has its name, which went to another task; submit it again`,
-    );
-  // A task without durable state has nothing to discard, and may be in format 2.
-  const discards =
-    task.durable === undefined ? {} : { ...(fresh === true && { fresh }), ...(skip === true && { skip }) };
-  context.emit({ type: 'task.retried', id, ...context.asked, ...discards });
-  return accepted(null);
 }
 
 /**

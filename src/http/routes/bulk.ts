@@ -19,6 +19,11 @@ const changed = {
       minimum: 0,
       description: 'pass it with the real request after a dry run, to skip tasks that changed in between',
     },
+    skipped: {
+      type: 'integer',
+      minimum: 1,
+      description: 'matching failed tasks that a retry leaves out; absent if there are none',
+    },
     warnings: warningsJsonSchema,
     as_of: asOf,
   },

@@ -2,6 +2,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { TaskInput } from '../../sdk/client.ts';
 import { SubmitManySchema } from '../../wire/messages/submit.ts';
+import type { RetryRequest } from '../../domain/tasks/decide-retry.ts';
 import { CancelSchema, RetrySchema } from '../../wire/messages/tasks.ts';
 import { given } from '../../domain/model/fields.ts';
 import { traceContextIn } from '../../wire/trace-context.ts';
@@ -29,6 +30,17 @@ const manyTasks = {
   required: ['tasks'],
 };
 const changed = written('Task', 'task_id');
+const retried = {
+  ...changed,
+  properties: {
+    ...changed.properties,
+    warnings: {
+      type: 'array',
+      items: { type: 'string' },
+      description: 'why the retry may not help; absent if there are none',
+    },
+  },
+};
 const created = {
   ...changed,
   required: ['as_of'],
@@ -195,30 +207,34 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
 }
 
 export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
-  const { fresh, skip } = RetrySchema.properties;
+  const { fresh, from, skip } = RetrySchema.properties;
   // Other fields are allowed, because earlier releases ignored the body.
   const body = {
-    anyOf: [{ type: 'object', properties: { fresh, skip }, additionalProperties: true }, { type: 'null' }],
+    anyOf: [
+      { type: 'object', properties: { fresh, from, skip }, additionalProperties: true },
+      { type: 'null' },
+    ],
     examples: [{ fresh: true }],
   };
-  app.post<ById & { Body: { readonly fresh?: boolean; readonly skip?: boolean } | null | undefined }>(
+  app.post<ById & { Body: RetryRequest | null | undefined }>(
     `${path}/:task_id/retry`,
     {
       config: { scope: 'operate' },
       schema: {
         operationId: 'retryTask',
         tags: ['tasks'],
-        summary: 'Retry a failed task',
+        summary: 'Retry a failed task, or a suspended one from a step',
         params: byId('task_id'),
         body,
-        response: { 200: answers('queued again', changed), ...problems(404, 409, 413, 415) },
+        response: { 200: answers('queued again', retried), ...problems(404, 409, 413, 415) },
       },
     },
     async (request, reply) => {
       const { task_id: id } = request.params;
-      const how = given({ fresh: request.body?.fresh, skip: request.body?.skip });
-      await writes.write({ request, reply }, 'retry', { id, ...how, key: freshKey() });
-      return reads.answer(reply, shapes.task.outward(queries.latestTask(id) ?? { id }));
+      const how = given({ fresh: request.body?.fresh, from: request.body?.from, skip: request.body?.skip });
+      const answer = await writes.write({ request, reply }, 'retry', { id, ...how, key: freshKey() });
+      const task = shapes.task.outward(queries.latestTask(id) ?? { id });
+      return reads.answer(reply, 'warnings' in answer ? { ...task, warnings: answer.warnings } : task);
     },
   );
 }

@@ -1,4 +1,5 @@
 /** Builds the assignment of an attempt from its task. */
+import { emptyDurable } from '../../domain/durable/durable.ts';
 import { given } from '../../domain/model/fields.ts';
 import type { Attempt, FleetState, Task } from '../../domain/model/state.ts';
 import { valueBytes } from '../../domain/model/value-bytes.ts';
@@ -24,7 +25,10 @@ export interface Draft {
 }
 
 /** `later`: the message has no room for this task's durable state. */
-export function assignmentOf({ spec, durable }: Task, attempt: Attempt, draft: Draft): Assignment | 'later' {
+export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assignment | 'later' {
+  const { spec, generation } = task;
+  // A task that has saved nothing needs its generation too.
+  const durable = task.durable ?? (generation === undefined ? undefined : emptyDurable());
   if (durable !== undefined && draft.bytes > draft.bytesMax) return 'later';
   const { id, type, payload, target, priority, runTimeoutMs, traceparent, options } = spec;
   const { format, now } = draft;
@@ -55,7 +59,7 @@ export function assignmentOf({ spec, durable }: Task, attempt: Attempt, draft: D
   draft.bytes += payloadBytes + bytes;
   const { shown, late } = durable;
   const cancellation = cancellationOf(durable);
-  const input = { at: attempt.assignedAt, now, shown, ...page, ...(cancellation && { cancellation }) };
+  const input = { at: attempt.assignedAt, now, shown, ...page, ...given({ generation, cancellation }) };
   return Object.assign(assignment, { durable: late === undefined ? input : { ...input, late: late.name } });
 }
 

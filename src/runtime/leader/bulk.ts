@@ -1,5 +1,6 @@
 /** The leader's side of a bulk change: counts the matching tasks, or changes the next batch and reports whether more remain. */
 import { BULK_STEP_MAX, decideBulk, type BulkChange } from '../../domain/tasks/decide-bulk.ts';
+import { accepted } from '../../domain/model/decision.ts';
 import { ConclaveError, problemOf } from '../../domain/model/errors.ts';
 import { withTimes } from '../../domain/tasks/filters.ts';
 import type { Incoming } from '../../ports.ts';
@@ -23,20 +24,29 @@ export function changeMany(leader: Leader, body: BulkMessage, message: Incoming,
     requestQueue.reject(message, problemOf(error));
     return;
   }
-  const wrong = wrongSelection(body, change) ?? queries.oversizedSearch(selection, change);
+  const selected = queries.selected(selection, change);
+  const wrong = wrongSelection(body, change) ?? selected.oversizedSearch();
   if (wrong !== null) {
     requestQueue.reject(message, wrong);
     return;
   }
-  const answer = (count: number, isDone: boolean): BulkAnswer => ({ count, before, isDone });
+  const answer = (count: number, isDone: boolean): BulkAnswer => {
+    const skipped = isDone ? selected.skipped() : 0;
+    return { count, before, isDone, ...(skipped > 0 && { skipped }) };
+  };
   if (body.dryRun === true) {
-    requestQueue.read(message, () => answer(queries.count(selection, change), true), false);
+    requestQueue.read(message, () => answer(selected.count(), true), false);
     return;
   }
   const name = nameOf(body, message.data, () => options.random.id());
-  requestQueue.decide<number>(message, {
+  requestQueue.decide<BulkAnswer>(message, {
     bytes: BULK_STEP_MAX * TASK_BYTES,
-    decide: (context) => decideBulk(context, name, { change, find: () => queries.nextOf(selection, change) }),
-    view: (count) => answer(count, count < BULK_STEP_MAX),
+    decide: (context) => {
+      const verdict = decideBulk(context, name, { change, find: selected.next });
+      return verdict.kind === 'refused'
+        ? verdict
+        : accepted(answer(verdict.value, verdict.value < BULK_STEP_MAX));
+    },
+    view: (value) => value,
   });
 }

@@ -3,7 +3,7 @@
  * retry until it does. While there is no leader, standbys answer `status` and `trigger` (`leaderless-endpoints.ts`).
  */
 import { withFormat1ProposalKey } from '../../compat/format-1/keys.ts';
-import type { DecisionContext, Verdict } from '../../domain/model/decision.ts';
+import { accepted, type DecisionContext, type Verdict } from '../../domain/model/decision.ts';
 import { noAgent } from '../../domain/members/decide-members.ts';
 import {
   decideBallot,
@@ -11,7 +11,8 @@ import {
   noProposal,
   type BallotRequest,
 } from '../../domain/votes/decide-proposals.ts';
-import { decideCancel, decideOnce, decideRetry } from '../../domain/tasks/decide-tasks.ts';
+import { decideRetry } from '../../domain/tasks/decide-retry.ts';
+import { decideCancel, decideOnce } from '../../domain/tasks/decide-tasks.ts';
 import { ConclaveError, invalid, problem, problemOf } from '../../domain/model/errors.ts';
 import { ledgerTrouble } from '../../domain/health/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
@@ -201,8 +202,11 @@ function cancel(leader: Leader, body: RequestOf<'cancel'>, message: Incoming): v
 function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): void {
   if ('id' in body) {
     const id = body.id as TaskId;
-    const decide = (context: DecisionContext): Verdict<null> =>
-      decideRetry(context, latestIdOf(context.state, id), body);
+    const decide = (context: DecisionContext): Verdict<object | null> => {
+      const verdict = decideRetry(context, latestIdOf(context.state, id), body);
+      if (verdict.kind === 'refused') return verdict;
+      return accepted(verdict.value.length === 0 ? null : { warnings: verdict.value });
+    };
     change(leader, message, body, { tasks: [id], decide, again: () => null });
   } else changeMany(leader, body, message, 'retry');
 }

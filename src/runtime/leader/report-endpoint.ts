@@ -114,7 +114,9 @@ function withoutChanges({ options }: Leader, agent: AgentId, sent: WireReport, f
   const { id, attempt, error } = each;
   options.log.debug({ task: id, attempt, agent, err: error }, 'an attempt failed');
   // A deferral may add a pause, or the reason why it was not granted.
-  const bytes = encode(error, 'msgpack').length + (each.retryLater === undefined ? 0 : DEFERRAL_BYTES);
+  const bytes =
+    encode([error, each.blame ?? null], 'msgpack').length +
+    (each.retryLater === undefined ? 0 : DEFERRAL_BYTES);
   return { report: each, bytes };
 }
 

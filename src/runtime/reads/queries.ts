@@ -45,7 +45,7 @@ import type { QueriesSource } from './queries-source.ts';
 import { TypeStatistics } from './type-statistics.ts';
 import { Flows } from './overview/flows.ts';
 import { isSmall, overviewOf } from './overview/overview.ts';
-import { countSelected, nextSelected, oversizedSearch, type Selection } from './selection.ts';
+import { selectedTasks, type SelectedTasks, type Selection } from './selection.ts';
 import { statechartViews } from './statechart-views.ts';
 import { Statistics } from './statistics.ts';
 import {
@@ -64,7 +64,7 @@ import { LimitViews } from './limit-views.ts';
 import type { SchedulesPage, SchedulesQuery } from '../../wire/schedules.ts';
 import { schedulesPage } from './schedule-views.ts';
 import type { WorkflowQuery, WorkflowView } from '../../wire/workflows.ts';
-import { workflowView } from './workflow-views.ts';
+import { withAdvice, workflowView } from './workflow-views.ts';
 import { keptOrLatest, latestOf } from '../../domain/lifetime/chains.ts';
 
 /** Maximum pending tasks examined for one explanation. */
@@ -117,13 +117,13 @@ export class Queries {
 
   task(id: string, preview?: number): TaskView | null {
     const task = keptOrLatest(this.#stateNow(), id as TaskId);
-    return task === undefined ? null : this.#taskView(task, preview);
+    return task === undefined ? null : withAdvice(this.#taskView(task, preview), task, this.#stateNow());
   }
 
   /** Like `task`, but a task that was continued gives its latest successor. */
   latestTask(id: string, preview?: number): TaskView | null {
     const task = latestOf(this.#stateNow(), id as TaskId);
-    return task === undefined ? null : this.#taskView(task, preview);
+    return task === undefined ? null : withAdvice(this.#taskView(task, preview), task, this.#stateNow());
   }
 
   /** The message for an id that names no task. It says whether the task was dropped. */
@@ -193,18 +193,8 @@ export class Queries {
     return this.countTypes().view(query, this.#catalogNow().types, this.#source.ledgerNow());
   }
 
-  oversizedSearch(selection: Selection, change: BulkChange): Problem | null {
-    return oversizedSearch(this.#catalogNow(), selection, change);
-  }
-
-  /** Number of tasks that a bulk change would affect. */
-  count(selection: Selection, change: BulkChange): number {
-    return countSelected(this.#catalogNow(), selection, change);
-  }
-
-  /** The tasks for the next batch of a bulk change. */
-  nextOf(selection: Selection, change: BulkChange): readonly TaskId[] {
-    return nextSelected(this.#catalogNow(), selection, change);
+  selected(selection: Selection, change: BulkChange): SelectedTasks {
+    return selectedTasks(() => this.#catalogNow(), selection, change);
   }
 
   /** Throws like `tasks`. */

@@ -28,8 +28,32 @@ export function wrongSelection(message: BulkMessage, change: BulkChange): Proble
   return invalid([{ field: 'status', message: `must be one of ${words}, to ${change} what stands there` }]);
 }
 
-/** Refuses a text search that would keep the leader busy for too long. Returns null otherwise. */
-export function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkChange): Problem | null {
+/** Each member reads the current state. */
+export interface SelectedTasks {
+  /** Refuses a text search that would keep the leader busy for too long. Returns null otherwise. */
+  readonly oversizedSearch: () => Problem | null;
+  /** Number of tasks that the change would affect. */
+  readonly count: () => number;
+  /** Number of matching tasks that it leaves out. */
+  readonly skipped: () => number;
+  /** The tasks for the next batch. */
+  readonly next: () => readonly TaskId[];
+}
+
+export function selectedTasks(
+  catalog: () => Catalog,
+  selection: Selection,
+  change: BulkChange,
+): SelectedTasks {
+  return {
+    oversizedSearch: () => oversizedSearch(catalog(), selection, change),
+    count: () => countSelected(catalog(), selection, change),
+    skipped: () => countSkipped(catalog(), selection, change),
+    next: () => nextSelected(catalog(), selection, change),
+  };
+}
+
+function oversizedSearch(catalog: Catalog, selection: Selection, change: BulkChange): Problem | null {
   const costOf = searchCostOf(selection);
   if (costOf === null) return null;
   const { search, error: _error, ...rest } = selection;
@@ -44,14 +68,22 @@ export function oversizedSearch(catalog: Catalog, selection: Selection, change: 
   return null;
 }
 
-export function countSelected(catalog: Catalog, selection: Selection, change: BulkChange): number {
+function countSelected(catalog: Catalog, selection: Selection, change: BulkChange): number {
   let count = 0;
   for (const _ of selected(catalog, selection, change)) count += 1;
   return count;
 }
 
-/** The tasks for the next batch. */
-export function nextSelected(catalog: Catalog, selection: Selection, change: BulkChange): TaskId[] {
+function countSkipped(catalog: Catalog, selection: Selection, change: BulkChange): number {
+  if (change === 'cancel') return 0;
+  const { before = Infinity } = selection;
+  let count = 0;
+  for (const task of candidates(catalog, selection, change))
+    if (task.changed <= before && !canBeChanged(catalog.state, task, change)) count += 1;
+  return count;
+}
+
+function nextSelected(catalog: Catalog, selection: Selection, change: BulkChange): TaskId[] {
   const found: TaskId[] = [];
   for (const { spec } of selected(catalog, selection, change)) {
     found.push(spec.id);

@@ -121,8 +121,13 @@ export function taskLine(
         detail: clipped(errorText(event.error)),
       };
     case 'task.retried':
-      return plain(`${what} was retried`, `manually${askedText(event)}`);
+      return plain(`${what} was retried`, `${retryWords(event)}${askedText(event)}`);
   }
+}
+
+function retryWords({ from, isWithParent }: EventOf<'task.retried'>): string {
+  if (isWithParent === true) return 'with its parent';
+  return from === undefined ? 'manually' : `manually from step ${from}`;
 }
 
 const wakeWords: Readonly<Record<WakeCause, string>> = {

@@ -152,6 +152,7 @@ function attemptView(attempt: Attempt): AttemptView {
     endedAt: attempt.endedAt,
     end: attempt.end,
     error: attempt.error,
+    ...(attempt.blame && { blame: attempt.blame }),
   };
 }
 

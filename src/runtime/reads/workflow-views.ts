@@ -4,6 +4,7 @@ import { latestNamed, noNamedTask } from '../../domain/durable/names.ts';
 import { ConclaveError, invalidField, invalidFields, type FieldProblem } from '../../domain/model/errors.ts';
 import type { ProposalId, TaskId } from '../../domain/model/ids.ts';
 import type { FleetState, Task } from '../../domain/model/state.ts';
+import { retryAdviceOf } from '../../domain/tasks/decide-retry.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
 import { unpacked } from '../../wire/packed.ts';
 import { PAGE_ITEMS_MAX, type PreviewView, type TaskView } from '../../wire/views.ts';
@@ -34,6 +35,12 @@ export function waitingView({ status, dueAt, durable }: Task): NonNullable<TaskV
     openChildren: durable?.open ?? 0,
     states: durable?.states ?? [],
   };
+}
+
+/** Adds the advice on a retry. Lists omit it, since it visits the task's failed descendants. */
+export function withAdvice(view: TaskView, task: Task, state: FleetState): TaskView {
+  const retryAdvice = task.status === 'failed' ? retryAdviceOf(state, task) : null;
+  return retryAdvice === null ? view : { ...view, retryAdvice };
 }
 
 /** A name finds its holder or, if it is free, the last task that had it. Throws `INVALID` or `NOT_FOUND`. */

@@ -1,5 +1,7 @@
 /** Calls on tasks that have been submitted. */
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
+import { explainOlderRetry } from '../../compat/older-leader.ts';
+import { given } from '../../domain/model/fields.ts';
 import { checkNames, checkObject } from '../../wire/unknown-name.ts';
 import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from '../bulk.ts';
 import { atCall } from '../stack.ts';
@@ -18,7 +20,7 @@ import {
 import type { FleetSession } from './session.ts';
 import { readOutput } from './output.ts';
 import type { Outbound } from '../sends.ts';
-import { flag } from '../option-values.ts';
+import { callback, flag } from '../option-values.ts';
 import type { TaskView } from '../../wire/views.ts';
 
 export function taskHandle<Result>(
@@ -73,19 +75,18 @@ export async function cancelTask(
 }
 
 export async function retryTask(
-  { caller, random }: FleetSession,
+  { caller, random, log }: FleetSession,
   id: string,
   options: RetryOptions,
 ): Promise<void> {
-  checkNames<RetryOptions>(options, { fresh: flag, skip: flag });
-  // A 0.2.0 leader knows neither field.
-  const { fresh, skip } = options;
-  await caller.call('retry', {
-    id,
-    key: random.id(),
-    ...(fresh === true && { fresh }),
-    ...(skip === true && { skip }),
+  checkNames<RetryOptions>(options, { fresh: flag, from: true, skip: flag, onWarning: callback });
+  const { fresh, from, skip, onWarning = (warning) => log.warn({ task: id }, warning) } = options;
+  // An older leader rejects the fields that it does not know.
+  const discards = { ...(fresh === true && { fresh }), ...(skip === true && { skip }), ...given({ from }) };
+  const answer = await caller.call('retry', { id, key: random.id(), ...discards }).catch((error: unknown) => {
+    throw explainOlderRetry(error);
   });
+  if ('warnings' in answer) for (const warning of answer.warnings) onWarning(warning);
 }
 
 export async function sendToTask(

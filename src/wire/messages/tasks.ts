@@ -1,4 +1,5 @@
 /** Schemas for listing, awaiting and changing tasks that have been submitted. */
+import { NAME_LENGTH_MAX } from '../../domain/durable/bounds.ts';
 import { FILTER_TEXT_MAX, mapTaskFilters } from '../../domain/tasks/filters.ts';
 import { Type, type Static } from '../schema.ts';
 import { taskStatuses } from '../../domain/model/statuses.ts';
@@ -43,7 +44,14 @@ export const RetrySchema = Closed({
   fresh: Type.Optional(
     Type.Boolean({ description: 'discard its saved values and cancel its open children' }),
   ),
-  skip: Type.Optional(Type.Boolean({ description: 'discard its first unread message' })),
+  skip: Type.Optional(Type.Boolean({ description: 'drop the message that made it fail' })),
+  from: Type.Optional(
+    Type.String({
+      minLength: 1,
+      maxLength: NAME_LENGTH_MAX,
+      description: 'forget this step and all that ended after it; the task may also be suspended',
+    }),
+  ),
   key,
 });
 export const OutcomesSchema = Closed({

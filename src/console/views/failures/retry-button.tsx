@@ -6,7 +6,7 @@ import { useActing } from '../../parts/acting.ts';
 import { ask } from '../../parts/question.tsx';
 import { whyNot } from '../../state/session.ts';
 import { time } from '../../state/shown.ts';
-import { commandOf, questionOf } from '../tasks/bulk.ts';
+import { commandOf, questionOf, skippedText, type Found } from '../tasks/bulk.ts';
 import { selectionOf, type Filter } from '../tasks/filter.ts';
 
 interface Props {
@@ -21,16 +21,17 @@ export function RetryButton({ filter, detail, children }: Props) {
   if (time.value === 'past') return null;
   const selection = selectionOf(filter);
   const prepare = async (): Promise<void> => {
-    const { count, before } = await change<{ readonly count: number; readonly before: number }>(
-      'POST',
-      'tasks/retry',
-      { ...selection, dry_run: true },
-    );
-    if (count === 0) throw new Error('These tasks were retried already, or were not approved.');
+    const {
+      count,
+      before,
+      skipped = 0,
+    } = await change<Found>('POST', 'tasks/retry', { ...selection, dry_run: true });
+    if (count === 0)
+      throw new Error(skipped === 0 ? 'These tasks were retried already.' : skippedText(skipped));
     const impact = { total: count, running: 0, lostMs: null };
     ask({
       ...questionOf('retry', { impact, selected: null, command: commandOf('retry', selection, before) }),
-      detail,
+      detail: skipped === 0 ? detail : `${detail} ${skippedText(skipped)}`,
       act: () => change('POST', 'tasks/retry', { ...selection, before }),
     });
   };

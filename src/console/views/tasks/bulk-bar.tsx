@@ -10,7 +10,7 @@ import { plural } from '../../parts/wording.ts';
 import { route } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
 import { shownAt } from '../../state/shown.ts';
-import { commandOf, impactOf, questionOf, type Impact, type Selection } from './bulk.ts';
+import { commandOf, impactOf, questionOf, type Impact, type Selection, type Found } from './bulk.ts';
 import { canChange, selectionOf, statusOf, type Change } from './filter.ts';
 
 interface Props {
@@ -18,11 +18,6 @@ interface Props {
   readonly total: number | null;
   readonly ticks: Ticks;
   readonly onTick: (ticks: Ticks) => void;
-}
-
-interface Found {
-  readonly count: number;
-  readonly before: number;
 }
 
 /** The server's limit on ids per request. */

@@ -26,6 +26,17 @@ interface Point {
 /** Either task ids or a filter. */
 export type Selection = Readonly<Record<string, string | true | readonly string[]>>;
 
+/** The answer to a dry run. */
+export interface Found {
+  readonly count: number;
+  readonly before: number;
+  readonly skipped?: number;
+}
+
+export function skippedText(skipped: number): string {
+  return `${plural(skipped, 'task')} cannot be retried in bulk; open ${skipped === 1 ? 'it' : 'one'} to see why.`;
+}
+
 export interface Impact {
   /** Tasks that would change. */
   readonly total: number;

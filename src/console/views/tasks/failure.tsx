@@ -1,19 +1,24 @@
 /** A failed task's error, with its causes and stack. */
 import type { Task } from '../../api/shapes.ts';
+import { Sentence } from '../../parts/sentence.tsx';
 
 export function Failure({
   error,
+  task,
   isExpanded = false,
 }: {
   readonly error: Task['error'];
+  /** Adds the step that threw, and advice on a retry. */
+  readonly task?: Task;
   readonly isExpanded?: boolean;
 }) {
   if (error === undefined) return null;
   const { causes = [], stack } = error;
+  const step = task?.attempts.at(-1)?.blame?.step;
   return (
     <section class="region">
       <header>
-        <h2>Error</h2>
+        <h2>{step === undefined ? 'Error' : `Error in step ${step}`}</h2>
         <span>{nameOf(error)}</span>
       </header>
       <p class="bad message">{error.message}</p>
@@ -31,6 +36,11 @@ export function Failure({
           <summary>Stack trace</summary>
           <pre tabIndex={0}>{stack}</pre>
         </details>
+      )}
+      {task?.retry_advice !== undefined && (
+        <p class="dim">
+          <b>Retry:</b> <Sentence text={task.retry_advice.text} />
+        </p>
       )}
     </section>
   );

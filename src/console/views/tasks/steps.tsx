@@ -7,6 +7,7 @@ import { Json } from '../../parts/json.tsx';
 import { clock, count, duration } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
 import { shownAt } from '../../state/shown.ts';
+import { RetryFrom } from './repairs.tsx';
 
 const SHOWN = 20;
 
@@ -41,7 +42,7 @@ export function Steps({ task, saved }: { readonly task: Task; readonly saved: Wo
       )}
       <ol class="workflow-steps">
         {steps.map((step) => (
-          <Row key={step.name} id={task.task_id} step={step} from={from} spanMs={to - from} />
+          <Row key={step.name} task={task} step={step} from={from} spanMs={to - from} />
         ))}
       </ol>
     </section>
@@ -49,13 +50,13 @@ export function Steps({ task, saved }: { readonly task: Task; readonly saved: Wo
 }
 
 interface RowProps {
-  readonly id: string;
+  readonly task: Task;
   readonly step: WorkflowStep;
   readonly from: number;
   readonly spanMs: number;
 }
 
-function Row({ id, step, from, spanMs }: RowProps) {
+function Row({ task, step, from, spanMs }: RowProps) {
   const [isOpen, setOpen] = useState(false);
   const { name, kind, state, startedAt, tookMs, summary } = step;
   const percent = (ms: number): string => `${(100 * ms) / spanMs}%`;
@@ -74,14 +75,14 @@ function Row({ id, step, from, spanMs }: RowProps) {
           </span>
           <span class="took">{tookMs === null ? '' : duration(tookMs, true)}</span>
         </summary>
-        {isOpen && <Value id={id} step={step} />}
+        {isOpen && <Value task={task} step={step} />}
       </details>
     </li>
   );
 }
 
-function Value({ id, step }: Pick<RowProps, 'id' | 'step'>) {
-  const path = `tasks/${id}/workflow`;
+function Value({ task, step }: Pick<RowProps, 'task' | 'step'>) {
+  const path = `tasks/${task.task_id}/workflow`;
   const { data, problem } = useFetched<Workflow>(path, { value: step.name });
   return (
     <div class="step-value">
@@ -93,6 +94,7 @@ function Value({ id, step }: Pick<RowProps, 'id' | 'step'>) {
       ) : (
         <Json value={data.saved[0]?.value ?? null} from={`${path}?value=${encodeURIComponent(step.name)}`} />
       )}
+      <RetryFrom task={task} step={step} />
     </div>
   );
 }

@@ -44,10 +44,10 @@ export function TaskPanel({ id }: { readonly id: string }) {
       facts={factsOf(task)}
     >
       <Holds limits={why?.limits} />
-      {task.waiting !== undefined && <Failure error={task.error} />}
+      {task.waiting !== undefined && <Failure error={task.error} task={task} />}
       <WorkflowSections key={`workflow ${id}`} task={task} />
       <Attempts task={task} terms={terms} />
-      {task.waiting === undefined && <Failure error={task.error} />}
+      {task.waiting === undefined && <Failure error={task.error} task={task} />}
       <Output key={id} task={task} />
       {why !== null && (
         <Chances why={why} isPending={task.status === 'pending' && why.limits === undefined} />
@@ -202,6 +202,20 @@ function Actions({ task }: { readonly task: Task }) {
       act: () => change('DELETE', `${path}?force=true`),
     });
   const isStopping = task.cleanup !== undefined || task.status === 'cancelling';
+  const advice = task.retry_advice;
+  const retry = (): void => {
+    const send = () => change('POST', `${path}/retry`);
+    if (advice === undefined) act(send);
+    else
+      ask({
+        title: 'Retry anyway?',
+        detail: <Sentence text={`Note that ${advice.text}.`} />,
+        yes: 'Retry',
+        no: 'Leave it',
+        command: `conclave retry ${task.task_id}`,
+        act: send,
+      });
+  };
   const button = (how: Change, name: string, press: () => void) =>
     canChange(how, task.status) && (
       <ActButton why={whyNot.value} isBusy={isBusy} onPress={press}>
@@ -227,9 +241,7 @@ function Actions({ task }: { readonly task: Task }) {
           Cancel its children
         </ActButton>
       )}
-      {/* A task that was never approved has no attempt to retry. */}
-      {(task.attempt > 0 || task.proposal === null) &&
-        button('retry', 'Retry', () => act(() => change('POST', `${path}/retry`)))}
+      {(advice?.allows ?? 'any') === 'any' && button('retry', 'Retry', retry)}
     </>
   );
 }

@@ -102,6 +102,7 @@ function textOf(
     attempt,
     end,
     error,
+    blame,
     started_at: startedAt,
     ended_at: endedAt,
     assigned_at: at,
@@ -113,5 +114,5 @@ function textOf(
   const word = end === 'timedOut' ? 'timed out' : end;
   const why =
     error === null ? ` after ${duration(endedAt - at)}` : `: ${error.message.replace(`agent ${agent} `, '')}`;
-  return `attempt ${attempt} ${word}${why}`;
+  return `attempt ${attempt} ${word}${blame?.step === undefined ? '' : ` in ${blame.step}`}${why}`;
 }

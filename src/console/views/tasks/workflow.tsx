@@ -1,16 +1,14 @@
 /** The sections of the task panel for a task that waits: what wakes it, its steps, children and messages. */
 import { OUTLINE_PREVIEW_LENGTH } from '../../../domain/durable/workflow-outline.ts';
-import { change, read, type Query } from '../../api/request.ts';
+import { read, type Query } from '../../api/request.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';
-import { ActButton } from '../../parts/act-button.tsx';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
-import { ask, type Question } from '../../parts/question.tsx';
-import { clock, count, duration, plural } from '../../parts/wording.ts';
+import { clock, count, duration } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
-import { whyNot } from '../../state/session.ts';
 import { shownAt, time } from '../../state/shown.ts';
 import { Children } from './children.tsx';
 import { Messages } from './messages.tsx';
+import { Repairs } from './repairs.tsx';
 import { Steps } from './steps.tsx';
 
 const query = { preview: OUTLINE_PREVIEW_LENGTH };
@@ -22,7 +20,7 @@ export function WorkflowSections({ task }: { readonly task: Task }) {
   return (
     <>
       {task.status === 'suspended' && <Wakes task={task} wake={workflow.wake} />}
-      {task.status === 'failed' && time.value !== 'past' && <Restarts task={task} workflow={workflow} />}
+      <Repairs task={task} workflow={workflow} />
       <Steps task={task} saved={workflow.saved} />
       <Children workflow={workflow} />
       <Messages task={task} workflow={workflow} />
@@ -83,47 +81,4 @@ function conditionsOf(
   else if (messages.length > 0) conditions.push(['message', `A message of type ${messages.join(' or ')}`]);
   if (at !== undefined) conditions.push(['scheduled', `${clock(at, now)}, in ${duration(at - now)}`]);
   return conditions;
-}
-
-/** The alternatives to the panel's Retry, which continues after the last saved step. */
-function Restarts({ task, workflow }: { readonly task: Task; readonly workflow: Workflow }) {
-  const { task_id: id, totals, messages } = workflow;
-  const [first] = messages;
-  const hasFailedChildren =
-    task.error?.name === 'ChildFailed' && messages.some(({ kind }) => kind === 'child');
-  const button = (flag: 'fresh' | 'skip', question: Pick<Question, 'title' | 'detail' | 'yes'>) => {
-    const act = () => change('POST', `tasks/${id}/retry`, { [flag]: true });
-    const command = `conclave retry ${id} --${flag}`;
-    return (
-      <ActButton why={whyNot.value} onPress={() => ask({ ...question, no: 'Leave it', command, act })}>
-        {question.yes}
-      </ActButton>
-    );
-  };
-  return (
-    <section class="region">
-      <p class="dim">Retry continues after the last saved step.</p>
-      <div class="restarts">
-        {button('fresh', {
-          title: 'Retry from the start?',
-          detail: `This discards ${plural(totals.saved, 'saved value')} and cancels its open children. Every step runs again.`,
-          yes: 'Retry from the start',
-        })}
-        {hasFailedChildren &&
-          button('skip', {
-            title: 'Retry the failed children?',
-            detail:
-              'The children that failed or were cancelled are submitted again. The others keep their results.',
-            yes: 'Retry the failed children',
-          })}
-        {!hasFailedChildren &&
-          first !== undefined &&
-          button('skip', {
-            title: `Discard message ${first.number} and retry?`,
-            detail: 'The task never reads that message.',
-            yes: `Retry without message ${first.number}`,
-          })}
-      </div>
-    </section>
-  );
 }

@@ -1,0 +1,242 @@
+/** Decides a manual retry. It repeats no completed work unless asked to, so failed children are retried in place with their parent. */
+import { namesAndRest } from '../../lib/name-list.ts';
+import { CHILD_FAILED } from '../durable/apply-durable.ts';
+import type { ChildMessage } from '../durable/durable.ts';
+import { isOutdated, unreadFailuresOf, whyUnwanted } from '../durable/failed-children.ts';
+import { forgottenBy, isForgottenKey, stepNamesOf } from '../durable/forgetting.ts';
+import { lacksItsName } from '../durable/names.ts';
+import { requireFormat } from '../formats/format.ts';
+import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
+import { invalid } from '../model/errors.ts';
+import type { Blame, Discards } from '../model/events.ts';
+import type { TaskId } from '../model/ids.ts';
+import { currentAttempt, type FleetState, type Task } from '../model/state.ts';
+import { noTask } from './missing-task.ts';
+import { wasNotApproved } from './unapproved.ts';
+
+export type RetryRequest = Omit<Discards, 'dropped'>;
+
+/** What to know before a failed task is retried. `allows` says which retries are accepted: `restart` is `from` or `fresh`. */
+export interface RetryAdvice {
+  readonly allows: 'any' | 'restart' | 'none';
+  readonly text: string;
+}
+
+/** How many steps an error names. */
+const STEPS_LISTED = 50;
+
+/** The task gets a fresh retry budget. Returns warnings. */
+export function decideRetry(
+  context: DecisionContext,
+  id: TaskId,
+  request: RetryRequest = {},
+): Verdict<readonly string[]> {
+  const { state } = context;
+  const task = state.tasks.get(id);
+  if (task === undefined) return refused('NOT_FOUND', noTask(id, state));
+  const { from, fresh = false, skip = false } = request;
+  // An operator who retries a parent and then its child has asked for nothing else.
+  if (isRetriedWithParent(task) && from === undefined && !fresh && !skip)
+    return accepted([`task ${id} has already been retried with its parent, and is ${task.status}`]);
+  const refusal = refusalOfRetry(state, task, request);
+  if (refusal !== null) return refusal;
+  if (fresh || from !== undefined || task.durable !== undefined || task.spec.parent !== undefined) {
+    const obstacle = requireFormat(context, 4, 'a retry from a step');
+    if (obstacle !== null) return from === undefined ? retryInOlderFormat(context, task, request) : obstacle;
+  }
+  const discards: Discards = {
+    ...(fresh && { fresh }),
+    ...(from !== undefined && { from }),
+    ...(skip && task.durable !== undefined && { skip, dropped: skippedOf(state, task) }),
+  };
+  const { retried, stuck } = descendantsOf(state, task, discards);
+  const warnings = warningsOf(state, task, stuck);
+  if (discards.dropped?.length === 0 && retried.length === 0)
+    warnings.push(`no message made task ${id} fail, so none was dropped`);
+  // The deepest go first. If the leader is lost between two entries, the task has not changed, and the request can be repeated.
+  for (const child of retried) {
+    context.emit({ type: 'task.retried', id: child.spec.id, ...context.asked, isWithParent: true });
+    context.mayBreak?.();
+  }
+  context.emit({ type: 'task.retried', id, ...context.asked, ...discards });
+  return accepted(warnings);
+}
+
+/** A bulk retry leaves out tasks that it cannot retry, and children whose result nobody would take. */
+export function isRetriedInBulk(state: FleetState, task: Task): boolean {
+  return obstacleOf(state, task) === null && whyUnwanted(state, task) === null;
+}
+
+/** Null if nothing speaks against a plain retry of this failed task. */
+export function retryAdviceOf(state: FleetState, task: Task): RetryAdvice | null {
+  const obstacle = obstacleOf(state, task);
+  if (obstacle !== null) return obstacle;
+  const warnings = warningsOf(state, task, descendantsOf(state, task, {}).stuck);
+  return warnings.length === 0 ? null : { allows: 'any', text: warnings.join('; ') };
+}
+
+function isRetriedWithParent({ isRetriedWithParent: isSet, status }: Task): boolean {
+  return isSet === true && status !== 'failed' && status !== 'cancelling' && status !== 'cancelled';
+}
+
+function blameOf(task: Task): Blame | undefined {
+  return currentAttempt(task)?.blame;
+}
+
+/** What stands in the way of a plain retry. */
+function obstacleOf(state: FleetState, task: Task): RetryAdvice | null {
+  const { id } = task.spec;
+  // A retry would bypass the vote.
+  if (wasNotApproved(task)) {
+    const text = `task ${id} was not approved, or expired before it ran; submit it again to request a new approval`;
+    return { allows: 'none', text };
+  }
+  if (task.status === 'failed' && lacksItsName(state, task))
+    return {
+      allows: 'none',
+      text: `task ${id} no longer has its name, which went to another task; submit it again`,
+    };
+  if (task.status === 'failed' && task.durable?.cleanup !== undefined) {
+    const text = `task ${id} has expired and cleaned up, which may have undone its steps; retry it with from or fresh`;
+    return { allows: 'restart', text };
+  }
+  const { isStored, step } = blameOf(task) ?? {};
+  if (isStored !== true) return null;
+  const failure = step === undefined ? 'a stored failure' : `the stored failure of step ${step}`;
+  const text = `task ${id} was ended by ${failure}, which every replay throws again; retry it with \`from\` and the name of a step, or with \`fresh\``;
+  return { allows: 'restart', text };
+}
+
+function refusalOfRetry(state: FleetState, task: Task, { from, fresh, skip }: RetryRequest): Refusal | null {
+  const { status, spec } = task;
+  if (from !== undefined && fresh === true) return wrongField('from', 'must not be given with fresh');
+  if (status !== 'failed' && (status !== 'suspended' || from === undefined || skip === true))
+    return refused(
+      'CONFLICT',
+      `task ${spec.id} is ${status}; only a failed one can be retried${status === 'suspended' ? ', or a suspended one with `from` alone' : ''}`,
+    );
+  const obstacle = obstacleOf(state, task);
+  const isRestart = from !== undefined || fresh === true;
+  const dropsCause =
+    skip === true && blameOf(task)?.message !== undefined && task.durable?.cleanup === undefined;
+  if (obstacle !== null && (obstacle.allows === 'none' || !(isRestart || dropsCause)))
+    return refused('CONFLICT', obstacle.text);
+  if (from !== undefined) return refusalOfStep(task, from);
+  return skip === true && !isRestart ? refusalOfSkip(state, task) : null;
+}
+
+function refusalOfStep(task: Task, from: string): Refusal | null {
+  const names = task.durable === undefined ? new Set<string>() : stepNamesOf(task.durable.saved);
+  const { step } = blameOf(task) ?? {};
+  if (step !== undefined) names.add(step);
+  if (names.has(from)) return null;
+  const known =
+    names.size === 0 ? 'it has none' : `its steps are ${namesAndRest([...names], names.size, STEPS_LISTED)}`;
+  return wrongField('from', `must name a step of task ${task.spec.id}, not ${from}; ${known}`);
+}
+
+function wrongField(field: string, message: string): Refusal {
+  return { kind: 'refused', problem: invalid([{ field, message }]) };
+}
+
+/** A child that is submitted again starts from the beginning, so that is no remedy for one that has stored a failure. */
+function refusalOfSkip(state: FleetState, task: Task): Refusal | null {
+  for (const { id } of blamesChildren(task) ? unreadFailuresOf(state, task) : []) {
+    const child = state.tasks.get(id);
+    const obstacle = child?.status === 'failed' ? obstacleOf(state, child) : null;
+    if (obstacle?.allows === 'restart')
+      return refused('CONFLICT', `skip would repeat the completed steps of a child: ${obstacle.text}`);
+  }
+  return null;
+}
+
+/** Below format 4, a retry concerns the task alone, and `apply` chooses what `skip` drops. */
+function retryInOlderFormat(
+  context: DecisionContext,
+  task: Task,
+  { fresh, skip }: RetryRequest,
+): Verdict<readonly string[]> {
+  const warnings = warningsOf(context.state, task, []);
+  // A task without durable state has nothing to discard, and may be in format 2.
+  const discards =
+    task.durable === undefined ? {} : { ...(fresh === true && { fresh }), ...(skip === true && { skip }) };
+  context.emit({ type: 'task.retried', id: task.spec.id, ...context.asked, ...discards });
+  return accepted(warnings);
+}
+
+/** Whether the task failed with `ChildFailed`, or with another error that a `call` led to. */
+function blamesChildren(task: Task): boolean {
+  const { step, message } = blameOf(task) ?? {};
+  if (task.error?.name === CHILD_FAILED) return true;
+  return message === undefined && task.durable?.saved.get(step ?? '')?.kind === 'call';
+}
+
+/** The numbers of the messages that `skip` drops. A `call` submits a child again if its end is dropped. */
+function skippedOf(state: FleetState, task: Task): number[] {
+  if (blamesChildren(task))
+    return unreadFailuresOf(state, task).flatMap((end) =>
+      'spec' in childToRetry(state, end) ? [] : end.number,
+    );
+  const { mailbox, shown = 0 } = task.durable ?? {};
+  const blame = blameOf(task);
+  // Without the id of a task that it has started, it would start another.
+  const first = [...(mailbox?.values() ?? [])].find(({ kind }) => kind !== 'started')?.number;
+  const number = blame === undefined ? first : blame.message;
+  if (number === undefined) return [];
+  const message = mailbox?.get(number);
+  // The end of a child that has been retried is not the one that the attempt failed on.
+  const isNewEnd = message?.kind === 'child' && (number > shown || isOutdated(state, message));
+  return isNewEnd ? [] : [number];
+}
+
+/** The child of this end, or why it cannot be retried in place. */
+function childToRetry(state: FleetState, { id }: ChildMessage): Task | { readonly why: string } {
+  const child = state.tasks.get(id);
+  const remedy = 'a retry of its parent with `skip` submits it again';
+  if (child === undefined) return { why: `task ${id} is no longer kept; ${remedy}` };
+  if (child.status !== 'failed') return { why: `task ${id} is ${child.status}; ${remedy}` };
+  const obstacle = obstacleOf(state, child);
+  return obstacle === null ? child : { why: obstacle.text };
+}
+
+interface Descendants {
+  /** Each comes before its parent. */
+  readonly retried: Task[];
+  /** Why the others cannot be retried. */
+  readonly stuck: string[];
+}
+
+/** The descendants whose failures the task would meet again after this retry. */
+function descendantsOf(
+  state: FleetState,
+  task: Task,
+  discards: Discards,
+  found: Descendants = { retried: [], stuck: [] },
+): Descendants {
+  const { durable } = task;
+  if (durable === undefined || task.status !== 'failed' || discards.fresh === true) return found;
+  // The task failed on a message, and has yet to see what it makes of its children's failures.
+  if (!blamesChildren(task) && durable.mailbox.get(blameOf(task)?.message ?? 0)?.kind === 'sent')
+    return found;
+  const forgotten = forgottenBy(durable.saved, discards);
+  const dropped = new Set(discards.dropped);
+  for (const end of unreadFailuresOf(state, task)) {
+    if (dropped.has(end.number) || isForgottenKey(end.key, forgotten, durable.saved)) continue;
+    const child = childToRetry(state, end);
+    if ('spec' in child) descendantsOf(state, child, {}, found).retried.push(child);
+    else found.stuck.push(child.why);
+  }
+  return found;
+}
+
+function warningsOf(state: FleetState, task: Task, stuck: readonly string[]): string[] {
+  const unwanted = task.status === 'failed' ? whyUnwanted(state, task) : null;
+  const warnings = unwanted === null ? [] : [`the result of task ${task.spec.id} may go unused: ${unwanted}`];
+  const [first] = stuck;
+  if (first === undefined) return warnings;
+  const count = stuck.length === 1 ? 'a child' : `${stuck.length} children`;
+  return [
+    ...warnings,
+    `${count} cannot be retried with task ${task.spec.id}, so it may fail again: ${first}`,
+  ];
+}

@@ -1,0 +1,47 @@
+/** Mutants of manual retries: no repair repeats completed work. */
+import { of, type Mutant } from './mutant.ts';
+
+const decisions = (name: string) => of('unit/retry-decisions', name);
+
+export const repairs: readonly Mutant[] = [
+  {
+    rule: 'waiting, repairs',
+    breaks: 'a parent never gets the result of its retried child',
+    file: 'src/domain/durable/apply-retry.ts',
+    find: 'if (isEnded(retried)) tellParent(state, retried);',
+    replace: 'if (isEnded(owner) && !isEnded(owner)) tellParent(state, retried);',
+    tests: decisions('does not change what its running parent was shown until that attempt has ended'),
+  },
+  {
+    rule: 'waiting, repairs',
+    breaks: 'a retry changes the messages of a running attempt',
+    file: 'src/domain/durable/apply-retry.ts',
+    find: ' && !mayBeRunning(owner))',
+    replace: ')',
+    tests: decisions('does not change what its running parent was shown until that attempt has ended'),
+  },
+  {
+    rule: 'waiting, repairs',
+    breaks: 'a bulk retry runs a child whose parent has gone on',
+    file: 'src/domain/tasks/decide-retry.ts',
+    find: ' && whyUnwanted(state, task) === null',
+    replace: '',
+    tests: decisions('is skipped in bulk if a higher ancestor has gone on'),
+  },
+  {
+    rule: 'waiting, repairs',
+    breaks: 'skip drops the result of a child, which then runs again',
+    file: 'src/domain/tasks/decide-retry.ts',
+    find: 'return isNewEnd ? [] : [number];',
+    replace: 'return [number];',
+    tests: decisions('that was retried in format 3 gives its parent the result in format 4'),
+  },
+  {
+    rule: 'waiting, repairs',
+    breaks: 'a task is retried after a stored failure has ended its handler',
+    file: 'src/domain/tasks/decide-reports.ts',
+    find: 'report.isFinal || blame?.isStored === true',
+    replace: 'report.isFinal',
+    tests: decisions('is final, and only a retry with from or fresh is accepted'),
+  },
+];
