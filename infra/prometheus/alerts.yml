@@ -31,11 +31,11 @@ groups:
           summary: An agent was found dead.
           description: Its tasks went to others. See conclave_recovery_seconds for how long that took.
       - alert: ConclaveTaskWaitsLong
-        expr: max by (job) (conclave_task_oldest_waiting_seconds) > 600
+        expr: max by (job) (conclave_task_oldest_ready_seconds) > 600
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: A task has waited for more than ten minutes.
+          summary: A task that no pause or limit holds has waited for more than ten minutes.
           description: Every slot is taken, or no agent has what it needs; the status lists what is missing.
       - alert: ConclaveTasksFail
         expr: max by (job) (rate(conclave_tasks_failed_total[10m])) > 0.1 * (max by (job) (rate(conclave_tasks_completed_total[10m])) + max by (job) (rate(conclave_tasks_failed_total[10m])))
@@ -58,12 +58,19 @@ groups:
           summary: One append in a hundred takes longer than half a second.
           description: Every answer waits for one. Look at the broker's disk, and at the network between its replicas.
       - alert: ConclaveWorkNotDone
-        expr: max by (job, cause) (conclave_work_problems) > 0
+        expr: max by (job, cause) (conclave_work_problems{cause!~"failing_schedules|skipping_schedules"}) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: Agents are alive, but work does not get done.
           description: The label `cause` says why. `conclave status` names the agent or the task type, and the remedy.
+      - alert: ConclaveScheduleNotDone
+        expr: max by (job, schedule) (conclave_schedule_degraded) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The runs of a schedule keep failing, or its ticks keep being skipped.
+          description: The label `schedule` names it. `conclave status` gives the cause and the remedy.
       - alert: ConclaveUnhealthy
         expr: max by (job) (conclave_fleet_health{health="unhealthy"}) > 0
         for: 1m

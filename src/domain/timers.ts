@@ -13,6 +13,7 @@ import { RetentionWatch } from './retention/retention.ts';
 import type { Settings } from './settings/settings.ts';
 import { currentAttempt, type FleetState, type Task } from './model/state.ts';
 import { keptFailedTasks, keptTasks } from './retention/task-retention.ts';
+import { openRunsOf } from './schedules/open-runs.ts';
 import { expiryOf } from './tasks/expiry.ts';
 import { cleanupDeadlineOf } from './lifetime/cleanup.ts';
 
@@ -59,11 +60,18 @@ export class Timers {
   observe(event: LedgerEvent): void {
     switch (event.type) {
       case 'task.submitted':
-        if (event.task.notBefore !== null || event.task.options?.expiresMs !== undefined)
+        if (event.task.notBefore !== null || (event.task.options?.expiresMs ?? event.task.tick) !== undefined)
           this.#watchTask(this.#state.tasks.get(event.task.id));
         break;
       case 'task.assigned':
         if (event.attempt > 1) this.#watchTask(this.#state.tasks.get(event.id));
+        break;
+      case 'schedule.set':
+      case 'clock.read':
+        // Both can move the latest start of a tick's task.
+        for (const name of event.type === 'schedule.set' ? [event.id] : this.#state.openRuns.keys())
+          for (const task of openRunsOf(this.#state, name)) this.#watchTask(task);
+        this.#watchChanged(event);
         break;
       case 'format.raised':
         for (const task of this.#state.tasks.values()) this.#watchTask(task);
@@ -119,11 +127,13 @@ export class Timers {
     if (timer.kind === 'task.due') {
       // No event follows if the task still waits for its name.
       const due = this.#state.tasks.get(timer.id);
-      return due === undefined ? null : orExpiry(due, null);
+      return due === undefined ? null : orExpiry(this.#state, due, null);
     }
     // The slots may all hang later: check again until the task is assigned or has ended.
     const task = timer.kind === 'task.hungRetry' ? this.#state.tasks.get(timer.id) : undefined;
-    return task === undefined ? null : orExpiry(task, { ...timer, at: now + HUNG_RETRY_WAIT_MS });
+    return task === undefined
+      ? null
+      : orExpiry(this.#state, task, { ...timer, at: now + HUNG_RETRY_WAIT_MS });
   }
 
   /** Recomputes the timer of each record that the event changed. */
@@ -139,7 +149,7 @@ export class Timers {
   }
 
   #watchTask(task: Task | undefined): void {
-    if (task !== undefined) this.#set(task.spec.id, orExpiry(task, timerOf(task, this.#state)));
+    if (task !== undefined) this.#set(task.spec.id, orExpiry(this.#state, task, timerOf(task, this.#state)));
   }
 
   #watchRecord(source: TimerSource, id: string | null): void {
@@ -162,8 +172,8 @@ export class Timers {
 }
 
 /** The task's expiry or the deadline of its cleanup, unless `timer` comes before it. */
-function orExpiry(task: Task, timer: Timer | null): Timer | null {
-  const at = expiryOf(task) ?? cleanupDeadlineOf(task);
+function orExpiry(state: FleetState, task: Task, timer: Timer | null): Timer | null {
+  const at = expiryOf(state, task) ?? cleanupDeadlineOf(task);
   return at === null || (timer !== null && timer.at < at)
     ? timer
     : { kind: 'task.expiry', at, id: task.spec.id };

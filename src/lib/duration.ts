@@ -6,3 +6,21 @@ export function duration(ms: number): string {
   if (ms < 86_400_000) return `${Math.floor(ms / 3_600_000)} h`;
   return `${Math.floor(ms / 86_400_000)} d`;
 }
+
+const units = [
+  [86_400_000, 'd'],
+  [3_600_000, 'h'],
+  [60_000, 'min'],
+] as const;
+
+/** Formats a duration that somebody has set, without rounding it: `1 h 30 min`, `1 min 2.5 s`. */
+export function fullDuration(ms: number): string {
+  if (ms < 1_000) return duration(ms);
+  const parts: string[] = [];
+  let rest = Math.round(ms);
+  for (const [size, unit] of units) {
+    if (rest >= size) parts.push(`${Math.floor(rest / size)} ${unit}`);
+    rest %= size;
+  }
+  return [...parts, ...(rest === 0 ? [] : [`${rest / 1_000} s`])].join(' ');
+}

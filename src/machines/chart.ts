@@ -1,7 +1,7 @@
 /** A machine with the lookup tables that the driver needs, built once by `defineMachine`. */
 import type { AnyEventObject, AnyStateMachine, AnyStateNode } from 'xstate';
 import { invalidFields, PROBLEMS_MAX } from '../domain/model/errors.ts';
-import { duration } from '../lib/duration.ts';
+import { fullDuration } from '../lib/duration.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import type { StandardSchema } from '../sdk/standard-schema.ts';
 import type { StoredActor, PersistedState, StoredTimer } from './stored.ts';
@@ -101,5 +101,5 @@ function descendants(node: AnyStateNode): AnyStateNode[] {
 }
 
 function labelOf(delay: unknown): string {
-  return `after ${typeof delay === 'number' ? duration(delay) : String(delay)}`;
+  return `after ${typeof delay === 'number' ? fullDuration(delay) : String(delay)}`;
 }

@@ -5,7 +5,7 @@
 import { errorText } from '../domain/model/error-text.ts';
 import { ConclaveError, errorOf } from '../domain/model/errors.ts';
 import { endStatuses, isOneOf } from '../domain/model/statuses.ts';
-import { duration } from '../lib/duration.ts';
+import { fullDuration } from '../lib/duration.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import type { Clock, Subscription, TimerHandle } from '../ports.ts';
 import type { Item } from '../sdk/events.ts';
@@ -154,7 +154,7 @@ class Watch {
         this.fail(
           new ConclaveError(
             'TIMEOUT',
-            `${this.#title} did not reach ${paths.join(', ')} within ${duration(timeoutMs)}`,
+            `${this.#title} did not reach ${paths.join(', ')} within ${fullDuration(timeoutMs)}`,
           ),
         );
     };

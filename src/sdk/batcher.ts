@@ -3,11 +3,11 @@
  * succeeds or fails independently: a refused batch stores nothing, and its items are then resent one by one.
  */
 import { valueBytes } from '../domain/model/bytes.ts';
-import { errorOf, problemOf, type ErrorCode, type Problem } from '../domain/model/errors.ts';
+import { errorOf, NOT_DONE, problemOf, type ErrorCode, type Problem } from '../domain/model/errors.ts';
 import type { Clock } from '../ports.ts';
 import { DEPTH_MAX } from '../wire/codec.ts';
 import { plain } from '../wire/plain.ts';
-import { NOT_DONE, type AskOptions } from './caller.ts';
+import type { AskOptions } from './caller.ts';
 import { simplyWait } from './wait.ts';
 
 /** Stores all items or none, and resolves to one result for each. */

@@ -6,7 +6,14 @@
 import { backoffMs } from '../lib/backoff.ts';
 import { faultIn } from '../domain/health/health.ts';
 import { defaultSettings } from '../domain/settings/settings.ts';
-import { ConclaveError, errorKinds, errorOf, problem, type Problem } from '../domain/model/errors.ts';
+import {
+  ConclaveError,
+  errorKinds,
+  errorOf,
+  NOT_DONE,
+  problem,
+  type Problem,
+} from '../domain/model/errors.ts';
 import type { Headers, Ports, RequestOutcome, Subscription, Outgoing } from '../ports.ts';
 import { answered, type Answered } from '../runtime/messaging/answered.ts';
 import type { Rejections } from '../runtime/messaging/rejections.ts';
@@ -76,8 +83,6 @@ const TERM_REMEMBERED_MS = 30_000;
 /** Timeout of the status query that diagnoses a missing leader after the call's own deadline has passed. */
 const WHY_MS = 250;
 const contentType = { 'Content-Type': contentTypes.columns };
-/** Suffix for error messages about a write that certainly had no effect. */
-export const NOT_DONE = '; the request was not applied';
 
 type Unanswered = Exclude<Answered<Answer>, { readonly kind: 'answer' }>;
 

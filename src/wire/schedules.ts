@@ -1,7 +1,7 @@
 /** Schemas of the requests and views of schedules. `src/runtime/reads/schedule-views.ts` fills the views. */
 import { taskStatuses } from '../domain/model/statuses.ts';
 import { EVERY_MS_MIN, RECENT_MAX, skipCauses } from '../domain/schedules/schedule.ts';
-import { key, LONGEST_MS, Name, page, reason } from './messages/fields.ts';
+import { key, LONGEST_MS, page, reason, TypeName } from './messages/fields.ts';
 import { TaskSchema } from './messages/submit.ts';
 import { Type, type Static } from './schema.ts';
 import { Closed, Count, described, Flag, Nullable, Text, Time, words, type Shown } from './views.ts';
@@ -10,12 +10,13 @@ import { Closed, Count, described, Flag, Nullable, Text, Time, words, type Shown
 export const NEXT_TICKS = 5;
 
 export const ScheduleSchema = Closed({
-  name: Name,
+  name: TypeName,
   cron: Type.Optional(
     Type.String({
       minLength: 1,
       maxLength: 255,
-      description: 'five fields: minute, hour, day of month, month, day of week',
+      description:
+        'minute, hour, day of month, month and day of week, optionally after the second; or a shorthand such as @daily',
     }),
   ),
   timezone: Type.Optional(
@@ -29,12 +30,12 @@ export const ScheduleSchema = Closed({
     }),
   ),
   task: Type.Optional(TaskSchema),
-  overlap: Type.Optional(Flag('also tick while the last task is open; default false')),
+  overlap: Type.Optional(Flag('also tick while one of its tasks is open; default false')),
   lateMs: Type.Optional(
     Type.Integer({
       minimum: EVERY_MS_MIN,
       maximum: LONGEST_MS,
-      description: 'skip a tick that is later than this; default no limit',
+      description: 'a tick whose task cannot start within this time does not run; default no limit',
     }),
   ),
   remove: Type.Optional(Type.Literal(true, described('removes the schedule'))),
@@ -43,11 +44,11 @@ export const ScheduleSchema = Closed({
 });
 export type ScheduleMessage = Static<typeof ScheduleSchema>;
 
-export const RunScheduleSchema = Closed({ name: Name, reason, key });
+export const RunScheduleSchema = Closed({ name: TypeName, reason, key });
 export type RunScheduleMessage = Static<typeof RunScheduleSchema>;
 
 export const SchedulesSchema = Closed({
-  name: Type.Optional(Name),
+  name: Type.Optional(TypeName),
   ticks: Type.Optional(
     Type.Integer({
       minimum: 0,
@@ -72,7 +73,7 @@ const RunViewSchema = Closed({
 const SkipViewSchema = Closed({
   cause: words(
     skipCauses,
-    'overlap: the last task was open; missed: a later tick was already due; late: later than lateMs',
+    'overlap: one of its tasks was open; missed: a later tick was already due; late: later than lateMs',
   ),
   count: Count('number of consecutive ticks'),
   firstAt: Time('the first of them'),
@@ -82,11 +83,14 @@ const SkipViewSchema = Closed({
 export const ScheduleViewSchema = Closed({
   name: Text('name of the schedule'),
   type: Text('type of its task'),
-  cron: Nullable(Type.String(), 'the cron expression; null for an interval'),
+  cron: Nullable(Type.String(), 'the cron expression, in its plain form; null for an interval'),
   timezone: Nullable(Type.String(), 'time zone of the expression; null for an interval'),
   everyMs: Nullable(Type.Integer(), 'the interval; null for cron'),
-  overlap: Flag('it also ticks while the last task is open'),
-  lateMs: Nullable(Type.Integer(), 'a tick that is later than this is skipped; null for no limit'),
+  overlap: Flag('it also ticks while one of its tasks is open'),
+  lateMs: Nullable(
+    Type.Integer(),
+    'a tick whose task cannot start within this time does not run; null for no limit',
+  ),
   since: Time('when its definition last changed'),
   by: Nullable(Type.String(), 'who changed it; null if unknown'),
   paused: Nullable(
@@ -108,13 +112,14 @@ export const ScheduleViewSchema = Closed({
     SkipViewSchema,
     described(`its latest ${RECENT_MAX} series of skipped ticks, oldest first`),
   ),
+  warning: Type.Optional(Text('why its time zone may not be the intended one')),
   /** Only if the schedule was requested by name. */
   task: Type.Optional(TaskSchema),
 });
 export type ScheduleView = Shown<typeof ScheduleViewSchema>;
 
 export const ScheduleAnswerSchema = Closed({
-  name: Name,
+  name: TypeName,
   schedule: Nullable(ScheduleViewSchema, 'null once it is removed'),
 });
 

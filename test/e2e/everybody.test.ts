@@ -39,7 +39,7 @@ const views: Readonly<Record<string, readonly View[]>> = {
   schedules: [
     ['#/schedules', 'room when a task ends'],
     ['#/schedules/sweep', 'the previous task was still open'],
-    ['#/schedules/pause.new', 'What to pause'],
+    ['#/schedules/.pause', 'What to pause'],
     [task('203.0.113.4'), 'feed:partner: 2 of 2 starts used'],
   ],
   votes: [

@@ -27,6 +27,9 @@ test('a schedule is set, read, run, paused and removed over HTTP', async () => {
     tick: { schedule: 'nightly', isManual: true },
     payload: task.payload,
   });
+  const metrics = (await call('/metrics')).text;
+  expect(metrics).toContain('conclave_schedule_degraded{schedule="nightly"} 0');
+  expect(metrics).toContain('conclave_type_ready_tasks{type="scan"} 0');
   await call(`${root}/pauses/schedule:nightly`, { method: 'PUT' });
   expect((await call(url)).body).toMatchObject({
     task,

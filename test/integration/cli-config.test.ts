@@ -54,6 +54,16 @@ async function refused(words: readonly string[], env: Dependencies['env'] = {}):
 }
 
 describe('where a value comes from', () => {
+  test('an empty file does not silently select the fleet default', async () => {
+    const empty = ['--config', file('empty.yaml', '\n')];
+    expect(await refused(['config', ...empty])).toContain('empty.yaml, which is empty');
+    expect((await shown(empty, { CONCLAVE_FLEET: 'prod' })).warnings).toEqual([]);
+    expect((await shown(['--config', '/dev/null'])).warnings).toEqual([]);
+    expect((await shown(['--config', file('notes.yaml', '# fleet: prod')])).warnings).toEqual([
+      expect.stringContaining('sets no key'),
+    ]);
+  });
+
   test('option over variable over file over default', async () => {
     const conf = file(
       'conclave.yaml',

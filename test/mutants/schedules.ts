@@ -3,6 +3,7 @@ import { of, type Mutant } from './mutant.ts';
 
 const rule = 'schedules';
 const ticks = 'src/domain/schedules/decide-ticks.ts';
+const guards = (name: string) => of('simulation/schedule-guards', name);
 const fleet = (name: string) => of('simulation/schedules', name);
 
 export const schedules: readonly Mutant[] = [
@@ -21,6 +22,30 @@ export const schedules: readonly Mutant[] = [
     find: 'if (!schedule.overlap) skipUntil',
     replace: 'if (false) skipUntil',
     tests: fleet('ticks are skipped and counted in one event'),
+  },
+  {
+    rule,
+    breaks: 'a tick starts beside an open task that is not the last',
+    file: ticks,
+    find: 'return !overlap && openRuns.has(name);',
+    replace: 'return false;',
+    tests: guards('no tick starts beside an earlier task after %s'),
+  },
+  {
+    rule,
+    breaks: 'removing a schedule lifts its pause',
+    file: 'src/domain/schedules/apply-schedule.ts',
+    find: 'if (format < 4) pauses.delete',
+    replace: 'pauses.delete',
+    tests: guards('a pause outlasts removing and setting its schedule'),
+  },
+  {
+    rule,
+    breaks: 'lateMs ends a task that has started',
+    file: 'src/domain/schedules/late-starts.ts',
+    find: "return startedAt === null && (end === 'lost' || end === 'returned');",
+    replace: 'return end !== null;',
+    tests: guards('does not limit a delay, a retry, a manual run or a manual retry'),
   },
   {
     rule,

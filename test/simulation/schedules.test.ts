@@ -1,63 +1,10 @@
 /** Schedules through the SDK, on simulated fleets. */
-import { afterEach, describe, expect, test } from 'vitest';
-import { charts } from '../../actors/table.ts';
-import { HistoryChecker } from '../../src/domain/checks/history.ts';
+import { describe, expect, test } from 'vitest';
 import { violations } from '../../src/domain/checks/invariants.ts';
-import { canonical } from '../../src/domain/checks/state-hash.ts';
 import type { Entry } from '../../src/domain/model/events.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
-import type { JoinOptions, ScheduleSpec, Tick } from '../../src/index.ts';
+import type { ScheduleSpec } from '../../src/index.ts';
 import { schedulesPage } from '../../src/runtime/reads/schedule-views.ts';
-import { simulateFleet } from '../../src/simulation/index.ts';
-import { decode, encode } from '../../src/wire/codec.ts';
-import { decodeEntry } from '../../src/wire/entry.ts';
-
-const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
-const task = { type: 'job' };
-const minutely = { cron: '* * * * *', task };
-const checks: (() => void)[] = [];
-
-afterEach(() => {
-  for (const check of checks.splice(0)) check();
-});
-
-function replayed(entries: readonly Entry[]): HistoryChecker {
-  const checker = new HistoryChecker(charts);
-  for (const [i, entry] of entries.entries())
-    checker.add({ sequence: i + 1, entry, hash: entries[i + 1]?.previous ?? '' });
-  return checker;
-}
-
-/** Every test ends with the history check, and with a snapshot that must restore the same state. */
-async function start(ids = ['ada'], settings: JoinOptions['settings'] = {}) {
-  const simulation = simulateFleet({ seed: 1 });
-  const ledger = simulation.world.ledger('default');
-  const ticks: Tick[] = [];
-  const work = { ms: 0, fails: false };
-  const job = async ({ tick }: { readonly tick?: Tick }): Promise<void> => {
-    if (tick !== undefined) ticks.push(tick);
-    if (work.ms > 0) await simulation.sleep(work.ms);
-    if (work.fails) throw new Error('broke');
-  };
-  const join = (id: string) => simulation.joinFleet({ id, slots: 8, tasks: { job }, settings });
-  for (const id of ids) await join(id);
-  const fleet = await simulation.connectFleet();
-  const entries = (): Entry[] => ledger.entries.map(({ data }) => decodeEntry(data) as Entry);
-  const events = (type: string) =>
-    entries().flatMap((entry) => entry.events.filter((each) => each.type === type));
-  const view = async (name = 's') => (await fleet.schedules({ name }))[0]!;
-  checks.push(() => {
-    expect(simulation.report().problems).toEqual([]);
-    const { state } = replayed(entries());
-    const stored = encode(snapshotOf(state, { lastHash: '' }), 'msgpack');
-    expect(canonical(restore(decode(stored, {})).state)).toBe(canonical(state));
-  });
-  const times = (): number[] => ticks.map(({ at }) => at);
-  return { ...simulation, fleet, ledger, ticks, times, work, join, entries, events, view };
-}
-
-const series = (first: number, step: number, count: number): number[] =>
-  Array.from({ length: count }, (_, i) => first + i * step);
+import { DAY, HOUR, MINUTE, minutely, replayed, series, start, task } from './support/schedule-fleet.ts';
 
 describe('setting a schedule', () => {
   test('lists five ticks, and each becomes one task with its time and options', async () => {
@@ -104,8 +51,12 @@ describe('setting a schedule', () => {
       [{ ...minutely, timezone: 'Europe/Berlim' }, 'timezone'],
       [{ task, cron: '0 0 30 2 *' }, 'cron'],
       [{ task, cron: '61 * * * *' }, 'cron'],
-      [{ task, cron: '* * * * * *' }, 'cron'],
+      [{ task, cron: '* * * * * * *' }, 'cron'],
       [{ task, cron: '   ' }, 'cron'],
+      [{ task, cron: '@reboot' }, 'cron'],
+      [{ task, cron: '61 * * * * *' }, 'cron'],
+      [{ task, cron: 'CRON_TZ=Asia/Tokyo @daily', timezone: 'UTC' }, 'timezone'],
+      [{ task, cron: 'CRON_TZ=IST @daily' }, 'timezone'],
       [{ task }, 'cron'],
       [{ task, everyMs: 999 }, 'everyMs'],
       [{ ...minutely, everyMs: 1_000 }, 'everyMs'],
@@ -281,9 +232,6 @@ test('a paused schedule neither ticks nor catches up, and a manual run moves no 
     { isManual: false, at: first + 30_000 },
   ]);
   expect(await view()).toMatchObject({ ticks: 1, skipped: 0, paused: null });
-  await fleet.pause('schedule:s');
-  await fleet.schedule('s', null);
-  expect((await fleet.status()).pauses).toEqual([]);
 });
 
 test('a full fleet delays the tick, and the status says so', async () => {

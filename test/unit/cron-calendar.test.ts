@@ -1,5 +1,6 @@
 /** Cron ticks across daylight saving, against a reference that watches the local clock in steps of a quarter of an hour. */
 import { describe, expect, test, vi } from 'vitest';
+import { parseCron } from '../../src/lib/parse/cron.ts';
 import { cronCalendar } from '../../src/runtime/reads/cron-calendar.ts';
 
 const STEP_MS = 900_000;
@@ -19,6 +20,10 @@ const expressions: Readonly<Record<string, Matches>> = {
   '0,15 2,3 * * SUN': (local) =>
     local.getUTCDay() === 0 && [2, 3].includes(local.getUTCHours()) && local.getUTCMinutes() < 30,
   '30 */2 * * *': (local) => local.getUTCHours() % 2 === 0 && local.getUTCMinutes() === 30,
+  '*/15 1-3 * 3,4,9-11 SUN': (local) =>
+    local.getUTCDay() === 0 &&
+    [2, 3, 8, 9, 10].includes(local.getUTCMonth()) &&
+    [1, 2, 3].includes(local.getUTCHours()),
   '15 * * 3,10 *': (local) => [2, 9].includes(local.getUTCMonth()) && local.getUTCMinutes() === 15,
 };
 
@@ -36,16 +41,16 @@ function localTimes(timeZone: string): number[] {
 }
 
 function reference(cron: string, matches: Matches, times: readonly number[]): number[] {
-  const isEveryHour = cron.split(' ')[1]?.startsWith('*') === true;
+  const followsClock = /^(\S+ )?\*/.test(cron);
   const ticks: number[] = [];
   const date = new Date(0);
   const isMatch = (local: number): boolean => date.setTime(local) > 0 && matches(date);
   let latest = times[0] ?? 0;
   for (let i = 1; i < times.length; i++) {
     const local = times[i] ?? 0;
-    let isTick = isEveryHour && isMatch(local);
+    let isTick = followsClock && isMatch(local);
     // A fixed time ticks when the clock first reaches or passes it.
-    for (; latest < local; latest += STEP_MS) isTick ||= !isEveryHour && isMatch(latest + STEP_MS);
+    for (; latest < local; latest += STEP_MS) isTick ||= !followsClock && isMatch(latest + STEP_MS);
     if (isTick) ticks.push(FROM + i * STEP_MS);
   }
   return ticks;
@@ -82,6 +87,11 @@ describe('an expression', () => {
     ['0 0 1 3 *', '2027-03-01T00:00'],
     ['0 12 L * *', '2027-02-28T12:00'],
     ['5/15 * * * *', '2027-02-01T00:05'],
+    ['0 9 ? * TUE', '2027-02-02T09:00'],
+    ['0 9 * * 5L', '2027-02-26T09:00'],
+    ['0 9 14W * *', '2027-02-15T09:00'],
+    ['0 9 LW * *', '2027-02-26T09:00'],
+    ['0 9 * * FRI#2', '2027-02-12T09:00'],
     ['0 9 * * 7', '2027-02-07T09:00'],
     ['0 9 3 * fri', '2027-02-03T09:00'],
   ])('%s comes at %s', (cron, expected) => {
@@ -93,5 +103,51 @@ describe('an expression', () => {
     const ticks = [next('0 0 * * 0', '2027-09-01T00:00Z'), next('0 0 5 9 *', '2027-09-04T23:59Z')];
     vi.unstubAllEnvs();
     expect(ticks).toEqual(['2027-09-05T00:00', '2027-09-05T00:00']);
+  });
+});
+
+test('ticks with seconds are found and counted from any instant', () => {
+  const cron = { cron: '5,20,55 */2 * * * *', timezone: 'Europe/Berlin' };
+  const ticks = [0, 2, 4, 6].flatMap((minute) => [5, 20, 55].map((s) => FROM + minute * 60_000 + s * 1_000));
+  for (let after = FROM; after < FROM + 180_000; after += 2_500) {
+    const due = ticks.filter((tick) => tick > after && tick <= after + 130_000);
+    expect(cronCalendar.next(cron, after)).toBe(due[0]);
+    expect(cronCalendar.span(cron, after, after + 130_000)).toEqual({
+      count: due.length,
+      lastAt: due.at(-1),
+    });
+  }
+});
+
+describe('the plain form', () => {
+  test.each([
+    ['@Daily', '0 0 * * *'],
+    ['@weekly', '0 0 * * 0'],
+    [' 0  30 9 * * ?', '30 9 * * ?'],
+    ['50-10/10 0 9 * * *', '50,0,10 0 9 * * *'],
+    ['0 22-2 * * *', '0 22-23,0-2 * * *'],
+    ['0 12,21-3/2 * * *', '0 12,21,23,1,3 * * *'],
+    ['0 0 30-1 nov-February *', '0 0 30-31,1 11-12,1-2 *'],
+    ['0 0 * * FRI-MON', '0 0 * * 5-6,0-1'],
+    ['0 0 * * 5-0', '0 0 * * 5-6,0'],
+    ['0 0 * * 7-2', '0 0 * * 0,1,2'],
+    ['0 0 * sept monday,Thurs-saturday', '0 0 * SEP MON,THU-SAT'],
+    ['0 0 * * friday#2', '0 0 * * FRI#2'],
+    ['5/15 9-17 L jan fri-sun,FRIL', '5/15 9-17 L jan fri-sun,FRIL'],
+  ])('of %s is %s', (typed, cron) => {
+    expect(parseCron(typed)).toEqual({ ok: true, value: { cron, timezone: null } });
+    expect(cronCalendar.problemsOf({ cron, timezone: 'UTC' })).toEqual([]);
+  });
+
+  test.each(['0 25-2 * * *', '0 0 5-0 * *', '0 22-2/0 * * *', '0 0 * * mondays'])(
+    'of %s stays invalid',
+    (cron) => {
+      expect(parseCron(cron)).toMatchObject({ value: { cron } });
+      expect(cronCalendar.problemsOf({ cron, timezone: 'UTC' })).toHaveLength(1);
+    },
+  );
+
+  test.each(['0 12 * * ? *', '0 18 ? * MON-FRI *'])('does not read the year of %s as a day', (cron) => {
+    expect(parseCron(cron)).toMatchObject({ ok: false, message: expect.stringContaining('year') });
   });
 });

@@ -92,6 +92,7 @@ describe('a typed time', () => {
     ['12:00 UTC', '2026-03-29T12:00:00Z'],
     ['2026-01-05 18:36', '2026-01-05T17:36:00Z'],
     ['2026-01-05T18:36:00-05:00', '2026-01-05T23:36:00Z'],
+    ['02:36:05+09:00', '2026-03-29T17:36:05Z'],
     ['1h', '2026-03-29T17:00:00Z'],
   ])('%s is %s', (text, time) => {
     expect(parseLocalTime(text, local)).toEqual({ ok: true, value: Date.parse(time) });
@@ -102,7 +103,10 @@ describe('a typed time', () => {
   });
 
   it('is shown in a named zone', () => {
-    expect(localTimeText(local.now, 'Asia/Kolkata')).toBe('2026-03-29 23:30:00');
+    expect(localTimeText(local.now, 'Asia/Kolkata')).toBe('2026-03-29 23:30:00+05:30');
+    expect(localTimeText(local.now, 'America/St_Johns')).toBe('2026-03-29 15:30:00-02:30');
+    expect(localTimeText(local.now, 'UTC')).toBe('2026-03-29 18:00:00Z');
+    expect(parseZone('BST')).toMatchObject({ message: expect.stringContaining('Europe/London') });
     expect(zoneText(local.now, local.zone)).toBe('Europe/Berlin (UTC+2)');
     expect(parseZone('Mars/Olympus').ok).toBe(false);
   });

@@ -140,7 +140,7 @@ test('a snapshot keeps the expiry of a retried task and the end of a timed pause
   accept(decideRetry(fleet, id));
   pauseUntil(fleet, 'type:scan', fleet.at + 9, 'busy');
   const { state } = restore(snapshotOf(fleet.state, { lastHash: '' }));
-  expect(expiryOf(state.tasks.get(id)!)).toBe(fleet.at + 1_000);
+  expect(expiryOf(state, state.tasks.get(id)!)).toBe(fleet.at + 1_000);
   expect(state.pauses.get('type:scan')?.until).toBe(fleet.at + 9);
 });
 

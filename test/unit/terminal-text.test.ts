@@ -1,5 +1,6 @@
 /** Text from users and agents, as the command prints it. */
 import { expect, test } from 'vitest';
+import { timeOfDayText } from '../../src/cli/output/time-of-day.ts';
 import { statusText } from '../../src/cli/commands/status.ts';
 import { taskText } from '../../src/cli/commands/tasks.ts';
 import { logText } from '../../src/cli/output/logger.ts';
@@ -108,7 +109,13 @@ test('a log record is one line, followed only by an indented stack', () => {
     msg: hostile,
     err: { message: hostile, stack: 'a\n\u001b' },
   };
-  expect(rendered(logText(record), false).slice('[00:00:00] '.length)).toBe(
+  expect(rendered(logText(record), false).replace(/^\[[\d:]{8}(Z|[+-][\d:]{5})\] /, '')).toBe(
     `WARN: ada: ${escaped} {"err":{"message":"${escaped}"}}\n    a\n    \\u001b`,
+  );
+});
+
+test('a time of day has its offset', () => {
+  expect(Date.parse(`2026-03-01T${timeOfDayText(Date.UTC(2026, 2, 1, 12, 0, 5))}`) % 86_400_000).toBe(
+    43_205_000,
   );
 });

@@ -1,4 +1,5 @@
 /** `conclave events`: streams committed events, at most once. To miss nothing, read the ledger instead. */
+import { timeOfDayText } from '../output/time-of-day.ts';
 import type { Command } from 'commander';
 import { eventPatternOf, type EventPattern } from '../../wire/event-kinds.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
@@ -64,7 +65,7 @@ async function follow(
 
 function lineOf(kind: string, item: Record<string, unknown>, at: number): Printable {
   const { id, ...rest } = item;
-  const time = new Date(at).toTimeString().slice(0, 8);
+  const time = timeOfDayText(at);
   const subject = typeof id === 'string' ? `${id} ` : '';
   return compose`${colors.dim(time)} ${colors.bold(kind)} ${subject}${clipped(JSON.stringify(rest), 160)}`;
 }

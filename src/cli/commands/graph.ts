@@ -6,7 +6,7 @@ import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
 import type { ChartGraph } from '../../lib/chart-graph.ts';
 import { withFolder } from '../input/named-files.ts';
 import { printAnswer, printExact } from '../output/terminal.ts';
-import { sharedOptionsOf } from '../input/shared-options.ts';
+import { configure, sharedOptionsOf } from '../input/shared-options.ts';
 import { integer, name, oneOf, withChoices } from '../input/values.ts';
 import { readStatechart } from './statecharts.ts';
 
@@ -78,6 +78,7 @@ async function shapeOf(chart: string, at: number | undefined, command: Command):
     return ownChartOf(charts[own]);
   }
   const type = name('chart', 'type')(chart.replace(/^type:/, ''));
+  await configure(command, true);
   const { shape = null } = await readStatechart(command, { type, at });
   if (shape !== null) return shape;
   throw new ConclaveError('NOT_FOUND', `the shape of ${type} was too large to store, or is invalid`);

@@ -1,8 +1,9 @@
 /** `conclave history` lists earlier events and the fleet's downtime. It reads the ledger, so it needs no leader. */
 import type { Command } from 'commander';
+import { given } from '../../domain/model/fields.ts';
 import { parsedOrThrow } from '../../domain/model/parsed.ts';
 import { duration } from '../../lib/duration.ts';
-import { localTimeText, parseZone, systemZone, zoneText } from '../../lib/parse/local-time.ts';
+import { lacksOffset, localTimeText, parseZone, systemZone, zoneText } from '../../lib/parse/local-time.ts';
 import { eventPatternOf, type EventPattern } from '../../wire/event-kinds.ts';
 import type { DowntimeView, EventHistoryView } from '../../wire/history.ts';
 import { EVENTS, EVENTS_MAX, rangeOf, SEARCH_MAX, type TypedRange } from '../../wire/history-query.ts';
@@ -35,10 +36,12 @@ export function addHistory(program: Command): void {
       list(eventPatternOf),
     )
     .option('--around <time>', 'the five minutes around a time such as 18:36')
-    .option('--since <time>', 'from this time, such as 18:30, 2026-03-01 18:30 or 1h')
+    .option('--since <time>', 'from this time, such as 18:30, 2026-03-01 18:30+01:00 or 1h')
     .option('--until <time>', 'up to this time')
-    .option('--timezone <zone>', "of the times that you type and read (default: this machine's)", (zone) =>
-      parsedOrThrow('timezone', parseZone(zone)),
+    .option(
+      '--timezone <zone>',
+      "of the times that you type and read (default: this machine's, but a date without an offset is UTC)",
+      (zone) => parsedOrThrow('timezone', parseZone(zone)),
     )
     .option('--search <text>', 'only events with this text', text('search', { min: 1, max: SEARCH_MAX }))
     .option('--attention', 'only warnings and failures')
@@ -56,7 +59,7 @@ async function history(kinds: readonly EventPattern[], options: Options, command
   const shared = sharedOptionsOf(command);
   const { timezone: zone = systemZone(), search, attention, limit } = options;
   const now = Date.now();
-  const range = rangeOf(options, { now, zone });
+  const range = rangeOf(options.timezone === undefined ? withDatesInUtc(options) : options, { now, zone });
   const { readEventHistory } = await import('../../sdk/replay.ts');
   const query = { ...range, kinds, search, attention, limit };
   const view = await readEventHistory(await connectOptionsOf(shared, 'history'), query);
@@ -73,6 +76,13 @@ async function history(kinds: readonly EventPattern[], options: Options, command
       ],
     ]),
   );
+}
+
+/** Every command reads a date without an offset as UTC. */
+function withDatesInUtc({ around, since, until }: TypedRange): TypedRange {
+  const inUtc = (time: string | undefined): string | undefined =>
+    time === undefined || !lacksOffset(time) ? time : `${time.trim()}${time.includes(':') ? '' : ' 00:00'}Z`;
+  return given({ around: inUtc(around), since: inUtc(since), until: inUtc(until) });
 }
 
 type TimeText = (at: number) => string;

@@ -57,9 +57,22 @@ async function list({ fleet, print }: Connected, options: Options): Promise<void
 }
 
 function rowOf(proposal: ProposalView): Cell[] {
-  const { id, type, status, tally, openedAt, proposer } = proposal;
+  const { id, type, status, tally, people, openedAt, proposer } = proposal;
   const { approve, reject, abstain, notVoted } = tally;
-  const weights = [approve, reject, abstain, notVoted].map(({ weight }) => weight);
+  const { ballots = [], names = [] } = people ?? {};
+  const cast = (decision: string): number => ballots.filter((each) => each.decision === decision).length;
+  const hasVoters = approve.count + reject.count + abstain.count + notVoted.count > 0;
+  const cell = ({ weight }: typeof approve, persons: number): Cell => {
+    if (persons === 0) return weight;
+    const text = `${persons} ${persons === 1 ? 'person' : 'people'}`;
+    return hasVoters ? `${weight} + ${text}` : text;
+  };
+  const weights = [
+    cell(approve, cast('approve')),
+    cell(reject, cast('reject')),
+    cell(abstain, cast('abstain')),
+    cell(notVoted, names.length - ballots.length),
+  ];
   return [id, type, status, ...weights, ago(openedAt), proposer, subjectLine(proposal)];
 }
 

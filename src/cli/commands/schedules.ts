@@ -4,7 +4,7 @@ import { ConclaveError, renamed } from '../../domain/model/errors.ts';
 import { EVERY_MS_MIN, singleUseOptions, timingText } from '../../domain/schedules/schedule.ts';
 import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
 import type { ScheduleView } from '../../index.ts';
-import { duration } from '../../lib/duration.ts';
+import { duration, fullDuration } from '../../lib/duration.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { addPeopleOptions } from '../input/people-options.ts';
 import { addTaskFlags } from '../input/task-flags.ts';
@@ -27,17 +27,21 @@ export function addSchedule(program: Command): void {
   const command = program
     .command('schedule')
     .description('submit a task repeatedly; repeating the command changes nothing')
-    .argument('<name>', 'name of the schedule', name('name'))
+    .argument('<name>', 'name of the schedule', name('name', 'type'))
     .argument('<type>', 'task type, which selects the handler', name('type', 'type'))
     .option(
       '--cron <expression>',
-      'minute, hour, day of month, month and day of week',
+      'minute, hour, day of month, month and day of week, optionally after the second; or a shorthand such as @daily',
       text('cron', { max: 255 }),
     )
     .option('--timezone <zone>', 'IANA time zone of --cron (default: UTC)', text('timezone', { max: 64 }))
     .option('--every <duration>', 'interval between ticks, instead of --cron', milliseconds('every', span))
-    .option('--overlap', 'also tick while the last task is open')
-    .option('--late <duration>', 'skip a tick that is later than this', milliseconds('late', span))
+    .option('--overlap', 'also tick while one of its tasks is open')
+    .option(
+      '--late <duration>',
+      'do not run a tick whose task cannot start within this time',
+      milliseconds('late', span),
+    )
     .option('--payload <json>', 'JSON, @file, or - for standard input', jsonOption('payload'));
   addTaskFlags(command, singleUseOptions).option(
     '--approval',
@@ -50,7 +54,7 @@ export function addUnschedule(program: Command): void {
   program
     .command('unschedule')
     .description('remove a schedule; its tasks continue')
-    .argument('<name>', 'name of the schedule', name('name'))
+    .argument('<name>', 'name of the schedule', name('name', 'type'))
     .action(onFleet(remove));
 }
 
@@ -58,7 +62,7 @@ export function addSchedules(program: Command): void {
   program
     .command('schedules')
     .description('list schedules, or show one')
-    .argument('[name]', 'name of a schedule', name('name'))
+    .argument('[name]', 'name of a schedule', name('name', 'type'))
     .action(onFleet(list));
 }
 
@@ -66,7 +70,7 @@ export function addRunSchedule(program: Command): void {
   program
     .command('run-schedule')
     .description("submit a schedule's task now; no tick moves")
-    .argument('<name>', 'name of the schedule', name('name'))
+    .argument('<name>', 'name of the schedule', name('name', 'type'))
     .action(onFleet(run));
 }
 
@@ -104,7 +108,12 @@ async function list({ fleet, print }: Connected, named: string | undefined): Pro
   }
   const schedules = await fleet.schedules();
   const titles = ['name', 'type', 'when', 'next', 'last task', 'ticks', 'skipped'];
-  print(schedules, () => (schedules.length === 0 ? 'no schedules' : tableOf(titles, schedules.map(rowOf))));
+  const warnings = schedules.flatMap((each) =>
+    each.warning === undefined ? [] : [`warning: ${each.name}: ${each.warning}`],
+  );
+  print(schedules, () =>
+    schedules.length === 0 ? 'no schedules' : [tableOf(titles, schedules.map(rowOf)), ...warnings],
+  );
 }
 
 async function find(fleet: Connected['fleet'], named: string): Promise<ScheduleView> {
@@ -137,8 +146,9 @@ function detailsOf(schedule: ScheduleView) {
     ['type', type],
     ['payload', (task?.payload ?? null) === null ? null : brief(task?.payload)],
     ['when', whenOf(schedule)],
-    ['overlap', overlap ? 'allowed' : 'ticks are skipped while the last task is open'],
-    ['late', lateMs === null ? null : `skipped after ${duration(lateMs)}`],
+    ['warning', schedule.warning ?? null],
+    ['overlap', overlap ? 'allowed' : 'ticks are skipped while one of its tasks is open'],
+    ['late', lateMs === null ? null : `skipped after ${fullDuration(lateMs)}`],
     [
       'paused',
       paused === null

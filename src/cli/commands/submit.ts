@@ -23,6 +23,8 @@ import { BATCH_BYTES, BATCH_TASKS, submitLines } from './submit-lines.ts';
 interface Options extends TaskFlagValues {
   readonly jsonl?: string;
   readonly key?: string;
+  readonly name?: string;
+  readonly replaces?: boolean;
   readonly count: number;
   readonly toEach?: boolean;
   readonly wait?: boolean;
@@ -78,6 +80,11 @@ async function submit(type: string, options: Options, command: Command): Promise
   if (options.key !== undefined && count > 1)
     throw invalidField('key', 'identifies one task and cannot be combined with --count');
   const { jsonl } = options;
+  if (options.name !== undefined && options.replaces !== true && (jsonl !== undefined || count > 1))
+    throw invalidField(
+      'name',
+      `identifies one task and cannot be combined with ${count > 1 ? '--count' : '--jsonl'}`,
+    );
   if (jsonl !== undefined) {
     await withFleet(command, (connected) =>
       submitFile(connected, taskOf(type, options), { path: jsonl, wait }),

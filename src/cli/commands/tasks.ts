@@ -1,7 +1,7 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with its attempts and its workflow. */
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import { given } from '../../domain/model/fields.ts';
-import { duration } from '../../lib/duration.ts';
+import { duration, fullDuration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
 import type { ErrorCause } from '../../domain/model/events.ts';
 import { errorText } from '../../domain/model/error-text.ts';
@@ -206,7 +206,7 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
     ['requires', task.requiredCapabilities.join(', ')],
     ['submitted', ago(task.submittedAt, now)],
     ['ended', task.endedAt === null ? null : ago(task.endedAt, now)],
-    ['run timeout', task.runTimeoutMs === null ? null : duration(task.runTimeoutMs)],
+    ['run timeout', task.runTimeoutMs === null ? null : fullDuration(task.runTimeoutMs)],
     ['max retries', task.maxRetries],
     ...optionFacts(task, 'command').map(([label, value]) => [label.toLowerCase(), value] as const),
     ['progress', progressText(task.progress)],

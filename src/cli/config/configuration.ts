@@ -58,6 +58,7 @@ export function configurationOf(read: Layers, of: { readonly hasLogin: boolean }
     file: read.file,
     settings,
     warnings: [
+      ...(read.warnings ?? []),
       ...(read.context?.warnings ?? []),
       ...unknownVariables(),
       ...quotedLogins(entry),

@@ -34,9 +34,14 @@ import type { Given, Layer } from './source.ts';
 const LISTED_MAX = 16;
 
 /** Throws `INVALID` listing every problem, or `TOO_LARGE`. */
-export function readConfigFile(file: string): Layer {
+export function readConfigFile(file: string, { mayBeBlank = true } = {}): Layer {
   const lines = new LineCounter();
   const text = readText({ field: 'config', path: file, bytesMax: fileBytesMax.configuration });
+  if (!mayBeBlank && text.trim() === '')
+    throw invalidField(
+      'config',
+      `names the file ${file}, which is empty; to use the fleet default, write "fleet: default" in it`,
+    );
   const comment = /^\s*(?:\/\/|\/\*)/.exec(text);
   if (comment !== null)
     throw invalidField(

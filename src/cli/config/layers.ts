@@ -2,6 +2,7 @@
  * Reads the configuration sources without merging them. In order of precedence: options, environment variables, a NATS context
  * named by either, the file, and a context named by the file or selected in the `nats` command.
  */
+import { devNull } from 'node:os';
 import type { Parser } from '../input/values.ts';
 import { quoted } from '../../lib/parse/parsed.ts';
 import { invalidField } from '../../domain/model/errors.ts';
@@ -27,19 +28,29 @@ export interface Layers {
   readonly layers: readonly Layer[];
   readonly file: string | null;
   readonly context: NatsContext | null;
+  readonly warnings?: readonly string[];
 }
 
 /** Throws `INVALID`, naming the source of the bad value. */
 export async function readLayers(line: CommandLine): Promise<Layers> {
   const options = withLogins(new Map([...(await setValues(line.sets)), ...line.values]));
   const variables = withLogins(variableValues());
-  const file = line.file ?? variable('CONCLAVE_CONFIG') ?? findConfigFile();
-  const inFile = withLogins(file === null ? new Map() : (await import('./file.ts')).readConfigFile(file));
+  const named = line.file ?? variable('CONCLAVE_CONFIG');
+  const file = named ?? findConfigFile();
+  // A file that a failed template left empty must not send the command to another fleet.
+  const selectsFleet =
+    named !== undefined && named !== devNull && !options.has('fleet') && !variables.has('fleet');
+  const inFile = withLogins(
+    file === null
+      ? new Map()
+      : (await import('./file.ts')).readConfigFile(file, { mayBeBlank: !selectsFleet }),
+  );
+  const warnings = selectsFleet && inFile.size === 0 ? [`${named} sets no key, so the fleet is default`] : [];
   const near = contextIn(line, [options, variables]);
   const context = near ?? contextIn(line, [inFile]) ?? selectedOf(line);
   const fromContext = withLogins(context?.values ?? new Map());
   const last = near === null ? [inFile, fromContext] : [fromContext, inFile];
-  return { layers: [options, variables, ...last], file, context };
+  return { layers: [options, variables, ...last], file, context, warnings };
 }
 
 /** Reads a single file, for validation. */

@@ -12,6 +12,7 @@ import { keyAt, keys, logLevels, type KeyPath, type ValueOf } from '../config/ke
 import { layersOfLine, readLayers, type CommandLine } from '../config/layers.ts';
 import { sourceText, type Given } from '../config/source.ts';
 import { remark } from '../output/terminal.ts';
+import { timeWarningsOf, watchTimes } from './time-warnings.ts';
 import { repeated, text, type Parser } from './values.ts';
 
 const HEADING = 'Common options:';
@@ -108,6 +109,7 @@ export function addSharedOptions(program: Command): void {
     for (const definition of loginOptions)
       addShared(command, optionOf(definition).helpGroup(HEADING).hideHelp());
     command.addHelpText('after', '\nNATS connection options: conclave --help');
+    watchTimes(command);
   }
 }
 
@@ -124,14 +126,15 @@ const configurations = new WeakMap<Command, Configuration>();
 /** Commands that need no fleet must work with an invalid configuration. */
 const alone: ReadonlySet<string> = new Set(['decode', 'graph', 'token', 'completion', 'config', 'schema']);
 
-/** Builds a command's configuration before it runs. Throws `INVALID`. */
-export async function configure(command: Command): Promise<void> {
+/** Builds a command's configuration before it runs. A command that only sometimes needs a fleet calls it again then. Throws `INVALID`. */
+export async function configure(command: Command, needsFleet = !alone.has(command.name())): Promise<void> {
   const line = commandLineOf(command);
-  const layers = await (alone.has(command.name()) ? layersOfLine(line) : readLayers(line));
+  const layers = await (needsFleet ? readLayers(line) : layersOfLine(line));
   const configuration = configurationOf(layers, line);
   configurations.set(command, configuration);
-  if (alone.has(command.name()) || sharedOptionsOf(command).isJson) return;
-  for (const warning of configuration.warnings) remark(`conclave: ${warning}`);
+  if (!needsFleet || sharedOptionsOf(command).isJson) return;
+  for (const warning of [...configuration.warnings, ...timeWarningsOf(command)])
+    remark(`conclave: ${warning}`);
 }
 
 /** The configuration that `configure` built for the command. */

@@ -1,4 +1,5 @@
 /** Logs of the command's processes: readable lines on standard error, or pino's JSON lines with --json. */
+import { timeOfDayText } from './time-of-day.ts';
 import pino from 'pino';
 import { hasColors } from '../input/environment.ts';
 import type { SharedOptions } from '../input/shared-options.ts';
@@ -38,7 +39,7 @@ export function logText({ level, time, agent = '', msg = '', ...fields }: LogRec
   const stack = typeof fields.err?.stack === 'string' ? fields.err.stack.split('\n') : [];
   const shown = stack.length === 0 ? fields : { ...fields, err: { ...fields.err, stack: undefined } };
   const details = Object.keys(shown).length === 0 ? '' : colors.dim(` ${JSON.stringify(shown)}`);
-  const clock = new Date(time).toTimeString().slice(0, 8);
+  const clock = timeOfDayText(time);
   return [compose`[${clock}] ${label}: ${agent}: ${msg}${details}`, ...stack.map((line) => `    ${line}`)];
 }
 

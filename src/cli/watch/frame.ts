@@ -1,4 +1,5 @@
 /** Renders the fleet overview as terminal lines of a given width and height. */
+import { timeOfDayText } from '../output/time-of-day.ts';
 import { duration } from '../../lib/duration.ts';
 import type { LineView } from '../../wire/history.ts';
 import type { OverviewView } from '../../wire/overview.ts';
@@ -161,7 +162,7 @@ function votesOf({ votes, at }: OverviewView, fit: Fit): Printable[] {
 }
 
 function newsOf({ at, text, detail }: OverviewView['news'][number]): string {
-  const time = new Date(at).toTimeString().slice(0, 8);
+  const time = timeOfDayText(at);
   return `${time} ${text}${detail === null ? '' : `: ${detail}`}`;
 }
 

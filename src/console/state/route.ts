@@ -18,7 +18,7 @@ export const views = [
 export type View = (typeof views)[number];
 
 /** The item of the schedules view that opens the form to pause work. No schedule can have this name. */
-export const NEW_PAUSE = 'pause.new';
+export const NEW_PAUSE = '.pause';
 
 export interface Route {
   readonly view: View;

@@ -1,4 +1,4 @@
-/** Names and keys that release 0.2.0 refuses. They need format 3, because a 0.2.0 leader could not deliver work that has them. */
+/** Names and keys that an earlier release refuses. Most need format 3, because a 0.2.0 leader could not deliver work that has them. */
 import { isIdName } from '../../lib/parse/name.ts';
 import { hasReservedKey, reservedKeys } from '../../lib/reserved-keys.ts';
 import { refused, type DecisionContext, type Refusal } from '../model/decision.ts';
@@ -36,6 +36,17 @@ export function requireFormatOfTasks(context: DecisionContext, tasks: readonly T
 export function requireFormatOfProposal(context: DecisionContext, proposal: ProposalInput): Refusal | null {
   const wide = context.state.format >= FORMAT ? null : wideInProposal(proposal);
   return wide === null ? null : requireFormat(context, FORMAT, wide);
+}
+
+/** A leader of release 0.3.0 refuses the ballot of a person with `|` in the name, such as `auth0|abc123`. */
+export function requireFormatOfVoters(
+  context: DecisionContext,
+  proposals: readonly Pick<ProposalInput, 'voters' | 'people'>[],
+): Refusal | null {
+  if (context.state.format >= 4) return null;
+  const names = proposals.flatMap(({ voters, people }) => [...voters, ...(people?.names ?? [])]);
+  const wide = names.find((name) => name.includes('|'));
+  return wide === undefined ? null : requireFormat(context, 4, `the name \`${wide}\``);
 }
 
 export function requireFormatOfName(context: DecisionContext, name: string): Refusal | null {

@@ -10,6 +10,8 @@ export const workProblemCauses = [
   'failing_tasks',
   'snapshots_failing',
   'overdue_schedules',
+  'failing_schedules',
+  'skipping_schedules',
   'clock_went_back',
 ] as const;
 

@@ -129,3 +129,6 @@ export function problemOf(error: unknown): Problem {
   if (error instanceof ConclaveError) return problem(error.code, error.message, error.fields);
   return problem('INTERNAL', error instanceof Error ? error.message : String(error));
 }
+
+/** Suffix for error messages about a write that certainly had no effect. */
+export const NOT_DONE = '; the request was not applied';

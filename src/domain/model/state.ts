@@ -88,7 +88,7 @@ export interface Task {
   /** Order of submission in this fleet. */
   readonly ordinal: number;
   readonly submittedAt: number;
-  /** Only of a task with `expiresMs`: ledger time from which the expiry counts, if that is a manual retry or a predecessor's submission. */
+  /** Only of a task with `expiresMs` or a tick: ledger time from which the expiry counts, if that is a manual retry or a predecessor's submission. */
   retriedAt?: number;
   /** How often it was retried with `from` or `fresh`, if ever. Format 4. */
   generation?: number;
@@ -233,6 +233,8 @@ export interface FleetState extends FeatureState {
   readonly keysByWork: IdMap<TaskId | ProposalId, readonly string[]>;
   /** The idempotency keys of messages, by `chainOf` their recipient. Follows from `keys`. */
   readonly keysByRecipient: Map<number, Set<string>>;
+  /** The open tasks of each schedule that has any, by its name. Follows from `tasks`. */
+  readonly openRuns: Map<string, Set<TaskId>>;
   /** Tasks that have ended and are kept, in the order of their ends, except those in `failed`. */
   readonly ended: IdSet<TaskId>;
   /** Failed tasks that are kept, in the same order. They have a retention of their own. Empty in format 2. */
@@ -265,6 +267,7 @@ export function emptyState(): FleetState {
     keys: new Map(),
     keysByWork: new IdMap(),
     keysByRecipient: new Map(),
+    openRuns: new Map(),
     ended: new IdSet(),
     failed: new IdSet(),
     tasksCreated: 0,

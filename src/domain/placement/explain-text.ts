@@ -39,7 +39,7 @@ export function explanationText(facts: Facts): string {
     const cause = facts.task.durable?.cleanup?.expiry === undefined ? 'was cancelled' : 'has expired';
     return `${cause} and is cleaning up, for ${span(deadline - facts.now)} more at most: it ${statusText(facts)}`;
   }
-  const expiry = expiryOf(facts.task);
+  const expiry = expiryOf(facts.state, facts.task);
   return statusText(facts) + (expiry === null ? '' : `; it expires in ${span(expiry - facts.now)}`);
 }
 

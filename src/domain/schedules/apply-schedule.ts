@@ -3,7 +3,15 @@ import { present } from '../../lib/assert.ts';
 import type { Feature } from '../features/feature.ts';
 import type { TaskId } from '../model/ids.ts';
 import type { EndStatus, FleetState, Task } from '../model/state.ts';
-import { isCron, RECENT_MAX, SCHEDULE_PREFIX, timeFor, type Schedule } from './schedule.ts';
+import { indexRun } from './open-runs.ts';
+import {
+  isCron,
+  RECENT_MAX,
+  SCHEDULE_PREFIX,
+  timeFor,
+  type Schedule,
+  type SkippedTicks,
+} from './schedule.ts';
 
 const unused = { openTask: null, lastTask: null, busyUntil: 0, ticks: 0, skipped: 0, runs: [], skips: [] };
 
@@ -29,9 +37,9 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
       busyUntil,
     });
   },
-  'schedule.removed': ({ schedules, pauses }, { id }) => {
+  'schedule.removed': ({ schedules, pauses, format }, { id }) => {
     schedules.delete(id);
-    pauses.delete(SCHEDULE_PREFIX + id);
+    if (format < 4) pauses.delete(SCHEDULE_PREFIX + id);
   },
   'schedule.ticked': (state, { id, tickAt, task, nextAt }) => {
     change(state, id, ({ ticks }) => ({ nextAt, decidedUntil: tickAt, ticks: ticks + 1 }));
@@ -39,11 +47,11 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
   },
   'schedule.triggered': (state, { id, task }) => addRun(state, id, task),
   'schedule.skipped': (state, { id, nextAt, cause, count, firstAt, lastAt }) => {
-    change(state, id, ({ skipped, skips }) => ({
+    change(state, id, (schedule) => ({
       nextAt,
       decidedUntil: lastAt,
-      skipped: skipped + count,
-      skips: [...skips.slice(1 - RECENT_MAX), { cause, count, firstAt, lastAt }],
+      skipped: schedule.skipped + count,
+      skips: skipsWith(state, schedule, { cause, count, firstAt, lastAt }),
     }));
   },
   'schedule.moved': (state, { id, nextAt, from }) =>
@@ -65,7 +73,9 @@ export const applySchedule: Feature<'schedules'>['apply'] = {
 };
 
 /** Call when a task of a schedule has ended, or has been retried manually. */
-export function noteScheduledTask(state: FleetState, { spec, status, endedAt }: Task): void {
+export function noteScheduledTask(state: FleetState, task: Task): void {
+  indexRun(state, task);
+  const { spec, status, endedAt } = task;
   const name = spec.tick?.schedule;
   if (name === undefined || !state.schedules.has(name)) return;
   const outcome = endedAt === null ? null : (status as EndStatus);
@@ -98,6 +108,19 @@ function addRun(state: FleetState, name: string, id: TaskId): void {
   }));
   // A task can fail in the decision that submits it.
   if (task.endedAt !== null) noteScheduledTask(state, task);
+  else indexRun(state, task);
+}
+
+/** From format 4, skips that continue the latest series extend it, so that they do not displace the older ones. */
+function skipsWith(
+  { format }: FleetState,
+  { skips, decidedUntil }: Schedule,
+  added: SkippedTicks,
+): SkippedTicks[] {
+  const last = skips.at(-1);
+  if (format < 4 || last?.cause !== added.cause || last.lastAt !== decidedUntil)
+    return [...skips.slice(1 - RECENT_MAX), added];
+  return [...skips.slice(0, -1), { ...last, count: last.count + added.count, lastAt: added.lastAt }];
 }
 
 function change(

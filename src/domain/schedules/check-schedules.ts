@@ -2,10 +2,10 @@
 import type { Feature, InvariantCheck } from '../features/feature.ts';
 import type { Entry, EventOf } from '../model/events.ts';
 import { isEnded, type FleetState } from '../model/state.ts';
-import { isPaused } from './decide-ticks.ts';
-import { isBlocked, SCHEDULE_PREFIX } from './schedule.ts';
+import { isPaused, wouldOverlap } from './decide-ticks.ts';
+import { isBlocked } from './schedule.ts';
 
-export function checkSchedules({ schedules, tasks, pauses }: FleetState, check: InvariantCheck): void {
+export function checkSchedules({ schedules, tasks, openRuns }: FleetState, check: InvariantCheck): void {
   for (const { name, nextAt, decidedUntil, openTask, lastTask, runs } of schedules.values()) {
     const what = `schedule ${name}`;
     check(nextAt === null || nextAt > decidedUntil, `${what}: its next tick has been decided`);
@@ -22,9 +22,9 @@ export function checkSchedules({ schedules, tasks, pauses }: FleetState, check: 
       check(isRight, `${what}: tick ${tickAt} does not match its task ${id}`);
     }
   }
-  for (const name of pauses.keys())
-    if (name.startsWith(SCHEDULE_PREFIX))
-      check(schedules.has(name.slice(SCHEDULE_PREFIX.length)), `${name} is paused and does not exist`);
+  for (const [name, ids] of openRuns)
+    for (const id of ids)
+      check(tasks.get(id)?.endedAt === null, `schedule ${name}: task ${id} is wrongly listed as open`);
 }
 
 /** No two retained tasks have the same tick. Tick times may repeat once after the clock went back. */
@@ -66,6 +66,8 @@ function tickProblem(state: FleetState, event: EventOf<'schedule.ticked'>, { eve
     return `${what} is repeated or out of order`;
   if (isPaused(state, schedule)) return `${what} ran during a pause`;
   if (isBlocked(schedule)) return `${what} overlaps task ${String(schedule.openTask)}`;
+  // Below format 4 the leader may have been of release 0.3.0, which looked only at the last task.
+  if (state.format >= 4 && wouldOverlap(state, schedule)) return `${what} overlaps an earlier task`;
   const tasks = events.flatMap((each) => {
     const tick = each.type === 'task.submitted' ? each.task.tick : undefined;
     const isOwn =

@@ -1,5 +1,9 @@
 /** Decides the requests that set, remove, run, pause and resume a schedule. */
+import { hasSeconds } from '../../lib/parse/cron.ts';
+import { isIdName } from '../../lib/parse/name.ts';
+import { abbreviationProblem } from '../../lib/parse/zone-abbreviations.ts';
 import { requireFormat } from '../formats/format.ts';
+import { requireFormatOfVoters } from '../formats/wide-input.ts';
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
 import { invalid } from '../model/errors.ts';
 import type { TaskId } from '../model/ids.ts';
@@ -43,18 +47,20 @@ export function decideSchedule(
   const { state, at } = context;
   if (isUnchanged(context, name, definition)) return accepted(null);
   if (definition === null) {
-    context.emit({ type: 'schedule.removed', id: name, ...context.asked });
+    remove(context, name);
     return accepted(null);
   }
   const { timing } = definition;
+  const { approval } = taskOf(definition);
   const before = state.schedules.get(name);
   const timings = before === undefined ? [timing] : [timing, before.timing];
   const refusal =
-    invalidTiming(context, timing) ??
+    invalidTiming(context, timing, before?.timing) ??
     limitOf(context, name, definition) ??
     refusalOf(context, []) ??
     unreadClock(context, timings) ??
-    requireFormat(context, 3, 'a schedule');
+    requireFormatOfVoters(context, approval === null ? [] : [approval]) ??
+    requireFormatOf(context, name, timing);
   if (refusal !== null) return refusal;
   if (timings.some(isCron)) decideClock(context);
   settleTicks(context, name);
@@ -68,6 +74,25 @@ export function decideSchedule(
   context.mayBreak?.(definition.bytes);
   context.emit({ type: 'schedule.set', id: name, definition, nextAt, ...context.asked });
   return accepted(null);
+}
+
+/** The pause outlives the schedule: whoever may set schedules may not be allowed to resume them. */
+function remove(context: DecisionContext, name: string): void {
+  const pause = context.state.pauses.get(SCHEDULE_PREFIX + name);
+  const losesPause =
+    pause !== undefined && requireFormat(context, 4, 'a pause without its schedule') !== null;
+  context.emit({ type: 'schedule.removed', id: name, ...context.asked });
+  if (!losesPause) return;
+  const { name: id, since: _, ...asked } = pause;
+  context.emit({ type: 'work.paused', id, ...asked });
+}
+
+/** A leader of release 0.3.0 can neither evaluate seconds nor accept a request with a wider name. */
+function requireFormatOf(context: DecisionContext, name: string, timing: Timing): Refusal | null {
+  if (!isIdName(name)) return requireFormat(context, 4, `the schedule name \`${name}\``);
+  if (isCron(timing) && hasSeconds(timing.cron))
+    return requireFormat(context, 4, 'a cron expression with seconds other than 0');
+  return requireFormat(context, 3, 'a schedule');
 }
 
 /** Submits the schedule's task now, even if it is paused or its last task is open. No tick moves. */
@@ -95,7 +120,7 @@ export function prepareScheduleFor(
   if (!pause.startsWith(SCHEDULE_PREFIX)) return null;
   const name = pause.slice(SCHEDULE_PREFIX.length);
   const timing = context.state.schedules.get(name)?.timing;
-  if (timing === undefined) return refused('NOT_FOUND', noSchedule(name));
+  if (timing === undefined) return change === 'resume' ? null : refused('NOT_FOUND', noSchedule(name));
   const refusal = unreadClock(context, [timing]);
   if (refusal !== null) return refusal;
   if (isCron(timing)) decideClock(context);
@@ -114,10 +139,14 @@ function moveToNow(context: DecisionContext, schedule: Schedule | undefined): vo
   if (nextAt !== null) context.emit({ type: 'schedule.moved', id: name, from, nextAt });
 }
 
-function invalidTiming(context: DecisionContext, timing: Timing): Refusal | null {
+/** A schedule that was stored with an ambiguous zone may keep it. */
+function invalidTiming(context: DecisionContext, timing: Timing, before: Timing | undefined): Refusal | null {
   if (!isCron(timing)) return null;
   const calendar = calendarOf(context);
-  const fields = calendar.problemsOf(timing);
+  const keepsZone = before !== undefined && isCron(before) && before.timezone === timing.timezone;
+  const ambiguity = keepsZone ? null : abbreviationProblem(timing.timezone);
+  const fields =
+    ambiguity === null ? calendar.problemsOf(timing) : [{ field: 'timezone', message: ambiguity }];
   if (fields.length > 0) return { kind: 'refused', problem: invalid(fields) };
   if (calendar.next(timing, context.at + (context.clockReading?.lowMs ?? 0)) !== null) return null;
   return {

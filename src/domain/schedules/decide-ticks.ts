@@ -24,6 +24,11 @@ export function isPaused({ pauses }: FleetState, { name }: Schedule): boolean {
   return pauses.has(SCHEDULE_PREFIX + name);
 }
 
+/** Whether an open task of the schedule keeps it from ticking. */
+export function wouldOverlap({ openRuns }: FleetState, { name, overlap }: Schedule): boolean {
+  return !overlap && openRuns.has(name);
+}
+
 /**
  * Ledger time at which the schedule has a tick to decide, or null if it waits for something else. It has no timer while its last
  * task is open, so all the ticks that it skips meanwhile become one event.
@@ -44,6 +49,11 @@ export function decideTicks(context: DecisionContext, name: string): void {
   const calendar = calendarOf(context);
   if (isCron(timing) && calendar.problemsOf(timing).length > 0) return;
   const now = timeFor(timing, state.serverClock, at);
+  // The end of a task other than the last does not set `busyUntil`, so these ticks are skipped as they come.
+  if (wouldOverlap(state, schedule)) {
+    skipUntil(context, name, now, 'overlap');
+    return;
+  }
   // A tick at the very moment of the end finds the task ended.
   if (!schedule.overlap) skipUntil(context, name, Math.min(now, schedule.busyUntil - 1), 'overlap');
   const firstAt = state.schedules.get(name)?.nextAt ?? Infinity;

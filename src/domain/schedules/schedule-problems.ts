@@ -1,8 +1,11 @@
 /** The problems of schedules that the fleet's status reports. */
+import { assertNever } from '../../lib/assert.ts';
 import { duration } from '../../lib/duration.ts';
 import { commandText, nameList, type WorkProblem } from '../health/work-problems.ts';
 import type { FleetState } from '../model/state.ts';
+import type { Calendar } from './calendar.ts';
 import { tickDueAt } from './decide-ticks.ts';
+import { troubleOf, type ScheduleTrouble } from './streaks.ts';
 
 /** How long the status reports that the clock went back. */
 const REPORTED_MS = 86_400_000;
@@ -42,4 +45,57 @@ export function overdueSchedules(state: FleetState, at: number): WorkProblem | n
     remedy:
       "free room if the fleet is at tasksMax, keptBytesMax or proposalsOpenMax; otherwise update the leader's Node.js, which may not know the time zone",
   };
+}
+
+/** At most one problem for the schedules whose runs keep failing, and one for those whose ticks keep being skipped. */
+export function troubledSchedules(
+  fleet: string,
+  state: FleetState,
+  at: number,
+  calendar: Calendar,
+): WorkProblem[] {
+  const found = [...state.schedules.values()].flatMap((schedule) => {
+    const trouble = troubleOf(state, schedule, at, calendar);
+    return trouble === null ? [] : [{ name: schedule.name, trouble }];
+  });
+  const byCause = {
+    failing_schedules: found.filter(({ trouble }) => trouble.kind === 'failing'),
+    skipping_schedules: found.filter(({ trouble }) => trouble.kind !== 'failing'),
+  };
+  return Object.entries(byCause).flatMap(([cause, [first, ...rest]]) => {
+    if (first === undefined) return [];
+    const { text, remedy } = troubleText(fleet, first.name, first.trouble, at);
+    const others = rest.length === 0 ? '' : `; likewise ${nameList(rest.map(({ name }) => name))}`;
+    return [{ cause, subject: first.name, count: rest.length + 1, text: text + others, remedy }];
+  });
+}
+
+function troubleText(
+  fleet: string,
+  name: string,
+  trouble: ScheduleTrouble,
+  at: number,
+): Pick<WorkProblem, 'text' | 'remedy'> {
+  const run = commandText(fleet, `run-schedule ${name}`);
+  switch (trouble.kind) {
+    case 'failing':
+      return {
+        text: `the last ${trouble.runs} runs of schedule \`${name}\` failed`,
+        remedy: `remove the cause, which ${commandText(fleet, `failures --schedule ${name}`)} shows, and try it with ${run}`,
+      };
+    case 'blocked': {
+      const { spec, submittedAt, retriedAt = submittedAt } = trouble.task;
+      return {
+        text: `schedule \`${name}\` skips its ticks, because task ${spec.id} has been open for ${duration(at - retriedAt)}`,
+        remedy: `let that task end, or cancel it; ${commandText(fleet, `explain ${spec.id}`)} says what it waits for`,
+      };
+    }
+    case 'late':
+      return {
+        text: `schedule \`${name}\` skipped its last ${trouble.ticks} ticks, which were later than lateMs allows`,
+        remedy: `wait for its next tick, or run it now with ${run}`,
+      };
+    default:
+      return assertNever(trouble);
+  }
 }

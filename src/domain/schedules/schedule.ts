@@ -4,7 +4,7 @@
  * A schedule's times are in its own clock: the NATS server's for `cron`, and ledger time for `everyMs`, so that setting a clock
  * cannot stall an interval.
  */
-import { duration } from '../../lib/duration.ts';
+import { fullDuration } from '../../lib/duration.ts';
 import type { TaskId } from '../model/ids.ts';
 import type { endStatuses } from '../model/statuses.ts';
 
@@ -19,7 +19,7 @@ export const SCHEDULE_PREFIX = 'schedule:';
 export const singleUseOptions = ['idempotencyKey', 'runAt', 'name', 'replaces', 'maxDelayMs'] as const;
 
 export interface Cron {
-  /** Five fields, separated by single spaces. */
+  /** Five fields, separated by single spaces. From format 4, a field of seconds may precede them. */
   readonly cron: string;
   readonly timezone: string;
 }
@@ -49,7 +49,7 @@ export interface Tick {
 }
 
 /**
- * - `overlap`: the last task was open.
+ * - `overlap`: a task of the schedule was open.
  * - `missed`: a later tick was due before this one could run.
  * - `late`: the tick was more than `lateMs` late.
  */
@@ -127,5 +127,5 @@ export function isBlocked({ overlap, openTask }: Schedule): boolean {
 
 /** `30 2 * * * (Europe/Berlin)` or `every 5 s`. */
 export function timingText(timing: Timing): string {
-  return isCron(timing) ? `${timing.cron} (${timing.timezone})` : `every ${duration(timing.everyMs)}`;
+  return isCron(timing) ? `${timing.cron} (${timing.timezone})` : `every ${fullDuration(timing.everyMs)}`;
 }

@@ -25,7 +25,7 @@ type WithNext = OfSchedule & { readonly nextAt: number | null };
 export interface ScheduleEvents {
   /** Creates the schedule or replaces its definition. */
   'schedule.set': WithNext & Asked & { readonly definition: ScheduleDefinition };
-  /** Also removes its pause. */
+  /** Below format 4, also removes its pause. */
   'schedule.removed': OfSchedule & Asked;
   /** Follows the `task.submitted` of its task, in the same entry. */
   'schedule.ticked': WithNext & { readonly tickAt: number; readonly task: TaskId };
@@ -104,7 +104,7 @@ const clockRow = rowOf<ServerClock>("the server's clock", {
 });
 
 export const skipReasons: Readonly<Record<SkipCause, string>> = {
-  overlap: 'its last task was still open',
+  overlap: 'an earlier task was still open',
   missed: 'only the latest missed tick runs',
   late: 'later than lateMs allows',
 };

@@ -15,6 +15,7 @@ import { NewerFormat } from '../formats/format.ts';
 import { IdMap, IdSet } from '../model/id-map.ts';
 import type { AgentId, TaskId } from '../model/ids.ts';
 import { linkKeys } from '../keys/key-lifetimes.ts';
+import { indexRuns } from '../schedules/open-runs.ts';
 import { restoreFeatureState, saveFeatureState } from '../features/models.ts';
 import {
   leadershipIn,
@@ -39,7 +40,7 @@ export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
 
 /** Every field of the state must be saved, unless it follows from the others. `failed` is saved from format 3 on. */
 type SnapshotFields = Record<
-  | Exclude<keyof FleetState, 'format' | 'keysByWork' | 'keysByRecipient' | 'bytes' | 'failed'>
+  | Exclude<keyof FleetState, 'format' | 'keysByWork' | 'keysByRecipient' | 'openRuns' | 'bytes' | 'failed'>
   | 'v'
   | 'lastHash',
   unknown
@@ -99,6 +100,7 @@ export function restore(value: unknown): Restored {
   const records = stateIn(field, format);
   checkReferences(records);
   linkKeys(records);
+  indexRuns(records);
   return { state: { ...records, bytes: measured(records) }, lastHash };
 }
 
@@ -133,6 +135,7 @@ function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Recor
     keys: new Map(field('keys').list(rememberedIn)),
     keysByWork: new IdMap(),
     keysByRecipient: new Map(),
+    openRuns: new Map(),
     ended: new IdSet(field('ended').texts<TaskId>()),
     failed: new IdSet(format >= 3 ? field('failed').texts<TaskId>() : []),
     ...restoreFeatureState(field, format),

@@ -215,6 +215,7 @@ function noteCleanupError(task: Task, error: TaskError): void {
 
 function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): void {
   if (task.spec.options?.expiresMs !== undefined) task.retriedAt = state.at;
+  if (task.spec.tick !== undefined && state.format >= 4) task.retriedAt = state.at;
   task.failures = 0;
   task.interruptions = 0;
   task.falseDeaths = 0;

@@ -11,6 +11,7 @@ import { invalid } from '../model/errors.ts';
 import type { Blame, Discards } from '../model/events.ts';
 import type { TaskId } from '../model/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../model/state.ts';
+import { failedBeforeStart } from '../schedules/late-starts.ts';
 import { noTask } from './missing-task.ts';
 import { wasNotApproved } from './unapproved.ts';
 
@@ -40,6 +41,8 @@ export function decideRetry(
     return accepted([`task ${id} has already been retried with its parent, and is ${task.status}`]);
   const refusal = refusalOfRetry(state, task, request);
   if (refusal !== null) return refusal;
+  // If the format cannot be raised, the bound stays, and the task expires again with an error that says why.
+  if (failedBeforeStart(state, task)) requireFormat(context, 4, 'retrying a tick past its lateMs');
   if (fresh || from !== undefined || task.durable !== undefined || task.spec.parent !== undefined) {
     const obstacle = requireFormat(context, 4, 'a retry from a step');
     if (obstacle !== null) return from === undefined ? retryInOlderFormat(context, task, request) : obstacle;

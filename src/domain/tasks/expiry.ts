@@ -1,11 +1,13 @@
 /**
  * A task with `expiresMs` fails with `EXPIRED` when it waits at or after its expiry time, and its descendants are cancelled. A running
- * attempt is never cut short. A task with `cleanupMs` begins its cleanup instead, also while it runs.
+ * attempt is never cut short. A task with `cleanupMs` begins its cleanup instead, also while it runs. The `lateMs` of a schedule
+ * gives the task of a tick an expiry time until it starts.
  */
-import { duration } from '../../lib/duration.ts';
+import { fullDuration } from '../../lib/duration.ts';
 import type { DecisionContext } from '../model/decision.ts';
 import { errorText } from '../model/error-text.ts';
-import { currentAttempt, type Task } from '../model/state.ts';
+import { currentAttempt, type FleetState, type Task } from '../model/state.ts';
+import { latestStartOf } from '../schedules/late-starts.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
 import { beginCleanup, endCleanupIfDue } from '../lifetime/cleanup.ts';
 import { cancelDescendants } from '../lifetime/descendants.ts';
@@ -13,8 +15,13 @@ import { cancelDescendants } from '../lifetime/descendants.ts';
 /** The code of the task's error. It is not an `ErrorCode`, which clients of 0.2.0 would not know. */
 export const EXPIRED = 'EXPIRED';
 
-/** Ledger time at which the task expires, or null if it has no `expiresMs` or cannot expire now. */
-export function expiryOf({ spec, status, submittedAt, retriedAt, durable }: Task): number | null {
+/** Ledger time at which the task expires, or null if it has no such time or cannot expire now. */
+export function expiryOf(state: FleetState, task: Task): number | null {
+  const [own, latestStart] = [ownExpiryOf(task), latestStartOf(state, task)];
+  return latestStart === null ? own : Math.min(own ?? Infinity, latestStart + 1);
+}
+
+function ownExpiryOf({ spec, status, submittedAt, retriedAt, durable }: Task): number | null {
   const expiresMs = spec.options?.expiresMs;
   if (expiresMs === undefined || durable?.cleanup !== undefined) return null;
   const isWaiting =
@@ -30,9 +37,13 @@ export function expiryOf({ spec, status, submittedAt, retriedAt, durable }: Task
 export function expireIfDue(context: DecisionContext, task: Task | undefined): boolean {
   if (task === undefined) return false;
   if (task.durable?.cleanup !== undefined) return endCleanupIfDue(context, task);
-  if ((expiryOf(task) ?? Infinity) > context.at) return false;
-  const { id, proposal, options } = task.spec;
-  const message = `expired after ${duration(options?.expiresMs ?? 0)} ${circumstancesOf(task)}`;
+  if ((expiryOf(context.state, task) ?? Infinity) > context.at) return false;
+  const { id, proposal, options, tick } = task.spec;
+  const what =
+    (ownExpiryOf(task) ?? Infinity) <= context.at
+      ? `expired after ${fullDuration(options?.expiresMs ?? 0)}`
+      : `became later than lateMs of schedule ${tick?.schedule ?? ''} allows`;
+  const message = `${what} ${circumstancesOf(task)}`;
   const error = { message, code: EXPIRED };
   if (task.durable?.cleanupMs !== undefined) {
     beginCleanup(context, task, { expiry: error });

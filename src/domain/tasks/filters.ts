@@ -139,7 +139,7 @@ const taskFilters: Rows = {
     matches: (task, until) => (task.endedAt ?? task.submittedAt) <= until,
   },
   schedule: {
-    value: 'id',
+    value: 'type',
     placeholder: 'name',
     help: 'that this schedule submitted',
     matches: ({ spec }, name) => spec.tick?.schedule === name,

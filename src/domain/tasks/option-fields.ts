@@ -1,6 +1,6 @@
 /** Task options as people enter and read them: the fields behind flags and forms, and the facts in the details of a task. */
 import { assertNever } from '../../lib/assert.ts';
-import { duration } from '../../lib/duration.ts';
+import { fullDuration } from '../../lib/duration.ts';
 import { snakeCase } from '../../lib/snake-case.ts';
 import type { SingleKind, ValueKind } from './option-kinds.ts';
 import {
@@ -96,7 +96,7 @@ export function optionFacts(
 function textOf({ kind }: SingleKind, value: unknown): string {
   switch (kind) {
     case 'duration':
-      return duration(value as number);
+      return fullDuration(value as number);
     case 'names':
       return (value as readonly string[]).join(', ');
     case 'flag':

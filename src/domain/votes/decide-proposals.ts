@@ -21,7 +21,7 @@ import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/
 import { finalOutcome, outcomeNow, PEOPLE_TIMEOUT_MS } from './people.ts';
 import { weightOf } from './quorum.ts';
 import { isPresent, type FleetState, type Proposal } from '../model/state.ts';
-import { requireFormatOfProposal } from '../formats/wide-input.ts';
+import { requireFormatOfProposal, requireFormatOfVoters } from '../formats/wide-input.ts';
 import { personToken } from '../../lib/person-token.ts';
 
 /** A validated request to open a proposal. */
@@ -55,7 +55,7 @@ export function decidePropose(
   return accepted(openProposal(context, request, null, rememberedKey(context, key)).id);
 }
 
-/** The refusal for a request that opens these proposals (possibly none), or null if it is within the limits. */
+/** The refusal for a request that opens these proposals (possibly none), or null if it is within the limits. May raise the format. */
 export function refusalOf(context: DecisionContext, requests: readonly ProposalRequest[]): Refusal | null {
   const { state, settings, excessBytes = 0 } = context;
   if (requests.length > 0 && state.counts.proposals.open + requests.length > settings.proposalsOpenMax) {
@@ -80,7 +80,7 @@ export function refusalOf(context: DecisionContext, requests: readonly ProposalR
       );
     }
   }
-  if (excessBytes <= 0) return null;
+  if (excessBytes <= 0) return requireFormatOfVoters(context, requests);
   const message = `the ledger entry may exceed the NATS message limit by ${excessBytes} bytes: send a smaller request`;
   return refused('TOO_LARGE', message);
 }

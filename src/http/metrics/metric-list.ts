@@ -44,7 +44,7 @@ export const metricList = {
   conclave_fleet_health: gauge('fleet', '1 for the current health: healthy, degraded or unhealthy', 'health'),
   conclave_work_problems: gauge(
     'fleet',
-    'Agents or task types that degrade the fleet, by cause: hung_handlers, starved_tasks, failing_tasks, snapshots_failing, overdue_schedules, clock_went_back',
+    'Agents or task types that degrade the fleet, by cause: hung_handlers, starved_tasks, failing_tasks, snapshots_failing, overdue_schedules, failing_schedules, skipping_schedules, clock_went_back',
     'cause',
   ),
   conclave_schedules: gauge('fleet', 'Schedules by state: active, paused', 'state'),
@@ -58,6 +58,21 @@ export const metricList = {
     'fleet',
     'Time from a tick until its task was submitted',
     waits,
+  ),
+  conclave_schedule_failed_runs: gauge(
+    'fleet',
+    'Runs that failed since the last one that completed, up to 50',
+    'schedule',
+  ),
+  conclave_schedule_skipped_ticks: gauge(
+    'fleet',
+    'Ticks skipped since the last one that got a task',
+    'schedule',
+  ),
+  conclave_schedule_degraded: gauge(
+    'fleet',
+    '1 while the runs of a schedule keep failing or its ticks keep being skipped',
+    'schedule',
   ),
   conclave_agents: gauge('fleet', 'Agents by state: alive, suspect, draining, dead, left', 'state'),
   conclave_agent_health_average: gauge('fleet', 'Mean health of the agents that are present, 0 to 1'),
@@ -118,6 +133,12 @@ export const metricList = {
     runs,
   ),
   conclave_task_oldest_waiting_seconds: gauge('fleet', 'Age of the oldest pending task, or 0'),
+  conclave_type_ready_tasks: gauge(
+    'fleet',
+    'Pending tasks that no pause holds and for which the limits have room; types beyond the busiest 100 count as other',
+    'type',
+  ),
+  conclave_task_oldest_ready_seconds: gauge('fleet', 'Age of the oldest of those tasks, or 0'),
 
   conclave_type_completed_per_second: byType('Tasks completed per second'),
   conclave_type_failed_per_second: byType('Tasks failed per second'),

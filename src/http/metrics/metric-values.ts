@@ -5,7 +5,7 @@
 import type { IntervalHistogram } from 'node:perf_hooks';
 import type { Entry, LedgerEvent } from '../../domain/model/events.ts';
 import { workProblemCauses } from '../../domain/health/work-problems.ts';
-import { attemptOf, type ReadReplica } from '../../runtime/reads/index.ts';
+import { attemptOf, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
 import type { StatusView } from '../../wire/views.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { SocketCounts } from '../events/event-socket.ts';
@@ -16,7 +16,10 @@ import { EXPIRED } from '../../domain/tasks/expiry.ts';
 import { SCHEDULE_PREFIX, timeFor } from '../../domain/schedules/schedule.ts';
 
 export interface FigureSources {
-  readonly readReplica: Pick<ReadReplica, 'state' | 'isCaughtUp' | 'cutOffBy' | 'rejections' | 'queries'>;
+  readonly readReplica: Pick<
+    ReadReplica,
+    'state' | 'isCaughtUp' | 'cutOffBy' | 'rejections' | 'queries' | 'ledgerNow'
+  >;
   /** Returns `readReplica.queries.status()`. Called once per scrape. */
   readonly status: () => StatusView;
   readonly log: Pick<EventLog, 'first' | 'end' | 'bytes'>;
@@ -110,13 +113,8 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
     ...others.map((each) => [each, 0] as const),
   ]);
   fleet.set('conclave_work_problems', 'cause', problemCounts(readReplica));
-  const paused = [...readReplica.state.pauses.keys()].filter((name) =>
-    name.startsWith(SCHEDULE_PREFIX),
-  ).length;
-  fleet.set('conclave_schedules', 'state', [
-    ['active', readReplica.state.schedules.size - paused],
-    ['paused', paused],
-  ]);
+  fillSchedules(fleet, readReplica);
+  fillReady(fleet, readReplica);
   fleet.set('conclave_agents', 'state', Object.entries(states));
   fleet.setOne('conclave_agent_health_average', averageHealth);
   fleet.setOne('conclave_agent_load_average', averageLoad);
@@ -144,13 +142,40 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   fleet.setTotal('conclave_tasks_reassigned_total', counts.reassigned);
 }
 
+function fillSchedules(fleet: Meter, readReplica: FigureSources['readReplica']): void {
+  const { state } = readReplica;
+  const streaks = scheduleStreaks(state, readReplica.ledgerNow());
+  const paused = streaks.filter(({ name }) => state.pauses.has(SCHEDULE_PREFIX + name)).length;
+  fleet.set('conclave_schedules', 'state', [
+    ['active', streaks.length - paused],
+    ['paused', paused],
+  ]);
+  const set = (metric: MetricNamesOf<'gauge'>, read: (each: (typeof streaks)[number]) => number): void =>
+    fleet.set(
+      metric,
+      'schedule',
+      streaks.map((each) => [each.name, read(each)]),
+    );
+  set('conclave_schedule_failed_runs', ({ failedRuns }) => failedRuns);
+  set('conclave_schedule_skipped_ticks', ({ skippedTicks }) => skippedTicks);
+  set('conclave_schedule_degraded', ({ isReported }) => Number(isReported));
+}
+
+/** The types with the most ready tasks keep their series, because an autoscaler reads them. */
+function fillReady(fleet: Meter, { queries }: FigureSources['readReplica']): void {
+  const ready = queries.readyTasks().sort((a, b) => b.count - a.count);
+  fleet.set('conclave_type_ready_tasks', 'type', bounded(ready.map(({ type, count }) => [type, count])));
+  const oldestMs = ready.reduce((longest, each) => Math.max(longest, each.oldestMs), 0);
+  fleet.setOne('conclave_task_oldest_ready_seconds', oldestMs / 1_000);
+}
+
 /** Every known cause has a series, so that an alert sees it rise from 0. */
 function problemCounts({ queries }: FigureSources['readReplica']): (readonly [string, number])[] {
   const problems = queries.problems();
   return workProblemCauses.map((cause) => [cause, problems.find((each) => each.cause === cause)?.count ?? 0]);
 }
 
-/** The first types that a fleet had keep their series; the rest share one. */
+/** The first types keep their series; the rest share one. */
 function bounded(types: readonly (readonly [string, number])[]): (readonly [string, number])[] {
   const [own, rest] = [types.slice(0, TYPES_MAX), types.slice(TYPES_MAX)];
   if (rest.length === 0) return own;

@@ -16,7 +16,7 @@ export const PERSON_LENGTH_MAX = 127;
 const id = new RegExp(ID_PATTERN);
 const type = new RegExp(TYPE_PATTERN);
 /** No colon, which ends the name in a token's idempotency keys, and no comma, which separates names in a list. */
-const person = /^[\p{L}\p{N}_-](?: ?[\p{L}\p{M}\p{N}_.@+'’-])*$/u;
+const person = /^[\p{L}\p{N}_-](?: ?[\p{L}\p{M}\p{N}_.@+|'’-])*$/u;
 /** Some letters and marks have no glyph, and would make two names look the same. */
 const invisible = /\p{Default_Ignorable_Code_Point}/u;
 
@@ -24,7 +24,7 @@ export const nameRules = {
   id: { allowed: '1–63 of A-Z a-z 0-9 _ -', test: isIdName },
   type: { allowed: '1–63 of A-Z a-z 0-9 _ - @, and after the first also . : / +', test: isTypeName },
   person: {
-    allowed: `1–${PERSON_LENGTH_MAX} letters, digits, _ or -, and after the first also . @ + ' and single spaces`,
+    allowed: `1–${PERSON_LENGTH_MAX} letters, digits, _ or -, and after the first also . @ + | ' and single spaces`,
     test: isPersonName,
   },
 } as const;

@@ -2,7 +2,7 @@
 import { invalidField } from '../../domain/model/errors.ts';
 import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
 import type { Deferral } from '../../domain/tasks/retry-later.ts';
-import { duration } from '../../lib/duration.ts';
+import { fullDuration } from '../../lib/duration.ts';
 import { PAUSE_NAME_LENGTH_MAX } from '../../wire/messages/work.ts';
 import { checkNames } from '../../wire/unknown-name.ts';
 
@@ -31,7 +31,7 @@ export class RetryLater extends Error {
       throw invalidField('afterMs', `must be a number of milliseconds up to a year, not ${String(afterMs)}`);
     if (pause !== undefined && (typeof pause !== 'string' || pause.length > PAUSE_NAME_LENGTH_MAX))
       throw invalidField('pause', 'must be the name of a pause, like type:ask');
-    super(message ?? `retry in ${duration(afterMs)}`);
+    super(message ?? `retry in ${fullDuration(afterMs)}`);
     this.afterMs = Math.max(0, Math.round(afterMs));
     this.pause = pause;
   }

@@ -8,8 +8,10 @@ import {
   SCHEDULE_PREFIX,
   singleUseOptions,
   type ScheduleDefinition,
+  type Timing,
 } from '../../domain/schedules/schedule.ts';
 import { decideOnce, type TaskRequest } from '../../domain/tasks/decide-tasks.ts';
+import { parseCron } from '../../lib/parse/cron.ts';
 import type { Incoming } from '../../ports.ts';
 import { digestOfValue } from '../../wire/digest.ts';
 import type { Admitted } from '../../wire/validator.ts';
@@ -88,13 +90,24 @@ function definitionOf(
     proposer: () => SCHEDULE_PREFIX + body.name,
   });
   if (task.kind === 'bad') return task;
-  const { cron = '', timezone = 'UTC', everyMs, overlap = false, lateMs = null } = body;
-  const timing = everyMs === undefined ? { cron: cron.trim().split(/\s+/).join(' '), timezone } : { everyMs };
+  const { overlap = false, lateMs = null } = body;
+  const timing = timingOf(body);
+  if ('field' in timing) return { kind: 'bad', problem: invalid([timing]) };
   const digest = digestOfValue({ timing, overlap, lateMs, task: digestOfTask(task.value) });
   return {
     kind: 'ok',
     value: { timing, overlap, lateMs, task: task.value, bytes: valueBytes(task.value), digest },
   };
+}
+
+function timingOf({ cron = '', timezone, everyMs }: ScheduleMessage): Timing | FieldProblem {
+  if (everyMs !== undefined) return { everyMs };
+  const parsed = parseCron(cron);
+  if (!parsed.ok) return { field: 'cron', message: parsed.message };
+  const inCron = parsed.value.timezone;
+  if (inCron !== null && timezone !== undefined && inCron !== timezone)
+    return { field: 'timezone', message: `differs from ${inCron}, which cron names` };
+  return { cron: parsed.value.cron, timezone: inCron ?? timezone ?? 'UTC' };
 }
 
 /** Validates the combination of fields. The schema has checked each on its own. */

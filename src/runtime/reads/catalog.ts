@@ -1,6 +1,6 @@
 /**
  * Bitmap indexes over tasks and proposals, so that the cost of a filtered page does not depend on their number. Built once from a
- * state, then updated with `touchTask` and `touchProposal`. It references the records without copying them.
+ * state, then updated with `touch`. It references the records without copying them.
  *
  * A task's position is its `ordinal`. A proposal's position is its index in the order of opening.
  */
@@ -14,6 +14,7 @@ import {
 } from '../../domain/tasks/filters.ts';
 import { Bitmap, select } from '../../lib/bitmap.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
+import { proposalOf, taskOf, type LedgerEvent } from '../../domain/model/events.ts';
 import type { ProposalId, TaskId } from '../../domain/model/ids.ts';
 import {
   currentAttempt,
@@ -89,6 +90,16 @@ export class Catalog {
       this.states.touch(task.spec.id, task);
     }
     this.#proposals = new ProposalList(state.proposals.values());
+  }
+
+  /** Call after the event has been applied. */
+  touch(event: LedgerEvent): void {
+    if (event.type === 'tasks.dropped') for (const id of event.ids) this.touchTask(id);
+    if (event.type === 'proposals.dropped') for (const id of event.ids) this.touchProposal(id);
+    const task = taskOf(event);
+    if (task !== null) this.touchTask(task);
+    const proposal = proposalOf(event);
+    if (proposal !== null) this.touchProposal(proposal);
   }
 
   /** The task may be new, changed, or dropped from the state. */

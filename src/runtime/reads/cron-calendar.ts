@@ -2,7 +2,7 @@
  * The `Calendar` of cron schedules. `croner` parses the expression and finds the matching days, without a time zone. This file
  * converts their local times to instants, because daylight saving has rules of its own:
  *
- * - If the hour field starts with `*`, the schedule ticks whenever the local clock matches.
+ * - If the minute or hour field starts with `*`, the schedule ticks whenever the local clock matches.
  * - Otherwise a skipped local time ticks once, at the jump, and a repeated one ticks the first time.
  */
 import { Cron as Croner, CronPattern } from 'croner';
@@ -23,10 +23,12 @@ const EMPTY_DAYS_MAX = 400;
 const syntax = { sloppyRanges: true };
 
 interface Expression {
-  /** Local times of day in milliseconds, ascending. */
+  /** The matching minutes of a local day, in milliseconds, ascending. */
   readonly times: readonly number[];
+  /** The ticks within each of those minutes, in milliseconds, ascending. */
+  readonly seconds: readonly number[];
   readonly days: Croner;
-  readonly isEveryHour: boolean;
+  readonly followsClock: boolean;
 }
 
 /** Local time minus UTC at an instant. */
@@ -35,28 +37,43 @@ type Zone = (at: number) => number;
 export const cronCalendar: Calendar = {
   problemsOf: ({ cron, timezone }) => [expressionOf(cron), zoneOf(timezone)].filter(isProblem),
   next(cron, after) {
+    const seconds = secondsOf(cron);
+    const lastSecond = seconds.at(-1) ?? 0;
     let days = 0;
-    for (const ticks of daysFrom(cron, after)) {
-      const next = ticks.find((at) => at > after);
-      if (next !== undefined) return next;
+    for (const minutes of daysFrom(cron, after)) {
+      const minute = minutes.find((at) => at + lastSecond > after);
+      if (minute !== undefined) return minute + (seconds.find((ms) => minute + ms > after) ?? 0);
       if (++days > EMPTY_DAYS_MAX) break;
     }
     return null;
   },
   span(cron, after, until) {
+    const seconds = secondsOf(cron);
+    const lastSecond = seconds.at(-1) ?? 0;
     let [count, lastAt] = [0, after];
-    for (const ticks of daysFrom(cron, after, until)) {
-      for (const at of ticks) {
-        if (at <= lastAt || at > until) continue;
-        count += 1;
-        lastAt = at;
+    for (const minutes of daysFrom(cron, after, until)) {
+      for (const at of minutes) {
+        if (at + lastSecond <= lastAt || at > until) continue;
+        const isWhole = at > lastAt && at + lastSecond <= until;
+        const due = isWhole ? seconds : within(seconds, lastAt - at, until - at);
+        count += due.length;
+        if (due.length > 0) lastAt = at + (due.at(-1) ?? 0);
       }
     }
     return { count, lastAt };
   },
 };
 
-/** The ticks of each matching local day, from the day of `after` on. */
+function secondsOf({ cron }: Cron): readonly number[] {
+  const expression = expressionOf(cron);
+  return isProblem(expression) ? [] : expression.seconds;
+}
+
+function within(values: readonly number[], after: number, until: number): number[] {
+  return values.filter((value) => value > after && value <= until);
+}
+
+/** The matching minutes of each matching local day, from the day of `after` on. */
 function* daysFrom({ cron, timezone }: Cron, after: number, until = Infinity): Iterable<readonly number[]> {
   const [expression, zone] = [expressionOf(cron), zoneOf(timezone)];
   if (isProblem(expression) || isProblem(zone)) return;
@@ -70,7 +87,7 @@ function* daysFrom({ cron, timezone }: Cron, after: number, until = Infinity): I
 }
 
 /** `midnight` is the start of a local day, written as if it were UTC. The result is ascending, and may have duplicates. */
-function ticksOn(midnight: number, { times, isEveryHour }: Expression, zone: Zone): readonly number[] {
+function ticksOn(midnight: number, { times, followsClock }: Expression, zone: Zone): readonly number[] {
   const [start, end] = [midnight - OFFSET_MS_MAX, midnight + DAY_MS + OFFSET_MS_MAX];
   const [before, after] = [zone(start), zone(end)];
   if (before === after) return times.map((time) => midnight + time - before);
@@ -78,7 +95,7 @@ function ticksOn(midnight: number, { times, isEveryHour }: Expression, zone: Zon
   const ticks = times.flatMap((time) => {
     const [early, late] = [midnight + time - before, midnight + time - after];
     const occurrences = [...(early < jumpAt ? [early] : []), ...(late >= jumpAt ? [late] : [])];
-    return isEveryHour ? occurrences : [occurrences[0] ?? jumpAt];
+    return followsClock ? occurrences : [occurrences[0] ?? jumpAt];
   });
   return ticks.sort((a, b) => a - b);
 }
@@ -96,21 +113,17 @@ function jumpBetween(zone: Zone, start: number, end: number): number {
 }
 
 const expressionOf = cached((cron): Expression | FieldProblem => {
-  const fields = cron.split(' ');
+  const fields = cron.split(' ').slice(-5);
   // A colon would make the library read the text as a date.
-  if (fields.length !== 5 || cron.includes(':'))
-    return {
-      field: 'cron',
-      message:
-        'must have five fields: minute, hour, day of month, month and day of week, such as "30 2 * * *"',
-    };
+  if (cron.includes(':')) return { field: 'cron', message: 'is not a valid cron expression: it has a colon' };
   try {
-    const { hour, minute } = new CronPattern(cron, undefined, syntax);
+    const { hour, minute, second } = new CronPattern(cron, undefined, syntax);
     const minutes = setIn(minute);
     return {
       times: setIn(hour).flatMap((h) => minutes.map((m) => h * HOUR_MS + m * MINUTE_MS)),
+      seconds: setIn(second).map((s) => s * 1_000),
       days: new Croner(`0 0 ${fields.slice(2).join(' ')}`, { ...syntax, utcOffset: 0 }),
-      isEveryHour: fields[1]?.startsWith('*') === true,
+      followsClock: fields.slice(0, 2).some((field) => field.startsWith('*')),
     };
   } catch (error) {
     const reason = (error instanceof Error ? error.message : String(error)).replace(/^CronPattern: /, '');

@@ -16,3 +16,4 @@ export type { Queries } from './queries.ts';
 export type { ReadReplica } from './read-replica.ts';
 export { RecentLines } from './recent-lines.ts';
 export { attemptOf, Recoveries } from './recoveries.ts';
+export { scheduleStreaks } from './schedule-views.ts';

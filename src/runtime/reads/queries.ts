@@ -6,7 +6,7 @@
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import type { Problem } from '../../domain/model/errors.ts';
 import { withTimes } from '../../domain/tasks/filters.ts';
-import { proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/model/events.ts';
+import { type Entry, type LedgerEvent } from '../../domain/model/events.ts';
 import { explain } from '../../domain/placement/explain.ts';
 import { fleetHealth } from '../../domain/health/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
@@ -62,6 +62,7 @@ import { announcedFeatures } from '../heartbeats/features.ts';
 import type { LimitsView } from '../../wire/limits.ts';
 import { LimitViews } from './limit-views.ts';
 import type { SchedulesPage, SchedulesQuery } from '../../wire/schedules.ts';
+import { readyTasks, type ReadyTasks } from './ready-tasks.ts';
 import { schedulesPage } from './schedule-views.ts';
 import type { WorkflowQuery, WorkflowView } from '../../wire/workflows.ts';
 import { withAdvice, workflowView } from './workflow-views.ts';
@@ -94,13 +95,7 @@ export class Queries {
     this.#statistics?.touch(event);
     this.#types?.touch(event);
     if (event.type === 'task.assigned') this.#flows?.assigned(event);
-    if (this.#catalog === null) return;
-    if (event.type === 'tasks.dropped') for (const id of event.ids) this.#catalog.touchTask(id);
-    if (event.type === 'proposals.dropped') for (const id of event.ids) this.#catalog.touchProposal(id);
-    const task = taskOf(event);
-    if (task !== null) this.#catalog.touchTask(task);
-    const proposal = proposalOf(event);
-    if (proposal !== null) this.#catalog.touchProposal(proposal);
+    this.#catalog?.touch(event);
   }
 
   /** Builds the indexes now instead of on the first query. Takes about 0.5 µs per task. */
@@ -217,6 +212,10 @@ export class Queries {
 
   schedules(query: SchedulesQuery = {}, cut: Cut = itself): SchedulesPage {
     return schedulesPage(this.#stateNow(), this.#source.ledgerNow(), query, cut);
+  }
+
+  readyTasks(): ReadyTasks[] {
+    return readyTasks(this.#catalogNow(), this.#source.ledgerNow());
   }
 
   statecharts(query: Parameters<typeof statechartViews>[1]): ReturnType<typeof statechartViews> {

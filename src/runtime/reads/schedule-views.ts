@@ -11,6 +11,8 @@ import {
   type Schedule,
   type SkippedTicks,
 } from '../../domain/schedules/schedule.ts';
+import { zoneWarning } from '../../lib/parse/zone-abbreviations.ts';
+import { failedInARow, skippedInARow, troubleOf } from '../../domain/schedules/streaks.ts';
 import { unpacked } from '../../wire/packed.ts';
 import {
   NEXT_TICKS,
@@ -53,6 +55,7 @@ export function scheduleView(
   const pause = state.pauses.get(SCHEDULE_PREFIX + name);
   const skipping = skippingNow(state, schedule, at);
   const firstAt = skipping === null ? schedule.nextAt : tickAfter(cronCalendar, timing, skipping.lastAt, now);
+  const warning = isCron(timing) ? zoneWarning(timing.timezone) : null;
   return {
     name,
     type: schedule.task.type,
@@ -73,11 +76,29 @@ export function scheduleView(
       status: outcome ?? state.tasks.get(task)?.status ?? 'pending',
     })),
     skips: skipping === null ? schedule.skips : [...schedule.skips.slice(1 - RECENT_MAX), skipping],
+    ...(warning === null ? {} : { warning }),
   };
 }
 
+interface ScheduleStreaks {
+  readonly name: string;
+  readonly failedRuns: number;
+  readonly skippedTicks: number;
+  /** Whether the schedule makes the fleet `degraded`. */
+  readonly isReported: boolean;
+}
+
+export function scheduleStreaks(state: FleetState, at: number): ScheduleStreaks[] {
+  return Array.from(state.schedules.values(), (schedule) => ({
+    name: schedule.name,
+    failedRuns: failedInARow(schedule),
+    skippedTicks: skippedInARow(schedule) + (skippingNow(state, schedule, at)?.count ?? 0),
+    isReported: troubleOf(state, schedule, at, cronCalendar) !== null,
+  }));
+}
+
 /** The ticks skipped for a task that is still open. The ledger records them when it ends. */
-export function skippingNow(state: FleetState, schedule: Schedule, at: number): SkippedTicks | null {
+function skippingNow(state: FleetState, schedule: Schedule, at: number): SkippedTicks | null {
   const { timing, nextAt: firstAt } = schedule;
   const now = timeFor(timing, state.serverClock, at);
   if (!isBlocked(schedule) || isPaused(state, schedule) || firstAt === null || firstAt > now) return null;

@@ -16,15 +16,15 @@ import { taskHandle } from './tasks.ts';
 export interface ScheduleSpec {
   /** The task to submit at each tick, such as `backup.task({ full: true })`. It takes every option except `idempotencyKey`, `runAt` and those of names. */
   readonly task: TaskInput;
-  /** Five fields: minute, hour, day of month, month and day of week. Follows the NATS server's clock. */
+  /** Minute, hour, day of month, month and day of week, optionally after the second; or a shorthand such as `@daily`. Follows the NATS server's clock. */
   readonly cron?: string | undefined;
   /** IANA time zone of `cron`. Default `UTC`. */
   readonly timezone?: string | undefined;
   /** Interval between ticks, at least 1,000. The first tick comes one interval after the schedule is set. */
   readonly everyMs?: number | undefined;
-  /** Also tick while the last task is open. Default false: such ticks are skipped and counted. */
+  /** Also tick while one of its tasks is open. Default false: such ticks are skipped and counted. */
   readonly overlap?: boolean | undefined;
-  /** Skip a tick that is more than this late, at least 1,000. Default: the latest missed tick runs, however late. */
+  /** A tick whose task cannot start within this time does not run. At least 1,000. Default: the latest missed tick runs, however late. */
   readonly lateMs?: number | undefined;
 }
 

@@ -24,7 +24,7 @@ type Kind = keyof typeof kinds;
 function scopeOf(kind: Kind, name: string): Parsed<string> {
   if (kind === 'all') return accept('*');
   if (kind === 'group') return isGroupScopeName(name) ? accept(name) : refuse(`must be ${GROUP_RULE}`);
-  const parsed = parseName(kind === 'schedule' ? 'id' : 'type', name);
+  const parsed = parseName('type', name);
   return parsed.ok ? accept(`${kind}:${parsed.value}`) : parsed;
 }
 

@@ -11,7 +11,14 @@ import { FailingTypes } from './failing-types.ts';
 import { HungHandlers } from './hung-handlers.ts';
 import { StarvedTasks, type StarvedTasksOptions } from './starved-tasks.ts';
 import { announcedFeatures } from '../../heartbeats/features.ts';
-import { clockProblem, overdueSchedules } from '../../../domain/schedules/schedule-problems.ts';
+import {
+  clockProblem,
+  overdueSchedules,
+  troubledSchedules,
+} from '../../../domain/schedules/schedule-problems.ts';
+import { isCron } from '../../../domain/schedules/schedule.ts';
+import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
+import { cronCalendar } from '../../reads/cron-calendar.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly clock: Pick<Clock, 'now' | 'ledgerClock'>;
@@ -45,11 +52,13 @@ export class WorkHealth {
       featuresOf: announcedFeatures(options.roster),
     });
     this.#failing = new FailingTypes(options.fleet, options.state);
+    for (const name of options.state.schedules.keys()) this.#warnOfZone(name);
   }
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
     this.#failing.observe(event);
+    if (event.type === 'schedule.set') this.#warnOfZone(event.id);
   }
 
   /** The current problems. The cost grows with members, queues and task types, not with tasks. */
@@ -62,10 +71,19 @@ export class WorkHealth {
       this.#failing.check(at),
       failingSnapshots(fleet, state, roster),
       overdueSchedules(state, at),
+      ...troubledSchedules(fleet, state, at, cronCalendar),
       clockProblem(fleet, state, at),
     ].flatMap((problem) => (problem === null ? [] : [withinLimits(problem)]));
     this.#logChanges(problems, now);
     return problems;
+  }
+
+  /** The schedule still works, so the fleet is not degraded. */
+  #warnOfZone(name: string): void {
+    const { state, log } = this.#options;
+    const timing = state.schedules.get(name)?.timing;
+    const warning = timing !== undefined && isCron(timing) ? zoneWarning(timing.timezone) : null;
+    if (warning !== null) log.warn({ schedule: name }, `schedule ${name}: ${warning}`);
   }
 
   #logChanges(problems: readonly WorkProblem[], now: number): void {

@@ -36,6 +36,7 @@ export function copyOf(state: FleetState): FleetState {
     keys: new Map(state.keys),
     keysByWork: new IdMap(state.keysByWork),
     keysByRecipient: mapped(state.keysByRecipient, (keys) => new Set(keys)),
+    openRuns: mapped(state.openRuns, (ids) => new Set(ids)),
     ended: new IdSet(state.ended),
     failed: new IdSet(state.failed),
     counts: structuredClone(state.counts),
