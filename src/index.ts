@@ -8,6 +8,7 @@ export {
   type PublicSettings as Settings,
 } from './compat/settings.ts';
 export { DoNotRetry, type RunningTask } from './runtime/agent/attempts.ts';
+export type { LowerVersionOptions } from './sdk/fleet/lower-version.ts';
 export type { AssignedTask } from './runtime/agent/running-task.ts';
 export type { Handler, HandlerContext } from './sdk/handler.ts';
 export {

@@ -17,6 +17,7 @@ import { addFleets } from './commands/fleets.ts';
 import { addGraph } from './commands/graph.ts';
 import { addHistory } from './commands/history.ts';
 import { addLimit, addLimits } from './commands/limits.ts';
+import { addLowerVersion } from './commands/lower-version.ts';
 import { addMcp } from './commands/mcp.ts';
 import { addOpen } from './commands/open.ts';
 import { addOutput } from './commands/output.ts';
@@ -80,7 +81,7 @@ const operationCommands: Surface<Listing> = {
 
 const otherCommands: readonly Listing[] = [
   ['Run:', addUp, addOpen, addAgent, addServe, addMcp, addToken],
-  ['Fleet:', addAdminCommands, addEvents, addHistory, addFleets],
+  ['Fleet:', addAdminCommands, addLowerVersion, addEvents, addHistory, addFleets],
   ['Diagnose:', addDoctor, addTryAgent, addReplay, addVerify, addDecode, addSchema, addGraph],
   ['Set up:', addConfig, addCompletion],
 ];

@@ -58,6 +58,10 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'conclave limit type:ask --remove',
   ],
   limits: ['conclave limits'],
+  'lower-version': [
+    'conclave lower-version order 1 --dry-run',
+    "conclave lower-version order 1 --reason 'rolled back'",
+  ],
   elect: ['conclave elect'],
   fleets: ['conclave fleets'],
   ...Object.fromEntries(

@@ -2,6 +2,7 @@
  * The only code that changes fleet state. It handles every ledger event and is deterministic: it uses no clock, randomness or
  * settings. Status changes follow the charts (I3); an event that matches no transition breaks an invariant.
  */
+import { applyLowered } from './versions/apply-versions.ts';
 import { assert, InvariantBroken } from '../lib/assert.ts';
 import { firstEntry } from '../lib/first-entry.ts';
 import { dropTask } from './retention/apply-drops.ts';
@@ -105,6 +106,9 @@ export function apply(state: FleetState, event: LedgerEvent, author: Author, cha
     case 'task.submitted':
       applyTask(state, event, charts.task);
       if (event.key !== undefined) remember(state, event.key, { tasks: [event.task.id] });
+      break;
+    case 'task.lowered':
+      applyLowered(state, event);
       break;
     case 'task.approved':
     case 'task.due':

@@ -1,4 +1,5 @@
 /** The actors that a durable machine may run. They only describe work: the driver submits it and delivers its end as an event. */
+import type { VersionFields } from '../domain/versions/versions.ts';
 import type {
   ActorLogic,
   ActorRef,
@@ -11,7 +12,7 @@ import { ConclaveError, invalidField } from '../domain/model/errors.ts';
 import { isRecord } from '../domain/model/fields.ts';
 import { isTypeName, nameProblem } from '../lib/parse/name.ts';
 import type { ProposalInput } from '../sdk/proposal.ts';
-import { asStart, defineTask, isTaskType, type TaskType } from '../sdk/task-type.ts';
+import { asStart, defineTask, isTaskType, versionFieldsOf, type TaskType } from '../sdk/task-type.ts';
 import type { TaskOptions } from '../sdk/task.ts';
 import { checkNames } from '../wire/unknown-name.ts';
 
@@ -101,6 +102,13 @@ export interface TaskAddress {
   readonly orStart?: { readonly payload: unknown };
 }
 
+const versionKey = Symbol.for('conclave.addressVersion');
+
+/** The version that messages to this address ask for. */
+export function versionFieldsAt(address: TaskAddress): VersionFields {
+  return (address as { readonly [versionKey]?: VersionFields })[versionKey] ?? {};
+}
+
 export function isAddress(value: unknown): value is TaskAddress {
   return isRecord(value) && isRecord(value['conclave$$to']);
 }
@@ -123,6 +131,8 @@ export function named<Type extends TaskType | string>(
     const start = asStart(definition.task(options.orStart));
     address = { ...address, orStart: { ...start, payload: options.orStart } };
   }
+  // Not enumerable, so not stored: an address in a context would still ask for this version after a rollback.
+  Object.defineProperty(address, versionKey, { value: versionFieldsOf(definition) });
   return address as unknown as ActorRef<Snapshot<unknown>, EventOf<Type>>;
 }
 

@@ -3,8 +3,8 @@ import type { AnyActor, AnyEventObject } from 'xstate';
 import { NAME_LENGTH_MAX } from '../domain/durable/bounds.ts';
 import { firstCharacters } from '../lib/cut-text.ts';
 import { asSent } from '../sdk/standard-schema.ts';
-import { untyped } from '../sdk/task-type.ts';
-import { isAddress, workOf } from './actors.ts';
+import { untyped, versionFieldsOf } from '../sdk/task-type.ts';
+import { isAddress, versionFieldsAt, workOf } from './actors.ts';
 import type { DurableChart } from './chart.ts';
 import type { StepEffect } from './effects.ts';
 import { ChildReference } from './references.ts';
@@ -93,15 +93,19 @@ export class StepChildren {
       const { conclave$$to: to, orStart } = asSent(target, 'target') as typeof target;
       this.#effects.push({
         kind: 'send',
-        send: { to, message, ...(orStart === undefined ? {} : { orStart }) },
+        send: { to, message, ...versionFieldsAt(target), ...(orStart === undefined ? {} : { orStart }) },
       });
       return;
     }
     const key = this.#keyOf(target);
     if (key === undefined) throw unsupported(advice.foreignTarget);
     const actor = this.#actors.find((each) => each.key === key && each.end === undefined);
-    if (actor !== undefined && workOf(this.#chart.machine.implementations.actors[actor.src])?.kind === 'task')
-      this.#effects.push({ kind: 'send', send: { to: { child: actor.key }, message } });
+    const work = actor && workOf(this.#chart.machine.implementations.actors[actor.src]);
+    if (actor !== undefined && work?.kind === 'task')
+      this.#effects.push({
+        kind: 'send',
+        send: { to: { child: actor.key }, message, ...versionFieldsOf(work.type) },
+      });
   }
 
   /** Null for a child that was stopped in an earlier step, and undefined for anything that is not a child. */

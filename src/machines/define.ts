@@ -1,6 +1,7 @@
 /** Makes a task type of an XState machine. */
+import { taskType as taskTypeKey } from '../sdk/task-type-key.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
-import { withVersion } from '../sdk/handler-version.ts';
+import { withMachineCode } from '../sdk/handler-version.ts';
 import type { AnyStateMachine, EventFromLogic, InputFrom, OutputFrom } from 'xstate';
 import { invalidField } from '../domain/model/errors.ts';
 import { given, isRecord } from '../domain/model/fields.ts';
@@ -10,7 +11,7 @@ import type { Handler } from '../sdk/handler.ts';
 import { extendNamed, type NamedHandle, type NamingType } from '../sdk/named.ts';
 import { callback, wholeNumber } from '../sdk/option-values.ts';
 import { isStandardSchema, type StandardSchema } from '../sdk/standard-schema.ts';
-import { defineTask, type TaskHandler, type TaskType } from '../sdk/task-type.ts';
+import { defineTask, versionFieldsOf, type TaskHandler, type TaskType } from '../sdk/task-type.ts';
 import type { TaskOptions } from '../sdk/task.ts';
 import { checkNames } from '../wire/unknown-name.ts';
 import { chartOf, type Migrate } from './chart.ts';
@@ -31,7 +32,7 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
   readonly output?: StandardSchema<unknown, Output> | undefined;
   /** Default options for the tasks of instances, as in `defineTask`. Default none. */
   readonly defaults?: TaskOptions | ((input: Input) => TaskOptions) | undefined;
-  /** Raise it when stored instances need `migrate`. An agent hands back an instance that a higher version has stored. Default 1. */
+  /** Raise it when stored instances need `migrate`, or the machine has new events. It steers placement as in `defineTask`. Default 1. */
   readonly version?: number | undefined;
   /** Converts an instance that a lower version stored, before it takes its next event. Returns the fields that change. Default none. */
   readonly migrate?: Migrate | undefined;
@@ -76,7 +77,7 @@ export function defineMachine<
   const announced = Math.max(version, FIRST_VERSION);
   const taskType = defineTask<Input, unknown, unknown, Output>(
     type,
-    given({ payload: options.input, result: options.output, defaults, version: announced }),
+    given({ payload: options.input, result: options.output, defaults }),
   );
   const chart = chartOf(machine, { version, migrate, input, events, output });
   const shape = shapeOf(machine, version);
@@ -87,15 +88,25 @@ export function defineMachine<
       write: context.write,
       log: context.log,
     });
-  return {
+  const definition: MachineType<Machine, Input, Event, Output> = {
     ...taskType,
+    task: (sent, more) => ({
+      ...versionFieldsOf(definition),
+      ...taskType.task(sent, more),
+      [taskTypeKey]: definition,
+    }),
     machine,
     version,
     events,
-    handle: () => ({ type, handler: withVersion(handler, announced), version: announced }),
+    handle: () => ({
+      type,
+      handler: withMachineCode(type, handler, { version: announced, digest: shape.digest }),
+      version: announced,
+    }),
     [extendNamed]: (handle: NamedHandle, session: FleetSession) =>
       instanceOf(chart, handle, session) as unknown as MachineInstance<Machine, Input, Event, Output>,
   };
+  return definition;
 }
 
 function checkDefinition(machine: unknown, options: unknown): void {

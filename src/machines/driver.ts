@@ -7,6 +7,8 @@ import { assert } from '../lib/assert.ts';
 import { ConclaveError } from '../domain/model/errors.ts';
 import { truncated } from '../lib/cut-text.ts';
 import type { DurableAttempt } from '../runtime/agent/durable-attempt.ts';
+import { FIRST_VERSION } from '../domain/versions/versions.ts';
+import { HAND_BACK_MS, NeedsVersion } from '../runtime/agent/versions.ts';
 import { RetryLater } from '../runtime/agent/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/running-task.ts';
 import { received } from '../sdk/standard-schema.ts';
@@ -23,14 +25,12 @@ export interface InstanceAttempt {
   readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name'>;
   readonly durable: Pick<
     DurableAttempt,
-    'at' | 'now' | 'saved' | 'messages' | 'open' | 'commit' | 'suspend' | 'completeWith'
+    'at' | 'now' | 'saved' | 'messages' | 'open' | 'isLowered' | 'commit' | 'suspend' | 'completeWith'
   >;
   readonly write: (value: unknown) => void;
   readonly log: StepSite['log'];
 }
 
-/** How long an instance waits for another agent after one with older code has handed it back. */
-const HAND_BACK_MS = 1_000;
 /** Few, because every store carries them. */
 const MOVES_KEPT = 5;
 const EVENT_TYPE_LENGTH_MAX = 255;
@@ -104,6 +104,10 @@ class Batch implements StepSite {
   async #begin(stored: StoredMachine | undefined): Promise<MachineStep> {
     const chart = this.#chart;
     if (stored !== undefined && stored.version < chart.version) return migrated(chart, this, stored);
+    if (stored !== undefined && this.#attempt.durable.isLowered)
+      return migrated({ ...chart, migrate: null }, this, stored);
+    if (stored !== undefined && stored.version > FIRST_VERSION) throw new NeedsVersion(stored.version);
+    // Placement does not tell version 0 from version 1.
     if (stored !== undefined)
       throw new RetryLater({
         afterMs: HAND_BACK_MS,

@@ -30,9 +30,9 @@ export function withShape(
   if (durable.charts.includes(identity.digest)) return durable;
   const fits = utf8Length(shape) <= Math.min(SHAPE_BYTES_MAX, durable.changesBytesMax);
   const chart = fits ? { ...identity, shape } : identity;
-  const { at, saved, messages, open } = durable;
+  const { at, saved, messages, open, isLowered } = durable;
   return {
-    ...{ at, saved, messages, open },
+    ...{ at, saved, messages, open, isLowered },
     now: () => durable.now(),
     commit: (changes) => durable.commit({ ...changes, chart }),
     suspend: (changes, wake) => durable.suspend({ ...changes, chart }, wake),

@@ -1,4 +1,5 @@
 /** Compares a stored instance with the current code, and migrates one that an earlier version stored. */
+import { MACHINE_CHANGED } from '../domain/versions/task-versions.ts';
 import type { AnyStateNode, StateValue } from 'xstate';
 import { invalidField } from '../domain/model/errors.ts';
 import { given, isRecord } from '../domain/model/fields.ts';
@@ -10,8 +11,8 @@ import type { StoredMachine } from './stored.ts';
 import { withTimer } from './timers.ts';
 
 class MachineChanged extends Error {
-  override readonly name = 'MachineChanged';
-  readonly code = 'MACHINE_CHANGED';
+  override readonly name = MACHINE_CHANGED.name;
+  readonly code = MACHINE_CHANGED.code;
 }
 
 /** Throws `MACHINE_CHANGED` if the code does not know a stored state, timer or actor. XState would drop some of them silently. */
@@ -21,7 +22,9 @@ export function checkKnown(chart: DurableChart, stored: StoredMachine): void {
   const remedy =
     stored.version < chart.version
       ? `convert it in migrate, from version ${stored.version}`
-      : 'go back to the earlier code, or raise version and convert it in migrate';
+      : stored.version > chart.version
+        ? `deploy version ${stored.version} again`
+        : 'go back to the earlier code, or raise version and convert it in migrate';
   throw new MachineChanged(
     `the machine no longer has ${unknown}. The stored state is unchanged: ${remedy}, then retry the task`,
   );

@@ -3,6 +3,7 @@
  * because every write carries a key. Two kinds of reply are treated as no reply: one from a lower term than already seen, which
  * comes from a deposed leader, and one that does not match the operation's schema, which is also counted as a rejection.
  */
+import { withoutVersions } from '../compat/older-versions.ts';
 import { backoffMs } from '../lib/backoff.ts';
 import { faultIn } from '../domain/health/health.ts';
 import { defaultSettings } from '../domain/settings/settings.ts';
@@ -195,7 +196,8 @@ export class Caller {
       return (await wait(answered)) as Answer<AnswerTo<V>>;
     } catch (error) {
       const older =
-        operation === 'submit' ? submitForOlderLeader(request, error, ports.clock.wallNow()) : null;
+        withoutVersions(request, error) ??
+        (operation === 'submit' ? submitForOlderLeader(request, error, ports.clock.wallNow()) : null);
       if (older !== null) return this.ask(operation, older as RequestBody<V>, options);
       throw atCall(error);
     }

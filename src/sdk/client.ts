@@ -17,6 +17,7 @@ import { readOutput } from './fleet/output.ts';
 import type { ConnectOptions } from './options.ts';
 import { simplyWait } from './wait.ts';
 
+export { lowerInSteps } from './fleet/lower-version.ts';
 export { answered } from '../runtime/messaging/answered.ts';
 export { inSteps, type BulkOptions, type TaskSelection } from './bulk.ts';
 export type { Answer, Caller } from './caller.ts';

@@ -2,6 +2,7 @@
  * The public client: signatures and documentation. Anything longer than a single request is implemented in `fleet/`, one file per
  * feature. It depends only on ports, so it also runs in the simulation.
  */
+import { lowerVersion, type LowerVersionOptions } from './fleet/lower-version.ts';
 import type { CheckedPattern } from '../compat/types.ts';
 import { invalidField, problem } from '../domain/model/errors.ts';
 import type { Ports, Subscription } from '../ports.ts';
@@ -169,7 +170,7 @@ export class Fleet {
    * and `LIMIT_REACHED` if the task has 1,000 unread messages or 1 MiB of them.
    */
   send(id: string, message: unknown, options: SendOptions = {}): Promise<Receipt> {
-    return sendToTask(this.#session, id, message, options);
+    return sendToTask(this.#session, { id }, message, options);
   }
 
   /** Returns a task's saved values, unread messages and children, and what it waits for. Throws `NOT_FOUND`. */
@@ -335,6 +336,18 @@ export class Fleet {
   /** Undoes `pause` for a pause name, or `drain` for an agent id. Throws `NOT_FOUND`. */
   resume(name: string, options: OrderOptions = {}): Promise<void> {
     return sendAdminCommand(this.#session, 'resume', name, options);
+  }
+
+  /**
+   * After a rollback, lets agents with this version continue the open and failed tasks of the type that need a higher one, and returns
+   * their number. The older code must be able to read what the newer one stored. Throws `NOT_FOUND` for an unknown `task`.
+   */
+  async lowerVersion(
+    type: string | { readonly type: string },
+    version: number,
+    options: LowerVersionOptions = {},
+  ): Promise<{ readonly count: number }> {
+    return await lowerVersion(this.#session, type, version, options);
   }
 
   /**

@@ -1,22 +1,49 @@
 /** The version of a handler's code. It is kept on the function, so that it survives in a record such as `{ order: order.handle().handler }`. */
-import { FIRST_VERSION, type TypeVersions } from '../domain/versions/versions.ts';
+import { FIRST_VERSION, type TypeVersion, type TypeVersions } from '../domain/versions/versions.ts';
 import type { Handler } from './handler.ts';
+import { processWide } from './process-wide.ts';
+
+type Code = Omit<TypeVersion, 'type'>;
 
 /** The same symbol in every copy of this package. */
-const versionKey: unique symbol = Symbol.for('conclave.version');
+const codeKey: unique symbol = Symbol.for('conclave.version');
 
-export function versionOfHandler(handler: Handler): number {
-  return (handler as { readonly [versionKey]?: number })[versionKey] ?? FIRST_VERSION;
+/**
+ * By type, the code of the machine whose handler this process made last. Machines had versions before agents announced them, so a
+ * program may wrap such a handler in a plain function, and its tasks must still reach it.
+ */
+const machines = processWide('machineVersions', () => new Map<string, Code>());
+
+/** Undefined for a plain function. */
+export function codeOf(handler: Handler): Code | undefined {
+  return (handler as { readonly [codeKey]?: Code })[codeKey];
 }
 
 /** Leaves `handler` unchanged, since other types may share it. */
-export function withVersion(handler: Handler, version: number): Handler {
-  if (versionOfHandler(handler) === version) return handler;
-  const versioned: Handler = (task, context) => handler(task, context);
-  return Object.assign(versioned, { [versionKey]: version });
+export function withCode(handler: Handler, code: Code | undefined): Handler {
+  if (code === undefined) return handler;
+  const marked: Handler = (task, context) => handler(task, context);
+  return Object.assign(marked, { [codeKey]: code });
 }
 
+export function withMachineCode(type: string, handler: Handler, code: Code): Handler {
+  machines.set(type, code);
+  return withCode(handler, code);
+}
+
+/** The handler of an item in a list of `tasks`, with the item's version. */
+export function listedHandler({ handler, version }: { handler: Handler; version?: number }): Handler {
+  const code = codeOf(handler);
+  return version === undefined || version === code?.version
+    ? handler
+    : withCode(handler, { ...code, version });
+}
+
+/** What an agent with these handlers announces. */
 export function versionsOfHandlers(handlers: Readonly<Record<string, Handler>>): TypeVersions {
-  const all = Object.entries(handlers).map(([type, handler]) => [type, versionOfHandler(handler)] as const);
-  return Object.fromEntries(all.filter(([, version]) => version > FIRST_VERSION));
+  return Object.entries(handlers).flatMap(([type, handler]) => {
+    const code = codeOf(handler) ?? machines.get(type);
+    const isDefault = code === undefined || (code.version === FIRST_VERSION && code.digest === undefined);
+    return isDefault ? [] : { type, ...code };
+  });
 }

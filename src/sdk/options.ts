@@ -1,5 +1,5 @@
 /** Options of `connectFleet` and `joinFleet`, and their validation. An error names every invalid field and its allowed values. */
-import { versionOfHandler, withVersion } from './handler-version.ts';
+import { listedHandler } from './handler-version.ts';
 import { inheritedMembers, warnOfInheritedHandlers } from '../compat/handler-objects.ts';
 import {
   effectiveSettings,
@@ -27,7 +27,16 @@ import { isReplyPrefix } from '../wire/subjects.ts';
 import { checkNames, type NamesOf } from '../wire/unknown-name.ts';
 import type { FleetOptions } from './fleet/session.ts';
 import { defaultLog } from './log.ts';
-import { addresses, duration, flag, callback, ledgerBytes, logger, observer } from './option-values.ts';
+import {
+  addresses,
+  duration,
+  flag,
+  callback,
+  ledgerBytes,
+  logger,
+  observer,
+  positiveNumber,
+} from './option-values.ts';
 import type { OpenTelemetryApi } from './tracing.ts';
 import type { WhileLeading } from './while-leading.ts';
 import type { TaskHandler } from './task-type.ts';
@@ -99,7 +108,7 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    */
   readonly whileLeading?: WhileLeading | undefined;
   /**
-   * XState's `inspect` option, a function or an observer, for this agent's own statecharts. Events hold no payloads, results or
+   * XState's `inspect` option, a function or an observer, positiveNumber, for this agent's own statecharts. Events hold no payloads, results or
    * credentials. Default none.
    */
   readonly inspect?: Inspect | undefined;
@@ -251,8 +260,10 @@ function handlersIn(
   for (const [i, each] of (tasks as readonly unknown[]).entries()) {
     const field = `tasks.${i}`;
     if (!isTaskHandler(each)) fields.push({ field, message: "must be the result of a task type's `handle`" });
+    else if (each.version !== undefined && positiveNumber(each.version) !== null)
+      fields.push({ field: `${field}.version`, message: 'must be a whole number, 1 or more' });
     else if (handlers.has(each.type)) fields.push({ field, message: `is a second handler for ${each.type}` });
-    else handlers.set(each.type, withVersion(each.handler, each.version ?? versionOfHandler(each.handler)));
+    else handlers.set(each.type, listedHandler(each));
   }
   return Object.fromEntries(handlers);
 }

@@ -10,9 +10,9 @@ import {
   type FieldProblem,
 } from '../domain/model/errors.ts';
 import { given, isRecord } from '../domain/model/fields.ts';
-import { FIRST_VERSION } from '../domain/versions/versions.ts';
+import { FIRST_VERSION, type VersionFields } from '../domain/versions/versions.ts';
 import type { AssignedTask } from '../runtime/agent/running-task.ts';
-import { withVersion } from './handler-version.ts';
+import { withCode } from './handler-version.ts';
 import { positiveNumber } from './option-values.ts';
 import type { Handler, HandlerContext } from './handler.ts';
 import { DEPTH_MAX } from '../wire/codec.ts';
@@ -112,6 +112,7 @@ export function defineTask<
     result,
     version,
     task: (sent, more = {}) => ({
+      ...versionFieldsOf(definition),
       ...(typeof defaults === 'function' ? defaults(sent) : defaults),
       ...given(more),
       type,
@@ -127,10 +128,17 @@ export function defineTask<
         if (result !== null) await checkResult(result, returned);
         return returned;
       };
-      return { type, handler: withVersion(handler, version), version };
+      return { type, handler: withCode(handler, { version }), version };
     },
   };
   return definition;
+}
+
+/** The fields with which a task of this type, or a message to one, asks for its version. None for the first version. */
+export function versionFieldsOf(type: Pick<TaskType, 'version'> | null | undefined): VersionFields {
+  const version = type?.version ?? FIRST_VERSION;
+  if (version <= FIRST_VERSION) return {};
+  return isRecord(type) && 'machine' in type ? { machineVersion: version } : { minVersion: version };
 }
 
 function checkDefinition(type: string, options: object): void {
@@ -186,16 +194,18 @@ export function untyped(task: TaskInput): TaskInput {
   return sent;
 }
 
-/** The task as the `orStart` of a message. A task type's defaults may have the omitted fields, but there the address names the task. */
+/** The task as the `orStart` of a message. A task type's defaults may have the omitted fields, but there the address names the task, and the message has the version. */
 export function asStart(
   task: TaskInput,
-): Omit<TaskInput, 'type' | 'name' | 'replaces' | 'maxDelayMs' | 'idempotencyKey'> {
+): Omit<TaskInput, 'type' | 'name' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | keyof VersionFields> {
   const {
     type: _,
     name: _name,
     replaces: _replaces,
     maxDelayMs: _ms,
     idempotencyKey: _key,
+    minVersion: _version,
+    machineVersion: _machineVersion,
     ...start
   } = untyped(task);
   return start;

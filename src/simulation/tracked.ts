@@ -1,5 +1,5 @@
 /** Registers the promises of user handlers with the world, so that their continuations run between simulation steps. */
-import { versionOfHandler, withVersion } from '../sdk/handler-version.ts';
+import { codeOf, withCode } from '../sdk/handler-version.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
 import type { Handler } from '../sdk/handler.ts';
 import type { WhileLeading } from '../sdk/while-leading.ts';
@@ -15,10 +15,7 @@ export function trackedHandlers(
     (task, context) =>
       track(world, () => handler(task, context));
   return Object.fromEntries(
-    Object.entries(handlers).map(([type, handler]) => [
-      type,
-      withVersion(tracked(handler), versionOfHandler(handler)),
-    ]),
+    Object.entries(handlers).map(([type, handler]) => [type, withCode(tracked(handler), codeOf(handler))]),
   );
 }
 

@@ -20,7 +20,7 @@ import {
   TasksSchema,
 } from './messages/tasks.ts';
 import { ByIdSchema, Count, Id, NothingSchema } from './messages/fields.ts';
-import { AdminSchema, StatusSchema } from './messages/admin.ts';
+import { AdminSchema, LoweredSchema, LowerSchema, StatusSchema } from './messages/admin.ts';
 import { ProposalsSchema, ProposeSchema, VoteSchema, type BallotMessage } from './messages/votes.ts';
 import { SubmitManySchema, TaskSchema } from './messages/submit.ts';
 import { Type, type Static, type TSchema } from './schema.ts';
@@ -177,6 +177,12 @@ export const operations = {
     AdminCommandName,
     typeof order
   >),
+  resume: {
+    ...order,
+    bulkRequest: LowerSchema,
+    bulkField: 'version',
+    answers: Type.Union([order.answers, LoweredSchema]),
+  },
 } as const satisfies Record<string, OperationSpec>;
 
 export type OperationName = keyof typeof operations;

@@ -143,6 +143,8 @@ const OutputRecordSchema = Closed({
 const taskFields = {
   ...outcomeFields,
   tick: Type.Optional(TickSchema),
+  version: Type.Optional(Count('the version of its type that an agent needs to take it; default 1')),
+  startVersion: Type.Optional(Count('the version that first ran it; once it has run, default 1')),
   parent: Type.Optional(Text('id of the task whose child it is')),
   predecessor: Type.Optional(Text('id of the task that it continues')),
   successor: Type.Optional(
@@ -292,6 +294,12 @@ export const AgentViewSchema = Closed({
   incarnation: Text('identifies one run of its process'),
   capabilities: Texts('capabilities of the agent'),
   handles: Texts('task types it has handlers for; *: any'),
+  versions: Type.Optional(
+    Type.Array(
+      Closed({ type: Text('a task type'), version: Count('its version of that type') }),
+      described('types that are not listed have version 1; absent if it has announced no versions'),
+    ),
+  ),
   priority: Type.Number(described('weight in elections and in votes by priority')),
   slots: Type.Integer({ minimum: 1, description: 'maximum number of concurrent tasks' }),
   electable: Flag('whether it can become leader'),

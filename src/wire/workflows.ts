@@ -1,7 +1,7 @@
 /** Schemas of clients' requests about tasks that wait: sending a message, and reading what a task keeps. */
 import { NAME_LENGTH_MAX, SENDS_MAX } from '../domain/durable/bounds.ts';
 import { proposalStatuses, taskStatuses } from '../domain/model/statuses.ts';
-import { Label, StartSchema, WakeSchema } from './messages/durable.ts';
+import { Label, StartSchema, versionFields, WakeSchema } from './messages/durable.ts';
 import { Id, key, page, preview, TypeName } from './messages/fields.ts';
 import { Type, type Static } from './schema.ts';
 import {
@@ -32,6 +32,7 @@ const letter = {
       described('starts no second task: a name whose task has ended and is still kept gives ALREADY_ENDED'),
     ),
   ),
+  ...versionFields,
 };
 
 /** Several messages, stored in their order, all or none. */

@@ -447,6 +447,15 @@ describe('changed code', () => {
   test('an agent with a lower version hands the task back', async () => {
     const task = await start(chart(), { version: 2 });
     task.chart = chartFor(setup({}).createMachine({}));
+    await expect(task.send({ type: 'add' }).settle()).rejects.toMatchObject({
+      name: 'NeedsVersion',
+      version: 2,
+    });
+  });
+
+  test('an agent with version 0 offers an instance of version 1 again later', async () => {
+    const task = await start(chart());
+    task.chart = chartFor(setup({}).createMachine({}), { version: 0 });
     await expect(task.send({ type: 'add' }).settle()).rejects.toBeInstanceOf(RetryLater);
   });
 });

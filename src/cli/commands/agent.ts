@@ -1,4 +1,5 @@
 /** `conclave agent`: one agent process, whose handlers are a module, programs, or the built-in demo. */
+import { withVersions } from '../agent/handler-versions.ts';
 import { Option, type Command } from 'commander';
 import { given } from '../../domain/model/fields.ts';
 import { invalidField } from '../../domain/model/errors.ts';
@@ -79,6 +80,11 @@ export function addAgent(program: Command): void {
     ],
     ['agent.module', '--module <file>', 'handlers from a JavaScript module'],
     ['agent.run', '--run <type=program>', 'program that handles this task type (*: any); may be repeated'],
+    [
+      'agent.versions',
+      '--type-version <type=n>',
+      'version of the handler for this type (default: 1); may be repeated',
+    ],
   ])
     .addOption(new Option('--demo', 'the handlers of `conclave up`').hideHelp())
     .addOption(new Option('--own-server', 'the server was started by `conclave up`').hideHelp())
@@ -91,6 +97,7 @@ async function agent(options: Options, command: Command): Promise<void> {
   const configuration = configurationFor(command);
   const id = idOf(configuration);
   const handlers = await handlersOf(options, { id, configuration, shared });
+  const tasks = withVersions(handlers.tasks, configuration.value('agent.versions'));
   const health = configuration.value('agent.health');
   const parent = leaveWithParent();
   const healthPort = health === undefined ? null : await openHealthPort(healthAddress(health));
@@ -120,7 +127,7 @@ async function agent(options: Options, command: Command): Promise<void> {
     }),
     ...(options.ownServer === true ? { fsyncSource: 'started' } : {}),
     ...given({ vote: handlers.vote, whileLeading: handlers.whileLeading }),
-    tasks: handlers.tasks,
+    tasks,
   });
   clearTimeout(impatience);
   parent.leaves(joined);

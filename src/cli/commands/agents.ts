@@ -1,4 +1,5 @@
 /** `conclave agents`: lists the fleet's agents as the leader sees them. */
+import { withVersion } from '../../domain/versions/version-text.ts';
 import { given } from '../../domain/model/fields.ts';
 import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
@@ -57,7 +58,7 @@ function rowOf(agent: AgentView): Cell[] {
     completed,
     heardMsAgo === null ? null : `${duration(heardMsAgo)} ago`,
     agent.capabilities.join(', '),
-    agent.handles.join(', '),
+    agent.handles.map((type) => withVersion(type, agent.versions)).join(', '),
   ];
 }
 

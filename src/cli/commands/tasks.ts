@@ -1,4 +1,5 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with its attempts and its workflow. */
+import { taskVersionText } from '../../domain/versions/version-text.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import { given } from '../../domain/model/fields.ts';
 import { duration, fullDuration } from '../../lib/duration.ts';
@@ -198,6 +199,7 @@ function factsAbout(task: TaskView, now: number, standing: readonly Fact[]): Fac
   return [
     ['task', task.id],
     ['type', task.type],
+    ['version', taskVersionText(task.version, task.startVersion)],
     ['status', task.status],
     ...waitingFacts(task, now),
     ...standing,

@@ -26,6 +26,7 @@ import {
   origin,
   path,
   programs,
+  typeVersions,
   publicUrl,
   servers,
   whole,
@@ -172,6 +173,10 @@ const agent = {
   'agent.labels': set(labels, {}, 'Free-form labels, shown with the agent.'),
   'agent.module': optional(path, 'JavaScript module that exports the handlers.'),
   'agent.run': optional(programs, 'Programs that handle tasks, by task type (`*`: any).'),
+  'agent.versions': optional(
+    typeVersions,
+    'Versions of the programs or plain handlers, by task type. Default: 1.',
+  ),
   'agent.replicas': optional(
     choice([1, 3]),
     'Stream replicas of the ledger, if this agent creates it. Default: 1, or 3 if the account allows only that.',

@@ -179,6 +179,13 @@ export const labels = map({
   split: splitPairs,
 });
 
+export const typeVersions = map({
+  allowed: 'a map of task types to versions',
+  keyPattern: TYPE_PATTERN,
+  parseKey: (field) => name(field, 'type'),
+  split: splitPairs,
+});
+
 export const programs = map({
   allowed: 'a map of task types to programs',
   keyPattern: `^\\*$|${TYPE_PATTERN}`,

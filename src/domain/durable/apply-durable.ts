@@ -69,10 +69,17 @@ export function addChild(durable: DurableData, child: Omit<Child, 'status' | 'me
 }
 
 export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>): void {
-  const { id, number, messageType: type, data, start } = event;
+  const { id, number, messageType: type, data, start, version } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   assert(!isEnded(task), 'a message is sent to a task that has ended');
-  const message = { kind: 'sent', number, at: state.at, type, data } as const;
+  const message = {
+    kind: 'sent',
+    number,
+    at: state.at,
+    type,
+    data,
+    ...(version !== undefined && { version }),
+  } as const;
   changeDurable(state, task, (durable) => {
     assert(number === durable.numbered + 1, 'the numbers of messages have a gap');
     deliver(state, id, durable, start === undefined ? message : { ...message, start });

@@ -1,4 +1,5 @@
 /** The changes that an attempt reports, and the checks that they must pass before any of them is applied. */
+import { refusalOfVersions } from '../versions/decide-versions.ts';
 import { requireFormat } from '../formats/format.ts';
 import { liveKey } from '../keys/key-lifetimes.ts';
 import { refused, type DecisionContext, type Refusal } from '../model/decision.ts';
@@ -21,6 +22,7 @@ import { namesakeOf, refusalOfName } from './decide-names.ts';
 import {
   deliveriesOf,
   mailboxLimitOf,
+  versionFieldsOf,
   type Address,
   type AddressedLetter,
   type Letter,
@@ -118,11 +120,16 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
 }
 
 function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusal | null {
-  const { values, shown, children, votes } = changes;
+  const { values, shown, children, votes, sends } = changes;
   const field = (['starts', 'successor', 'cleanupMs'] as const).find((each) => changes[each] !== undefined);
   if (field !== undefined) return requireFormat(context, 4, `a report with ${field}`);
   if ([...children, ...votes].some(({ cancellable }) => cancellable === false))
     return requireFormat(context, 4, 'a child or vote that is not cancellable');
+  const refusal = refusalOfVersions(context, [
+    ...children.map(({ task }) => task.options),
+    ...versionFieldsOf(sends),
+  ]);
+  if (refusal !== null) return refusal;
   return shown !== undefined || values.some(({ journal }) => journal !== undefined)
     ? requireFormat(context, 4, 'a workflow that records the order of its steps')
     : requireFormat(context, 3, 'a task that saves or waits');

@@ -1,4 +1,6 @@
 /** Emits the changes of a report. They have passed the checks in `changes.ts`, and all go into one entry. */
+import { inheritedVersion } from '../versions/decide-versions.ts';
+import { FIRST_VERSION } from '../versions/versions.ts';
 import type { DecisionContext } from '../model/decision.ts';
 import type { EventOf } from '../model/events.ts';
 import { given } from '../model/fields.ts';
@@ -69,10 +71,13 @@ function childRequestOf(parent: Task, child: ChildRequest): TaskRequest {
 }
 
 /** A task inherits the priority, group and trace of the one that starts it, unless it has its own. */
-function requestOf({ spec }: Task, { task, inheritsPriority }: ChildRequest): TaskRequest {
+function requestOf(starter: Task, { task, inheritsPriority }: ChildRequest): TaskRequest {
+  const { spec } = starter;
+  const version = inheritedVersion(starter, task.type);
   const trace = task.traceparent === undefined ? spec : undefined;
   const options = {
     ...given({ group: spec.options?.group, tracestate: trace?.options?.tracestate }),
+    ...(version > FIRST_VERSION && { minVersion: version }),
     ...task.options,
   };
   return {

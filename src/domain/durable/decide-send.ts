@@ -1,4 +1,6 @@
 /** Decisions about messages to tasks, from clients and from other tasks. */
+import { inheritedVersion, refusalOfVersions } from '../versions/decide-versions.ts';
+import { askedVersion, FIRST_VERSION, VERSIONS_FORMAT, type VersionFields } from '../versions/versions.ts';
 import { requireFormat } from '../formats/format.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
@@ -18,7 +20,7 @@ import { latestOf } from '../lifetime/chains.ts';
 export type Address = { readonly id: TaskId } | { readonly type: string; readonly name: string };
 
 /** A validated message. */
-export interface Letter {
+export interface Letter extends VersionFields {
   readonly type: string | null;
   /** In its stored form. */
   readonly data: unknown;
@@ -53,7 +55,8 @@ export function decideSend(
     mailboxLimitOf(found.value) ??
     (starts === 0 ? null : tasksLimitOf(context, starts));
   if (limit !== null) return refused('LIMIT_REACHED', limit);
-  const refusal = requireFormat(context, 3, 'a message to a task');
+  const refusal =
+    refusalOfVersions(context, versionFieldsOf(letters)) ?? requireFormat(context, 3, 'a message to a task');
   if (refusal !== null) return refusal;
   // Below format 4 the key still holds for its window, so a refusal is no reason to reject the message.
   if (request.isIdempotency === true) requireFormat(context, 4, 'the key of a message');
@@ -61,6 +64,11 @@ export function decideSend(
   const receipts = letters.flatMap((letter) => store(context, letter, sender) ?? []);
   context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: [], receipts });
   return accepted(receipts);
+}
+
+/** The versions that the letters ask for, for themselves and for the tasks that they may start. */
+export function versionFieldsOf(letters: readonly Letter[]): (VersionFields | undefined)[] {
+  return letters.flatMap((letter) => [letter, letter.start?.options]);
 }
 
 /** What a list of letters adds to one mailbox. `task` is null if it is yet to start. */
@@ -132,6 +140,28 @@ export function store(
   const id = task?.spec.id ?? createTask(context, start as TaskRequest);
   const number = (context.state.tasks.get(id)?.durable?.numbered ?? 0) + 1;
   const restart = task === null || start === null || once === true ? {} : { start };
-  context.emit({ type: 'task.messaged', id, number, messageType: type, data, ...restart, ...sender });
+  const version = versionOf(context.state, letter, id, sender.from);
+  context.emit({
+    type: 'task.messaged',
+    id,
+    number,
+    messageType: type,
+    data,
+    ...restart,
+    ...version,
+    ...sender,
+  });
   return { id, number, isStarted: task === null };
+}
+
+function versionOf(
+  { format, tasks }: FleetState,
+  letter: Letter,
+  to: TaskId,
+  from?: TaskId,
+): { version?: number } {
+  if (format < VERSIONS_FORMAT) return {};
+  const inherited = inheritedVersion(from && tasks.get(from), tasks.get(to)?.spec.type ?? '');
+  const version = Math.max(askedVersion(letter), inherited);
+  return version > FIRST_VERSION ? { version } : {};
 }

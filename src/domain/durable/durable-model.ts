@@ -111,6 +111,8 @@ export interface DurableEvents {
     readonly data: unknown;
     /** If the task ends without reading the message, this starts its successor. */
     readonly start?: Start;
+    /** The sender's version of the task's type, if it is above 1. Format 4. */
+    readonly version?: number;
     /** The task that sent it, or the client's name if that is known. */
     readonly from?: TaskId;
     readonly by?: string;

@@ -28,6 +28,8 @@ export interface SentMessage extends Stored {
   readonly type: string | null;
   readonly data: unknown;
   readonly start?: Start;
+  /** The sender's version of the task's type, if it is above 1. Format 4. */
+  readonly version?: number;
 }
 
 export interface ChildMessage extends Stored {
@@ -84,6 +86,8 @@ export interface Totals {
   open: number;
   /** Saved values that have a `journal`, and `started` messages. */
   journaled: number;
+  /** Unread messages that have a `version`. */
+  versioned: number;
   /** Bytes of names, keys and fixed fields. */
   otherBytes: number;
 }
@@ -150,6 +154,7 @@ export function emptyDurable(): DurableData {
     sentBytes: 0,
     open: 0,
     journaled: 0,
+    versioned: 0,
     otherBytes: 0,
   };
 }
@@ -229,6 +234,13 @@ export function removeMessage(durable: DurableData, message: StoredMessage): voi
   if (child !== undefined) retireChild(durable, child);
 }
 
+/** Lowers the version of the unread messages that have a higher one. */
+export function lowerMessages({ mailbox }: DurableData, version: number): void {
+  for (const message of mailbox.values())
+    if (message.kind === 'sent' && (message.version ?? 0) > version)
+      mailbox.set(message.number, { ...message, version });
+}
+
 export function setChild(durable: DurableData, child: Child): void {
   const before = durable.children.get(child.key);
   if (before !== undefined) countChild(durable, before, -1);
@@ -246,7 +258,7 @@ export function retireChild(durable: DurableData, child: Child): void {
 
 /** Recomputes the totals from the collections. */
 export function totalsOf({ saved, mailbox, children, past }: Omit<DurableData, keyof Totals>): Totals {
-  const totals = { savedBytes: 0, sent: 0, sentBytes: 0, open: 0, journaled: 0, otherBytes: 0 };
+  const totals = { savedBytes: 0, sent: 0, sentBytes: 0, open: 0, journaled: 0, versioned: 0, otherBytes: 0 };
   for (const value of saved.values()) countValue(totals, value, 1);
   for (const message of mailbox.values()) countMessage(totals, message, 1);
   for (const child of children.values()) countChild(totals, child, 1);
@@ -275,6 +287,7 @@ function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void 
   totals.otherBytes += sign * (MESSAGE_BYTES + valueBytes(isSent ? message.type : message.key));
   if (isSent) totals.sent += sign;
   if (message.kind === 'started') totals.journaled += sign;
+  if (isSent && message.version !== undefined) totals.versioned += sign;
 }
 
 function countChild(totals: Totals, { key, type, status }: Child, sign: Sign): void {

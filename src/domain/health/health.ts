@@ -2,7 +2,17 @@
  * Computes a fleet's overall health and the reasons for it from the given facts. `docs/reference/wire.md` describes the rules for
  * operators, under `status`.
  */
-import { canHandle, canTake, isQualified, type Ability, missingFeatures } from '../placement/ability.ts';
+import { withFleetOption } from '../../lib/suggestions.ts';
+import { versionLackText, versionRemedy } from '../versions/version-text.ts';
+import { FIRST_VERSION, versionIn } from '../versions/versions.ts';
+import {
+  canHandle,
+  canTake,
+  hasVersion,
+  isQualified,
+  type Ability,
+  missingFeatures,
+} from '../placement/ability.ts';
 import type { Requirement } from '../placement/waiting.ts';
 import { present } from '../../lib/tense.ts';
 import { problemReason, type WorkProblem } from './work-problems.ts';
@@ -15,6 +25,8 @@ export interface Health {
 }
 
 export interface HealthFacts {
+  /** The fleet's name, for the commands in remedies. Default `default`. */
+  readonly fleet?: string;
   /** Why NATS or the ledger is unreachable, or null. If set, the other facts may be stale or a consequence of it. */
   readonly trouble: string | null;
   /** Describes a second ledger of this fleet, if there is one. */
@@ -55,6 +67,8 @@ export type Lack =
   | { readonly kind: 'size'; readonly maxPayload: number }
   /** Qualified agents are present, but have not announced these features. */
   | { readonly kind: 'feature'; readonly features: readonly AgentFeature[] }
+  /** Qualified agents are present, but have at most version `highest`. That is null if none announces a version. */
+  | { readonly kind: 'version'; readonly needed: number; readonly highest: number | null }
   /** Each part of the requirement is met by some agent, but no agent meets all of it. */
   | { readonly kind: 'together' };
 
@@ -83,9 +97,11 @@ export function lackOf(requirement: Requirement, abilities: Iterable<Ability>): 
   let maxPayload = -1;
   let features: readonly AgentFeature[] = [];
   let missing = requirement.capabilities;
+  const tooOld: Ability[] = [];
   for (const ability of abilities) {
     if (canTake(ability, requirement)) return null;
-    if (isQualified(ability, requirement)) {
+    if (isQualified(ability, requirement) && !hasVersion(ability, requirement)) tooOld.push(ability);
+    else if (isQualified(ability, requirement)) {
       features = missingFeatures(ability, requirement);
       if (features.length === 0) maxPayload = Math.max(maxPayload, ability.maxPayload ?? 0);
     }
@@ -93,11 +109,21 @@ export function lackOf(requirement: Requirement, abilities: Iterable<Ability>): 
     missing = missing.filter((each) => !ability.capabilities.has(each));
   }
   if (maxPayload >= 0) return { kind: 'size', maxPayload };
+  if (tooOld.length > 0) return versionLackOf(requirement, tooOld);
   if (features.length > 0) return { kind: 'feature', features };
   if (requirement.agent !== undefined) return { kind: 'agent', agent: requirement.agent };
   const [capability] = missing;
   if (capability !== undefined) return { kind: 'capability', capability };
   return { kind: isHandled ? 'together' : 'handler' };
+}
+
+function versionLackOf({ type, version = FIRST_VERSION }: Requirement, tooOld: readonly Ability[]): Lack {
+  const announced = tooOld.flatMap(({ versions }) => (versions === 'none' ? [] : versionIn(versions, type)));
+  return {
+    kind: 'version',
+    needed: version,
+    highest: announced.length === 0 ? null : Math.max(...announced),
+  };
 }
 
 /** The reason shown when the NATS server responds but JetStream does not. */
@@ -147,6 +173,7 @@ function* mildReasons({
   outdated = [],
   averageHealth,
   unmet,
+  fleet = 'default',
 }: HealthFacts): Iterable<string> {
   for (const id of dead) yield `${id} is dead`;
   for (const id of suspects) yield `${id} is suspect`;
@@ -155,7 +182,16 @@ function* mildReasons({
   if (averageHealth !== null && averageHealth >= HEALTH_MIN && averageHealth < HEALTH_GOOD) {
     yield averageReason(averageHealth, HEALTH_GOOD);
   }
-  for (const each of unmet) yield unmetReason(each);
+  for (const each of unmet) {
+    const [text, remedy] = [unmetReason(each), unmetRemedy(each, fleet)];
+    yield remedy === null ? text : problemReason({ text, remedy });
+  }
+}
+
+/** Null if the reason says what to do. */
+export function unmetRemedy({ requirement, lack }: Unmet, fleet: string): string | null {
+  if (lack.kind !== 'version') return null;
+  return withFleetOption(versionRemedy(requirement.type, lack.needed, lack.highest), fleet);
 }
 
 export function outdatedReason(id: string): string {
@@ -184,6 +220,8 @@ export function unmetReason({ requirement, tasks, lack }: Unmet, verb = present)
       return `${what} of type \`${type}\` ${needs} ${tooLargeText(requirement, lack.maxPayload)}`;
     case 'feature':
       return `${what} of type \`${type}\` ${needs} an agent that accepts ${featuresText(lack.features)}: upgrade one`;
+    case 'version':
+      return `${what} of type \`${type}\` ${needs} ${versionLackText(lack.needed, lack.highest, has)}`;
     case 'together':
       return `${what} of type \`${type}\` ${needs} ${quoted(capabilities)}, and no agent that handles the type ${has} all of it`;
   }

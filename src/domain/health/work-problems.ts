@@ -34,7 +34,7 @@ const NAMES_MAX = 5;
 const REMEDY_SEPARATOR = '. To fix: ';
 
 /** Formats the problem as an entry of a status's `reasons`. */
-export function problemReason({ text, remedy }: WorkProblem): string {
+export function problemReason({ text, remedy }: Pick<WorkProblem, 'text' | 'remedy'>): string {
   return `${text}${REMEDY_SEPARATOR}${remedy}`;
 }
 

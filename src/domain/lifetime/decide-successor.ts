@@ -2,6 +2,7 @@
 import type { DecisionContext } from '../model/decision.ts';
 import { successorId } from '../model/ids.ts';
 import type { Task } from '../model/state.ts';
+import { successorSpec } from '../versions/task-versions.ts';
 
 /** The successor replaces an open task, so no limit refuses it. It waits for no delay and no approval. */
 export function endContinued(context: DecisionContext, task: Task, result: unknown, payload: unknown): void {
@@ -10,7 +11,7 @@ export function endContinued(context: DecisionContext, task: Task, result: unkno
   context.emit({ type: 'task.completed', id: spec.id, attempt, result, successor: id });
   context.emit({
     type: 'task.submitted',
-    task: { ...spec, id, payload, notBefore: null, proposal: null },
+    task: { ...successorSpec(task), id, payload, notBefore: null, proposal: null },
     predecessor: spec.id,
   });
 }

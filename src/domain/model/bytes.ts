@@ -20,6 +20,7 @@ export type Records = Omit<FleetState, 'bytes'>;
 /** Fixed overhead per record: ids, times, numbers and its place in a retention queue. */
 const TASK_BYTES = 160;
 const ATTEMPT_BYTES = 110;
+const VERSIONS_BYTES = 50;
 const KEY_BYTES = 20;
 const RECEIPT_BYTES = 35;
 
@@ -28,7 +29,8 @@ export function valuesIn({ spec, result }: Pick<Task, 'spec' | 'result'>): numbe
   return valueBytes(spec.payload) + valueBytes(spec.options) + valueBytes(result);
 }
 
-export function taskBytes({ spec, valueBytes: values, attempts, error, output, durable }: Task): number {
+export function taskBytes(task: Task): number {
+  const { spec, valueBytes: values, attempts, error, output, durable } = task;
   let bytes = TASK_BYTES + values + spec.type.length + (spec.target?.length ?? 0);
   for (const each of spec.requiredCapabilities) bytes += each.length;
   for (const { agent, error: thrown, blame } of attempts)
@@ -37,6 +39,7 @@ export function taskBytes({ spec, valueBytes: values, attempts, error, output, d
   if (output !== undefined) bytes += outputBytes(output);
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
   if (durable !== undefined) bytes += durableBytes(durable);
+  if (task.versions !== undefined) bytes += VERSIONS_BYTES;
   return bytes + errorBytes(error);
 }
 

@@ -3,6 +3,8 @@
  * events. Each event is applied immediately, so the next line sees its effect. All events of one decision go into one entry (I2).
  * Time, randomness and soft state come from the context; the events record the outcome.
  */
+import type { FeaturesOf } from '../formats/agent-features.ts';
+import type { VersionsOf } from '../versions/versions.ts';
 import type { Asked, LedgerEvent } from './events.ts';
 import { problem, type ErrorCode, type FieldProblem, type Problem } from './errors.ts';
 import type { AgentId, TaskId } from './ids.ts';
@@ -30,6 +32,9 @@ export interface DecisionContext {
   isAccepted?(agent: AgentId, task: TaskId): boolean;
   /** The highest ledger format in the member's last heartbeat, or null if none has arrived. Default: null. */
   readonly announcedFormat?: (member: Member) => number | null;
+  /** What members announce in their heartbeats. Default: every feature, and the first version. */
+  readonly featuresOf?: FeaturesOf;
+  readonly versionsOf?: VersionsOf;
   /** Whether a client waits for the outcome of this task and has not been sent it. Default: none does. */
   readonly isAwaited?: (id: TaskId) => boolean;
   /** Evaluates cron expressions. Required by decisions about schedules. */

@@ -200,7 +200,13 @@ interface EventFields extends FeatureEventFields {
   };
   'task.approved': OfTask & { readonly notBefore: number | null };
   'task.due': OfTask;
-  'task.assigned': OfAttempt & { readonly agent: AgentId };
+  'task.assigned': OfAttempt & {
+    readonly agent: AgentId;
+    /** The agent's version of the task's type, if it is above 1. Format 4. */
+    readonly version?: number;
+  };
+  /** An operator has lowered the version that the task needs. Its status stays. */
+  'task.lowered': OfTask & Asked & { readonly version: number };
   /** Recorded only for an attempt that runs for a while, has a time limit, or was lost. Short attempts skip it. */
   'task.started': OfAttempt & {
     /** Ledger time at which the attempt began. Default: the entry's time. */
@@ -228,6 +234,8 @@ interface EventFields extends FeatureEventFields {
   'task.attemptReturned': OfAttempt & {
     /** Why it was taken back from an agent that is not leaving, which counts as an interruption. Format 3. */
     readonly reason?: string;
+    /** The agent did not run the task, and has named the version that it needs. Format 4. */
+    readonly needsVersion?: number;
   };
   /** The latest attempt had been lost or taken back, but its handler went on: it is the running attempt again. */
   'task.attemptResumed': OfAttempt;
@@ -285,6 +293,7 @@ export const eventTable = {
   'task.approved': { about: 'task', kind: 'task.approved' },
   'task.due': { about: 'task', kind: 'task.due' },
   'task.assigned': { about: 'task', kind: 'task.assigned' },
+  'task.lowered': { about: 'task', kind: 'task.lowered', format: 4 },
   'task.started': { about: 'task', kind: 'task.started' },
   'task.attemptFailed': { about: 'task', kind: 'task.attemptFailed' },
   'task.attemptLost': { about: 'task', kind: 'task.attemptLost' },
@@ -333,6 +342,7 @@ const besideLifecycle = [
   'task.messaged',
   'task.cleanupStarted',
   'task.descendantsCancelled',
+  'task.lowered',
 ] as const;
 /** An event about a task that leaves its status as it is. */
 export type StatusKeepingEvent = EventOf<(typeof besideLifecycle)[number]>;

@@ -5,6 +5,7 @@
  * I4  A task is in `held` of the member that its current attempt is assigned to, and of no other.
  * I5  `counts` equals a recount of the records, and its lifetime counters never decrease.
  */
+import type { TaskVersions } from '../versions/task-versions.ts';
 import type {
   AttemptEnd,
   Blame,
@@ -118,6 +119,8 @@ export interface Task {
   changed: number;
   /** Only of a task that has saved, suspended or been sent a message. Format 3. */
   durable?: DurableData;
+  /** Only of a task that a version above the first has run, or that was lowered or retried with `fresh`. Format 4. */
+  versions?: TaskVersions;
 }
 
 /** One term of leadership. */

@@ -1,7 +1,9 @@
 /** Which tasks an agent can take, given its profile and the largest message it can receive. */
+import { getOrMake } from '../../lib/get-or-make.ts';
+import { versionIn, versionsKeyOf, type AnnouncedVersions, type VersionsOf } from '../versions/versions.ts';
 import type { Profile } from '../model/events.ts';
 import type { MaxPayloadOf } from './message-size.ts';
-import { isPresent, type FleetState } from '../model/state.ts';
+import { isPresent, type FleetState, type Member } from '../model/state.ts';
 import type { Requirement } from './waiting.ts';
 import { type AgentFeature, type FeaturesOf } from '../formats/agent-features.ts';
 
@@ -14,6 +16,8 @@ export interface Ability {
   readonly maxPayload?: number;
   /** The features that it announced. Absent if they are unknown, and all are assumed. */
   readonly features?: readonly string[] | undefined;
+  /** The versions that it announced. Absent if they are unknown, and any is assumed. */
+  readonly versions?: AnnouncedVersions | undefined;
   /** The agents that have this ability. If absent, the caller checks `Requirement.agent` itself. */
   readonly agents?: ReadonlySet<string>;
 }
@@ -27,21 +31,53 @@ export function abilityOf({ handles, capabilities }: Profile): Ability {
   return { handles: new Set(handles), capabilities: new Set(capabilities) };
 }
 
+/** Reads what members announce in their heartbeats. Without a function, or before the first heartbeat, nothing is ruled out. */
+export interface Announcements {
+  readonly maxPayloadOf?: MaxPayloadOf | undefined;
+  readonly featuresOf?: FeaturesOf | undefined;
+  readonly versionsOf?: VersionsOf | undefined;
+}
+
+export type Announced = Pick<Ability, 'maxPayload' | 'features' | 'versions'>;
+
+export function announcedBy(
+  member: Member,
+  { maxPayloadOf, featuresOf, versionsOf }: Announcements,
+): Announced {
+  return {
+    maxPayload: maxPayloadOf?.(member) ?? Infinity,
+    features: featuresOf?.(member) ?? undefined,
+    versions: versionsOf?.(member) ?? undefined,
+  };
+}
+
+/** Equal for agents that can take the same tasks. */
+export function classKeyOf(profile: Profile, { maxPayload, features, versions }: Announced): string {
+  return `${abilityKeyOf(profile)}|${maxPayload}|${features?.join(' ') ?? '*'}|${versionsKeyOf(versions)}`;
+}
+
+export interface PresentAbility extends Ability {
+  readonly agents: Set<string>;
+  readonly incarnations: Set<string>;
+}
+
 /** The distinct abilities of the present members. Fleets have many agents but few kinds of agent. */
 export function presentAbilities(
   { members }: FleetState,
-  maxPayloadOf?: MaxPayloadOf,
-  featuresOf?: FeaturesOf,
-): Ability[] {
-  const abilities = new Map<string, Ability & { readonly agents: Set<string> }>();
+  announcements: Announcements = {},
+): PresentAbility[] {
+  const abilities = new Map<string, PresentAbility>();
   for (const member of members.values()) {
     if (!isPresent(member)) continue;
-    const maxPayload = maxPayloadOf?.(member) ?? Infinity;
-    const features = featuresOf?.(member) ?? undefined;
-    const key = `${abilityKeyOf(member.profile)}|${maxPayload}|${features?.join(' ') ?? '*'}`;
-    if (!abilities.has(key))
-      abilities.set(key, { ...abilityOf(member.profile), maxPayload, features, agents: new Set() });
-    abilities.get(key)?.agents.add(member.id);
+    const announced = announcedBy(member, announcements);
+    const { agents, incarnations } = getOrMake(abilities, classKeyOf(member.profile, announced), () => ({
+      ...abilityOf(member.profile),
+      ...announced,
+      agents: new Set<string>(),
+      incarnations: new Set<string>(),
+    }));
+    agents.add(member.id);
+    incarnations.add(member.incarnation);
   }
   return [...abilities.values()];
 }
@@ -54,7 +90,8 @@ export function canTake(ability: Ability, requirement: Requirement): boolean {
   return (
     isQualified(ability, requirement) &&
     (requirement.maxPayload ?? 0) <= (ability.maxPayload ?? Infinity) &&
-    missingFeatures(ability, requirement).length === 0
+    missingFeatures(ability, requirement).length === 0 &&
+    hasVersion(ability, requirement)
   );
 }
 
@@ -86,4 +123,11 @@ export function missingFeatures(
   return requirement.features.filter(
     (each) => !features.includes(each) && !(each === 'wideNames' && handles.has(requirement.type)),
   );
+}
+
+/** An agent that announces no versions may take what no version above the first has run. */
+export function hasVersion({ versions }: Pick<Ability, 'versions'>, requirement: Requirement): boolean {
+  const { type, version, needsAnnounced } = requirement;
+  if (version === undefined || versions === undefined) return true;
+  return versions === 'none' ? needsAnnounced !== true : versionIn(versions, type) >= version;
 }

@@ -1,4 +1,5 @@
 /** Assigns pending tasks to agents that have free slots. */
+import { assignedVersion } from '../versions/decide-versions.ts';
 import type { DecisionContext } from '../model/decision.ts';
 import { interrupt } from '../tasks/decide-attempts.ts';
 import type { Placement } from './placement.ts';
@@ -12,8 +13,11 @@ export function decidePlacement(context: DecisionContext, placement: Placement, 
       room(),
       ({ id, agent, attempt }) => {
         // The task's timer may not have been handled yet.
-        if (expireIfDue(context, context.state.tasks.get(id))) return;
-        context.emit({ type: 'task.assigned', id, agent, attempt });
+        const task = context.state.tasks.get(id);
+        if (expireIfDue(context, task)) return;
+        const version = task && assignedVersion(context, task, agent);
+        const event = { type: 'task.assigned', id, agent, attempt } as const;
+        context.emit(version === undefined ? event : { ...event, version });
       },
       context.at,
     );

@@ -1,37 +1,32 @@
 /** The text of an explanation: what a task is waiting for, why an agent cannot take it, and the remedy. */
 import { NAMES_MAX, namesAndRest } from '../../lib/name-list.ts';
-import { presentAbilities } from './ability.ts';
+import { presentAbilities, type Announcements } from './ability.ts';
+import { versionLackText, versionRemedy } from '../versions/version-text.ts';
+import { FIRST_VERSION, versionIn, type AnnouncedVersions } from '../versions/versions.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { errorText } from '../model/error-text.ts';
 import type { AskedPeople, Chance, Explanation, Obstacle, ObstacleKind } from './explanation.ts';
 import { lackOf, tooLargeText } from '../health/health.ts';
-import type { MaxPayloadOf } from './message-size.ts';
 import { emptiedFor, mustRunAlone, waitingAloneOn } from '../tasks/running-alone.ts';
 import { holdText } from '../limits/holds.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
 import { currentAttempt, usedSlots, type FleetState, type Member, type Task } from '../model/state.ts';
-import { requirementOf } from './waiting.ts';
-import {
-  featuresRemedy,
-  featuresText,
-  type AgentFeature,
-  type FeaturesOf,
-} from '../formats/agent-features.ts';
+import { requirementOf, type Requirement } from './waiting.ts';
+import { featuresRemedy, featuresText, type AgentFeature } from '../formats/agent-features.ts';
 import { expiryOf } from '../tasks/expiry.ts';
 import { RETRY_LATER } from '../tasks/retry-later.ts';
 import { suspensionText } from '../durable/suspension-text.ts';
 import { cleanupDeadlineOf } from '../lifetime/cleanup.ts';
 
 /** The input for the text. `chances` covers all agents, not only the listed ones. */
-export type Facts = Omit<Explanation, 'text'> & {
-  readonly task: Task;
-  readonly chances: readonly Chance[];
-  readonly state: FleetState;
-  readonly maxPayloadOf?: MaxPayloadOf;
-  readonly featuresOf?: FeaturesOf;
-  /** Ledger time. */
-  readonly now: number;
-};
+export type Facts = Omit<Explanation, 'text'> &
+  Announcements & {
+    readonly task: Task;
+    readonly chances: readonly Chance[];
+    readonly state: FleetState;
+    /** Ledger time. */
+    readonly now: number;
+  };
 
 export function explanationText(facts: Facts): string {
   const deadline = cleanupDeadlineOf(facts.task);
@@ -106,7 +101,8 @@ function scheduledText({ task, until, now }: Facts): string {
   return `will be retried ${inTime}: attempt ${attempt} failed (${errorText(error)})`;
 }
 
-function pendingText({ task, limits, chances, state, now, maxPayloadOf, featuresOf }: Facts): string {
+function pendingText(facts: Facts): string {
+  const { task, limits, chances, state, now } = facts;
   const pause = pauseOfTask(state, task.spec);
   if (pause !== undefined) {
     const { name, since, by, reason, until } = pause;
@@ -127,7 +123,7 @@ function pendingText({ task, limits, chances, state, now, maxPayloadOf, features
       ? `waits for its turn: ${first.id} can take it`
       : `waits for its turn: ${takers.length} agents can take it`;
   }
-  const abilities = presentAbilities(state, maxPayloadOf, featuresOf);
+  const abilities = presentAbilities(state, facts);
   const requirement = requirementOf(task);
   if (abilities.length === 0 && requirement.agent === undefined) return 'waits: there are no agents';
   const { type, capabilities } = requirement;
@@ -146,6 +142,8 @@ function pendingText({ task, limits, chances, state, now, maxPayloadOf, features
       return `waits: it is too large to be sent; it needs ${tooLargeText(requirement, lack.maxPayload)}`;
     case 'feature':
       return `waits: no capable agent accepts ${featuresText(lack.features)}; ${featuresRemedy(lack.features)}`;
+    case 'version':
+      return `waits: it needs ${versionLackText(lack.needed, lack.highest)}; ${versionRemedy(type, lack.needed, lack.highest)}`;
     case 'together':
       return `waits: no agent that handles \`${type}\` has all of ${quoted(capabilities)}`;
     case undefined:
@@ -243,6 +241,23 @@ export function featureText(features: readonly AgentFeature[]): Obstacle {
     remedy: featuresRemedy(features),
   };
 }
+
+/** Reported as a missing capability, for the same reason. */
+export function versionText(requirement: Requirement, versions: AnnouncedVersions | undefined): Obstacle {
+  const { type, version = FIRST_VERSION } = requirement;
+  const own = versions === 'none' ? null : versionIn(versions, type);
+  return {
+    kind: 'capability',
+    text: `${own === null ? 'announces no version' : `has version ${own}`} of \`${type}\`, and the task needs version ${version}`,
+    remedy: versionRemedy(type, version, own),
+  };
+}
+
+export const otherCodeText: Obstacle = {
+  kind: 'capability',
+  text: 'runs code that does not know the stored state',
+  remedy: 'wait for an agent with other code; the task fails with MACHINE_CHANGED once there is none',
+};
 
 export function obstacleText(
   kind: Exclude<ObstacleKind, 'handler' | 'capability'>,

@@ -4,6 +4,8 @@
  * The rules must match `placement.ts`, which a test checks: in a fleet with one agent and one task, the task is assigned if and
  * only if the agent has no obstacle.
  */
+import { codesToAvoid } from './other-code.ts';
+import { codeIn } from '../versions/versions.ts';
 import {
   abilityOf,
   canHandle,
@@ -11,7 +13,10 @@ import {
   missingOf,
   presentAbilities,
   missingFeatures,
-  type Ability,
+  announcedBy,
+  hasVersion,
+  type Announced,
+  type Announcements,
 } from './ability.ts';
 import {
   capabilityText,
@@ -20,6 +25,8 @@ import {
   obstacleText,
   sizeText,
   featureText,
+  otherCodeText,
+  versionText,
 } from './explain-text.ts';
 import type { People } from '../model/events.ts';
 import type {
@@ -34,7 +41,7 @@ import type {
   RunProgress,
 } from './explanation.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { maxPayloadFor, type MaxPayloadOf } from './message-size.ts';
+import { maxPayloadFor } from './message-size.ts';
 import { countPeople } from '../votes/people.ts';
 import {
   currentAttempt,
@@ -48,18 +55,15 @@ import {
   type Task,
 } from '../model/state.ts';
 import { goesFirst, requirementOf, signatureOf } from './waiting.ts';
-import { type FeaturesOf } from '../formats/agent-features.ts';
 import { holdsOf } from '../limits/holds.ts';
 import { groupOf } from '../limits/scopes.ts';
 
 /** Facts that are not in the replicated state. */
-export interface LiveFacts {
+export interface LiveFacts extends Announcements {
   /** Ledger time. */
   readonly now: number;
   /** A member's state as this process sees it, including suspicion. */
   readonly stateOf: (member: Member) => MemberStatus;
-  readonly maxPayloadOf?: MaxPayloadOf;
-  readonly featuresOf?: FeaturesOf;
   readonly progress: RunProgress | null;
   /** All pending tasks, or only the oldest if there are too many. */
   readonly pending: readonly Task[];
@@ -106,7 +110,7 @@ export function obstaclesOf(
   member: Member,
   seen: MemberStatus,
   task: Task,
-  { maxPayload = Infinity, features }: Pick<Ability, 'maxPayload' | 'features'> = {},
+  { maxPayload = Infinity, features, versions }: Announced = {},
 ): Obstacle[] {
   const { spec } = task;
   const ability = abilityOf(member.profile);
@@ -117,6 +121,8 @@ export function obstaclesOf(
   if (maxPayloadFor(spec) > maxPayload) found.push(sizeText(maxPayloadFor(spec), maxPayload));
   const unannounced = missingFeatures({ ...ability, features }, requirementOf(task));
   if (unannounced.length > 0) found.push(featureText(unannounced));
+  if (canHandle(ability, spec.type) && !hasVersion({ versions }, requirementOf(task)))
+    found.push(versionText(requirementOf(task), versions));
   const states = new Set<MemberStatus>([member.status, seen]);
   // Slots do not apply to a member that is dead or has left.
   if (isPresent(member) && usedSlots(member) >= member.profile.slots)
@@ -127,19 +133,16 @@ export function obstaclesOf(
 }
 
 /** Each agent that the task is for, with its obstacles, the closest to taking the task first. */
-function chancesOf(
-  { members }: FleetState,
-  task: Task,
-  { stateOf, maxPayloadOf, featuresOf }: LiveFacts,
-): Chance[] {
+function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
+  const { members } = fleet;
+  const avoided = codesToAvoid(requirementOf(task), presentAbilities(fleet, sight));
   const only = task.spec.options?.agent;
   const candidates = [...members.values()].filter(({ id }) => (only ?? id) === id);
   const chances = candidates.map((member) => {
-    const state = stateOf(member);
-    const obstacles = obstaclesOf(member, state, task, {
-      maxPayload: maxPayloadOf?.(member) ?? Infinity,
-      features: featuresOf?.(member) ?? undefined,
-    });
+    const state = sight.stateOf(member);
+    const announced = announcedBy(member, sight);
+    const obstacles = obstaclesOf(member, state, task, announced);
+    if (avoided.has(codeIn(announced.versions, task.spec.type))) obstacles.unshift(otherCodeText);
     const farness = obstacles.reduce((sum, { kind }) => sum + farnessOf[kind], 0);
     return { chance: { id: member.id, state, canTake: obstacles.length === 0, obstacles }, farness };
   });

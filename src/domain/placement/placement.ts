@@ -13,9 +13,19 @@
  * This is the leader's index over the state, rebuilt when a term starts. `placement-twin.ts` in the tests is the slow reference
  * implementation.
  */
-import { abilityKeyOf, abilityOf, canTake, type Ability } from './ability.ts';
+import {
+  abilityOf,
+  canTake,
+  classKeyOf,
+  presentAbilities,
+  type Ability,
+  type PresentAbility,
+} from './ability.ts';
+import { codesToAvoid } from './other-code.ts';
+import { neededVersion } from '../versions/task-versions.ts';
+import { codeIn, type VersionsOf } from '../versions/versions.ts';
 import { Heap, KeyedHeap } from '../../lib/heap.ts';
-import { keepsStatus, memberOf, taskOf, type LedgerEvent } from '../model/events.ts';
+import { keepsStatus, memberOf, taskOf, type EventOf, type LedgerEvent } from '../model/events.ts';
 import { RECEIVABLE_BYTES, type MaxPayloadOf } from './message-size.ts';
 import { pauseOf } from '../pauses/pauses.ts';
 import type { AgentId, TaskId } from '../model/ids.ts';
@@ -43,6 +53,8 @@ export interface PlacementOptions {
   readonly maxPayloadOf?: MaxPayloadOf;
   /** Default: every agent has every feature. Call `touch` when it changes. */
   readonly featuresOf?: FeaturesOf;
+  /** Default: every agent has every version. Call `touch` when it changes. */
+  readonly versionsOf?: VersionsOf;
 }
 
 export interface Placed {
@@ -78,6 +90,8 @@ export class Placement {
   readonly #classes = new Map<string, AgentClass>();
   readonly #classOf = new Map<AgentId, AgentClass>();
   readonly #matching = new Map<string, readonly AgentClass[]>();
+  /** Computed only for tasks that an agent has declined, and again after any agent has changed. */
+  #present: readonly PresentAbility[] | null = null;
   readonly #turns = new Map<AgentId, number>();
   readonly #touched = new Set<AgentId>();
   #turn = 0;
@@ -127,10 +141,9 @@ export class Placement {
   observe(event: LedgerEvent): void {
     this.#limiter.observe(event);
     if (event.type === 'task.assigned' && this.#tookSlot(event.agent)) return;
-    if (event.type === 'task.saved' || event.type === 'task.messaged') {
+    if (event.type === 'task.saved' || event.type === 'task.messaged' || event.type === 'task.lowered') {
       const task = this.#state.tasks.get(event.id);
-      // The first of these moves a pending task to the queue of those that need the feature `durable`.
-      if (task?.status === 'pending' && (event.type === 'task.saved' || event.number === 1))
+      if (task?.status === 'pending' && (event.type !== 'task.messaged' || changesRequirement(task, event)))
         this.#look(task, true);
       return;
     }
@@ -308,12 +321,22 @@ export class Placement {
   }
 
   #matchingClasses(queue: Wanted): readonly AgentClass[] {
+    if (queue.requirement.decliners !== undefined) return this.#classesWithOtherCode(queue);
     let matching = this.#matching.get(queue.signature);
     if (matching === undefined) {
       matching = [...this.#classes.values()].filter(({ ability }) => canTake(ability, queue.requirement));
       this.#matching.set(queue.signature, matching);
     }
     return matching;
+  }
+
+  #classesWithOtherCode({ requirement }: Wanted): readonly AgentClass[] {
+    this.#present ??= presentAbilities(this.#state, this.#options);
+    const avoided = codesToAvoid(requirement, this.#present);
+    return [...this.#classes.values()].filter(
+      ({ ability }) =>
+        canTake(ability, requirement) && !avoided.has(codeIn(ability.versions, requirement.type)),
+    );
   }
 
   /** Fast path for an assignment that changes only the agent's free capacity. Returns false if a full refresh is needed. */
@@ -327,6 +350,7 @@ export class Placement {
 
   #refresh(): void {
     if (this.#touched.size === 0) return;
+    this.#present = null;
     for (const id of this.#touched) this.#refreshOne(id);
     this.#touched.clear();
   }
@@ -374,14 +398,15 @@ export class Placement {
 
   #classFor(member: Member): AgentClass {
     const { profile } = member;
-    const { maxPayloadOf, featuresOf } = this.#options;
+    const { maxPayloadOf, featuresOf, versionsOf } = this.#options;
     const maxPayload = maxPayloadOf === undefined ? Infinity : (maxPayloadOf(member) ?? RECEIVABLE_BYTES);
     const features = featuresOf === undefined ? undefined : (featuresOf(member) ?? []);
-    const key = `${abilityKeyOf(profile)}|${maxPayload}|${features?.join(' ') ?? ''}`;
+    const versions = versionsOf === undefined ? undefined : (versionsOf(member) ?? []);
+    const key = classKeyOf(profile, { maxPayload, features, versions });
     let found = this.#classes.get(key);
     if (found === undefined) {
       found = {
-        ability: { ...abilityOf(profile), maxPayload, features },
+        ability: { ...abilityOf(profile), maxPayload, features, versions },
         rooms: new KeyedHeap(isRoomier),
         quiet: new KeyedHeap(isQuieter),
         unsorted: new Map(),
@@ -396,6 +421,11 @@ export class Placement {
 function isAhead(a: Head, b: Head): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
   return a.turn === b.turn ? a.ordinal < b.ordinal : a.turn < b.turn;
+}
+
+/** A task needs the feature `durable` from its first message on, and any message may raise its version. */
+function changesRequirement(task: Task, { number, version }: EventOf<'task.messaged'>): boolean {
+  return number === 1 || (version !== undefined && version > neededVersion(task, number));
 }
 
 /** Whether the event can take a task out of `pending` without placement having chosen it. */

@@ -12,16 +12,15 @@ import { Heap } from '../../lib/heap.ts';
 import { groupOf, isGroupScope, isKindScope, kindScopeOf, sharedScopesOf } from '../limits/scopes.ts';
 import { mustRunAlone } from '../tasks/running-alone.ts';
 import { Turns, type TurnTaker } from './turns.ts';
-import type { AgentFeature } from '../formats/agent-features.ts';
-import { durableFeatureOf, requirementOf, signatureOf, type Requirement, type Waiting } from './waiting.ts';
+import { requirementOf, signatureOf, variantOf, type Requirement, type Waiting } from './waiting.ts';
 
 export interface Queue {
   readonly signature: string;
   readonly requirement: Requirement;
   /** Its tasks must run alone. */
   readonly isAlone: boolean;
-  /** The feature that its tasks' durable state needs. */
-  readonly feature: AgentFeature | null;
+  /** `variantOf` its tasks. */
+  readonly variant: string;
   /** Highest priority first. */
   readonly levels: Level[];
   /** Cached by `scopesOfQueue`. */
@@ -109,15 +108,7 @@ export class Queues {
     const group = name === undefined ? this.#ungrouped : this.#groups.get(name);
     if (group === undefined) return;
     unpark(group);
-    // It may have been queued before it had durable state, or a journal.
-    const { spec, durable } = task;
-    const forms = durable === undefined ? [task] : [task, { spec }, { spec, durable: { journaled: 0 } }];
-    for (const signature of new Set(forms.map(signatureOf)))
-      for (const queues of [this.#queues, this.#queuesAlone]) {
-        const level = queues.get(signature)?.levels.find(({ priority }) => priority === task.spec.priority);
-        const bucket = level?.buckets.get(group);
-        if (bucket !== undefined) this.#removeFrom(bucket);
-      }
+    for (const bucket of this.#bucketsThatMayHave(task, group)) this.#removeFrom(bucket);
   }
 
   /** Calls `assign` for the bucket's first task, which must then no longer be pending. */
@@ -160,6 +151,23 @@ export class Queues {
     for (const group of this.#groups.values()) if (group.kindScope === kindScope) unpark(group);
   }
 
+  #bucketsThatMayHave(task: Waiting, group: Group): Bucket[] {
+    const { type, priority } = task.spec;
+    // It may have been queued under another variant.
+    if ((task.durable ?? task.versions) !== undefined)
+      return group.buckets.filter(
+        ({ level }) => level.priority === priority && level.queue.requirement.type === type,
+      );
+    const signature = signatureOf(task);
+    return [this.#queues, this.#queuesAlone].flatMap(
+      (queues) =>
+        queues
+          .get(signature)
+          ?.levels.find((level) => level.priority === priority)
+          ?.buckets.get(group) ?? [],
+    );
+  }
+
   *#bucketsIn(scope: string): Iterable<Bucket> {
     if (isKindScope(scope)) {
       for (const group of this.#groups.values()) if (group.kindScope === scope) yield* group.buckets;
@@ -177,8 +185,8 @@ export class Queues {
     const queues = isAlone ? this.#queuesAlone : this.#queues;
     let queue = queues.get(signature);
     if (queue === undefined) {
-      const feature = durableFeatureOf(task.durable);
-      queue = { signature, requirement: requirementOf(task), isAlone, feature, levels: [], scopes: null };
+      const variant = variantOf(task);
+      queue = { signature, requirement: requirementOf(task), isAlone, variant, levels: [], scopes: null };
       queues.set(signature, queue);
     }
     return queue;
@@ -302,10 +310,8 @@ function isOlder(a: Waiting, b: Waiting): boolean {
   return a.ordinal < b.ordinal;
 }
 
-/** A task stops needing to run alone if its losses are excused, and gets durable state with its first message. */
+/** A task stops needing to run alone if its losses are excused, and a message or an operator can change its variant. */
 function belongs(task: Waiting, { level }: Bucket): boolean {
-  const { isAlone, feature } = level.queue;
-  return (
-    task.status === 'pending' && mustRunAlone(task) === isAlone && durableFeatureOf(task.durable) === feature
-  );
+  const { isAlone, variant } = level.queue;
+  return task.status === 'pending' && mustRunAlone(task) === isAlone && variantOf(task) === variant;
 }

@@ -2,6 +2,7 @@
 import { hasSeconds } from '../../lib/parse/cron.ts';
 import { isIdName } from '../../lib/parse/name.ts';
 import { abbreviationProblem } from '../../lib/parse/zone-abbreviations.ts';
+import { refusalOfVersions } from '../versions/decide-versions.ts';
 import { requireFormat } from '../formats/format.ts';
 import { requireFormatOfVoters } from '../formats/wide-input.ts';
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
@@ -60,6 +61,7 @@ export function decideSchedule(
     refusalOf(context, []) ??
     unreadClock(context, timings) ??
     requireFormatOfVoters(context, approval === null ? [] : [approval]) ??
+    refusalOfVersions(context, [definition.task.options]) ??
     requireFormatOf(context, name, timing);
   if (refusal !== null) return refusal;
   if (timings.some(isCron)) decideClock(context);

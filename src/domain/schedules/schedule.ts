@@ -5,6 +5,7 @@
  * cannot stall an interval.
  */
 import { fullDuration } from '../../lib/duration.ts';
+import type { StoredOptions } from '../tasks/stored-options.ts';
 import type { TaskId } from '../model/ids.ts';
 import type { endStatuses } from '../model/statuses.ts';
 
@@ -31,7 +32,7 @@ export interface ScheduleDefinition {
   readonly overlap: boolean;
   readonly lateMs: number | null;
   /** A `TaskRequest`. Only decisions read its other fields. */
-  readonly task: { readonly type: string };
+  readonly task: { readonly type: string; readonly options?: StoredOptions };
   /** Size of `task`. */
   readonly bytes: number;
   /** Equal for equal definitions. */

@@ -75,7 +75,11 @@ export function taskRow(task: Task, format: number): Row {
 }
 
 /** Optional, immutable fields of format 4. Those that a task has share one object at the end of its row. */
-const addedFields = ['generation', 'isRetriedWithParent'] as const satisfies readonly (keyof Task)[];
+const addedFields = [
+  'generation',
+  'isRetriedWithParent',
+  'versions',
+] as const satisfies readonly (keyof Task)[];
 
 function addedOf(task: Task): object | undefined {
   let added: object | undefined;

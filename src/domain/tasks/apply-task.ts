@@ -1,4 +1,6 @@
 /** How ledger events change tasks, and the slots that their attempts take. */
+import { noteAssigned, noteDeclined, noteFresh, noteNeeded } from '../versions/apply-versions.ts';
+import { isUnknownState } from '../versions/task-versions.ts';
 import { assertNever, InvariantBroken, present } from '../../lib/assert.ts';
 import { taskBytes, valueBytes, valuesIn } from '../model/bytes.ts';
 import { addEnded, removeEnded } from '../retention/ended-tasks.ts';
@@ -166,6 +168,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
       const error = event.reason === undefined ? null : { message: event.reason };
       endAttempt(state, task, { end: 'returned', error, lingers: false });
       if (error !== null) task.interruptions += 1;
+      if (event.needsVersion !== undefined) noteNeeded(task, event.needsVersion);
       break;
     }
     case 'task.attemptResumed':
@@ -228,6 +231,7 @@ function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): v
   if (event.fresh === true && task.output !== undefined)
     task.output = task.output.map((record) => ({ ...record, isDiscarded: true }));
   if (state.format < 4) return;
+  if (event.fresh === true) noteFresh(task);
   if (event.fresh === true || event.from !== undefined) task.generation = (task.generation ?? 0) + 1;
   if (event.isWithParent === true) task.isRetriedWithParent = true;
   else if (task.isRetriedWithParent === true) delete task.isRetriedWithParent;
@@ -243,6 +247,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   if (member.status !== 'alive')
     throw new InvariantBroken(`task ${task.spec.id} assigned to a member that is ${member.status}`);
   if (mustRunAlone(task)) member.apart = task.spec.id;
+  noteAssigned(task, event.version);
   task.attempt = event.attempt;
   const attempt: Attempt = {
     attempt: event.attempt,
@@ -305,6 +310,7 @@ function endAttempt(state: FleetState, task: Task, ending: Ending): void {
   attempt.loss = ending.loss ?? null;
   attempt.error = ending.error ?? null;
   if (ending.blame !== undefined) attempt.blame = ending.blame;
+  if (isUnknownState(attempt.error)) noteDeclined(task);
   const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
   member.held.delete(task.spec.id);
   if (member.apart === task.spec.id) member.apart = null;

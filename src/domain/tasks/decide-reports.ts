@@ -1,4 +1,5 @@
 /** Decisions on agents' reports about their attempts. */
+import { leaveToOtherCode, takeBackForVersion } from '../versions/decide-versions.ts';
 import { assertNever, present } from '../../lib/assert.ts';
 import type { DecisionContext, Refusal } from '../model/decision.ts';
 import type { Blame, TaskError } from '../model/events.ts';
@@ -33,7 +34,7 @@ export type Report = { readonly id: TaskId; readonly attempt: number } & (
       readonly retryLater?: Deferral;
       readonly blame?: Blame;
     }
-  | { readonly kind: 'returned' }
+  | { readonly kind: 'returned'; readonly needsVersion?: number }
   | { readonly kind: 'late'; readonly step: string }
 );
 
@@ -85,6 +86,7 @@ function record(
     case 'failed': {
       const { error, retryLater, blame } = report;
       const isFinal = report.isFinal || blame?.isStored === true;
+      if (leaveToOtherCode(context, task, error)) return null;
       const failure =
         retryLater === undefined || isFinal ? { error } : defer(context, task, retryLater, error);
       const isLast = isFinal || task.durable?.cleanup !== undefined;
@@ -94,7 +96,7 @@ function record(
       return null;
     }
     case 'returned':
-      handBack(context, task);
+      if (!takeBackForVersion(context, task, report.needsVersion)) handBack(context, task);
       return null;
     default:
       return assertNever(report);

@@ -1,4 +1,5 @@
 /** Decisions on clients' requests about tasks: submit and cancel. */
+import { refusalOfVersions } from '../versions/decide-versions.ts';
 import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
 import { refusalOf } from '../votes/decide-proposals.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
@@ -42,6 +43,10 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
   const refusal =
     refusalOf(context, approvals) ??
     requireFormatFor(context, created) ??
+    refusalOfVersions(
+      context,
+      created.map(({ options }) => options),
+    ) ??
     requireFormatOfTasks(context, created);
   if (refusal !== null) return refusal;
   const ids = request.tasks.map((task) => submitOne(context, task));

@@ -1,17 +1,29 @@
 /** Expands a task into one task for each agent that can run it. */
+import { askedVersion, type VersionsOf } from '../versions/versions.ts';
 import type { AgentId } from '../model/ids.ts';
 import type { Member } from '../model/state.ts';
-import { abilityOf, isQualified } from '../placement/ability.ts';
+import { abilityOf, hasVersion, isQualified } from '../placement/ability.ts';
 import { notBeforeOf, type TaskRequest } from './create-task.ts';
 import { YEAR_MS } from './option-kinds.ts';
 
 /** Default for how long each task waits for its agent once it is due. The agent may never come back. */
 const WAIT_MS = 600_000;
 
-/** The members that have the task's handler and capabilities, sorted by id. */
-export function ableAgents(members: readonly Member[], task: TaskRequest): AgentId[] {
-  const requirement = { type: task.type, capabilities: task.requiredCapabilities };
-  const able = members.filter(({ profile }) => isQualified(abilityOf(profile), requirement));
+/** The members that have the task's handler, capabilities and version, sorted by id. */
+export function ableAgents(
+  members: readonly Member[],
+  task: TaskRequest,
+  versionsOf?: VersionsOf,
+): AgentId[] {
+  const requirement = {
+    type: task.type,
+    capabilities: task.requiredCapabilities,
+    version: askedVersion(task.options),
+  };
+  const able = members.filter((member) => {
+    const ability = { ...abilityOf(member.profile), versions: versionsOf?.(member) ?? undefined };
+    return isQualified(ability, requirement) && hasVersion(ability, requirement);
+  });
   return able.map(({ id }) => id).sort();
 }
 

@@ -2,6 +2,7 @@
  * The options of a task. A field of `TaskOptionValues` and its row are the whole definition: the SDK's types, the NATS and HTTP
  * schemas, the ledger, snapshots, key digests, the task view, the flags of `submit`, the MCP tool and the console follow from them.
  */
+import { VERSION_MAX } from '../versions/versions.ts';
 import type { ValueKindOf } from './option-kinds.ts';
 import { AMOUNT_MAX, GROUP_LENGTH_MAX, GROUP_PATTERN, RESERVED_KIND_PATTERN } from '../limits/scope-names.ts';
 import { NAME_LENGTH_MAX } from '../durable/bounds.ts';
@@ -62,6 +63,13 @@ export interface TaskOptionValues {
   readonly replaces?: boolean | undefined;
   /** With `replaces`: the task is due at most this long after the first of the tasks that replaced each other. Default: no bound. */
   readonly maxDelayMs?: number | undefined;
+  /**
+   * The task goes only to agents that have at least this version of its type, or that announce no versions. Default: the `version` of
+   * `defineTask`, else 1.
+   */
+  readonly minVersion?: number | undefined;
+  /** Set by `defineMachine`. Like `minVersion`, which overrides it, except that a fleet below ledger format 4 drops it. Default 1. */
+  readonly machineVersion?: number | undefined;
   /** The task's trace, as a W3C Trace Context `traceparent`. Default: the active trace, if this client has `openTelemetry`. */
   readonly traceparent?: string | undefined;
   /** The W3C `tracestate` that accompanies `traceparent`. A fleet in ledger format 2 drops it. Default: that of the active trace. */
@@ -185,6 +193,21 @@ export const taskOptions = {
     hiddenFrom: ['mcp', 'console'],
     format: 3,
   },
+  minVersion: {
+    value: { kind: 'integer', min: 1, max: VERSION_MAX },
+    label: 'Minimum version',
+    help: 'an agent that announces a lower version of the type does not get the task (default: 1)',
+    format: 4,
+    mayDiffer: true,
+  },
+  machineVersion: {
+    value: { kind: 'integer', min: 1, max: VERSION_MAX },
+    label: 'Machine version',
+    help: 'like the minimum version, but a fleet below ledger format 4 drops it instead of refusing the task',
+    hiddenFrom: ['command', 'mcp', 'console'],
+    format: 4,
+    isAdvisory: true,
+  },
   traceparent: {
     value: { kind: 'text', pattern: TRACEPARENT_PATTERN },
     label: 'Trace',
@@ -241,6 +264,8 @@ export interface Storage {
   readonly format: number;
   /** The option does not change what the task does, so a lower format drops it, and a repeat under the same key may differ in it. */
   readonly isAdvisory?: true;
+  /** A repeat under the same key may differ in it, although a lower format refuses it. */
+  readonly mayDiffer?: true;
   /** Its field in the task view, if the view already has a field of its name. */
   readonly viewName?: string;
 }

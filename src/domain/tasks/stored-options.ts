@@ -45,7 +45,7 @@ export function storedOptionsIn(
 
 /** The options that make two tasks under one idempotency key different. */
 export function identifyingOptions(options: StoredOptions): StoredOptions | undefined {
-  return storedOptionsIn(options, ({ isAdvisory }) => isAdvisory !== true);
+  return storedOptionsIn(options, ({ isAdvisory, mayDiffer }) => (isAdvisory ?? mayDiffer) !== true);
 }
 
 /** The options that a ledger in this format can store. */

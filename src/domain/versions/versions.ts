@@ -1,11 +1,52 @@
-/** Versions of the code of task types. */
+/** Versions of the code of task types: what agents announce, and what clients ask for. */
+import type { Member } from '../model/state.ts';
 
 /** The version of a type that names none. */
 export const FIRST_VERSION = 1;
+export const VERSION_MAX = Number.MAX_SAFE_INTEGER;
+/** The ledger format that stores versions. */
+export const VERSIONS_FORMAT = 4;
 
-/** An agent's version of each task type. A type that is not listed has the first version. */
-export type TypeVersions = Readonly<Record<string, number>>;
+export interface TypeVersion {
+  readonly type: string;
+  readonly version: number;
+  /** Of a statechart: tells apart different code that has one version. */
+  readonly digest?: string;
+}
 
-export function versionIn(versions: TypeVersions, type: string): number {
-  return (Object.hasOwn(versions, type) ? versions[type] : undefined) ?? FIRST_VERSION;
+/** An agent's code for each task type. A type that is not listed has the first version. */
+export type TypeVersions = readonly TypeVersion[];
+
+/** `none`: the agent's heartbeats name no versions. */
+export type AnnouncedVersions = TypeVersions | 'none';
+
+/** The versions that a member announced, or null before the first heartbeat of its process. */
+export type VersionsOf = (member: Member) => AnnouncedVersions | null;
+
+export function versionIn(versions: AnnouncedVersions | null | undefined, type: string): number {
+  if (versions === 'none') return FIRST_VERSION;
+  return versions?.find((each) => each.type === type)?.version ?? FIRST_VERSION;
+}
+
+/** Equal for agents that run the same code for this type, as far as they tell. */
+export function codeIn(versions: AnnouncedVersions | undefined, type: string): string {
+  if (versions === undefined || versions === 'none') return '';
+  return `${versionIn(versions, type)}:${versions.find((each) => each.type === type)?.digest ?? ''}`;
+}
+
+/** Equal for equal announcements. */
+export function versionsKeyOf(versions: AnnouncedVersions | undefined): string {
+  if (versions === undefined || versions === 'none') return versions ?? '*';
+  return versions.map(({ type, version, digest = '' }) => `${type}:${version}:${digest}`).join(' ');
+}
+
+/** The fields with which the options of a task, or a message, ask for a version. See `TaskOptionValues`. */
+export interface VersionFields {
+  readonly minVersion?: number;
+  readonly machineVersion?: number;
+}
+
+/** An explicit `minVersion` overrides the version of a machine. */
+export function askedVersion(fields: VersionFields | undefined): number {
+  return fields?.minVersion ?? fields?.machineVersion ?? FIRST_VERSION;
 }

@@ -79,6 +79,7 @@ export function countEvent(
       fleet.add('conclave_task_wakeups_total', { cause: event.cause });
       break;
     case 'task.messaged':
+    case 'task.lowered':
       fleet.add('conclave_task_messages_total');
       break;
     case 'schedule.ticked': {

@@ -12,6 +12,7 @@ import { addAdminRoutes } from './admin.ts';
 import { addStatecharts } from './statecharts.ts';
 import { addStatusRoutes } from './status.ts';
 import { addCancel, addExplanation, addRetry, addSubmit, addTask, addTasks } from './tasks.ts';
+import { addLowerVersion } from './versions.ts';
 import { addSend, addSendByName, addWorkflow } from './workflows.ts';
 import { addScheduleChanges, addScheduleRun, addSchedules } from './schedules.ts';
 
@@ -49,4 +50,5 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
 export function addOperationRoutes(app: FastifyInstance, backend: Backend): void {
   for (const add of offered(routes).flat()) add(app, backend);
   addAdminRoutes(app, backend);
+  addLowerVersion(app, backend);
 }

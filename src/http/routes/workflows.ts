@@ -1,8 +1,14 @@
 /** Routes for tasks that wait: sending one a message, and reading what it keeps. */
 import type { FastifyInstance } from 'fastify';
 import { ConclaveError } from '../../domain/model/errors.ts';
-import { fieldPath } from '../../wire/naming.ts';
-import type { ReceiptView, SendMessage, WorkflowQuery, WorkflowView } from '../../wire/workflows.ts';
+import { fieldPath, type JsonSchema } from '../../wire/naming.ts';
+import {
+  SendSchema,
+  type ReceiptView,
+  type SendMessage,
+  type WorkflowQuery,
+  type WorkflowView,
+} from '../../wire/workflows.ts';
 import type { Backend } from '../backend.ts';
 import { IDEMPOTENCY_HEADER } from '../requests/headers.ts';
 import { reading } from '../requests/read-route.ts';
@@ -23,7 +29,7 @@ interface ById {
 
 export function addSend(app: FastifyInstance, { writes, reads, freshKey }: Backend): void {
   const message = { description: 'any JSON; a statechart takes an object with a `type` as its event' };
-  app.post<ById & { Body: { readonly message: unknown } }>(
+  app.post<ById & { Body: { readonly message: unknown; readonly min_version?: number } }>(
     `${path}/messages`,
     {
       config: { scope: 'operate' },
@@ -34,7 +40,11 @@ export function addSend(app: FastifyInstance, { writes, reads, freshKey }: Backe
         description: `Responds once the message is stored. With \`${IDEMPOTENCY_HEADER}\`, a retry stores nothing.`,
         params,
         headers: inputHeaders,
-        body: { ...exactly({ message }), examples: [{ message: { type: 'alarm' } }] },
+        body: {
+          ...exactly({ message, min_version: SendSchema.properties.minVersion as JsonSchema }),
+          required: ['message'],
+          examples: [{ message: { type: 'alarm' } }],
+        },
         response: { 201: answers('stored', receipt), ...problems(404, 409, 413, 415) },
       },
     },
@@ -42,6 +52,7 @@ export function addSend(app: FastifyInstance, { writes, reads, freshKey }: Backe
       const body = {
         id: request.params.task_id,
         message: request.body.message,
+        minVersion: request.body.min_version,
         ...keysOf(request, freshKey, writes),
       };
       const answer = (await writes.write({ request, reply }, 'send', body)) as ReceiptView;

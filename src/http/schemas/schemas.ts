@@ -2,6 +2,7 @@
  * HTTP request and response shapes, derived from the wire's schemas. This file adds only renamed fields, descriptions and
  * working examples.
  */
+import { LowerSchema } from '../../wire/messages/admin.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import { ExplanationViewSchema } from '../../wire/explanation.ts';
 import {
@@ -93,6 +94,16 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
       voter: says("the voter; with tokens it must be the token's name, which is the default"),
       decision: says('abstain counts only toward the quorum'),
       reason: says('kept with the ballot'),
+    },
+  ],
+  [
+    LowerSchema,
+    {
+      type: { name: 'task_type', description: 'task type' },
+      version: says('the version that the agents have now'),
+      task: { name: 'task_id', description: 'only this task' },
+      dryRun: says('only counts the tasks'),
+      reason: says('recorded in the ledger'),
     },
   ],
   [
@@ -194,6 +205,7 @@ export const shapes = {
   proposalInput: shape(ProposeSchema),
   ballotInput: shape(VoteSchema),
   bulkInput: shape(BulkSchema),
+  lowering: shape(LowerSchema),
 };
 
 /** An object that has all of these fields, and no others. */

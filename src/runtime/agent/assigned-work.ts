@@ -2,6 +2,8 @@
  * The work that a leader has assigned to an agent: attempts, their pending reports, and votes. A draining agent returns new
  * assignments without running them.
  */
+import { FORMAT_BASE } from '../../domain/formats/format-numbers.ts';
+import { reportFor, unrecordedVersion } from './versions.ts';
 import type { TypeVersions } from '../../domain/versions/versions.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
@@ -44,6 +46,8 @@ export class AssignedWork {
   readonly #options: AssignedWorkOptions;
   readonly #reportOutbox: ReportOutbox;
   readonly #output: AgentOutput;
+  /** The highest ledger format that the leader could reach when it last assigned work. */
+  #reachableFormat: number = FORMAT_BASE;
   /** When the leader acknowledged the drain. */
   #drainedAt = Infinity;
   /** Assignments received after the drain began but before the leader acknowledged it. */
@@ -66,7 +70,7 @@ export class AssignedWork {
       resultBytesMax: settings.payloadBytesMax,
       report: (report) => {
         if (report.kind === 'completed' || report.kind === 'failed') options.ended[report.kind] += 1;
-        this.#reportOutbox.add(this.#output.reported(report));
+        this.#reportOutbox.add(this.#output.reported(reportFor(this.#reachableFormat, report)));
       },
       // On the leader, record the start first: if a handler crashes this process, only the ledger shows that it ran.
       recordMs: () => (standing().isLeading ? RESEND_MS : null),
@@ -91,10 +95,12 @@ export class AssignedWork {
     return this.unanswered + this.#tooLate.length;
   }
 
-  take({ isUnknown, at, assign, abort, cleanup, vote }: WorkMessage): void {
+  take(message: WorkMessage): void {
+    const { isUnknown, at, assign, abort, cleanup, vote } = message;
     if (isUnknown) this.#options.onUnknown();
+    if (assign.length > 0) this.#reachableFormat = message.reachableFormat ?? message.format ?? FORMAT_BASE;
     if (this.#options.isDraining()) for (const assignment of assign) this.#turnAway(assignment);
-    else this.attempts.start(assign, at);
+    else this.attempts.start(this.#withRecordedVersion(assign), at);
     for (const { id, attempt, reason } of abort) this.#abort(id as TaskId, attempt, reason);
     for (const { id, attempt, at: since, isExpiry } of cleanup ?? [])
       this.attempts.cancelled(id, attempt, { at: since, isExpiry });
@@ -127,6 +133,17 @@ export class AssignedWork {
   close(): void {
     this.stop();
     this.#output.close();
+  }
+
+  /** Hands the other assignments back. */
+  #withRecordedVersion(assignments: readonly Assignment[]): readonly Assignment[] {
+    const { versions = [] } = this.#options;
+    if (versions.length === 0) return assignments;
+    return assignments.filter((assignment) => {
+      const version = unrecordedVersion(versions, assignment, this.#reachableFormat);
+      if (version !== undefined) this.attempts.turnAway(assignment, version);
+      return version === undefined;
+    });
   }
 
   /** Holds the assignment until the drain is acknowledged. Returned earlier, it would be assigned to this agent again. */

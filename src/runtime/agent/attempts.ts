@@ -2,6 +2,7 @@
  * Runs an agent's handlers, one call per attempt, each with an AbortSignal. The return value or exception becomes a report. An
  * attempt that is running, or has ended here, is not started again.
  */
+import { versionNeededBy } from './versions.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { shareOf } from '../../domain/model/share.ts';
 import type { Problem } from '../../domain/model/errors.ts';
@@ -134,10 +135,15 @@ export class Attempts {
   }
 
   /** Returns the assignment without running it. */
-  turnAway({ id, attempt }: Assignment): void {
+  turnAway({ id, attempt }: Assignment, needsVersion?: number): void {
     const key = keyOf(id, attempt);
     if (!this.#running.has(key) && !this.#ended.has(key))
-      this.#end({ kind: 'returned', id: id as TaskId, attempt });
+      this.#end({
+        kind: 'returned',
+        id: id as TaskId,
+        attempt,
+        ...(needsVersion !== undefined && { needsVersion }),
+      });
   }
 
   abort(id: string, attempt: number, reason: string): void {
@@ -303,6 +309,8 @@ export class Attempts {
   }
 
   #failed({ id, attempt }: RunningAttempt, thrown: unknown, isFinal: boolean): AgentReport {
+    const needsVersion = versionNeededBy(thrown);
+    if (needsVersion !== null) return { kind: 'returned', id, attempt, needsVersion };
     const error = taskErrorOf(thrown);
     this.#options.log.debug({ task: id, attempt, err: error }, 'the handler failed');
     const report = { kind: 'failed', id, attempt, error, isFinal } as const;

@@ -36,6 +36,8 @@ export interface DurableAttempt {
   readonly version: number;
   /** The version that first ran the task. */
   readonly startVersion: number;
+  /** An operator has lowered the task's version, so this agent may continue from what a higher one stored. */
+  readonly isLowered: boolean;
   /** Digests of the stored statecharts of the task's type. */
   readonly charts: readonly string[];
   /**

@@ -43,6 +43,7 @@ export class Durable implements DurableAttempt, DurableControl {
   readonly open = new Set<string>();
   readonly version: number;
   readonly startVersion: number;
+  readonly isLowered: boolean;
   readonly charts: readonly string[];
   readonly changesBytesMax: number;
   isReplaying = false;
@@ -66,8 +67,9 @@ export class Durable implements DurableAttempt, DurableControl {
     const { id, attempt, assignment, sentAt } = running;
     this.#running = running;
     this.#host = host;
-    this.version = versionIn(host.versions ?? {}, assignment.type);
+    this.version = versionIn(host.versions, assignment.type);
     this.startVersion = assignment.startVersion ?? FIRST_VERSION;
+    this.isLowered = assignment.isLowered === true;
     this.charts = assignment.charts ?? [];
     this.cancellation = assignment.durable?.cancellation ?? null;
     this.changesBytesMax = host.changesBytesMax;

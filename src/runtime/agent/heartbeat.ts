@@ -1,4 +1,5 @@
 /** Builds an agent's heartbeat from its profile, its condition and its process's role in the fleet. */
+import type { TypeVersions } from '../../domain/versions/versions.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import type { Profile } from '../../domain/model/events.ts';
 import { supportedFormat } from '../../domain/formats/format.ts';
@@ -33,6 +34,7 @@ export interface Standing {
 export interface HeartbeatSource extends AgentDependencies {
   readonly settings: Settings;
   readonly profile: () => Profile;
+  readonly versions?: TypeVersions;
   readonly condition: Condition;
   /** The process's role in the fleet. Also used to answer probes. */
   readonly standing: () => Standing;
@@ -81,6 +83,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     term: term(),
     format: supportedFormat(source.settings),
     features: [...agentFeatures],
+    versions: [...(source.versions ?? [])],
     running: now.running,
     reportsPending: now.reportsPending,
     maxPayload: source.bus.payloadBytesMax,

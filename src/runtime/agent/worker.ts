@@ -2,6 +2,7 @@
  * The agent part of a process: it joins, sends heartbeats, runs work and leaves. Interprets the `agent` chart. Assignments are
  * handled in `assigned-work.ts`, membership requests in `member-requests.ts`.
  */
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import type { agentMachine } from '../../../actors/agent.ts';
 import { patienceMs } from '../../lib/backoff.ts';
 import { problem as problemWith, type Problem } from '../../domain/model/errors.ts';
@@ -201,6 +202,9 @@ export class Worker {
       actions: {
         requestJoin: () => {
           this.#work.sendResults();
+          // The leader assigns tasks in the entry of the join, so it must know the versions by then.
+          if (this.#options.versions?.some(({ version }) => version > FIRST_VERSION) === true)
+            this.#heartbeat();
           this.#requests.join((verdict) => {
             this.#joinAnswered(verdict);
           });

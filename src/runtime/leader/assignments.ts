@@ -26,7 +26,7 @@ export interface Draft {
 
 /** `later`: the message has no room for this task's durable state. */
 export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assignment | 'later' {
-  const { spec, generation } = task;
+  const { spec, generation, versions } = task;
   // A task that has saved nothing needs its generation too.
   const durable = task.durable ?? (generation === undefined ? undefined : emptyDurable());
   if (durable !== undefined && draft.bytes > draft.bytesMax) return 'later';
@@ -51,6 +51,11 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
   if (options?.name !== undefined) assignment.name = options.name;
   if (options?.group !== undefined) assignment.group = options.group;
   if (spec.parent !== undefined) assignment.parent = spec.parent.id;
+  if (versions !== undefined) {
+    assignment.version = versions.ran;
+    if (versions.start !== null) assignment.startVersion = versions.start;
+    if (versions.loweredTo !== null) assignment.isLowered = true;
+  }
   const charts = knownDigests(draft.state, type, now);
   if (charts !== undefined) assignment.charts = charts;
   if (durable === undefined) return assignment;

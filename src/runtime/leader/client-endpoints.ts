@@ -2,6 +2,7 @@
  * The leader's endpoints for clients, served as the micro service `conclave-api-<fleet>`. Only the leader answers, and clients
  * retry until it does. While there is no leader, standbys answer `status` and `trigger` (`leaderless-endpoints.ts`).
  */
+import { lowerVersion } from './lower-version.ts';
 import { withFormat1ProposalKey } from '../../compat/format-1/keys.ts';
 import { accepted, type DecisionContext, type Verdict } from '../../domain/model/decision.ts';
 import { noAgent } from '../../domain/members/decide-members.ts';
@@ -24,7 +25,7 @@ import type { Endpoint, Incoming } from '../../ports.ts';
 import { validatorFor, type MessageValidator } from '../../wire/validator.ts';
 import { BallotSchema, type BallotMessage, type ProposeMessage } from '../../wire/messages/votes.ts';
 import type { ChangeMessage } from '../../wire/messages/fields.ts';
-import type { AdminMessage } from '../../wire/messages/admin.ts';
+import type { AdminMessage, LowerMessage } from '../../wire/messages/admin.ts';
 import { packed, storedBytes } from '../../wire/packed.ts';
 import {
   operationNames,
@@ -158,7 +159,9 @@ export function clientEndpoints(leader: Leader): Endpoint[] {
       { name: operation, subject: subjects.api(operation) },
       requestValidators.get(operation) ?? null,
       (body, message) => {
-        if (isAdminCommand(operation)) order(leader, operation, body as AdminMessage, message);
+        if (operation === 'resume' && 'version' in (body as object))
+          lowerVersion(leader, body as LowerMessage, message);
+        else if (isAdminCommand(operation)) order(leader, operation, body as AdminMessage, message);
         else handlers[operation](leader, body as never, message);
       },
     );

@@ -56,16 +56,18 @@ export function pageOf(
   return { page, bytes };
 }
 
-/** The unread messages after a number, for an attempt that waits for them while a step runs. */
+/** The unread messages after a number, for an attempt that waits for them while a step runs. They end before one that needs more than `version`. */
 export function newsOf(
   durable: DurableData | undefined,
   { format, bytesMax, from }: Required<PageOptions>,
+  version: number,
 ): DurablePage {
   const page = { saved: [], messages: [] as Message[], open: [] };
   let bytes = 0;
   for (let number = from + 1; number <= (durable?.numbered ?? 0); number += 1) {
     const message = durable?.mailbox.get(number);
     if (message === undefined) continue;
+    if (message.kind === 'sent' && (message.version ?? 0) > version) break;
     bytes += ITEM_BYTES + sizeOf(message);
     if (bytes > bytesMax && page.messages.length > 0) return { ...page, next: `${NEWS_CURSOR}${number - 1}` };
     page.messages.push(messageFor(format, message));

@@ -28,7 +28,6 @@ import { FormatWatch } from './format-watch.ts';
 import { LedgerWatch } from './ledger-watch.ts';
 import type { Liveness } from './liveness.ts';
 import { MemberWatch } from './member-watch.ts';
-import { announcedMaxPayload } from '../heartbeats/max-payload.ts';
 import { Directives } from '../heartbeats/directives.ts';
 import type { ReplyPosition } from '../messaging/respond.ts';
 import type { Queries } from '../reads/queries.ts';
@@ -38,7 +37,7 @@ import { LeaderRetention } from './retention.ts';
 import { Waits } from './waits.ts';
 import { WorkHealth } from './work-health/work-health.ts';
 import type { LeaderOptions } from './options.ts';
-import { announcedFeatures } from '../heartbeats/features.ts';
+import { announcedFeatures, announcedVersions, announcementsIn } from '../heartbeats/announcements.ts';
 import { cronCalendar } from '../reads/cron-calendar.ts';
 import { ServerClockWatch } from './server-clock.ts';
 import { decideFollowUps, hasFollowUps } from '../../domain/durable/decide-follow-ups.ts';
@@ -94,8 +93,7 @@ export class Leader {
     this.liveness = this.#members.liveness;
     this.placement = new Placement(state, {
       loadOf: (id) => options.roster.setLoadOf(id),
-      maxPayloadOf: announcedMaxPayload(options.roster),
-      featuresOf: announcedFeatures(options.roster),
+      ...announcementsIn(options.roster),
       isEligible: (id) => this.liveness.stateOf(id) === 'alive',
     });
     this.workHealth = this.#createWorkHealth();
@@ -115,8 +113,7 @@ export class Leader {
       state,
       term: options.author.term,
       serverOf: (id) => options.roster.serverOf(id),
-      maxPayloadOf: announcedMaxPayload(options.roster),
-      featuresOf: announcedFeatures(options.roster),
+      ...announcementsIn(options.roster),
       liveness: this.liveness,
       reachableFormat: () => reachableFormat(this.context()),
       onHigherTerm: () => this.verify(),
@@ -177,6 +174,8 @@ export class Leader {
       chance: () => random.next(),
       healthOf: (id) => roster.healthOf(id),
       announcedFormat: (member) => roster.formatOf(member),
+      featuresOf: announcedFeatures(roster),
+      versionsOf: announcedVersions(roster),
       emit: (event) => {
         this.committer.emit(event);
       },

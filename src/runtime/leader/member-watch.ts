@@ -2,6 +2,7 @@
  * The leader's monitoring of its members: receives heartbeats, sends probes, reconciles running attempts with the ledger, and
  * records deaths. `liveness.ts` determines who is alive, suspect or dead.
  */
+import { versionsKeyOf } from '../../domain/versions/versions.ts';
 import { decideDeath } from '../../domain/members/decide-members.ts';
 import type { HandoverReason } from '../../domain/model/events.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
@@ -41,7 +42,7 @@ export class MemberWatch {
   readonly #missed = new Map<string, number>();
   /** Agents whose load is set by the application. */
   readonly #loadSetBy = new Set<AgentId>();
-  /** By agent: its incarnation, maximum payload and features, as one string. */
+  /** By agent: its incarnation, maximum payload, features and versions, as one string. */
   readonly #announced = new Map<AgentId, string>();
 
   constructor(leader: WatchingLeader) {
@@ -136,8 +137,8 @@ export class MemberWatch {
 
   /** The maximum payload can change when an agent reconnects to another server. Tasks that no longer fit are placed again. */
   #noteAnnounced(heartbeat: ReceivedHeartbeat): void {
-    const { id, incarnation, maxPayload = Infinity, features = [] } = heartbeat;
-    const announced = [incarnation, maxPayload, ...features].join(' ');
+    const { id, incarnation, maxPayload = Infinity, features = [], versions } = heartbeat;
+    const announced = [incarnation, maxPayload, ...features, versionsKeyOf(versions)].join(' ');
     if (this.#announced.get(id) === announced) return;
     this.#announced.set(id, announced);
     this.#leader.placement.touch(id);

@@ -31,7 +31,10 @@ interface Reading {
 }
 
 type WireSend = NonNullable<Changes['sends']>[number];
-type Addressed = Pick<WireSend, 'message' | 'orStart'> & { readonly to: object; readonly once?: boolean };
+type Addressed = Pick<WireSend, 'message' | 'orStart' | 'minVersion' | 'machineVersion'> & {
+  readonly to: object;
+  readonly once?: boolean;
+};
 
 /** The statechart library's own events, such as its timers, have types with this prefix. */
 const RESERVED_PREFIX = 'xstate.';
@@ -97,7 +100,9 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
 }
 
 /** `at` is the prefix for field names in errors. */
-export function readLetter({ to, message, orStart, once }: Addressed, at: string, source: Reading): Letter {
+export function readLetter(sent: Addressed, at: string, source: Reading): Letter {
+  const { to, message, orStart, once, minVersion, machineVersion } = sent;
+  const versions = given({ minVersion, machineVersion });
   const data = storedFrom(message, formatOf(source.message.data, source.message.headers));
   checkSize('the message', storedBytes(data), source.settings.payloadBytesMax);
   const value = unpacked(data);
@@ -110,11 +115,11 @@ export function readLetter({ to, message, orStart, once }: Addressed, at: string
   if ((type?.length ?? 0) > NAME_LENGTH_MAX)
     throw invalidField(`${at}message.type`, `must have at most ${NAME_LENGTH_MAX} characters`);
   if (orStart === undefined && once === true) throw invalidField(`${at}once`, 'requires orStart');
-  if (orStart === undefined) return { type, data, start: null };
+  if (orStart === undefined) return { type, data, ...versions, start: null };
   if (!('name' in to))
     throw invalidField(`${at}orStart`, 'requires type and name: only a name can be started');
   const start = readTask({ ...orStart, ...to } as TaskMessage, `${at}orStart`, '', source);
-  return { type, data, start, ...(once === true && { once }) };
+  return { type, data, ...versions, start, ...(once === true && { once }) };
 }
 
 /** Upper bound of the size that the changes take in an entry. */
@@ -140,20 +145,21 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   );
 }
 
-/** Upper bound of what new tasks inherit of this one: each its group and trace, and a successor everything but the payload. */
+/** Upper bound of what new tasks inherit of this one: each its group, trace and version, and a successor everything but the payload. */
 export function inheritedBytesOf(task: Task | undefined, { children, starts, successor }: Changes): number {
   if (task === undefined) return 0;
   const { traceparent, options } = task.spec;
   const texts = [traceparent, options?.tracestate, options?.group].filter((text) => text !== undefined);
-  const each = texts.reduce((sum, text) => sum + FIELD_BYTES + storedBytes(text), 0);
+  const versionBytes = task.versions === undefined ? 0 : 2 * FIELD_BYTES;
+  const each = texts.reduce((sum, text) => sum + FIELD_BYTES + storedBytes(text), versionBytes);
   const bytes = ((children?.length ?? 0) + (starts?.length ?? 0)) * each;
   if (successor === undefined) return bytes;
-  return bytes + EVENT_BYTES + encode({ ...task.spec, payload: null }, 'msgpack').length;
+  return bytes + versionBytes + EVENT_BYTES + encode({ ...task.spec, payload: null }, 'msgpack').length;
 }
 
 export function bytesOfLetter({ type, data, start }: Letter, state: FleetState): number {
   const startBytes = start === null ? 0 : EVENT_BYTES + bytesOfTasks([start], state);
-  return EVENT_BYTES + valueBytes(type) + storedBytes(data as string) + startBytes;
+  return EVENT_BYTES + FIELD_BYTES + valueBytes(type) + storedBytes(data as string) + startBytes;
 }
 
 function readTask(

@@ -1,4 +1,5 @@
 /** Handles what agents send on their report subject: reports on attempts, and requests for the rest of an attempt's input. */
+import { ranVersion } from '../../domain/versions/task-versions.ts';
 import type { TaskChanges } from '../../domain/durable/changes.ts';
 import { accepted, refused, type Refusal, type Verdict } from '../../domain/model/decision.ts';
 import { ConclaveError, invalid, invalidField, problem, problemOf } from '../../domain/model/errors.ts';
@@ -188,7 +189,11 @@ export function fetchPage(
   const { term } = options.author;
   const wanted = { format: answerFormat(message), bytesMax, from: Number(position) };
   if (isNews && isOwned) {
-    const news = (): FetchReply => ({ term, page: newsOf(task?.durable, wanted), now: leader.committer.at });
+    const news = (): FetchReply => ({
+      term,
+      page: newsOf(task?.durable, wanted, ranVersion(task ?? {})),
+      now: leader.committer.at,
+    });
     requestQueue.read(message, news, false);
     return;
   }

@@ -1,4 +1,5 @@
 /** The leader's handlers for setting, removing and running schedules. */
+import { askedVersion, FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { repeatOf, keyLimitOf, rememberedKey } from '../../domain/keys/request-keys.ts';
 import { accepted, refused, type DecisionContext } from '../../domain/model/decision.ts';
 import { invalid, type FieldProblem } from '../../domain/model/errors.ts';
@@ -93,7 +94,10 @@ function definitionOf(
   const { overlap = false, lateMs = null } = body;
   const timing = timingOf(body);
   if ('field' in timing) return { kind: 'bad', problem: invalid([timing]) };
-  const digest = digestOfValue({ timing, overlap, lateMs, task: digestOfTask(task.value) });
+  // A deployment or a rollback that changes only the version must still replace the schedule.
+  const asked = askedVersion(task.value.options);
+  const version = asked === FIRST_VERSION ? undefined : asked;
+  const digest = digestOfValue({ timing, overlap, lateMs, version, task: digestOfTask(task.value) });
   return {
     kind: 'ok',
     value: { timing, overlap, lateMs, task: task.value, bytes: valueBytes(task.value), digest },

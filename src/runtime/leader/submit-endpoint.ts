@@ -1,4 +1,5 @@
 /** Handles a submit request: validates it, expands tasks that go to each agent, and queues the decision. */
+import { announcedVersions } from '../heartbeats/announcements.ts';
 import { warnOfApprovalVoters } from '../../compat/approval-voters.ts';
 import { withFormat1SubmitKeys } from '../../compat/format-1/keys.ts';
 import { decideSubmit, type TaskRequest } from '../../domain/tasks/decide-tasks.ts';
@@ -48,7 +49,9 @@ function expanded({ state, liveness, options }: Leader, given: readonly TaskRequ
   const alive = [...state.members.values()].filter(({ id }) => liveness.stateOf(id) === 'alive');
   let tasks: TaskRequest[] = [];
   for (const task of given) {
-    tasks = tasks.concat(forEachAgent(task, ableAgents(alive, task), options.ledgerNow()));
+    tasks = tasks.concat(
+      forEachAgent(task, ableAgents(alive, task, announcedVersions(options.roster)), options.ledgerNow()),
+    );
     if (tasks.length > options.settings.submitTasksMax) break;
   }
   return tasks;

@@ -37,7 +37,6 @@ import { explanationIn } from './explanation-view.ts';
 import { formatView } from './format-view.ts';
 import { membershipOf } from './membership.ts';
 import { progressOf } from '../heartbeats/progress.ts';
-import { announcedMaxPayload } from '../heartbeats/max-payload.ts';
 import type { FailuresQuery, FailuresView } from '../../wire/failures.ts';
 import type { TypesQuery, TypesView } from '../../wire/task-types.ts';
 import { failuresView } from './failures/failure-groups.ts';
@@ -58,7 +57,7 @@ import {
   proposalPreview,
   taskPreview,
 } from './views.ts';
-import { announcedFeatures } from '../heartbeats/features.ts';
+import { announcementsIn } from '../heartbeats/announcements.ts';
 import type { LimitsView } from '../../wire/limits.ts';
 import { LimitViews } from './limit-views.ts';
 import type { SchedulesPage, SchedulesQuery } from '../../wire/schedules.ts';
@@ -136,8 +135,7 @@ export class Queries {
     const pending = isPending ? this.#catalogNow().tasks({ status: 'pending' }, oldest).items : [];
     const view = explain(state, task, {
       now: this.#source.ledgerNow(),
-      maxPayloadOf: announcedMaxPayload(this.#source.roster),
-      featuresOf: announcedFeatures(this.#source.roster),
+      ...announcementsIn(this.#source.roster),
       stateOf: (member) => this.#see(member).state,
       progress: this.#progressOf(task),
       pending,
@@ -239,6 +237,7 @@ export class Queries {
     const unmet = statistics.unmet();
     const health = fleetHealth({
       ...facts,
+      fleet,
       duplicate: broker()?.duplicate,
       problems: this.problems(),
       unmet,
@@ -303,11 +302,7 @@ export class Queries {
 
   #statisticsNow(): Statistics {
     const state = this.#stateNow();
-    this.#statistics ??= new Statistics(
-      state,
-      announcedMaxPayload(this.#source.roster),
-      announcedFeatures(this.#source.roster),
-    );
+    this.#statistics ??= new Statistics(state, announcementsIn(this.#source.roster));
     return this.#statistics;
   }
 

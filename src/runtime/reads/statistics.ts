@@ -5,10 +5,9 @@
  */
 import { Bitmap } from '../../lib/bitmap.ts';
 import { eventTable, taskOf, type EventOf, type LedgerEvent } from '../../domain/model/events.ts';
-import { presentAbilities } from '../../domain/placement/ability.ts';
+import { presentAbilities, type Announcements } from '../../domain/placement/ability.ts';
 import { lackOf, type Lack, type Unmet } from '../../domain/health/health.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
-import type { MaxPayloadOf } from '../../domain/placement/message-size.ts';
 import {
   waitingSince,
   currentAttempt,
@@ -20,7 +19,6 @@ import { requirementOf, signatureOf, type Requirement } from '../../domain/place
 import type { StatusView } from '../../wire/views.ts';
 import { firstAttemptOf, waitedMsOf } from '../../domain/tasks/durations.ts';
 import { LastMinute } from './last-minute.ts';
-import { type FeaturesOf } from '../../domain/formats/agent-features.ts';
 
 export type TaskPace = Pick<
   StatusView['tasks'],
@@ -57,12 +55,10 @@ export class Statistics {
   readonly #waitedMs = new LastMinute();
   #isMembershipNew = false;
 
-  readonly #maxPayloadOf: MaxPayloadOf | undefined;
-  readonly #featuresOf: FeaturesOf | undefined;
+  readonly #announcements: Announcements;
 
-  constructor(state: FleetState, maxPayloadOf?: MaxPayloadOf, featuresOf?: FeaturesOf) {
-    this.#featuresOf = featuresOf;
-    this.#maxPayloadOf = maxPayloadOf;
+  constructor(state: FleetState, announcements: Announcements = {}) {
+    this.#announcements = announcements;
     this.#state = state;
     for (const task of state.tasks.values()) {
       this.#weigh(task);
@@ -187,16 +183,17 @@ export class Statistics {
     if (!this.#isMembershipNew && this.#unjudged.size === 0) return;
     const toJudge = [...(this.#isMembershipNew ? this.#wanted.values() : this.#unjudged)];
     this.#isMembershipNew = false;
-    const abilities = presentAbilities(this.#state, this.#maxPayloadOf, this.#featuresOf);
+    const abilities = presentAbilities(this.#state, this.#announcements);
     for (const wanted of toJudge) {
       wanted.lack = lackOf(wanted.requirement, abilities);
       if (wanted.lack === null) this.#unmet.delete(wanted);
       else this.#unmet.add(wanted);
     }
-    // Requirements on payload size and features are evaluated every time: agents' limits change with heartbeats, not with events.
-    for (const wanted of toJudge)
-      if (wanted.requirement.maxPayload === undefined && wanted.requirement.features === undefined)
-        this.#unjudged.delete(wanted);
+    // Requirements on payload size, features and versions are evaluated every time: agents' limits change with heartbeats, not with events.
+    for (const wanted of toJudge) {
+      const { maxPayload, features, version } = wanted.requirement;
+      if ((maxPayload ?? features ?? version) === undefined) this.#unjudged.delete(wanted);
+    }
   }
 
   #countFailed(id: TaskId, at: number): void {

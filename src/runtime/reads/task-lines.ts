@@ -82,6 +82,8 @@ export function taskLine(
     }
     case 'task.attemptResumed':
       return plain(`${what} resumed`, `the handler of attempt ${event.attempt} was still running`);
+    case 'task.lowered':
+      return plain(`${what} was lowered to version ${event.version}`, askedDetail(event));
     case 'task.saved':
       return savedLine(what, event);
     case 'task.suspended': {

@@ -1,4 +1,6 @@
 /** Builds the public views defined in `src/wire/views.ts` from the state. The queries are in `queries.ts`. */
+import { neededVersion } from '../../domain/versions/task-versions.ts';
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { durabilityOf, type Broker } from '../../domain/health/durability.ts';
 import type { People, TaskError } from '../../domain/model/events.ts';
 import type { Health } from '../../domain/health/health.ts';
@@ -79,6 +81,9 @@ export function taskView(task: Task, progress: ProgressView | null): TaskView {
   const [first, runMs] = [firstAttemptOf(task), runMsOf(task)];
   if (first !== undefined) Object.assign(view, { waitingMs: waitedMsOf(task, first) });
   if (runMs !== null) Object.assign(view, { runMs });
+  const [version, startVersion] = [neededVersion(task), task.versions?.start ?? null];
+  if (version > FIRST_VERSION || task.versions !== undefined) Object.assign(view, { version });
+  if (startVersion !== null) Object.assign(view, { startVersion });
   if (spec.tick !== undefined) Object.assign(view, { tick: spec.tick });
   if (spec.parent !== undefined) Object.assign(view, { parent: spec.parent.id });
   if (task.durable !== undefined || task.status === 'suspended')
@@ -224,6 +229,9 @@ export function agentView(
     incarnation: member.incarnation,
     capabilities: profile.capabilities,
     handles: profile.handles,
+    ...(heartbeat?.versions !== undefined && {
+      versions: heartbeat.versions.map(({ type, version }) => ({ type, version })),
+    }),
     priority: profile.priority,
     slots: profile.slots,
     electable: profile.electable,

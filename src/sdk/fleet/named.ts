@@ -12,7 +12,14 @@ import {
   type Workflow,
   type WorkflowOptions,
 } from '../named.ts';
-import { asStart, checkedCopies, hasSchema, isTaskType, type TaskType } from '../task-type.ts';
+import {
+  asStart,
+  checkedCopies,
+  hasSchema,
+  isTaskType,
+  versionFieldsOf,
+  type TaskType,
+} from '../task-type.ts';
 import type { TaskHandle, TaskInput } from '../task.ts';
 import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';
@@ -51,14 +58,13 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
       const { orStart: payload, startOptions, idempotencyKey } = options;
       const once = options.once === true && { once: true };
       if (once && payload === undefined) throw invalidField('once', 'requires orStart');
-      if (payload === undefined) return await sendMessage(session, { type, name, message, idempotencyKey });
-      const task = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
+      const letter = { type, name, message, idempotencyKey, ...versionFieldsOf(definition) };
+      if (payload === undefined) return await sendMessage(session, letter);
+      const task: TaskInput = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
       const checked = hasSchema(task) ? await checkedStart(session, task, definition) : asSent(session, task);
       return await sendMessage(session, {
-        type,
-        name,
-        message,
-        idempotencyKey,
+        ...letter,
+        minVersion: task.minVersion,
         orStart: asStart(checked),
         ...once,
       });

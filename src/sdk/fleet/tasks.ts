@@ -5,7 +5,7 @@ import { given } from '../../domain/model/fields.ts';
 import { checkNames, checkObject } from '../../wire/unknown-name.ts';
 import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from '../bulk.ts';
 import { atCall } from '../stack.ts';
-import { checkedOutcomeOf, outcomeOf, type TaskType } from '../task-type.ts';
+import { checkedOutcomeOf, outcomeOf, versionFieldsOf, type TaskType } from '../task-type.ts';
 import {
   resultOf,
   type CancelOptions,
@@ -48,7 +48,7 @@ export function taskHandle<Result>(
     result: async () => resultOf(await outcome()),
     output: (options) => readOutput(session, id, options),
     cancel: (options = {}) => cancelTask(session, id, options),
-    send: (message, options = {}) => sendToTask(session, id, message, options),
+    send: (message, options = {}) => sendToTask(session, { id, ...versionFieldsOf(type) }, message, options),
   };
 }
 
@@ -91,12 +91,12 @@ export async function retryTask(
 
 export async function sendToTask(
   session: FleetSession,
-  id: string,
+  to: Pick<Outbound, 'id' | 'minVersion' | 'machineVersion'>,
   message: unknown,
   options: SendOptions,
 ): Promise<Receipt> {
   checkNames<SendOptions>(options, { idempotencyKey: true });
-  return await sendMessage(session, { id, message, idempotencyKey: options.idempotencyKey });
+  return await sendMessage(session, { ...to, message, idempotencyKey: options.idempotencyKey });
 }
 
 export async function sendMessage(session: FleetSession, outbound: Outbound): Promise<Receipt> {

@@ -1,7 +1,7 @@
 /** Schemas of the status request and of admin commands. */
 import { Type, type Static } from '../schema.ts';
 import { Closed } from '../views.ts';
-import { key, reason, Text } from './fields.ts';
+import { Count, Id, key, reason, Text, TypeName, Version } from './fields.ts';
 import { GROUP_LENGTH_MAX } from '../../domain/limits/scope-names.ts';
 
 /** `terms` adds the history of leaders. */
@@ -9,3 +9,16 @@ export const StatusSchema = Closed({ terms: Type.Optional(Type.Boolean()) });
 /** An admin command for an agent or a pause. `reason` is recorded in the ledger. */
 export const AdminSchema = Closed({ id: Text(GROUP_LENGTH_MAX), reason, key });
 export type AdminMessage = Static<typeof AdminSchema>;
+
+/** Lowers the version that the open and failed tasks of a type need, or one of them, in batches. */
+export const LowerSchema = Closed({
+  type: TypeName,
+  version: Version,
+  task: Type.Optional(Id),
+  /** Counts the tasks without changing them. */
+  dryRun: Type.Optional(Type.Boolean()),
+  reason,
+});
+export type LowerMessage = Static<typeof LowerSchema>;
+/** `isDone` means that no such tasks remain. */
+export const LoweredSchema = Type.Object({ count: Count, isDone: Type.Boolean() });

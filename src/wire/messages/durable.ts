@@ -33,6 +33,12 @@ const {
 /** The payload and options of the task that a message starts if nothing holds the name. */
 export const StartSchema = Closed(startFields);
 
+/** The sender's version of the recipient's type. While the message is unread, it counts like the task option of that name. */
+export const versionFields = {
+  minVersion: startFields.minVersion,
+  machineVersion: startFields.machineVersion,
+};
+
 /** `false` exempts a child or vote from the cancellation with which its owner's cleanup begins. Format 4. */
 const cancellable = Type.Optional(Type.Literal(false));
 /** A value's place in the history of its workflow: see `JournalEntry`. A task that has one goes only to agents with the feature `journal`. */
@@ -86,6 +92,7 @@ export const ChangesSchema = Closed({
         ]),
         message: Type.Unknown(),
         orStart: Type.Optional(StartSchema),
+        ...versionFields,
         /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
         once: Type.Optional(Type.Literal(true)),
       }),

@@ -2,6 +2,7 @@
  * Field schemas that several messages share, and the generic request bodies. Limits that depend on a fleet's settings are checked
  * where the settings are known.
  */
+import { FIRST_VERSION, VERSION_MAX } from '../../domain/versions/versions.ts';
 import { Type, type Static } from '../schema.ts';
 import { Closed, PAGE_ITEMS_MAX } from '../views.ts';
 import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
@@ -19,6 +20,8 @@ export const PersonName: typeof Name = Type.Refine(
   () => nameProblem('person'),
 );
 export const Share = Type.Number({ minimum: 0, maximum: 1 });
+/** The version of a task type. */
+export const Version = Type.Integer({ minimum: FIRST_VERSION, maximum: VERSION_MAX });
 export const Count = Type.Integer({ minimum: 0 });
 export const Text = (maxLength: number) => Type.String({ maxLength });
 export const idempotencyKey = Type.Optional(

@@ -4,7 +4,7 @@ import { FORMAT_BASE } from '../../domain/formats/format-numbers.ts';
 import { HEARTBEAT_MS_MAX } from '../../domain/members/pace.ts';
 import { PROBLEM_TEXT_MAX } from '../../domain/health/work-problems.ts';
 import { Closed } from '../views.ts';
-import { Count, Elapsed, Id, Ms, Names, ofAttempt, Share, Text } from './fields.ts';
+import { Count, Elapsed, Id, Ms, Names, ofAttempt, Share, Text, TypeName, Version } from './fields.ts';
 
 /** Maximum length of a progress note. */
 export const NOTE_LENGTH_MAX = 255;
@@ -69,6 +69,15 @@ export const HeartbeatSchema = Type.Object({
   format: Type.Optional(Type.Integer({ minimum: FORMAT_BASE, default: unsaid.format })),
   /** What it can receive beyond release 0.2.0: see `agent-features.ts`. Unknown features are ignored. Default: none. */
   features: Type.Optional(Type.Array(Text(32), { maxItems: 32 })),
+  /**
+   * Its version of each task type; one that is not listed has version 1. `digest` tells apart different code with one version. An agent
+   * without this field gets the tasks that no version above 1 has run.
+   */
+  versions: Type.Optional(
+    Type.Array(Type.Object({ type: TypeName, version: Version, digest: Type.Optional(Text(32)) }), {
+      maxItems: 256,
+    }),
+  ),
   /** `max_payload` of its NATS server: nothing larger is sent to it. Default: no lower than the leader's. */
   maxPayload: Type.Optional(Count),
   /** Id of the NATS server that it is connected to, which can be asked whether the agent is still there. */

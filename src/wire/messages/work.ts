@@ -1,7 +1,7 @@
 /** Schemas of the leader's messages to an agent's inbox, and of the agent's reports. */
 import { Type, type Static } from '../schema.ts';
 import { Closed, TickSchema, type Shown } from '../views.ts';
-import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
+import { Count, Elapsed, Id, ofAttempt, Text, TypeName, Version } from './fields.ts';
 import {
   BlameSchema,
   CancellationSchema,
@@ -53,7 +53,8 @@ const OneReportSchema = Type.Union([
     blame: Type.Optional(BlameSchema),
     output,
   }),
-  Closed({ kind: Type.Literal('returned'), ...ofAttempt, output }),
+  // `needsVersion`: the task was not run, and must go to an agent with at least this version. Only if the fleet can reach format 4.
+  Closed({ kind: Type.Literal('returned'), ...ofAttempt, needsVersion: Type.Optional(Version), output }),
   // A branch reached this step after its attempt had suspended. The task is woken, and its next attempt is told. Format 4.
   Closed({ kind: Type.Literal('late'), ...ofAttempt, step: Label }),
   // The attempt continues. `commit` grows from 1 within an attempt, so that a repeat is applied once.
@@ -114,6 +115,10 @@ export const InboxSchema = Type.Union([
         group: Type.Optional(Type.String()),
         /** The version of the type that first ran the task. Default 1. */
         startVersion: Type.Optional(Count),
+        /** The version that the leader has recorded for this attempt. Default 1. */
+        version: Type.Optional(Count),
+        /** An operator has lowered the task's version, so the agent may continue from what a higher one stored. */
+        isLowered: Type.Optional(Type.Boolean()),
         /** Id of the task that submitted this one as its child. */
         parent: Type.Optional(Id),
         /** Only for a task that has saved, suspended or been sent a message, and only to an agent with the feature `durable`. */

@@ -88,6 +88,7 @@ export class ModelTask {
         saved: new Map(this.text === null ? [] : [['machine', { value: this.stored }]]),
         messages: structuredClone(this.messages),
         open: new Set(this.children.keys()),
+        isLowered: false,
         commit: async (changes: Changes) => (store(changes) && !dies() ? undefined : stop()),
         suspend: async (changes: Changes, wake: { at?: number }) => {
           if (store(changes)) [this.wakeAt, this.#shown] = [wake.at ?? null, shown];

@@ -1,4 +1,5 @@
 /** The detail panel of an agent: its state, running tasks, recent attempts and capabilities. */
+import { withVersion } from '../../../domain/versions/version-text.ts';
 import type { Agent, Page, Task } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { Nothing } from '../../parts/nothing.tsx';
@@ -138,7 +139,7 @@ function Running({ task, age }: { readonly task: Task; readonly age: number }) {
 
 function Abilities({ of }: { readonly of: Agent }) {
   const { capabilities, handles, labels, agent_id: id } = of;
-  const can = handles.map((type) => (type === '*' ? 'any' : type));
+  const can = handles.map((type) => (type === '*' ? 'any' : withVersion(type, of.versions)));
   const lines: readonly (readonly [string, string])[] = [
     ['Task types', can.join(', ') || 'none'],
     ['Capabilities', capabilities.join(', ') || 'none'],

@@ -1,4 +1,5 @@
 /** The detail panel of a task: its status and explanation, attempts, payload and result. */
+import { taskVersionText } from '../../../domain/versions/version-text.ts';
 import type { ComponentChildren } from 'preact';
 import { change } from '../../api/request.ts';
 import type { Explanation, Task, Term } from '../../api/shapes.ts';
@@ -156,6 +157,8 @@ function factsOf(task: Task): readonly Fact[] {
       </a>,
     ]);
   }
+  const version = taskVersionText(task.version, task.start_version);
+  if (version !== null) facts.push(['Version', version]);
   facts.push(['Statechart', <ChartLink task={task} />]);
   if (timeout !== null) facts.push(['Timeout', duration(timeout)]);
   return [...facts, ...optionFacts(task, 'console', snakeCase)];

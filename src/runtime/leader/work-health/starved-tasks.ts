@@ -2,12 +2,18 @@
  * Finds tasks that wait although no pause or limit holds them and a capable agent has a free slot. It looks only at the first task of
  * each queue, so its cost does not grow with the backlog.
  */
-import { abilityKeyOf, abilityOf, canTake, type Ability } from '../../../domain/placement/ability.ts';
+import {
+  abilityOf,
+  announcedBy,
+  canTake,
+  classKeyOf,
+  type Ability,
+  type Announcements,
+} from '../../../domain/placement/ability.ts';
 import { duration } from '../../../lib/duration.ts';
 import { obstaclesOf } from '../../../domain/placement/explain.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { AgentId } from '../../../domain/model/ids.ts';
-import type { MaxPayloadOf } from '../../../domain/placement/message-size.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
 import { emptiedFor, waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
 import {
@@ -19,7 +25,6 @@ import {
 } from '../../../domain/model/state.ts';
 import { requirementOf } from '../../../domain/placement/waiting.ts';
 import { commandText, nameList, type WorkProblem } from '../../../domain/health/work-problems.ts';
-import { type FeaturesOf } from '../../../domain/formats/agent-features.ts';
 
 /** Minimum wait before a task can count as starved. */
 const WAITED_MS = 120_000;
@@ -28,15 +33,13 @@ const FREE_MS = 30_000;
 /** Long-waiting tasks that one check compares with the agents. */
 const CANDIDATES_MAX = 1_000;
 
-export interface StarvedTasksOptions {
+export interface StarvedTasksOptions extends Announcements {
   readonly fleet: string;
   readonly state: FleetState;
   /** The first task of each queue, unless a limit holds it. */
   readonly queueHeads: () => Iterable<Task>;
   /** As the leader sees the member: alive, suspect, draining, dead or left. */
   readonly memberState: (id: AgentId) => string;
-  readonly maxPayloadOf?: MaxPayloadOf;
-  readonly featuresOf?: FeaturesOf;
 }
 
 /** Agents with the same handlers and capabilities. */
@@ -109,16 +112,16 @@ export class StarvedTasks {
   }
 
   #groups(members: Iterable<Member>): AgentGroup[] {
-    const { memberState, maxPayloadOf, featuresOf } = this.#options;
+    const { memberState } = this.#options;
     const groups = new Map<string, AgentGroup>();
     for (const member of members) {
       const seen = memberState(member.id);
       if (seen !== 'alive' && seen !== 'draining') continue;
-      const maxPayload = maxPayloadOf?.(member) ?? Infinity;
-      const features = featuresOf?.(member) ?? [];
-      const key = `${abilityKeyOf(member.profile)}|${maxPayload}|${features.join(' ')}`;
+      const { features = [], versions = [], ...rest } = announcedBy(member, this.#options);
+      const announced = { ...rest, features, versions };
+      const key = classKeyOf(member.profile, announced);
       const group = getOrMake(groups, key, () => ({
-        ability: { ...abilityOf(member.profile), maxPayload, features },
+        ability: { ...abilityOf(member.profile), ...announced },
         hasAlive: false,
         alive: null,
         draining: null,

@@ -3,14 +3,13 @@ import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { LedgerEvent } from '../../../domain/model/events.ts';
 import { PROBLEM_TEXT_MAX, problemReason, type WorkProblem } from '../../../domain/health/work-problems.ts';
 import type { Clock } from '../../../ports.ts';
-import { announcedMaxPayload } from '../../heartbeats/max-payload.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 import type { Log } from '../../messaging/log.ts';
 import { failingSnapshots } from './failing-snapshots.ts';
 import { FailingTypes } from './failing-types.ts';
 import { HungHandlers } from './hung-handlers.ts';
 import { StarvedTasks, type StarvedTasksOptions } from './starved-tasks.ts';
-import { announcedFeatures } from '../../heartbeats/features.ts';
+import { announcementsIn } from '../../heartbeats/announcements.ts';
 import {
   clockProblem,
   overdueSchedules,
@@ -48,8 +47,7 @@ export class WorkHealth {
     this.#options = options;
     this.#starved = new StarvedTasks({
       ...options,
-      maxPayloadOf: announcedMaxPayload(options.roster),
-      featuresOf: announcedFeatures(options.roster),
+      ...announcementsIn(options.roster),
     });
     this.#failing = new FailingTypes(options.fleet, options.state);
     for (const name of options.state.schedules.keys()) this.#warnOfZone(name);

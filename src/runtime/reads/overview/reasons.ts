@@ -1,5 +1,5 @@
 /** Why the fleet is unhealthy, in short sentences with their consequences. The rules are those of `health.ts`. */
-import { outdatedReason, unmetReason, type Unmet } from '../../../domain/health/health.ts';
+import { outdatedReason, unmetReason, unmetRemedy, type Unmet } from '../../../domain/health/health.ts';
 import type { FleetState } from '../../../domain/model/state.ts';
 import type { InTense } from '../../../lib/tense.ts';
 import type { WorkProblem } from '../../../domain/health/work-problems.ts';
@@ -44,8 +44,12 @@ export function reasonsOf(judged: Judged): Reason[] {
     reasons.push(reason('bad', 'none', `there ${verb('are', 'were')} no agents`, { view: 'agents' }));
   reasons.push(...judged.problems.map(workReason));
   reasons.push(...groupReasons(survey.dead, judged), ...groupReasons(suspects, judged));
-  for (const each of judged.unmet)
-    reasons.push(reason('bad', 'none', unmetReason(each, verb), { view: 'tasks' }));
+  for (const each of judged.unmet) {
+    const remedy = unmetRemedy(each, status.fleet);
+    reasons.push(
+      reason('bad', 'none', unmetReason(each, verb), { view: 'tasks', ...(remedy !== null && { remedy }) }),
+    );
+  }
   for (const { id, format } of status.format?.behind ?? [])
     if (format < state.format)
       reasons.push(reason('warn', 'attention', outdatedReason(id), { view: 'agents', id }));

@@ -1,0 +1,36 @@
+/** `conclave lower-version`: lets older code continue the tasks of a type after a rollback. */
+import type { Command } from 'commander';
+import { given } from '../../domain/model/fields.ts';
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
+import type { LowerVersionOptions } from '../../index.ts';
+import { counted } from '../../lib/counted.ts';
+import { withFleet } from '../fleet-connection.ts';
+import { integer, name, recordId } from '../input/values.ts';
+
+const help = `
+It changes the open and failed tasks that need a higher version. Stop the newer agents and clients first, or they raise
+it again. The older code then reads the steps, states and messages of the newer, so check that it can.`;
+
+export function addLowerVersion(program: Command): void {
+  program
+    .command('lower-version')
+    .description('after a rollback, let an older version of a type continue its tasks')
+    .argument('<type>', 'task type', name('type', 'type'))
+    .argument('<version>', 'the version that the agents have now', integer('version', { min: FIRST_VERSION }))
+    .option('--task <id>', 'only this task', recordId('task'))
+    .option('--dry-run', 'only count the tasks')
+    .option('--reason <text>', 'reason to record in the ledger')
+    .addHelpText('after', help)
+    .action(
+      (type: string, version: number, { task, dryRun, reason }: LowerVersionOptions, command: Command) =>
+        withFleet(command, async ({ fleet, print, warnOfUnknown }) => {
+          const { count } = await fleet.lowerVersion(type, version, given({ task, dryRun, reason }));
+          if (count === 0) await warnOfUnknown({ type });
+          const done = dryRun === true ? 'would be lowered' : 'lowered';
+          print(
+            { type, version, count },
+            () => `${counted(count, 'task')} of type ${type} ${done} to version ${version}`,
+          );
+        }),
+    );
+}

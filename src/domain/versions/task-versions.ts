@@ -1,0 +1,70 @@
+/** The versions that have run a task, and the version that it needs. A task that has met only the first version stores nothing. */
+import { present } from '../../lib/assert.ts';
+import type { DurableData } from '../durable/durable.ts';
+import type { ErrorCause, TaskSpec } from '../model/events.ts';
+import type { Attempt, Task } from '../model/state.ts';
+import { askedVersion, FIRST_VERSION } from './versions.ts';
+
+/** Replaced, never changed in place. Format 4. */
+export interface TaskVersions {
+  /** The version that first ran the task, or null if the next attempt begins it. */
+  readonly start: number | null;
+  /** The highest version that has run it. */
+  readonly ran: number;
+  /** `ran` before the latest attempt. It applies again if that attempt did not know the stored state. */
+  readonly ranBefore: number;
+  /** The version to which an operator has lowered it, or null. */
+  readonly loweredTo: number | null;
+}
+
+/** What these rules read of a task. */
+export interface Versioned {
+  readonly spec: Partial<Pick<TaskSpec, 'options'>>;
+  readonly versions?: TaskVersions;
+  readonly durable?: Partial<Pick<DurableData, 'versioned' | 'mailbox'>>;
+  readonly attempts?: readonly Partial<Pick<Attempt, 'incarnation' | 'end' | 'error'>>[];
+}
+
+/** The highest version that has run the task, submitted it, or sent it an unread message other than the one with number `except`. */
+export function neededVersion({ spec, versions, durable }: Versioned, except = 0): number {
+  const submitted = Math.min(askedVersion(spec.options), versions?.loweredTo ?? Infinity);
+  let needed = Math.max(submitted, versions?.ran ?? FIRST_VERSION);
+  if ((durable?.versioned ?? 0) === 0) return needed;
+  for (const message of present(durable?.mailbox, 'mailbox').values())
+    if (message.kind === 'sent' && message.number !== except) needed = Math.max(needed, message.version ?? 0);
+  return needed;
+}
+
+export function ranVersion({ versions }: Pick<Versioned, 'versions'>): number {
+  return versions?.ran ?? FIRST_VERSION;
+}
+
+/** The task's spec, asking for the version that wrote its successor's payload instead of the one that submitted it. */
+export function successorSpec({ spec, versions }: Pick<Task, 'spec' | 'versions'>): TaskSpec {
+  if (versions === undefined) return spec;
+  const { options: { minVersion: _, machineVersion: _machineVersion, ...others } = {}, ...rest } = spec;
+  const minVersion = neededVersion({ spec, versions });
+  const options = minVersion > FIRST_VERSION ? { ...others, minVersion } : others;
+  return Object.keys(options).length === 0 ? rest : { ...rest, options };
+}
+
+/** The `name` and `code` of the error with which a statechart refuses a stored state. */
+export const MACHINE_CHANGED = { name: 'MachineChanged', code: 'MACHINE_CHANGED' } as const;
+
+/** The name is needed too, since a parent can fail with the code of its child. */
+export function isUnknownState(error: ErrorCause | null | undefined): boolean {
+  return error?.code === MACHINE_CHANGED.code && error.name === MACHINE_CHANGED.name;
+}
+
+const nobody: readonly string[] = [];
+
+/** The incarnations that did not know the task's stored state, sorted. */
+export function declinersOf({ durable, attempts = [] }: Versioned): readonly string[] {
+  if (durable === undefined) return nobody;
+  let found = nobody;
+  for (let i = attempts.length - 1; i >= 0 && attempts[i]?.end !== 'suspended'; i -= 1) {
+    const { incarnation = '', error } = attempts[i] ?? {};
+    if (isUnknownState(error) && !found.includes(incarnation)) found = [...found, incarnation].sort();
+  }
+  return found;
+}

@@ -1,0 +1,74 @@
+/** The agent's side of placement by version. `format` is the highest ledger format that the leader can reach. */
+import {
+  FIRST_VERSION,
+  versionIn,
+  VERSIONS_FORMAT,
+  type TypeVersions,
+  type VersionFields,
+} from '../../domain/versions/versions.ts';
+import type { Changes } from '../../wire/messages/durable.ts';
+import type { Assignment } from '../../wire/messages/work.ts';
+import type { AgentReport } from './reports.ts';
+
+/** Thrown by a handler that finds a state which a higher version has stored. */
+export class NeedsVersion extends Error {
+  override readonly name = 'NeedsVersion';
+  readonly version: number;
+
+  constructor(version: number) {
+    super(`the task needs version ${version}`);
+    this.version = version;
+  }
+}
+
+/** Null unless the value is a `NeedsVersion`. */
+export function versionNeededBy(thrown: unknown): number | null {
+  try {
+    return thrown instanceof NeedsVersion ? thrown.version : null;
+  } catch {
+    // `instanceof` throws on a revoked proxy.
+    return null;
+  }
+}
+
+/** How long a task waits for another agent, if the leader cannot store the version that it needs. */
+export const HAND_BACK_MS = 1_000;
+
+/**
+ * This agent's version, if the leader assigned the task before it had heard of it, and otherwise undefined. Such a task is handed back:
+ * it would get a wrong `startVersion`, and older code could continue it.
+ */
+export function unrecordedVersion(
+  versions: TypeVersions,
+  assignment: Assignment,
+  format: number,
+): number | undefined {
+  if (assignment.version !== undefined || format < VERSIONS_FORMAT) return undefined;
+  const version = versionIn(versions, assignment.type);
+  return version > FIRST_VERSION ? version : undefined;
+}
+
+/** The report as a fleet in this format can take it. Its leader may be of a release that rejects the fields. */
+export function reportFor(format: number, report: AgentReport): AgentReport {
+  if (format >= VERSIONS_FORMAT) return report;
+  if ('changes' in report) return { ...report, changes: withoutMachineVersions(report.changes) };
+  if (report.kind !== 'returned' || report.needsVersion === undefined) return report;
+  const { needsVersion, ...rest } = report;
+  const error = {
+    name: 'RetryLater',
+    message: `the instance needs version ${needsVersion} of its machine, and this agent has a lower one`,
+  };
+  return { ...rest, kind: 'failed', error, isFinal: false, retryLater: { afterMs: HAND_BACK_MS } };
+}
+
+function withoutMachineVersions(changes: Changes): Changes {
+  const without = <T extends VersionFields>({ machineVersion: _, ...rest }: T): T => rest as T;
+  const { children, sends } = changes;
+  return {
+    ...changes,
+    ...(children !== undefined && {
+      children: children.map((child) => ({ ...child, task: without(child.task) })),
+    }),
+    ...(sends !== undefined && { sends: sends.map(without) }),
+  };
+}

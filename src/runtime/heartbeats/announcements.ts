@@ -1,0 +1,34 @@
+/** Reads what members announce in their heartbeats about the work that they can take. */
+import type { FeaturesOf } from '../../domain/formats/agent-features.ts';
+import type { MaxPayloadOf } from '../../domain/placement/message-size.ts';
+import type { VersionsOf } from '../../domain/versions/versions.ts';
+import { announcedMaxPayload } from './max-payload.ts';
+import type { Roster } from './roster.ts';
+
+type Heartbeats = Pick<Roster, 'get'>;
+
+export function announcedFeatures(roster: Heartbeats): FeaturesOf {
+  return ({ id, incarnation }) => {
+    const heartbeat = roster.get(id);
+    return heartbeat?.incarnation === incarnation ? (heartbeat.features ?? []) : null;
+  };
+}
+
+export function announcedVersions(roster: Heartbeats): VersionsOf {
+  return ({ id, incarnation }) => {
+    const heartbeat = roster.get(id);
+    return heartbeat?.incarnation === incarnation ? (heartbeat.versions ?? 'none') : null;
+  };
+}
+
+export function announcementsIn(roster: Heartbeats): {
+  readonly maxPayloadOf: MaxPayloadOf;
+  readonly featuresOf: FeaturesOf;
+  readonly versionsOf: VersionsOf;
+} {
+  return {
+    maxPayloadOf: announcedMaxPayload(roster),
+    featuresOf: announcedFeatures(roster),
+    versionsOf: announcedVersions(roster),
+  };
+}

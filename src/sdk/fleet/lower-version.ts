@@ -1,0 +1,56 @@
+/** Lowers the version that tasks need, after a rollback. */
+import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { isRecord } from '../../domain/model/fields.ts';
+import { checkNames } from '../../wire/unknown-name.ts';
+import type { Caller } from '../caller.ts';
+import { flag, positiveNumber } from '../option-values.ts';
+import type { AnswerTo, Sendable } from '../../wire/operations.ts';
+import type { LowerMessage } from '../../wire/messages/admin.ts';
+
+export interface LowerVersionOptions {
+  /** Id of the only task to lower. Default: every open or failed task of the type. */
+  readonly task?: string | undefined;
+  /** Counts the tasks without changing them. Default false. */
+  readonly dryRun?: boolean | undefined;
+  /** Recorded in the ledger. Default none. */
+  readonly reason?: string | undefined;
+}
+
+export function lowerVersion(
+  { caller }: { readonly caller: Pick<Caller, 'call'> },
+  given: string | { readonly type: string },
+  version: number,
+  options: LowerVersionOptions,
+): Promise<{ readonly count: number }> {
+  checkNames<LowerVersionOptions>(options, { task: true, dryRun: flag, reason: true });
+  const problem = positiveNumber(version);
+  if (problem !== null) throw invalidField('version', problem);
+  const type = isRecord(given) ? given.type : given;
+  return lowerInSteps((body) => caller.call('resume', body), { type, version, ...options });
+}
+
+/** `ask` performs one batch. If it throws, so does this function; calling again continues the work. */
+export async function lowerInSteps(
+  ask: (body: Sendable<LowerMessage>) => Promise<AnswerTo<'resume'>>,
+  request: Sendable<LowerMessage>,
+): Promise<{ readonly count: number }> {
+  for (let count = 0; ;) {
+    const answer = await ask(request).catch(explainOlderLeader);
+    if (!('count' in answer))
+      throw new ConclaveError('INTERNAL', 'the leader did not say how many tasks it lowered');
+    count += answer.count;
+    if (answer.isDone) return { count };
+  }
+}
+
+function explainOlderLeader(error: unknown): never {
+  const isUnknown =
+    error instanceof ConclaveError &&
+    error.fields.some(({ field, message }) => field === 'version' && message.startsWith('is unknown'));
+  if (!isUnknown) throw error;
+  throw new ConclaveError(
+    'CONFLICT',
+    'the leader runs an older release, which stores no versions: upgrade the electable agents',
+    { cause: error },
+  );
+}
