@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { programOf } from '../../src/cli/command-line.ts';
 import { keyPaths } from '../../src/cli/config/keys.ts';
 import * as conclave from '../../src/index.ts';
+import * as machines from '../../src/machines/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import * as testing from '../../src/simulation/index.ts';
 import { withFleets } from '../support/fleets.ts';
@@ -16,6 +17,8 @@ import { PATIENCE_MS } from '../support/until.ts';
 const kinds = [
   'exports',
   'testing',
+  'machines',
+  'types',
   'fleet',
   'agent',
   'settings',
@@ -27,7 +30,10 @@ const kinds = [
 ] as const;
 type Kind = (typeof kinds)[number];
 /** Each text is a list of names, separated by spaces. */
-type Surface = Record<Kind | 'sharedFlags', string> & { readonly commands: Record<string, string> };
+type Surface = Partial<Record<Kind, string>> & {
+  readonly sharedFlags: string;
+  readonly commands: Record<string, string>;
+};
 
 const server = withServer();
 const { stranger } = withFleets(server);
@@ -49,6 +55,12 @@ beforeAll(async () => {
   offered = {
     exports: Object.keys(conclave),
     testing: Object.keys(testing),
+    machines: Object.keys(machines),
+    types: [
+      ...exportedBy('index.ts'),
+      ...exportedBy('simulation/index.ts').map((name) => `testing:${name}`),
+      ...exportedBy('machines/index.ts').map((name) => `machines:${name}`),
+    ],
     fleet: Object.getOwnPropertyNames(conclave.Fleet.prototype),
     agent: Object.getOwnPropertyNames(conclave.Agent.prototype),
     settings: Object.keys(conclave.defaultSettings).filter((name) =>
@@ -69,17 +81,24 @@ afterAll(async () => {
   await agent.leave();
 });
 
+/** Reads the text of an entry point, because types do not exist at run time. */
+function exportedBy(entryPoint: string): string[] {
+  const text = readFileSync(new URL(`../../src/${entryPoint}`, import.meta.url), 'utf8');
+  const lists = [...text.matchAll(/^export (?:type )?\{([^}]*)\}/gm)].map(([, list = '']) => list);
+  return lists.flatMap((list) => list.match(/\w+(?=\s*(?:,|$))/g) ?? []);
+}
+
 function missing(names: string, present: readonly (string | undefined)[]): string[] {
   return names.split(' ').filter((name) => name !== '' && !present.includes(name));
 }
 
-describe.each(['0-1', '0-2'])('release %s', (release) => {
+describe.each(['0-1', '0-2', '0-3'])('release %s', (release) => {
   const surface = JSON.parse(
     readFileSync(new URL(`surface-${release}.json`, import.meta.url), 'utf8'),
   ) as Surface;
 
-  test.each(kinds)('%s', (kind) => {
-    expect(missing(surface[kind], offered[kind])).toEqual([]);
+  test.each(kinds.filter((kind) => kind in surface))('%s', (kind) => {
+    expect(missing(surface[kind] ?? '', offered[kind])).toEqual([]);
   });
 
   test('commands and their flags', () => {

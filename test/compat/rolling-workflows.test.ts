@@ -1,0 +1,166 @@
+/** Real processes of release 0.3.0 beside those of the working tree, with open workflows and machines. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
+import * as current from '../../src/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
+import { startConclave, type Running } from '../support/command.ts';
+import { withServer } from '../support/nats-server.ts';
+import { oldRelease } from '../support/old-release.ts';
+import { PATIENCE_MS } from '../support/until.ts';
+
+const OLD = '0.3.0';
+const NEW = current.VERSION;
+const release = await oldRelease(OLD);
+const server = withServer();
+const OPEN = { type: 'open' };
+
+/** Frequent snapshots and purges make each release start from the other's snapshots. */
+const variables = {
+  CONCLAVE_SETTINGS_SNAPSHOT_ENTRIES: '20',
+  CONCLAVE_SETTINGS_SNAPSHOT_LOOK_MS: '100',
+  CONCLAVE_SETTINGS_LEDGER_KEPT_MS: '0',
+  CONCLAVE_SETTINGS_FORMAT_DELAY_MS: '100',
+};
+
+interface Deployment {
+  readonly version: string;
+  readonly formatMax?: number;
+}
+
+/** A fleet with a client of each release. Every agent has its id as a capability. */
+async function fleetNamed(fleet: string) {
+  const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
+  const address = { servers: server().url, fleet, log: silentLog };
+  const client = await current.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
+  const oldClient = await old.connectFleet({ ...address, timeoutMs: PATIENCE_MS });
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-gates-'));
+  onTestFinished(async () => {
+    await Promise.all([client.close(), oldClient.close()]);
+    rmSync(folder, { recursive: true });
+  });
+
+  const start = async (
+    id: string,
+    { version, formatMax }: Deployment,
+    ...flags: string[]
+  ): Promise<Running> => {
+    const module = join(import.meta.dirname, 'rolling-workflows.mjs');
+    const words = ['agent', '--id', id, '--capability', id, '--slots', '8', '--module', module, ...flags];
+    const agent = startConclave([...words, '--servers', address.servers, '--fleet', fleet], {
+      ...(version === OLD ? { program: release?.command ?? '' } : {}),
+      env: {
+        ...variables,
+        ...(formatMax === undefined ? {} : { CONCLAVE_SETTINGS_FORMAT_MAX: String(formatMax) }),
+      },
+    });
+    await agent.line(/has joined/);
+    return agent;
+  };
+
+  let gates = 0;
+  /** Opens a workflow in every kind of wait, and a machine. Returns a function that finishes them and checks who ran what. */
+  const openWork = async (capability: string, first: string) => {
+    const gate = `gate${(gates += 1)}`;
+    const file = join(folder, gate);
+    const submit = (type: string, payload: unknown) =>
+      oldClient.submit({ type, payload, requiredCapabilities: [capability] });
+    const waiting = async (wait: string) => {
+      const task = await submit('waiter', { wait, gate, file });
+      const hasReached = async () =>
+        wait === 'steps'
+          ? (await client.workflow(task.id)).saved.some(({ name }) => name === 'wait')
+          : ['suspended', 'completed'].includes(await task.status());
+      await expect.poll(hasReached).toBe(true);
+      return task;
+    };
+    const invoker = await submit('invoker', gate);
+    const [receive, call, ask, steps] = await Promise.all(['receive', 'call', 'ask', 'steps'].map(waiting));
+    await expect.poll(() => invoker.status()).toBe('suspended');
+    const [sleep, timeout] = await Promise.all(['sleep', 'timeout'].map(waiting));
+
+    return async (last: string): Promise<void> => {
+      writeFileSync(file, '');
+      await receive!.send(OPEN);
+      for (const name of [`call-${gate}`, `invoke-${gate}`]) await oldClient.named('gate', name).send(OPEN);
+      const [proposal] = (await client.workflow(ask!.id)).children;
+      await oldClient.vote({ proposal: proposal!.id, person: 'grace', decision: 'approve' });
+      const ended = (got: unknown, after: unknown = last) => ({ before: [first, first, first], got, after });
+      const results = await Promise.all(
+        [receive, call, ask, steps, sleep, timeout, invoker].map((task) => task!.result()),
+      );
+      // On a slow machine, a timer may fire before the agent is replaced.
+      const either: unknown = expect.toBeOneOf([first, last]);
+      expect(results).toEqual([
+        ended(OPEN),
+        ended([1, 'opened']),
+        ended('approved'),
+        ended([last, first]),
+        ended('slept', either),
+        ended(null, either),
+        [first, last],
+      ]);
+    };
+  };
+
+  const untilFormat = (format: number) =>
+    expect.poll(async () => (await client.status()).format?.current).toBe(format);
+  return { old, address, client, start, openWork, untilFormat };
+}
+
+describe.skipIf(release === null)('a fleet with agents of 0.3.0', () => {
+  test('is upgraded, rolled back and upgraded again, and no saved step runs twice', async () => {
+    const { old, address, client, start, openWork, untilFormat } = await fleetNamed('rolling');
+    const agents = new Map<string, Running>();
+    for (const id of ['a', 'b']) agents.set(id, await start(id, { version: OLD }));
+    await untilFormat(3);
+
+    // These two live through every replacement, and note the version of agent a before each.
+    const diary = await client.submit({ type: 'diary', requiredCapabilities: ['a'] });
+    const tally = await client.submit({ type: 'tally', requiredCapabilities: ['a'] });
+    const noted: string[] = [];
+    const note = async (version: string) => {
+      noted.push(version);
+      for (const task of [diary, tally]) {
+        await task.send(OPEN);
+        await expect
+          .poll(() => client.task(task.id))
+          .toMatchObject({ status: 'suspended', waiting: { unread: 0 } });
+      }
+    };
+
+    const replaceAll = async (from: string, to: Deployment, format: number) => {
+      await note(from);
+      for (const id of ['a', 'b']) {
+        const finish = await openWork(id, from);
+        // A graceful stop would wait for the step that is running.
+        agents.get(id)?.signal('SIGKILL');
+        await agents.get(id)?.ended;
+        agents.set(id, await start(id, to));
+        await expect
+          .poll(() => client.agent(id))
+          .toSatisfy(({ isStandby, isLeader }) => isStandby || isLeader);
+        if (id === 'b') await untilFormat(format);
+        await finish(to.version);
+      }
+    };
+
+    await replaceAll(OLD, { version: NEW, formatMax: 3 }, 3);
+    expect(await old.verifyLedger(address)).toMatchObject({
+      problems: [],
+      snapshotSequence: expect.toSatisfy((at) => at > 0),
+    });
+    await replaceAll(NEW, { version: OLD, formatMax: 3 }, 3);
+    await replaceAll(OLD, { version: NEW }, FORMAT_LATEST);
+    await note(NEW);
+
+    for (const task of [diary, tally]) {
+      await task.send({ type: 'close' });
+      expect(await task.result()).toEqual(noted);
+    }
+    expect(await current.verifyLedger(address)).toMatchObject({ problems: [], outcomes: { failed: 0 } });
+  });
+});
