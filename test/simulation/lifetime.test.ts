@@ -190,6 +190,16 @@ describe('successors', () => {
     expect((await fleet.task(next.id)).attempt).toBe(1);
   });
 
+  test('lateMs does not bound the start of a successor', async () => {
+    const { fleet, pass } = await waitingFleet({ counter });
+    await fleet.schedule('s', { everyMs: MINUTE, lateMs: SECOND, task: { type: 'counter', payload: [] } });
+    await pass(MINUTE + 10 * SECOND);
+    const [first] = (await fleet.tasks({ schedule: 's' })).tasks;
+    await fleet.send(first!.id, 1);
+    await fleet.send(first!.id, 'stop');
+    expect(await fleet.handle(first!.id).result()).toEqual([1]);
+  });
+
   test('a successor goes only with a result', async () => {
     const { fleet } = await waitingFleet({ job: (attempt) => attempt.commit({ successor: { payload: 1 } }) });
     const { error } = await (await fleet.submit({ type: 'job', maxRetries: 0 })).outcome();

@@ -88,7 +88,10 @@ export function noteScheduledTask(state: FleetState, task: Task): void {
 }
 
 /** Call when a task has got a successor. Its run lasts until the latest successor ends. */
-export function passRunOn(state: FleetState, from: TaskId, { spec }: Task): void {
+export function passRunOn(state: FleetState, from: TaskId, successor: Task): void {
+  indexRun(state, successor);
+  indexRun(state, present(state.tasks.get(from), 'task ', from));
+  const { spec } = successor;
   const name = spec.tick?.schedule;
   if (name === undefined || !state.schedules.has(name)) return;
   change(state, name, ({ runs, lastTask }) => ({

@@ -20,8 +20,10 @@ function boundOf({ schedules, serverClock }: FleetState, task: Task): number | n
   if (spec.tick === undefined || spec.tick.isManual || retriedAt !== undefined) return null;
   const schedule = schedules.get(spec.tick.schedule);
   if (schedule === undefined || schedule.lateMs === null) return null;
-  const hasCommitted = durable !== undefined && (durable.saved.size > 0 || durable.cleanupMs !== undefined);
-  if (hasCommitted || !attempts.every(neverRan)) return null;
+  const hasBegun =
+    durable !== undefined &&
+    (durable.saved.size > 0 || (durable.cleanupMs ?? durable.predecessor) !== undefined);
+  if (hasBegun || !attempts.every(neverRan)) return null;
   // The server's clock may have gone back since the tick.
   const tickAt = Math.min(submittedAt, spec.tick.at - timeFor(schedule.timing, serverClock, 0));
   const delayMs = (spec.notBefore ?? submittedAt) - submittedAt;

@@ -64,7 +64,7 @@ export function troubledSchedules(
   };
   return Object.entries(byCause).flatMap(([cause, [first, ...rest]]) => {
     if (first === undefined) return [];
-    const { text, remedy } = troubleText(fleet, first.name, first.trouble, at);
+    const { text, remedy } = troubleText(fleet, first.name, first.trouble);
     const others = rest.length === 0 ? '' : `; likewise ${nameList(rest.map(({ name }) => name))}`;
     return [{ cause, subject: first.name, count: rest.length + 1, text: text + others, remedy }];
   });
@@ -74,7 +74,6 @@ function troubleText(
   fleet: string,
   name: string,
   trouble: ScheduleTrouble,
-  at: number,
 ): Pick<WorkProblem, 'text' | 'remedy'> {
   const run = commandText(fleet, `run-schedule ${name}`);
   switch (trouble.kind) {
@@ -84,9 +83,9 @@ function troubleText(
         remedy: `remove the cause, which ${commandText(fleet, `failures --schedule ${name}`)} shows, and try it with ${run}`,
       };
     case 'blocked': {
-      const { spec, submittedAt, retriedAt = submittedAt } = trouble.task;
+      const { spec } = trouble.task;
       return {
-        text: `schedule \`${name}\` skips its ticks, because task ${spec.id} has been open for ${duration(at - retriedAt)}`,
+        text: `schedule \`${name}\` skips its ticks, because task ${spec.id} has been open for ${duration(trouble.openMs)}`,
         remedy: `let that task end, or cancel it; ${commandText(fleet, `explain ${spec.id}`)} says what it waits for`,
       };
     }

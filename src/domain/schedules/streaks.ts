@@ -14,7 +14,7 @@ const OPEN_MS_MIN = 300_000;
 
 export type ScheduleTrouble =
   | { readonly kind: 'failing'; readonly runs: number }
-  | { readonly kind: 'blocked'; readonly task: Task }
+  | { readonly kind: 'blocked'; readonly task: Task; readonly openMs: number }
   | { readonly kind: 'late'; readonly ticks: number };
 
 /** The failed runs since the last one that completed, among those that are retained. */
@@ -39,9 +39,11 @@ export function troubleOf(
   if (isPaused(state, schedule)) return null;
   if (wouldOverlap(state, schedule)) {
     const task = openRunsOf(state, schedule.name).reduce((a, b) => (a.ordinal < b.ordinal ? a : b));
-    const isLong = at - (task.retriedAt ?? task.submittedAt) >= OPEN_MS_MIN;
-    if (isLong && hasSkippedOften(state, schedule, at, calendar) && !isHeld(state, task, at))
-      return { kind: 'blocked', task };
+    // A run began before its task if that is a successor.
+    const { submittedAt } = schedule.runs.find((run) => run.task === task.spec.id) ?? task;
+    const openMs = at - (task.retriedAt ?? submittedAt);
+    if (openMs >= OPEN_MS_MIN && hasSkippedOften(state, schedule, at, calendar) && !isHeld(state, task, at))
+      return { kind: 'blocked', task, openMs };
   }
   const runs = failedInARow(schedule);
   if (runs >= STREAK_MIN) return { kind: 'failing', runs };
