@@ -78,6 +78,7 @@ export type {
   CancelOptions,
   CompletedTask,
   Receipt,
+  ResultOptions,
   RetryOptions,
   SendOptions,
   TaskApproval,

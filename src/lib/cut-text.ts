@@ -1,9 +1,19 @@
 /** Truncates strings at code point boundaries. Wire validation rejects a whole message that contains a lone surrogate. */
 import { utf8Length } from './utf8-length.ts';
 
-/** The first `max` code points. A lone surrogate already in the string becomes U+FFFD. */
+/** An equal string that shares no memory. In V8 a slice keeps its whole original alive, and joining flattens it into a new one. */
+export function detached(text: string): string {
+  return ` ${text}`.slice(1);
+}
+
+/** A copy of the first `max` code points. A lone surrogate already in the string becomes U+FFFD. */
 export function firstCharacters(text: string, max: number): string {
-  return text.slice(0, endOf(text, max)).replaceAll(/\p{Surrogate}/gu, '\ufffd');
+  return detached(wellFormed(text.slice(0, endOf(text, max))));
+}
+
+/** Replaces each lone surrogate with U+FFFD. */
+export function wellFormed(text: string): string {
+  return text.replaceAll(/\p{Surrogate}/gu, '\ufffd');
 }
 
 /** Like `firstCharacters`, but ends with "…" if the string was truncated. */
@@ -22,7 +32,7 @@ function endOf(text: string, count: number): number {
 
 /** The longest suffix of at most `max` bytes in UTF-8. A lone surrogate becomes U+FFFD. */
 export function lastBytes(text: string, max: number): string {
-  const characters = Array.from(firstCharacters(text.slice(-max - 1), Infinity));
+  const characters = Array.from(wellFormed(text.slice(-max - 1)));
   let start = characters.length;
   for (let bytes = 0; start > 0; start -= 1) {
     bytes += utf8Length(characters[start - 1] ?? '');

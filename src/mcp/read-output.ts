@@ -4,6 +4,7 @@ import { ByIdSchema } from '../wire/messages/fields.ts';
 import { shapeOf } from '../wire/naming.ts';
 import { Type, type Static } from '../wire/schema.ts';
 import { Closed, Count, Flag, Text, words } from '../wire/views.ts';
+import { partOf } from './parts.ts';
 import { toolOf } from './tool.ts';
 import { isUntrusted, UNTRUSTED_BYTES_MAX } from './untrusted.ts';
 
@@ -14,7 +15,7 @@ const ItemSchema = Closed({
   ),
   attempt: Count('the attempt that it belongs to'),
   data: Type.Optional(Type.Unknown()),
-  note: Type.Optional(Text('what a gap or restart means')),
+  note: Type.Optional(Text('what a gap or restart means, or which part of a long value this is')),
 });
 type Item = Static<typeof ItemSchema>;
 const PageSchema = Closed({
@@ -26,6 +27,8 @@ const PageSchema = Closed({
 
 /** Size of an item besides its data. */
 const ITEM_BYTES = 100;
+/** The cursor before a long piece, and how many of its bytes have been read. */
+const AFTER_PATTERN = CURSOR_PATTERN.replace(/\$$/, '(\\+[0-9]{1,6})?$');
 
 export const readOutput = toolOf({
   name: 'read_output',
@@ -34,7 +37,7 @@ export const readOutput = toolOf({
   hints: { readOnlyHint: true },
   takes: Closed({
     id: ByIdSchema.properties.id,
-    after: Type.Optional(Type.String({ pattern: CURSOR_PATTERN })),
+    after: Type.Optional(Type.String({ pattern: AFTER_PATTERN })),
   }),
   says: { id: 'task id', after: '`next_cursor` from the previous call; default: from the start' },
   gives: shapeOf(PageSchema, new Map([[ItemSchema, { data: isUntrusted }]])),
@@ -42,12 +45,26 @@ export const readOutput = toolOf({
     // Read first: if the task had ended by then, the output below is complete.
     const { status } = await ask('task', { id });
     const items: Item[] = [];
-    let [bytes, nextCursor] = [0, after];
-    for await (const piece of await output(id, { after, follow: false, signal })) {
+    const [start = after, offset = '0'] = after.split('+');
+    let [bytes, nextCursor] = [0, start];
+    for await (const piece of await output(id, { after: start, follow: false, signal })) {
       const [item, last] = [itemOf(piece), items.at(-1)];
+      if (last === undefined && isLong(item)) {
+        const {
+          text,
+          bytes: total,
+          nextOffset,
+        } = partOf(item.data, { field: 'after', offset: Number(offset) });
+        const form = typeof item.data === 'string' ? 'text' : 'JSON';
+        const note = `bytes ${offset} to ${nextOffset ?? total} of ${total}; joined, the parts are its ${form}`;
+        items.push({ ...item, data: text, note });
+        if (nextOffset !== null)
+          return { status, output: items, nextCursor: `${start}+${nextOffset}`, hasMore: true };
+        [bytes, nextCursor] = [Infinity, piece.cursor];
+        continue;
+      }
       const isJoined = isText(last) && isText(item) && last.attempt === item.attempt;
-      bytes +=
-        Buffer.byteLength(JSON.stringify(item.data ?? item.note ?? null)) + (isJoined ? 0 : ITEM_BYTES);
+      bytes += bytesOf(item) + (isJoined ? 0 : ITEM_BYTES);
       if (last !== undefined && bytes > UNTRUSTED_BYTES_MAX)
         return { status, output: items, nextCursor, hasMore: true };
       if (isJoined) last.data += item.data;
@@ -57,6 +74,14 @@ export const readOutput = toolOf({
     return { status, output: items, nextCursor, hasMore: false };
   },
 });
+
+function bytesOf({ data, note }: Item): number {
+  return Buffer.byteLength(JSON.stringify(data ?? note ?? null));
+}
+
+function isLong(item: Item): boolean {
+  return bytesOf(item) > UNTRUSTED_BYTES_MAX;
+}
 
 function isText(item: Item | undefined): item is Item & { data: string } {
   return item?.kind === 'value' && typeof item.data === 'string';

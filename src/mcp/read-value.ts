@@ -6,9 +6,9 @@ import { ByIdSchema } from '../wire/messages/fields.ts';
 import { shapeOf } from '../wire/naming.ts';
 import { Type } from '../wire/schema.ts';
 import { closed, Count, Nullable } from '../wire/views.ts';
-import { isWithinBudget } from './budget.ts';
+import { partOf } from './parts.ts';
 import { toolOf, type Ask } from './tool.ts';
-import { isUntrusted, prefixOf, textOf, UNTRUSTED_BYTES_MAX } from './untrusted.ts';
+import { isUntrusted } from './untrusted.ts';
 import { latestTask } from './workflows.ts';
 
 const owners = ['task', 'proposal', 'agent', 'status', 'step'] as const;
@@ -47,16 +47,7 @@ export const readValue = toolOf({
   gives: part,
   run: async ({ ask }, { of = 'task', id, field = 'result', offset = 0 }) => {
     const value = await (of === 'step' ? savedValue(ask, id, field) : fieldValue(ask, { of, id, field }));
-    const data = Buffer.from(textOf(value));
-    // A UTF-8 continuation byte has the form 10xxxxxx.
-    if (offset > data.length || (data[offset] ?? 0) >> 6 === 0b10)
-      throw invalidField('offset', 'must be 0 or the next_offset of the previous part');
-    for (let size = UNTRUSTED_BYTES_MAX; ; size /= 2) {
-      const text = prefixOf(data.subarray(offset), size);
-      const end = offset + Buffer.byteLength(text);
-      const answer = { text, bytes: data.length, nextOffset: end < data.length ? end : null };
-      if (isWithinBudget(part.outward(answer))) return answer;
-    }
+    return partOf(value, { field: 'offset', offset });
   },
 });
 

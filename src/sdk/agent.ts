@@ -18,7 +18,7 @@ import { checkNames } from '../wire/unknown-name.ts';
 import { Fleet } from './fleet.ts';
 import { fleetOptionsOf, handlersOf, profileFrom, type JoinOptions } from './options.ts';
 import { withSteps } from './steps/with-steps.ts';
-import { traced } from './tracing.ts';
+import { traced, untraced } from './tracing.ts';
 import { VERSION } from './version.ts';
 import { simplyWait, type Wait } from './wait.ts';
 
@@ -167,8 +167,9 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
     profile,
     handlers: openTelemetry === undefined ? handlers : traced(handlers, openTelemetry),
     versions: versionsOfHandlers(plainHandlers),
-    vote,
-    whileLeading: whileLeading && ((term): unknown => whileLeading({ ...term, fleet })),
+    vote: vote && ((proposal) => untraced(openTelemetry, () => vote(proposal))),
+    whileLeading:
+      whileLeading && ((term): unknown => untraced(openTelemetry, () => whileLeading({ ...term, fleet }))),
     inspect: options.inspect,
     version: VERSION,
     ...(joinTimeoutMs === undefined ? {} : { joinTimeoutMs }),

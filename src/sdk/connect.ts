@@ -7,6 +7,7 @@ import type { Log } from '../runtime/messaging/log.ts';
 import { Fleet } from './fleet.ts';
 import { defaultLog } from './log.ts';
 import { connectNames, checkConnect, fleetOptionsOf, settingsOf, type ConnectOptions } from './options.ts';
+import { untraced } from './tracing.ts';
 import { given } from '../domain/model/fields.ts';
 
 /**
@@ -18,7 +19,9 @@ export async function connectFleet(options: ConnectOptions = {}): Promise<Fleet>
   settingsOf(options.settings);
   const log = options.log ?? defaultLog('client');
   const id = realRandom.id();
-  const ports = await openNatsPorts(addressOf(options, { role: 'client', id, log }));
+  const ports = await untraced(options.openTelemetry, () =>
+    openNatsPorts(addressOf(options, { role: 'client', id, log })),
+  );
   const { bus } = ports;
   return new Fleet({ bus, clock: realClock, random: realRandom }, options.fleet ?? DEFAULT_FLEET, {
     ...fleetOptionsOf(options),

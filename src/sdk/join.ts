@@ -14,6 +14,7 @@ import { addressOf } from './connect.ts';
 import { defaultLog } from './log.ts';
 import { checkJoin, checkLedgerWay, profileFrom, settingsOf, type JoinOptions } from './options.ts';
 import { endOfProcess, isEnding, leaveOnSignals } from './signals.ts';
+import { untraced } from './tracing.ts';
 import { Takeover } from './takeover.ts';
 
 /**
@@ -28,7 +29,8 @@ export async function joinFleet(options: JoinOptions): Promise<Agent> {
   const takeover = new Takeover();
   for (;;) {
     try {
-      return await join(options, takeover);
+      checkJoin(options);
+      return await untraced(options.openTelemetry, () => join(options, takeover));
     } catch (error) {
       if (!(await takeover.makesRoom(error))) throw error;
     }
@@ -36,7 +38,6 @@ export async function joinFleet(options: JoinOptions): Promise<Agent> {
 }
 
 async function join(options: JoinOptions, takeover: Takeover): Promise<Agent> {
-  checkJoin(options);
   const profile = profileFrom(options);
   if (profile.electable) checkLedgerWay(options);
   const settings = settingsOf(options.settings);

@@ -55,3 +55,7 @@ export function logger(value: unknown): string | null {
     ? null
     : 'must be a logger like pino, with debug, info, warn and error';
 }
+
+export function abortSignal(value: unknown): string | null {
+  return value instanceof AbortSignal ? null : 'must be an AbortSignal';
+}

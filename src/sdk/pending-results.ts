@@ -5,7 +5,7 @@
  */
 import { ConclaveError, errorOf, type Problem } from '../domain/model/errors.ts';
 import type { Clock, Subscription, TimerHandle } from '../ports.ts';
-import type { Wait } from './wait.ts';
+import { untilAborted, type Wait } from './wait.ts';
 
 interface Waiter<T> {
   readonly resolve: (value: T) => void;
@@ -45,19 +45,21 @@ export class PendingResults<T> {
     this.#options = options;
   }
 
-  wait(id: string): Promise<T> {
+  /** If the signal is aborted, rejects with its reason and stops asking. */
+  wait(id: string, signal?: AbortSignal): Promise<T> {
     if (this.#end !== null) return Promise.reject(errorOf(this.#end));
     const { listen, wait } = this.#options;
     if (listen !== undefined) this.#subscription ??= listen();
-    return wait(
-      new Promise((resolve, reject) => {
-        const waiters = this.#waiters.get(id);
-        if (waiters === undefined) {
-          this.#waiters.set(id, [{ resolve, reject }]);
-          this.#askFor(id);
-        } else waiters.push({ resolve, reject });
-      }),
-    );
+    let waiter!: Waiter<T>;
+    const result = new Promise<T>((resolve, reject) => {
+      waiter = { resolve, reject };
+    });
+    const waiters = this.#waiters.get(id);
+    if (waiters === undefined) {
+      this.#waiters.set(id, [waiter]);
+      this.#askFor(id);
+    } else waiters.push(waiter);
+    return wait(untilAborted(result, signal, () => this.#forget(id, waiter)));
   }
 
   settle(id: string, value: T): void {
@@ -74,6 +76,11 @@ export class PendingResults<T> {
     this.#subscription?.close();
     if (this.#pause !== null) this.#options.clock.clearTimeout(this.#pause);
     for (const id of [...this.#waiters.keys()]) this.fail(id, errorOf(why));
+  }
+
+  #forget(id: string, waiter: Waiter<T>): void {
+    const others = this.#take(id).filter((each) => each !== waiter);
+    if (others.length > 0) this.#waiters.set(id, others);
   }
 
   #take(id: string): Waiter<T>[] {

@@ -91,9 +91,9 @@ export interface TaskHandle<Result = unknown> {
   /** Resolves when the task is assigned to an agent. Throws `ALREADY_ENDED` if it ended without being assigned. */
   assigned(): Promise<{ readonly agent: string; readonly attempt: number }>;
   /** Resolves when the task has completed, failed or been cancelled. Throws `INVALID` if the result does not match its schema. */
-  outcome(): Promise<TaskOutcome<Result>>;
+  outcome(options?: ResultOptions): Promise<TaskOutcome<Result>>;
   /** Like `outcome`, but returns the handler's result. Throws `CONFLICT`, with the reason, if the task failed or was cancelled. */
-  result(): Promise<Result>;
+  result(options?: ResultOptions): Promise<Result>;
   /**
    * What the handler passes to `write` and `log`, in order and from the start, until the task ends. Pieces that are no longer available
    * become a `gap`, and a failed or lost attempt is followed by a `restart`.
@@ -108,6 +108,11 @@ export interface TaskHandle<Result = unknown> {
 export interface CancelOptions {
   /** Ends the task now, without waiting for its cleanup or for its handler to stop. Default false. */
   readonly force?: boolean | undefined;
+}
+
+export interface ResultOptions {
+  /** Stops waiting: the call throws the signal's reason, and the task continues. Default: it waits until the task ends. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface SendOptions {

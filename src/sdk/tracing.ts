@@ -10,6 +10,7 @@ type Carrier = Record<string, string>;
 
 /** The part of `@opentelemetry/api` that Conclave uses. Pass the whole module. */
 export interface OpenTelemetryApi {
+  readonly ROOT_CONTEXT?: unknown;
   readonly context: {
     active(): unknown;
     with(context: unknown, run: () => unknown): unknown;
@@ -27,20 +28,28 @@ export function activeTrace({ context, propagation }: OpenTelemetryApi): TraceCo
   return traceContextIn(carrier);
 }
 
-/** Wraps each handler to run in its task's trace. */
+/**
+ * Runs a function outside the active trace. Connections and timers keep the context in which they were made, and would pass it on to
+ * every callback.
+ */
+export function untraced<T>(api: OpenTelemetryApi | undefined, run: () => T): T {
+  return api?.ROOT_CONTEXT === undefined ? run() : (api.context.with(api.ROOT_CONTEXT, run) as T);
+}
+
+/** Wraps each handler to run in its task's trace, or in none. */
 export function traced(
   handlers: Readonly<Record<string, AttemptHandler>>,
-  { context, propagation }: OpenTelemetryApi,
+  api: OpenTelemetryApi,
 ): Readonly<Record<string, AttemptHandler>> {
+  const { context, propagation } = api;
   const inTrace =
     (handler: AttemptHandler): AttemptHandler =>
     (task, handling) => {
-      if (task.traceparent === null) return handler(task, handling);
-      const trace = propagation.extract(context.active(), {
-        traceparent: task.traceparent,
-        ...given({ tracestate: task.tracestate }),
-      });
-      return context.with(trace, () => handler(task, handling));
+      const { traceparent, tracestate } = task;
+      const run = (): unknown => handler(task, handling);
+      if (traceparent === null) return untraced(api, run);
+      const carrier = { traceparent, ...given({ tracestate }) };
+      return context.with(propagation.extract(api.ROOT_CONTEXT ?? context.active(), carrier), run);
     };
   return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, inTrace(handler)]));
 }

@@ -18,7 +18,7 @@ const QUIET_MS = 1_200;
 const QUIET_RUNNING_MS = 12_000;
 /** With any fault: longer than a call's default timeout, the detection of a death, and the wait for a new format. */
 const QUIET_FAULTY_MS = 120_000;
-/** Until a task has suspended: a test of anything else sees every warning and backoff at its exact time. */
+/** Without workflows and schedules: a test of anything else sees every warning and backoff at its exact time. */
 const QUIET_PLAIN_MS = 600_000;
 const TASKS_NAMED_MAX = 5;
 
@@ -26,7 +26,8 @@ export class FleetIdlePolicy implements IdlePolicy {
   readonly quietMsMin: number;
   /** Every fleet that an agent or a client uses. */
   readonly fleets = new Set<string>();
-  hasWorkflows = false;
+  /** A task has suspended, or a schedule has been set. */
+  hasLongWaits = false;
   readonly #world: SimulatedWorld;
   readonly #machines: SimulatedMachines;
 
@@ -37,7 +38,7 @@ export class FleetIdlePolicy implements IdlePolicy {
   }
 
   quietMs(): number {
-    if (!this.hasWorkflows) return QUIET_PLAIN_MS;
+    if (!this.hasLongWaits) return QUIET_PLAIN_MS;
     const world = this.#world;
     const isCalm =
       Object.values(world.faults).every((rate) => rate === 0) &&

@@ -105,7 +105,7 @@ export function simulateFleet(given: SimulationOptions): Simulation {
   world.idlePolicy = idle;
   const crashes = new Crashes({ world, machines, rate, join: (joining) => join(joining, simplyWait) });
   const historyOf = checkedHistories(world, (fleet, events) => {
-    idle.hasWorkflows ||= events.some(({ type }) => type === 'task.suspended');
+    idle.hasLongWaits ||= events.some(({ type }) => type === 'task.suspended' || type === 'schedule.set');
     crashes.stored(fleet, events);
   });
   const join = (joining: JoinOptions, waiting: Wait): Promise<Agent> => {

@@ -5,6 +5,7 @@
  *
  * The same seed and calls give the same trace. No real time, randomness or network is used.
  */
+import { MessageChannel } from 'node:worker_threads';
 import { given } from '../domain/model/fields.ts';
 import { Heap } from '../lib/heap.ts';
 import { SimulatedBroker } from './broker/broker.ts';
@@ -18,15 +19,14 @@ import { Trace, type TraceSink } from './engine/trace.ts';
 
 /** Captured at load, because fake timers such as Jest's may replace it. */
 const nextTick = process.nextTick.bind(process);
-const immediately = setImmediate;
 
 /** No time is skipped for this long after a fault, so that a client whose long poll was lost has asked again. */
 const RECOVERY_MS = 10_000;
 const READ_MS = 100;
 /** A wait without a limit is deadlocked if nothing is due, and only heartbeats have been sent for this long. */
 const DEADLOCK_MS = 600_000;
-/** A wait without a limit lets the event loop turn after this many steps, so that the test runner's own timeout can end it. */
-const STEPS_PER_TURN = 100_000;
+/** The event loop turns after this many steps, so that the test runner's own timeout can end a wait. */
+const STEPS_PER_TURN = 2_000;
 
 /** Tells a world when it may skip idle time. See `idle.ts`. */
 export interface IdlePolicy {
@@ -67,6 +67,7 @@ export class SimulatedWorld {
   /** Number of pending promises registered with `track`. */
   #tracked = 0;
   #steps = 0;
+  #stepsAtTurn = 0;
   /** Calls of `settle`. A settled one is removed when it reaches the top. */
   readonly #waits = new Heap<Wait>((a, b) => a.untilMs < b.untilMs);
   /** Those that have settled since the last step. */
@@ -247,6 +248,7 @@ export class SimulatedWorld {
         await letPromisesRun();
         if (!this.#step(untilMs)) break;
       }
+      if (this.#isTurnDue()) await letEventLoopTurn();
       if (this.#tracked > 0) await letPromisesRun();
     }
     this.#laws.scheduler.skipTo(untilMs);
@@ -265,8 +267,7 @@ export class SimulatedWorld {
       // Their callers continue before time does.
       if (settled.length > 0) continue;
       this.#stepFor(first);
-      if (first.untilMs === Infinity && this.#steps % STEPS_PER_TURN === 0)
-        await new Promise((resolve) => immediately(resolve));
+      if (this.#isTurnDue()) await letEventLoopTurn();
     }
     this.#isDriving = false;
   }
@@ -296,6 +297,12 @@ export class SimulatedWorld {
     this.#lookAt = scheduler.now + policy.quietMsMin;
     const dueMs = Math.min(untilMs, scheduler.nextAppointment);
     if (dueMs < Infinity && quietMs >= policy.quietMs()) scheduler.jumpTo(dueMs);
+  }
+
+  #isTurnDue(): boolean {
+    if (this.#steps - this.#stepsAtTurn < STEPS_PER_TURN) return false;
+    this.#stepsAtTurn = this.#steps;
+    return true;
   }
 
   #isDeadlocked(): boolean {
@@ -331,6 +338,18 @@ export class SimulatedWorld {
 async function letPromisesRun(): Promise<void> {
   await Promise.resolve();
   await new Promise<void>((resolve) => nextTick(resolve));
+}
+
+/** Uses a message, because a test may have replaced every kind of timer with a fake one. */
+function letEventLoopTurn(): Promise<void> {
+  const { port1, port2 } = new MessageChannel();
+  return new Promise((resolve) => {
+    port2.once('message', () => {
+      port2.close();
+      resolve();
+    });
+    port1.postMessage(null);
+  });
 }
 
 function fail(error: SimulationFailed): void {

@@ -21,6 +21,14 @@ export function traceContextIn({
   return state === '' ? { traceparent } : { traceparent, tracestate: state };
 }
 
+/** Defaults a task's trace context to that of a request's headers. */
+export function inTraceOf<Task extends { readonly traceparent?: string | undefined }>(
+  headers: Readonly<Record<string, unknown>>,
+  task: Task,
+): Task {
+  return task.traceparent === undefined ? { ...traceContextIn(headers), ...task } : task;
+}
+
 /** Drops whole entries from the end, where the oldest are. */
 function shortened(tracestate: string): string {
   if (tracestate.length <= TRACESTATE_LENGTH_MAX) return tracestate;

@@ -120,6 +120,11 @@ export const ProgressViewSchema = Closed({
 });
 export type ProgressView = Shown<typeof ProgressViewSchema>;
 
+export const RunningStepsSchema = Described('only while steps are running, from heartbeats', {
+  names: Texts('the first 10 of them'),
+  total: Count('how many are running'),
+});
+
 export const PreviewSchema = Described('stands for a value that was left out of a list, and is null there', {
   text: Text('the start of its JSON text'),
   bytes: Count('size of its whole JSON text'),
@@ -137,6 +142,12 @@ const OutputRecordSchema = Closed({
   agent: Text('who ran it'),
   pieces: Nullable(Count('a count'), 'how many pieces it wrote; null if its agent has not reported its end'),
   kept: Count('how many of its first pieces a later attempt does not write again'),
+  unsaved: Type.Optional(
+    Type.Array(
+      Type.Integer(),
+      described('exceptions from `kept`: the tries of steps that were not saved, by their first piece'),
+    ),
+  ),
   isDiscarded: Flag('a fresh retry has withdrawn all of it'),
 });
 
@@ -190,6 +201,7 @@ const taskFields = {
     ProgressViewSchema,
     'progress of the running attempt, from heartbeats; null if none was reported or no attempt is running',
   ),
+  runningSteps: Type.Optional(RunningStepsSchema),
   attempts: Type.Array(AttemptViewSchema, described('its latest attempts, oldest first')),
   output: Type.Optional(
     Type.Array(OutputRecordSchema, described('the latest 32 attempts that are known to have written output')),

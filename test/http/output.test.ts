@@ -36,6 +36,8 @@ async function all(response: Response): Promise<Event[]> {
   return events;
 }
 
+const largeValues = ['short ', '€'.repeat(20_000), '\u0001'.repeat(10_000), { rows: 'x'.repeat(40_000) }];
+
 /** `gated` writes, waits for `open`, and writes again. `flaky` fails once. */
 async function start(http: Partial<HttpOptions> = {}) {
   let open = (): void => undefined;
@@ -55,8 +57,11 @@ async function start(http: Partial<HttpOptions> = {}) {
   const long: Handler = (_task, { write }) => {
     for (let i = 0; i < 5_000; i += 1) write(`${i} `);
   };
+  const large: Handler = (_task, { write }) => {
+    for (const value of largeValues) write(value);
+  };
   const settings = { retryBackoffMs: 10 };
-  const here = await site({ agents: [{ id: 'ada', tasks: { gated, flaky, long }, settings }], http });
+  const here = await site({ agents: [{ id: 'ada', tasks: { gated, flaky, long, large }, settings }], http });
   const fleet = here.agents[0]?.fleet as Fleet;
   const submit = async (type: string): Promise<string> => (await fleet.submit({ type })).id;
   const get = (id: string, init: RequestInit = {}, { url } = here.http, query = '') =>
@@ -119,6 +124,22 @@ test('MCP reads output in pages, as untrusted text', async () => {
     text += page.output[0]?.data.untrusted;
   }
   expect(text).toBe(Array.from({ length: 5_000 }, (_, i) => `${i} `).join(''));
+});
+
+test('MCP reads a value of more than 16 KiB in parts', async () => {
+  const { here, submit } = await start();
+  const transport = new StreamableHTTPClientTransport(new URL('/mcp', here.http.url));
+  const { call } = await assistantOn(transport, { revision: '2025-11-25' });
+  const id = await submit('large');
+  await call('wait_for_task', { id });
+  let [text, page] = ['', { output: [{ data: { untrusted: '' } }], next_cursor: '1-0', has_more: true }];
+  while (page.has_more) {
+    page = (await call('read_output', { id, after: page.next_cursor })) as typeof page;
+    text += page.output.map(({ data }) => data.untrusted).join('');
+  }
+  expect(text).toBe(
+    largeValues.map((each) => (typeof each === 'string' ? each : JSON.stringify(each))).join(''),
+  );
 });
 
 test('`submit --follow` prints escaped output and the result, and `output` the same pieces', async () => {

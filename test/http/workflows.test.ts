@@ -42,6 +42,14 @@ async function start(http: Partial<HttpOptions> = {}) {
   return { ...here, fleet, run, suspendedTriage };
 }
 
+test('a task that a message starts belongs to the trace of the request', async () => {
+  const { call, fleet } = await start();
+  const traceparent = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`;
+  const json = { task_type: 'inbox', name: 'traced', message: 1, or_start: {} };
+  const { body } = await call(`${root}/tasks/messages`, { json, headers: { traceparent } });
+  expect(await fleet.task(String(body['task_id']))).toMatchObject({ traceparent });
+});
+
 test('a message by name starts its task once, and the metrics count the wait', async () => {
   const { call, fleet } = await start();
   const path = `${root}/tasks/messages`;

@@ -8,7 +8,7 @@ export const output: readonly Mutant[] = [
     rule,
     breaks: 'a restart withdraws the pieces of saved steps',
     file: 'src/domain/output/record-output.ts',
-    find: 'if (output.pieces > known.kept)',
+    find: 'if (isNews)',
     replace: 'if (false)',
     tests: of(
       'simulation/output-steps',
@@ -18,9 +18,9 @@ export const output: readonly Mutant[] = [
   {
     rule,
     breaks: 'a replay writes again',
-    file: 'src/runtime/agent/attempts.ts',
-    find: 'durable?.isReplaying !== true && ',
-    replace: '',
+    file: 'src/runtime/agent/handler-output.ts',
+    find: "durable?.isReplaying === true ? 'replay' : 'handler'",
+    replace: "'handler'",
     tests: of('simulation/output-steps', 'what is written around each kind of wait appears once'),
   },
   {
@@ -30,5 +30,21 @@ export const output: readonly Mutant[] = [
     find: "end === null || end === 'lost' ||",
     replace: 'end === null ||',
     tests: of('simulation/output', 'an attempt that is resumed after a false death is not withdrawn'),
+  },
+  {
+    rule,
+    breaks: 'a step that is saved keeps the pieces of one that runs beside it',
+    file: 'src/runtime/output/tries.ts',
+    find: 'if (first <= pieces) unsaved.push(first);',
+    replace: '',
+    tests: of('simulation/output-tries', 'loses its pieces, and a step that was saved between them does not'),
+  },
+  {
+    rule,
+    breaks: 'a withdrawn try takes the pieces between its own with it',
+    file: 'src/runtime/output/sequencer.ts',
+    find: 'if (isInterleaved) this.#rewind',
+    replace: 'if (false) this.#rewind',
+    tests: of('simulation/output-tries', 'loses its pieces, and a step that was saved between them does not'),
   },
 ];

@@ -92,3 +92,27 @@ test('trouble for days comes in bursts', async () => {
   expect(await task.result()).toBe(28);
   expect(report().problems).toEqual([]);
 });
+
+test('a week of a nightly job takes few steps', async () => {
+  let runs = 0;
+  const { fleet, world, pass } = await stage({ nightly: () => (runs += 1) });
+  await fleet.schedule('nightly', { cron: '30 2 * * *', task: { type: 'nightly' } });
+  await pass(7 * DAY);
+  expect(runs).toBe(7);
+  expect(world.steps).toBeLessThan(5_000);
+});
+
+test.each(['result', 'pass'] as const)('a real timer fires while %s runs a schedule', async (call) => {
+  let ticks = 0;
+  const { fleet, pass } = await stage({ tick: () => (ticks += 1) });
+  await fleet.schedule('often', { cron: '* * * * *', task: { type: 'tick' } });
+  const task = await fleet.submit({ type: 'nobody', delayMs: 3 * HOUR });
+  const stop = new AbortController();
+  let ticksAtTimer = Infinity;
+  setTimeout(() => {
+    ticksAtTimer = ticks;
+    stop.abort();
+  }, 1);
+  await (call === 'pass' ? pass(3 * HOUR) : task.result({ signal: stop.signal }).catch(() => undefined));
+  expect(ticksAtTimer).toBeLessThan(170);
+});

@@ -20,6 +20,41 @@ test('a stored value has the type in which it comes back', () => {
   >();
 });
 
+type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
+type Expression = number | readonly ['add', Expression, Expression];
+type Dates = Date | Dates[];
+interface Folder {
+  readonly changedAt: Date;
+  readonly children: Folder[];
+  readonly byName: Map<string, Folder>;
+}
+
+test('a step accepts recursive types', () => {
+  const handler: Handler = async ({ payload }, { step }) => {
+    expectTypeOf(await step('a', () => payload as Json)).toEqualTypeOf<Json>();
+    expectTypeOf(await step('b', () => Promise.resolve(payload as Expression))).toEqualTypeOf<Expression>();
+    const dates = await step('c', () => payload as Dates);
+    expectTypeOf(dates).extract<string>().toEqualTypeOf<string>();
+    const folder = await step('d', () => payload as Folder);
+    expectTypeOf(folder.children[0]?.byName['x']?.changedAt).toEqualTypeOf<string | undefined>();
+    const parsed = await step('e', () => z.json().parse(payload));
+    expectTypeOf(parsed).toExtend<z.output<ReturnType<typeof z.json>>>();
+  };
+  expect(handler).toBeTypeOf('function');
+});
+
+test('a stored error is an error, and an object with a name and a message is not', () => {
+  type Declined = Error & { at: Date };
+  expectTypeOf<Stored<Error>>().toEqualTypeOf<Error>();
+  expectTypeOf<Stored<{ errors: TypeError[] }>>().toEqualTypeOf<{ errors: Error[] }>();
+  expectTypeOf<Stored<Declined>>().toExtend<Error & { at: string }>();
+  expectTypeOf<Stored<{ name: string; message: string; at: Date }>>().toEqualTypeOf<{
+    name: string;
+    message: string;
+    at: string;
+  }>();
+});
+
 test('steps are typed in the handler of a task type, and in a plain one', () => {
   const plain: Handler = async (_, { step, call, receive, ask }) => {
     expectTypeOf(await step('a', () => Promise.resolve({ n: 1 }))).toEqualTypeOf<{ n: number }>();

@@ -2,6 +2,7 @@
 import * as openTelemetry from '@opentelemetry/api';
 import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { durableOf } from '../../src/runtime/agent/durable-attempt.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 
 const provider = new NodeTracerProvider();
@@ -43,4 +44,36 @@ test('without a trace there is none, one can be given by hand, and what is none 
   await expect(fleet.submit({ type: 'look', traceparent: 'x' })).rejects.toMatchObject({
     fields: [{ field: 'traceparent', message: expect.stringContaining('must match') as string }],
   });
+});
+
+test('a task without a trace does not join the span in which its agent joined', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  const span = trace.getTracer('test').startSpan('startup');
+  const look = (): string => trace.getSpanContext(context.active())?.traceId ?? 'none';
+  const seen: string[] = [];
+  const whileLeading = (): void => void seen.push(look());
+  // The simulation runs every callback in the context of the call that drives it.
+  await context.with(trace.setSpan(context.active(), span), async () => {
+    await simulation.joinFleet({ id: 'ada', tasks: { look }, whileLeading, openTelemetry });
+    const fleet = await simulation.connectFleet();
+    seen.push(String(await (await fleet.submit({ type: 'look' })).result()));
+  });
+  expect(seen).toEqual(['none', 'none']);
+});
+
+test('a task that a message starts has the trace of the task that sent it', async () => {
+  const simulation = simulateFleet({ seed: 1 });
+  await simulation.joinFleet({
+    id: 'ada',
+    tasks: {
+      sender: (_, handling) =>
+        durableOf(handling).commit({ sends: [{ to: { type: 'look', name: 'a' }, message: 1, orStart: {} }] }),
+      look: ({ traceparent, tracestate }) => ({ traceparent, tracestate }),
+    },
+  });
+  const fleet = await simulation.connectFleet();
+  await simulation.pass(90_000);
+  const given = { traceparent: `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`, tracestate: 'a=b' };
+  await (await fleet.submit({ type: 'sender', ...given })).result();
+  expect(await fleet.named('look', 'a').result()).toEqual(given);
 });

@@ -1,5 +1,6 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with its attempts and its workflow. */
 import { taskVersionText } from '../../domain/versions/version-text.ts';
+import { runningStepsText } from '../../domain/durable/running-steps-text.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import { given } from '../../domain/model/fields.ts';
 import { duration, fullDuration } from '../../lib/duration.ts';
@@ -234,12 +235,13 @@ function repairFacts({ status, attempts, retryAdvice }: TaskView): Fact[] {
 }
 
 function waitingFacts(task: TaskView, now: number): Fact[] {
-  const { parent, predecessor, successor, cleanup, waiting, endedAt } = task;
+  const { parent, predecessor, successor, cleanup, waiting, endedAt, runningSteps } = task;
   const note = endedAt === null ? waiting?.note : null;
   const facts = [
     ['cleaning up', cleanup === undefined ? null : cleanupText(cleanup, now)],
     ['continued by', successor],
     ['continues', predecessor],
+    [runningSteps?.total === 1 ? 'in step' : 'in steps', runningSteps && runningStepsText(runningSteps)],
     ['parent', parent],
     ['states', waiting?.states.join(', ')],
     ['note', note],

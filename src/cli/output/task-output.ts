@@ -15,6 +15,7 @@ export async function printOutput(pieces: AsyncIterable<OutputPiece>, isJson: bo
     for await (const piece of pieces) {
       count += 1;
       if (isJson) printItem(true, piece, () => []);
+      else if (piece.kind === 'log' && piece.isRepeat === true) continue;
       else if (piece.kind !== 'value') {
         // In a file or pipe, a log line must not break the text.
         if (piece.kind !== 'log' || screenSize() !== null) endLine();

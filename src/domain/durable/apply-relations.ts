@@ -10,6 +10,7 @@ import { LARGE_VALUE_HINT } from '../model/large-values.ts';
 import type { EndStatus, FleetState, Task } from '../model/state.ts';
 import { valueBytes } from '../model/value-bytes.ts';
 import { abandonChildren, addChild, changeDurable, deliver } from './apply-durable.ts';
+import { ballotsWithin } from './ask-ballots.ts';
 import { SAVED_BYTES_MAX } from './bounds.ts';
 import {
   addMessage,
@@ -104,7 +105,12 @@ export function relateDecided(state: FleetState, { id, outcome }: EventOf<'propo
   if (owner === undefined) return;
   state.voteOwners.delete(id);
   state.orphans.delete(id);
-  tellOwner(state, owner.task, owner.key, id, () => ({ kind: 'vote', id, status: outcome }));
+  tellOwner(state, owner.task, owner.key, id, ({ savedBytes }) => {
+    const end = { kind: 'vote', id, status: outcome } as const;
+    if (state.format < 4) return end;
+    const proposal = present(state.proposals.get(id), 'proposal ', id);
+    return { ...end, ballots: ballotsWithin(proposal, SAVED_BYTES_MAX - savedBytes) };
+  });
 }
 
 type End<Message> = Omit<Message, 'number' | 'at' | 'key'>;

@@ -305,10 +305,21 @@ function refusalOfStarts(
   );
 }
 
+/** A task belongs to the trace of the one that starts it, unless it has its own. */
+export function withTraceOf({ traceparent, options }: Task['spec'], task: TaskRequest): TaskRequest {
+  if (traceparent === undefined || task.traceparent !== undefined) return task;
+  const tracestate = options?.tracestate;
+  return {
+    ...task,
+    traceparent,
+    ...(tracestate !== undefined && { options: { tracestate, ...task.options } }),
+  };
+}
+
 /** The sends with children addressed by id. Those to a key that has no open child are left out. */
-export function lettersOf({ durable }: Task, sends: readonly Send[]): AddressedLetter[] {
+export function lettersOf({ durable, spec }: Task, sends: readonly Send[]): AddressedLetter[] {
   return sends.flatMap(({ to, ...letter }) => {
-    if (!('child' in to)) return { to, ...letter };
+    if (!('child' in to)) return { to, ...letter, start: letter.start && withTraceOf(spec, letter.start) };
     const child = durable?.children.get(to.child);
     return child?.status === 'open' && child.kind === 'child'
       ? { to: { id: child.id as TaskId }, ...letter }

@@ -8,7 +8,7 @@ import type { Task } from '../model/state.ts';
 import { decideChart } from '../statecharts/decide-statecharts.ts';
 import type { TaskRequest } from '../tasks/create-task.ts';
 import { openProposal } from '../votes/decide-proposals.ts';
-import { lettersOf, removalsOf, type ChildRequest, type TaskChanges } from './changes.ts';
+import { lettersOf, removalsOf, withTraceOf, type ChildRequest, type TaskChanges } from './changes.ts';
 import { cancelOrphan } from './decide-follow-ups.ts';
 import { createReplacing } from './decide-names.ts';
 import { store } from './decide-send.ts';
@@ -74,16 +74,14 @@ function childRequestOf(parent: Task, child: ChildRequest): TaskRequest {
 function requestOf(starter: Task, { task, inheritsPriority }: ChildRequest): TaskRequest {
   const { spec } = starter;
   const version = inheritedVersion(starter, task.type);
-  const trace = task.traceparent === undefined ? spec : undefined;
   const options = {
-    ...given({ group: spec.options?.group, tracestate: trace?.options?.tracestate }),
+    ...given({ group: spec.options?.group }),
     ...(version > FIRST_VERSION && { minVersion: version }),
     ...task.options,
   };
-  return {
+  return withTraceOf(spec, {
     ...task,
     priority: inheritsPriority ? spec.priority : task.priority,
-    ...given({ traceparent: trace?.traceparent }),
     ...(Object.keys(options).length === 0 ? {} : { options }),
-  };
+  });
 }

@@ -7,6 +7,7 @@ import type { ProposalId, TaskId } from '../model/ids.ts';
 import type { endStatuses } from '../model/statuses.ts';
 import { valueBytes } from '../model/value-bytes.ts';
 import type { ProposalOutcome } from '../votes/proposal.ts';
+import type { StoredBallot } from './ask-ballots.ts';
 import { ENDED_CHILDREN_KEPT } from './bounds.ts';
 import type { JournalEntry, NamedValue, Start, WakeCondition } from './durable-model.ts';
 import type { Cleanup } from '../lifetime/lifetime-model.ts';
@@ -46,6 +47,8 @@ export interface VoteMessage extends Stored {
   readonly key: string;
   readonly id: ProposalId;
   readonly status: ProposalOutcome;
+  /** Format 4. */
+  readonly ballots?: readonly StoredBallot[];
 }
 
 /** The id of a task that was started without a parent. */
@@ -184,7 +187,8 @@ export function unreadOf(durable: DurableData | undefined): number {
 /** Bytes of the values in a message. */
 export function contentBytes(message: StoredMessage): number {
   if (message.kind === 'sent') return valueBytes(message.data) + valueBytes(message.start);
-  return message.kind === 'child' ? valueBytes(message.result) + valueBytes(message.error) : 0;
+  if (message.kind === 'child') return valueBytes(message.result) + valueBytes(message.error);
+  return message.kind === 'vote' && message.ballots !== undefined ? valueBytes(message.ballots) : 0;
 }
 
 export function setValue(durable: DurableData, value: StoredValue): void {

@@ -5,17 +5,31 @@ import type { DecisionContext } from '../model/decision.ts';
 import type { EventOf } from '../model/events.ts';
 import type { TaskId } from '../model/ids.ts';
 import type { FleetState } from '../model/state.ts';
+import { valueBytes } from '../model/value-bytes.ts';
 import { addGrowth } from '../retention/ended-tasks.ts';
-import { LOG_TAIL_BYTES, OUTPUT_RECORDS_MAX, outputBytes, outputOf } from './records.ts';
+import {
+  LOG_TAIL_BYTES,
+  OUTPUT_RECORDS_MAX,
+  outputBytes,
+  outputOf,
+  UNSAVED_TRY_BYTES,
+  type OutputRecord,
+} from './records.ts';
 
-/** Upper bound of the size of `attempt.wrote`, without its log. */
-export const OUTPUT_EVENT_BYTES = 200;
+/** Upper bound of the size of `attempt.wrote`, without its log and its tries. */
+const OUTPUT_EVENT_BYTES = 200;
 
 /** The `output` field of a report. */
 export interface ReportedOutput {
-  /** Number of pieces that the attempt had written by then. */
+  /** Number of pieces that the attempt had written by then, or that a commit keeps. */
   readonly pieces: number;
+  readonly unsaved?: readonly number[];
   readonly log?: string;
+}
+
+/** Upper bound of what the field adds to an entry. */
+export function reportedOutputBytes({ unsaved = [], log }: ReportedOutput): number {
+  return OUTPUT_EVENT_BYTES + UNSAVED_TRY_BYTES * unsaved.length + valueBytes(log ?? null);
 }
 
 interface OutputReport {
@@ -32,25 +46,36 @@ export function recordOutput(context: DecisionContext, report: OutputReport): vo
   const task = context.state.tasks.get(id);
   const reported = task?.attempts.find((each) => each.attempt === attempt);
   if (task === undefined || reported === undefined) return;
-  const known = outputOf(task, attempt) ?? { pieces: null, kept: 0 };
-  if (known.pieces !== null) return;
+  const record = outputOf(task, attempt);
+  if (record !== undefined && record.pieces !== null) return;
+  const known = keptOf(record?.kept ?? 0, record?.unsaved);
+  const now = keptOf(
+    output.pieces,
+    context.state.format >= 4 && kind !== 'completed' ? output.unsaved : undefined,
+  );
   const event = { type: 'attempt.wrote', id, attempt, agent: reported.agent } as const;
   if (kind === 'saved') {
-    if (output.pieces > known.kept) context.emit({ ...event, pieces: null, kept: output.pieces, log: null });
+    const isNews =
+      now.kept > known.kept || (now.kept === known.kept && String(now.unsaved) !== String(known.unsaved));
+    if (isNews) context.emit({ ...event, pieces: null, ...now, log: null });
     return;
   }
   // A handler that returns after its time limit also reports `completed`, but the next attempt repeats its work.
   const isKept = (kind === 'completed' || kind === 'suspended') && kind === reported.end;
   const log = kind === 'failed' && output.log !== undefined ? lastBytes(output.log, LOG_TAIL_BYTES) : null;
-  context.emit({ ...event, pieces: output.pieces, kept: isKept ? output.pieces : known.kept, log });
+  context.emit({ ...event, pieces: output.pieces, ...(isKept ? now : known), log });
+}
+
+function keptOf(kept: number, unsaved: OutputRecord['unsaved']): Pick<OutputRecord, 'kept' | 'unsaved'> {
+  return unsaved === undefined ? { kept } : { kept, unsaved };
 }
 
 export function applyOutput(state: FleetState, event: EventOf<'attempt.wrote'>): void {
-  const { id, attempt, agent, pieces, kept, log } = event;
+  const { id, attempt, agent, pieces, kept, unsaved, log } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   const before = task.output ?? [];
   const isDiscarded = before.some((each) => each.isDiscarded && each.attempt >= attempt);
-  const record = { attempt, agent, pieces, kept, log, isDiscarded };
+  const record = { attempt, agent, pieces, ...keptOf(kept, unsaved), log, isDiscarded };
   const oldest = task.attempts[0]?.attempt ?? 0;
   task.output = [...before.filter((each) => each.attempt !== attempt), record]
     .sort((a, b) => a.attempt - b.attempt)

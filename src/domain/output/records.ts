@@ -10,6 +10,10 @@ import type { AgentId } from '../model/ids.ts';
 export const OUTPUT_RECORDS_MAX = 32;
 /** How much of its log is stored with a failed attempt. */
 export const LOG_TAIL_BYTES = 4_096;
+/** Unsaved tries that a record lists. The pieces of further ones are not withdrawn. */
+export const UNSAVED_TRIES_MAX = 100;
+/** Upper bound of the size of one of them. */
+export const UNSAVED_TRY_BYTES = 9;
 
 /** The output of one attempt. An attempt that wrote nothing has no record. */
 export interface OutputRecord {
@@ -19,6 +23,8 @@ export interface OutputRecord {
   readonly pieces: number | null;
   /** Number of leading pieces that a later attempt does not write again. */
   readonly kept: number;
+  /** Exceptions from `kept`: the tries of steps that were not saved, each as the number of its first piece. Format 4. */
+  readonly unsaved?: readonly number[];
   /** The end of the log, if the handler threw. */
   readonly log: string | null;
   /** A fresh retry has dropped the saved values since, so all of it is written again. */
@@ -32,12 +38,17 @@ export const outputRow = rowOf<OutputRecord>('the output of an attempt', {
   kept: column.count,
   log: column.textOrNull(),
   isDiscarded: column.flag,
+  unsaved: column.added(),
 });
 
 const RECORD_BYTES = 20;
 
 export function outputBytes(records: readonly OutputRecord[]): number {
-  return records.reduce((sum, { agent, log }) => sum + RECORD_BYTES + agent.length + valueBytes(log), 0);
+  return records.reduce(
+    (sum, { agent, log, unsaved = [] }) =>
+      sum + RECORD_BYTES + agent.length + valueBytes(log) + UNSAVED_TRY_BYTES * unsaved.length,
+    0,
+  );
 }
 
 export function outputOf(

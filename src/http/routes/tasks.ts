@@ -5,7 +5,7 @@ import { SubmitManySchema } from '../../wire/messages/submit.ts';
 import type { RetryRequest } from '../../domain/tasks/decide-retry.ts';
 import { CancelSchema, RetrySchema } from '../../wire/messages/tasks.ts';
 import { given } from '../../domain/model/fields.ts';
-import { traceContextIn } from '../../wire/trace-context.ts';
+import { inTraceOf } from '../../wire/trace-context.ts';
 import type { TasksPage, TaskView } from '../../wire/views.ts';
 import type { Backend } from '../backend.ts';
 import { IDEMPOTENCY_HEADER } from '../requests/headers.ts';
@@ -81,7 +81,7 @@ export function addSubmit(app: FastifyInstance, { writes, reads, queries, freshK
       const body = request.body as object;
       const inputs = 'tasks' in body ? (body.tasks as readonly object[]) : [body];
       const tasks = inputs.map((task) =>
-        inTraceOf(request, withOwnKey(request, shapes.taskInput.inward(task) as TaskInput)),
+        inTraceOf(request.headers, withOwnKey(request, shapes.taskInput.inward(task) as TaskInput)),
       );
       const toEach = 'to_each' in body && body.to_each === true ? { toEach: true } : {};
       const message = { tasks, ...toEach, ...keysOf(request, freshKey, writes) };
@@ -97,11 +97,6 @@ export function addSubmit(app: FastifyInstance, { writes, reads, queries, freshK
       return reads.answer(reply, shapes.task.outward(queries.task(id) ?? { id }));
     },
   );
-}
-
-/** Defaults a task's trace context to that of the request's headers. */
-function inTraceOf({ headers }: FastifyRequest, task: TaskInput): TaskInput {
-  return task.traceparent === undefined ? { ...traceContextIn(headers), ...task } : task;
 }
 
 function withOwnKey(request: FastifyRequest, task: TaskInput): TaskInput {

@@ -9,6 +9,7 @@ import {
   type WorkflowQuery,
   type WorkflowView,
 } from '../../wire/workflows.ts';
+import { inTraceOf } from '../../wire/trace-context.ts';
 import type { Backend } from '../backend.ts';
 import { IDEMPOTENCY_HEADER } from '../requests/headers.ts';
 import { reading } from '../requests/read-route.ts';
@@ -86,7 +87,9 @@ export function addSendByName(app: FastifyInstance, { writes, reads, freshKey }:
       },
     },
     async (request, reply) => {
-      const body = { ...(shape.inward(request.body) as SendMessage), ...keysOf(request, freshKey, writes) };
+      const message = shape.inward(request.body) as SendMessage;
+      const start = message.orStart && { orStart: inTraceOf(request.headers, message.orStart) };
+      const body = { ...message, ...start, ...keysOf(request, freshKey, writes) };
       const answer = await writes
         .write({ request, reply }, 'send', body, (field) => fieldPath(shape, field))
         .catch((error: unknown) => {

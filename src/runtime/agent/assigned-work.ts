@@ -17,6 +17,7 @@ import type { Standing } from './heartbeat.ts';
 import { ReportOutbox } from './report-outbox.ts';
 import { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
+import { isOutcome } from './reports.ts';
 import { AgentOutput } from '../output/agent-output.ts';
 
 /** What the node supplies. */
@@ -70,7 +71,8 @@ export class AssignedWork {
       resultBytesMax: settings.payloadBytesMax,
       report: (report) => {
         if (report.kind === 'completed' || report.kind === 'failed') options.ended[report.kind] += 1;
-        this.#reportOutbox.add(this.#output.reported(reportFor(this.#reachableFormat, report)));
+        const sent = reportFor(this.#reachableFormat, report);
+        this.#reportOutbox.add(isOutcome(sent) ? this.#output.reported(sent) : sent);
       },
       // On the leader, record the start first: if a handler crashes this process, only the ledger shows that it ran.
       recordMs: () => (standing().isLeading ? RESEND_MS : null),

@@ -13,6 +13,7 @@ import { unpacked } from '../../wire/packed.ts';
 import type { Log } from '../messaging/log.ts';
 import { Timeout } from '../messaging/timeout.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../heartbeats/progress.ts';
+import { listedSteps, type RunningSteps } from '../heartbeats/running-steps.ts';
 import { Durable, type DurableHost } from './durable.ts';
 import { resultToSend } from './packed-changes.ts';
 import type { AgentReport } from './reports.ts';
@@ -23,8 +24,8 @@ import { RecentKeys } from './recent-keys.ts';
 import type { RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
 import { deferralOf } from './retry-later.ts';
-import type { AgentOutput } from '../output/agent-output.ts';
 import type { Cancellation } from '../../wire/messages/durable.ts';
+import { writeLog, writeValue } from './handler-output.ts';
 
 export type { RunningTask };
 
@@ -45,7 +46,6 @@ export interface AttemptsOptions extends Omit<DurableHost, 'end' | 'failure'> {
   readonly resultBytesMax: number;
   readonly onChanged: (running: number) => void;
   readonly onProgress: () => void;
-  readonly output: Pick<AgentOutput, 'write' | 'log'>;
   /** Longest time to delay a handler until its start is in the ledger, or null if it need not wait. */
   readonly recordMs: () => number | null;
   readonly log: Log;
@@ -60,11 +60,10 @@ export class Attempts {
     progress: (running, share, note) => this.#progressed(running, share, note),
     durable: (running) => this.#durableOf(running),
     write: (running, value) => {
-      if (this.#hasOutput(running) && running.isRevoked !== true) this.#options.output.write(running, value);
+      if (this.has(running.id, running.attempt)) writeValue(this.#options.output, running, value);
     },
     log: (running, text, fields) => {
-      if (this.#hasOutput(running))
-        this.#options.output.log(running, text, fields, running.isRevoked === true);
+      if (this.has(running.id, running.attempt)) writeLog(this.#options.output, running, text, fields);
     },
   };
   readonly #durableHost: DurableHost;
@@ -92,6 +91,10 @@ export class Attempts {
   /** The running attempts in heartbeat format. */
   list(): RunningAttemptReport[] {
     return listed(this.#running.values(), this.#options.clock.now());
+  }
+
+  listSteps(): RunningSteps[] {
+    return listedSteps(this.#running.values());
   }
 
   start(assignments: readonly Assignment[], sentAt?: number): void {
@@ -301,11 +304,6 @@ export class Attempts {
       at: clock.now(),
     };
     onProgress();
-  }
-
-  /** False after the attempt's end, and while it replays steps whose output readers already have. */
-  #hasOutput({ id, attempt, durable }: RunningAttempt): boolean {
-    return durable?.isReplaying !== true && this.has(id, attempt);
   }
 
   #failed({ id, attempt }: RunningAttempt, thrown: unknown, isFinal: boolean): AgentReport {

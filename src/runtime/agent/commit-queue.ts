@@ -3,6 +3,7 @@
  * that queue up meanwhile and only save values share the next report.
  */
 import { errorKinds, errorOf, type Problem } from '../../domain/model/errors.ts';
+import type { ReportedOutput } from '../../domain/output/record-output.ts';
 import type { Changes } from '../../wire/messages/durable.ts';
 import { changesBytesOf } from './packed-changes.ts';
 import { RetryLater } from './retry-later.ts';
@@ -11,6 +12,8 @@ import type { Shortage } from './shortage.ts';
 interface Commit {
   /** Already packed. */
   readonly changes: Changes;
+  /** What it keeps of the attempt's output, including what earlier commits keep. */
+  readonly output: ReportedOutput | undefined;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
   /** False after a shared report was refused: the refusal may concern only one of its commits. */
@@ -18,7 +21,7 @@ interface Commit {
 }
 
 export interface CommitQueueOptions {
-  readonly send: (commit: number, changes: Changes) => void;
+  readonly send: (commit: number, changes: Changes, output: ReportedOutput | undefined) => void;
   /** Runs `again` after a pause. */
   readonly retry: (again: () => void) => void;
   readonly shortage: Shortage;
@@ -45,10 +48,16 @@ export class CommitQueue {
     return this.#inFlight.length === 0;
   }
 
-  add(changes: Changes): Promise<void> {
+  add(changes: Changes, output?: ReportedOutput): Promise<void> {
     if (this.#closedBy !== null) return Promise.reject(this.#closedBy);
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ changes, resolve, reject, mayShare: Object.keys(changes).join() === 'values' });
+      this.#waiting.push({
+        changes,
+        output,
+        resolve,
+        reject,
+        mayShare: Object.keys(changes).join() === 'values',
+      });
       if (this.isEmpty) this.#sendNext();
     });
   }
@@ -88,7 +97,11 @@ export class CommitQueue {
     const [first, second] = this.#inFlight;
     if (first === undefined) return;
     this.#number += 1;
-    this.#options.send(this.#number, second === undefined ? first.changes : merged(this.#inFlight));
+    this.#options.send(
+      this.#number,
+      second === undefined ? first.changes : merged(this.#inFlight),
+      this.#inFlight.at(-1)?.output,
+    );
   }
 
   /** How many of the waiting commits go into the next report. */

@@ -4,6 +4,7 @@
  */
 import { ConclaveError } from '../../domain/model/errors.ts';
 import type { Cancellation, Changes, Message, Wake } from '../../wire/messages/durable.ts';
+import type { TryEnd } from '../output/agent-output.ts';
 
 /** The kinds of saved values that a handler replays. */
 export const stepKinds = ['step', 'sleep', 'call', 'ask', 'receive'] as const;
@@ -79,7 +80,7 @@ export interface DurableAttempt {
    * `saved`: call just before the commit that stores the step's result or failure. `withdrawn`: the try failed and the step will be
    * tried again, so readers discard its output. A try that never gets `saved` runs again in the next attempt.
    */
-  tryEnded(token: object, end: 'saved' | 'withdrawn'): void;
+  tryEnded(token: object, end: TryEnd): void;
   /** Returns the names of the steps that are running, for heartbeats. */
   runningSteps: (() => readonly string[]) | null;
 }

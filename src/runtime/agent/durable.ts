@@ -4,6 +4,7 @@ import { ConclaveError, type Problem } from '../../domain/model/errors.ts';
 import type { Clock } from '../../ports.ts';
 import type { Cancellation, Changes, DurablePage, Message, Wake } from '../../wire/messages/durable.ts';
 import { unpacked } from '../../wire/packed.ts';
+import type { AgentOutput, TryEnd } from '../output/agent-output.ts';
 import { CommitQueue } from './commit-queue.ts';
 import { isStepKind, type DurableAttempt, type SavedValue } from './durable-attempt.ts';
 import { checkedWake, packedChanges } from './packed-changes.ts';
@@ -16,6 +17,7 @@ import type { Shortage } from './shortage.ts';
 export interface DurableHost extends PageFetcherOptions {
   readonly changesBytesMax: number;
   readonly shortage: Shortage;
+  readonly output: Pick<AgentOutput, 'write' | 'addToLogTail' | 'settleWithheld' | 'tryEnded' | 'checkpoint'>;
   readonly versions?: TypeVersions;
   /** This process's own estimate of ledger time, if it follows the ledger. */
   readonly ledgerNow: () => number | null;
@@ -81,7 +83,8 @@ export class Durable implements DurableAttempt, DurableControl {
     this.#commits = new CommitQueue({
       shortage: host.shortage,
       bytesMax: host.changesBytesMax,
-      send: (commit, changes) => host.report({ kind: 'saved', id, attempt, commit, changes }),
+      send: (commit, changes, output) =>
+        host.report({ kind: 'saved', id, attempt, commit, changes, ...(output && { output }) }),
       retry: (again) => host.clock.setTimeout(again, REFUSAL_RETRY_MS),
       onEmpty: () => this.#sendLast(),
     });
@@ -120,7 +123,13 @@ export class Durable implements DurableAttempt, DurableControl {
   }
 
   async commit(changes: Changes): Promise<void> {
-    await this.#commits.add(packedChanges(changes));
+    const checkpoint = this.#host.output.checkpoint(this.#running);
+    try {
+      await this.#commits.add(packedChanges(changes), checkpoint?.output);
+    } catch (error) {
+      checkpoint?.undo();
+      throw error;
+    }
   }
 
   suspend(changes: Changes, wake: Wake): Promise<never> {
@@ -152,9 +161,13 @@ export class Durable implements DurableAttempt, DurableControl {
     return forever();
   }
 
-  settleWithheld(_isNew: boolean): void {}
+  settleWithheld(isNew: boolean): void {
+    this.#host.output.settleWithheld(this.#running, isNew && this.#running.isRevoked !== true);
+  }
 
-  tryEnded(_token: object, _end: 'saved' | 'withdrawn'): void {}
+  tryEnded(token: object, end: TryEnd): void {
+    this.#host.output.tryEnded(this.#running, token, end);
+  }
 
   throwIfAborted(): void {
     this.#running.abort?.signal.throwIfAborted();

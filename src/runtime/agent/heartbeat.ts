@@ -51,7 +51,10 @@ export interface HeartbeatSource extends AgentDependencies {
 
 /** The fields that change between heartbeats. */
 type Present = Required<
-  Pick<Heartbeat, 'number' | 'load' | 'intervalMs' | 'lagMs' | 'state' | 'running' | 'reportsPending'>
+  Pick<
+    Heartbeat,
+    'number' | 'load' | 'intervalMs' | 'lagMs' | 'state' | 'running' | 'steps' | 'reportsPending'
+  >
 >;
 
 /** Maximum number of unresponsive members listed in one heartbeat. */
@@ -87,6 +90,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     running: now.running,
     reportsPending: now.reportsPending,
     maxPayload: source.bus.payloadBytesMax,
+    ...(now.steps.length === 0 ? {} : { steps: now.steps }),
     ...(serverId === null ? {} : { server: serverId }),
     ...(trouble === null ? {} : { trouble: firstCharacters(trouble, FAULT_CHARS_MAX) }),
     ...(snapshotError === null ? {} : { snapshotError: firstCharacters(snapshotError, FAULT_CHARS_MAX) }),

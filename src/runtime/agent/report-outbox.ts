@@ -185,10 +185,14 @@ export class ReportOutbox {
 
   /** `problem` is null if there was no usable reply. */
   #notRecorded(batch: readonly AgentReport[], problem: Problem | null): void {
-    // A 0.2.0 leader does not know the field. Readers still get the output from this agent.
-    const isUnknown = problem?.fields?.some(({ field }) => /^reports\.\d+\.output$/.test(field)) === true;
-    if (isUnknown && batch.some((report) => 'output' in report)) {
-      this.#waiting = [...batch.map(withoutOutput), ...this.#waiting];
+    // A 0.2.0 leader does not know the field, nor a 0.3.0 leader its `unsaved`. Readers still get the output from this agent.
+    const unknown = problem?.fields?.find(({ field }) => /^reports\.\d+\.output(\.unsaved)?$/.test(field));
+    const known =
+      unknown === undefined
+        ? batch
+        : batch.map(unknown.field.endsWith('output') ? withoutOutput : withoutUnsaved);
+    if (known.some((report, i) => report !== batch[i])) {
+      this.#waiting = [...known, ...this.#waiting];
       this.#schedule(0);
       return;
     }
@@ -215,6 +219,11 @@ function withoutOutput(report: AgentReport): AgentReport {
   if (!('output' in report)) return report;
   const { output: _, ...rest } = report;
   return rest;
+}
+
+function withoutUnsaved(report: AgentReport): AgentReport {
+  if (!('output' in report) || report.output.unsaved === undefined) return report;
+  return { ...report, output: { pieces: report.output.pieces } };
 }
 
 function withoutRetryLater(report: AgentReport): AgentReport {

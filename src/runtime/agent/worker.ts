@@ -328,6 +328,7 @@ export class Worker {
       lagMs,
       state: this.state,
       running: this.attempts.list(),
+      steps: this.attempts.listSteps(),
       reportsPending: this.#work.reportsPending,
     });
     this.lastHeartbeat = encode(heartbeat, 'json');

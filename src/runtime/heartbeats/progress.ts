@@ -3,12 +3,11 @@
  * is never stored. Its size per heartbeat is bounded, and what does not fit is omitted.
  */
 import { firstCharacters } from '../../lib/cut-text.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
 import { currentAttempt, type Task } from '../../domain/model/state.ts';
 import { encode } from '../../wire/codec.ts';
 import { NOTE_LENGTH_MAX, type Heartbeat } from '../../wire/messages/heartbeats.ts';
-import type { ProgressView } from '../../wire/views.ts';
-import type { ReceivedHeartbeat } from './roster.ts';
+import type { ProgressView, TaskView } from '../../wire/views.ts';
+import type { ReceivedHeartbeat, Roster } from './roster.ts';
 
 export interface Progress {
   /** 0–1. */
@@ -59,20 +58,29 @@ function takes(room: { bytes: number }, said: object): boolean {
   return true;
 }
 
-/** Progress of the task's current attempt, from the last heartbeat of the process that runs it. `now` is monotonic. */
-export function progressOf(
-  task: Task,
-  {
-    heartbeat,
-    now,
-  }: { readonly heartbeat: (agent: AgentId) => ReceivedHeartbeat | undefined; readonly now: number },
-): ProgressView | null {
+/** The last heartbeat of the process that runs the task's current attempt. */
+function heartbeatAbout(task: Task, roster: Pick<Roster, 'get'>): ReceivedHeartbeat | undefined {
   const attempt = currentAttempt(task);
-  if (attempt === undefined || attempt.end !== null) return null;
-  const heard = heartbeat(attempt.agent);
-  if (heard?.incarnation !== attempt.incarnation) return null;
-  const said = heard.running.find((each) => each.id === task.spec.id && each.attempt === attempt.attempt);
-  if (said?.progress === undefined) return null;
+  if (attempt === undefined || attempt.end !== null) return undefined;
+  const heard = roster.get(attempt.agent);
+  return heard?.incarnation === attempt.incarnation ? heard : undefined;
+}
+
+/** Progress of the task's current attempt. `now` is monotonic. */
+export function progressOf(task: Task, roster: Pick<Roster, 'get'>, now: number): ProgressView | null {
+  const heard = heartbeatAbout(task, roster);
+  const said = heard?.running.find((each) => each.id === task.spec.id && each.attempt === task.attempt);
+  if (heard === undefined || said?.progress === undefined) return null;
   const { share, note = null, agoMs } = said.progress;
   return { share, note, agoMs: Math.round(agoMs + now - heard.heardAt) };
+}
+
+/** The steps that the task's current attempt is running. */
+export function runningStepsOf(
+  task: Task,
+  roster: Pick<Roster, 'get'>,
+): NonNullable<TaskView['runningSteps']> | null {
+  const listed = heartbeatAbout(task, roster)?.steps;
+  const steps = listed?.find(({ id, attempt }) => id === task.spec.id && attempt === task.attempt);
+  return steps === undefined ? null : { names: steps.names, total: steps.total };
 }

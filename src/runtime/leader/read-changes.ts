@@ -146,13 +146,17 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
 }
 
 /** Upper bound of what new tasks inherit of this one: each its group, trace and version, and a successor everything but the payload. */
-export function inheritedBytesOf(task: Task | undefined, { children, starts, successor }: Changes): number {
+export function inheritedBytesOf(
+  task: Task | undefined,
+  { children, starts, sends = [], successor }: Changes,
+): number {
   if (task === undefined) return 0;
   const { traceparent, options } = task.spec;
   const texts = [traceparent, options?.tracestate, options?.group].filter((text) => text !== undefined);
   const versionBytes = task.versions === undefined ? 0 : 2 * FIELD_BYTES;
   const each = texts.reduce((sum, text) => sum + FIELD_BYTES + storedBytes(text), versionBytes);
-  const bytes = ((children?.length ?? 0) + (starts?.length ?? 0)) * each;
+  const started = sends.filter(({ orStart }) => orStart !== undefined).length;
+  const bytes = ((children?.length ?? 0) + (starts?.length ?? 0) + started) * each;
   if (successor === undefined) return bytes;
   return bytes + versionBytes + EVENT_BYTES + encode({ ...task.spec, payload: null }, 'msgpack').length;
 }

@@ -31,8 +31,8 @@ import type { Leader } from './leader.ts';
 import { bytesOfChanges, inheritedBytesOf, readChanges } from './read-changes.ts';
 import { DEFERRAL_BYTES } from './request-bytes.ts';
 import { entryBytesMaxOf } from './request-queue.ts';
-import { OUTPUT_EVENT_BYTES, recordOutput } from '../../domain/output/record-output.ts';
 import { needsNotice } from './work-items.ts';
+import { recordOutput, reportedOutputBytes } from '../../domain/output/record-output.ts';
 
 type WireReport = ReportMessage['reports'][number];
 
@@ -49,8 +49,7 @@ export function report(leader: Leader, agent: AgentId, body: ReportMessage, mess
   const reports = body.reports.map((each): Read => {
     let read = withoutChanges(leader, agent, each, format);
     if (each.kind === 'completed') resultBytes += read.bytes;
-    if ('output' in each)
-      read = { ...read, bytes: read.bytes + OUTPUT_EVENT_BYTES + Buffer.byteLength(each.output.log ?? '') };
+    if ('output' in each) read = { ...read, bytes: read.bytes + reportedOutputBytes(each.output) };
     if ('changes' in each) {
       read = withChanges(leader, read, each.changes, message);
       hasChanges = true;

@@ -12,12 +12,18 @@ import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { mayAnswer, refuse } from '../messaging/respond.ts';
 import { Timeout } from '../messaging/timeout.ts';
 import { AttemptBuffer } from './attempt-buffer.ts';
-import { encodeLog, encodeValue, type EncodedPiece } from './encode-piece.ts';
+import { encodeWithdrawal, type EncodedPiece } from './encode-piece.ts';
+import type { Checkpoint, Try } from './tries.ts';
+import { Withheld } from './withheld.ts';
 
 interface AttemptId {
   readonly id: string;
   readonly attempt: number;
 }
+
+/** Where a piece comes from: the try of a step, by its token, or the code outside steps, which may be replaying. */
+export type Writer = object | 'handler' | 'replay';
+export type TryEnd = 'saved' | 'withdrawn';
 
 const MIB = 1_048_576;
 const ATTEMPT_BYTES_MAX = MIB;
@@ -42,6 +48,9 @@ export class AgentOutput {
   /** The counts of expired buffers, so that a reader learns of its gap even if the ledger is in format 2. */
   readonly #counts = new Map<string, number>();
   readonly #unpublished = new Set<AttemptBuffer>();
+  readonly #withheld = new Withheld();
+  /** A try that has ended may have left code behind that still writes. */
+  readonly #endedTries = new WeakMap<object, TryEnd>();
   readonly #flush: Timeout;
   readonly #expiry: Timeout;
   #subscription: Subscription | null = null;
@@ -55,30 +64,66 @@ export class AgentOutput {
     this.#expiry = new Timeout(options.clock);
   }
 
-  /** Throws `INVALID` or `TOO_LARGE`. */
-  write(attempt: AttemptId, value: unknown): void {
-    const piece = encodeValue(value);
-    if (!this.#isClosed) this.#add(this.#bufferOf(attempt), piece);
-  }
-
-  /** `isWithheld`: the line is only for the stored end of the log, not for readers. */
-  log(attempt: AttemptId, text: unknown, fields: unknown, isWithheld: boolean): void {
+  write(attempt: AttemptId, piece: EncodedPiece, writer: Writer): void {
     if (this.#isClosed) return;
-    const piece = encodeLog(text, fields);
+    if (writer === 'replay') {
+      this.#withheld.add(attemptKey(attempt.id, attempt.attempt), piece);
+      return;
+    }
+    this.addToLogTail(attempt, piece);
+    const end = writer === 'handler' ? 'saved' : this.#endedTries.get(writer);
+    if (end === 'withdrawn') return;
     const buffer = this.#bufferOf(attempt);
-    buffer.addLogLine(piece.line);
-    if (!isWithheld) this.#add(buffer, piece);
+    const token = writer === 'handler' || end === 'saved' ? null : writer;
+    this.#add(buffer, piece, buffer.tries.wrote(token, buffer.count + 1));
   }
 
-  /** Call with each report before it is sent. Adds `output` if the attempt has any, and ends its buffer if the report ends it. */
+  /** Adds a log line only to the stored end of the log, and not for readers. */
+  addToLogTail(attempt: AttemptId, { line }: EncodedPiece): void {
+    if (line !== undefined && !this.#isClosed) this.#bufferOf(attempt).addLogLine(line);
+  }
+
+  /** Publishes or discards what the attempt wrote during a replay. */
+  settleWithheld(attempt: AttemptId, isNew: boolean): void {
+    if (this.#withheld.isEmpty) return;
+    const held = this.#withheld.take(attemptKey(attempt.id, attempt.attempt));
+    if (held === undefined || !isNew || this.#isClosed) return;
+    for (const piece of held.pieces) this.write(attempt, piece, 'handler');
+    if (held.dropped === 0) return;
+    const buffer = this.#bufferOf(attempt);
+    this.#publish(buffer);
+    this.#bytes -= buffer.skip(held.dropped);
+  }
+
+  tryEnded(attempt: AttemptId, token: object, end: TryEnd): void {
+    this.#endedTries.set(token, end);
+    const buffer = this.#runningBuffer(attempt);
+    if (buffer === undefined) return;
+    if (end === 'saved') buffer.tries.save(token);
+    else {
+      const withdrawal = buffer.tries.withdraw(token, buffer.count + 1);
+      if (withdrawal !== null) this.#add(buffer, encodeWithdrawal(withdrawal), null);
+    }
+  }
+
+  /** Call for each commit. Returns null if the attempt has no output. */
+  checkpoint(attempt: AttemptId): Checkpoint | null {
+    const buffer = this.#runningBuffer(attempt);
+    if (buffer === undefined) return null;
+    this.#publish(buffer);
+    return buffer.tries.checkpoint();
+  }
+
+  /** Call with the last report of an attempt before it is sent. Ends its buffer, and adds `output` if it has any. */
   reported<Report extends AttemptId & { readonly kind: string }>(report: Report): Report {
-    if ((this.#running.size === 0 && this.#ended.size === 0) || report.kind === 'started') return report;
+    this.settleWithheld(report, false);
+    if (this.#running.size === 0 && this.#ended.size === 0) return report;
     const key = attemptKey(report.id, report.attempt);
     // A suspension that the leader refuses is followed by a failure.
     const buffer = this.#running.get(key) ?? this.#ended.get(key)?.buffer;
     if (buffer === undefined) return report;
-    if (report.kind === 'saved') this.#publish(buffer);
-    else if (this.#running.delete(key)) this.#end(key, buffer);
+    if (this.#running.delete(key)) this.#end(key, buffer);
+    if (report.kind === 'suspended') return { ...report, output: buffer.tries.upTo(buffer.count) };
     const log = report.kind === 'failed' ? buffer.logTail : null;
     const output: ReportedOutput = log === null ? { pieces: buffer.count } : { pieces: buffer.count, log };
     return { ...report, output };
@@ -94,6 +139,10 @@ export class AgentOutput {
     this.#unpublished.clear();
   }
 
+  #runningBuffer({ id, attempt }: AttemptId): AttemptBuffer | undefined {
+    return this.#running.size === 0 ? undefined : this.#running.get(attemptKey(id, attempt));
+  }
+
   #bufferOf({ id, attempt }: AttemptId): AttemptBuffer {
     const key = attemptKey(id, attempt);
     const known = this.#running.get(key);
@@ -107,8 +156,8 @@ export class AgentOutput {
     return buffer;
   }
 
-  #add(buffer: AttemptBuffer, piece: EncodedPiece): void {
-    this.#bytes += buffer.add(piece);
+  #add(buffer: AttemptBuffer, piece: EncodedPiece, of: Try | null): void {
+    this.#bytes += buffer.add(piece, of);
     this.#unpublished.add(buffer);
     // A handler may write more than the buffer holds without yielding.
     if (buffer.unpublishedBytes >= MESSAGE_BYTES_MAX) this.#publish(buffer);
@@ -157,13 +206,19 @@ export class AgentOutput {
 
   #end(key: string, buffer: AttemptBuffer): void {
     this.#publish(buffer, true);
-    this.#ended.set(key, { buffer, until: this.#options.clock.now() + KEPT_MS });
+    this.#ended.set(key, { buffer, until: this.#now() + KEPT_MS });
     if (this.#ended.size > ENDED_MAX) this.#expireOldest();
     if (!this.#expiry.isSet) this.#expireDue();
   }
 
+  /** Also counts the idle time that a simulation skips. */
+  #now(): number {
+    const { clock } = this.#options;
+    return (clock.ledgerClock ?? clock).now();
+  }
+
   #expireDue(): void {
-    const now = this.#options.clock.now();
+    const now = this.#now();
     for (const { until } of this.#ended.values()) {
       if (until > now) {
         this.#expiry.set(Math.max(until - now, 1_000), () => this.#expireDue());
@@ -191,6 +246,7 @@ export class AgentOutput {
       refuse(request, admitted.problem, { term: 0, sequence: 0 });
       return;
     }
+    this.#expireDue();
     const { id, attempt, after } = admitted.value;
     const key = attemptKey(id, attempt);
     const buffer = this.#running.get(key) ?? this.#ended.get(key)?.buffer;

@@ -1,16 +1,22 @@
 /** The latest pieces of one attempt, as JSON text, and the end of its log. */
 import { LOG_TAIL_BYTES } from '../../domain/output/records.ts';
-import { lastBytes } from '../../lib/cut-text.ts';
+import { detached, lastBytes } from '../../lib/cut-text.ts';
 import type { EncodedPiece } from './encode-piece.ts';
+import { Tries, type Try } from './tries.ts';
 
 /** A small piece counts as this much, which bounds the number of pieces and so their overhead. */
 const PIECE_BYTES_MIN = 16;
 /** Upper bound of the JSON around a piece's data. */
-const ENVELOPE_BYTES = 56;
+const ENVELOPE_BYTES = 96;
+
+interface KeptPiece extends EncodedPiece {
+  readonly of: Try | null;
+}
 
 export class AttemptBuffer {
   readonly id: string;
   readonly attempt: number;
+  readonly tries = new Tries();
   /** Number of pieces written, including those that have been evicted. */
   count = 0;
   bytes = 0;
@@ -18,7 +24,7 @@ export class AttemptBuffer {
   published = 0;
   unpublishedBytes = 0;
   /** Evicted pieces leave holes before `#start`, which are removed in bulk. */
-  #pieces: (EncodedPiece | null)[] = [];
+  #pieces: (KeptPiece | null)[] = [];
   #start = 0;
   #log = '';
 
@@ -33,18 +39,27 @@ export class AttemptBuffer {
   }
 
   /** Returns the bytes that it takes. */
-  add({ members, bytes }: EncodedPiece): number {
+  add({ members, bytes }: EncodedPiece, of: Try | null): number {
     const counted = Math.max(bytes, PIECE_BYTES_MIN);
-    this.#pieces.push({ members, bytes: counted });
+    this.#pieces.push({ members, bytes: counted, of });
     this.count += 1;
     this.bytes += counted;
     this.unpublishedBytes += counted + ENVELOPE_BYTES;
     return counted;
   }
 
+  /** Counts pieces that were never here, so that readers get a gap. Evicts the earlier ones, and returns the bytes freed. */
+  skip(count: number): number {
+    const freed = this.trim(0);
+    this.count += count;
+    this.published = this.count;
+    this.tries.wrote(null, this.count);
+    return freed;
+  }
+
   addLogLine(line: string): void {
     this.#log += `${line}\n`;
-    if (this.#log.length > 2 * LOG_TAIL_BYTES) this.#log = this.#log.slice(-LOG_TAIL_BYTES - 2);
+    if (this.#log.length > 2 * LOG_TAIL_BYTES) this.#log = detached(this.#log.slice(-LOG_TAIL_BYTES - 2));
   }
 
   /** Evicts the oldest pieces until at most `bytesMax` remain. Returns the bytes freed. */
@@ -67,11 +82,16 @@ export class AttemptBuffer {
     const texts: string[] = [];
     let index = Math.max(this.#start, after - offset);
     for (let bytes = 0; index < this.#pieces.length; index += 1) {
-      const piece = this.#pieces[index] as EncodedPiece;
+      const piece = this.#pieces[index] as KeptPiece;
       bytes += piece.bytes + ENVELOPE_BYTES;
       if (texts.length > 0 && bytes > bytesMax) break;
-      texts.push(`{"number":${offset + index + 1},${piece.members}}`);
+      texts.push(`{"number":${offset + index + 1},${piece.members}${tryMembers(piece.of)}}`);
     }
     return { json: `[${texts.join(',')}]`, last: offset + index };
   }
+}
+
+function tryMembers(of: Try | null): string {
+  if (of === null) return '';
+  return `,"try":${of.first}${of.isWithdrawn ? ',"isWithdrawn":true' : ''}`;
 }

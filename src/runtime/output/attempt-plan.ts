@@ -22,6 +22,8 @@ export interface AttemptPlan {
   /** Whether a `restart` follows its pieces. `ifWithdrawn`: only if the reader has pieces to withdraw. */
   readonly restart: 'always' | 'ifWithdrawn' | 'never';
   readonly kept: number;
+  /** The tries whose pieces are withdrawn although they are among the `kept`. */
+  readonly unsaved: readonly number[];
 }
 
 export function hasEnded({ status }: OutputFacts): boolean {
@@ -32,7 +34,7 @@ export function hasEnded({ status }: OutputFacts): boolean {
 export function planOf(facts: OutputFacts, attempt: number): AttemptPlan {
   const known = facts.attempts.find((each) => each.attempt === attempt);
   const record = facts.output?.find((each) => each.attempt === attempt);
-  const { pieces = null, kept = 0 } = record ?? {};
+  const { pieces = null, kept = 0, unsaved = [] } = record ?? {};
   const agent = known?.agent ?? record?.agent ?? null;
   const end = known === undefined ? 'forgotten' : known.end;
   const isLatest = attempt === facts.attempt;
@@ -40,7 +42,7 @@ export function planOf(facts: OutputFacts, attempt: number): AttemptPlan {
   const isRecorded = known !== undefined && (known.attemptToken ?? 0) > known.fencingToken;
   const isReported = end === 'completed' || end === 'failed' || end === 'suspended';
   const isSilent = isRecorded && isReported && record === undefined;
-  const plan = { agent, isSilent, isOver: true, last: pieces, required: kept, isLost: false, kept };
+  const plan = { agent, isSilent, isOver: true, last: pieces, required: kept, isLost: false, kept, unsaved };
   if (isLatest && hasEnded(facts))
     return { ...plan, required: pieces ?? kept, isLost: pieces === null && end === 'lost', restart: 'never' };
   // An attempt that the leader gave up is resumed if its handler turns out to be running, until the next one is assigned.

@@ -1,14 +1,17 @@
 /** Checks what a handler passes to `write` and `log`, and encodes it once, as the JSON members that follow a piece's number. */
 import { ConclaveError, problemOf } from '../../domain/model/errors.ts';
 import { isRecord } from '../../domain/model/fields.ts';
-import { firstCharacters, truncated } from '../../lib/cut-text.ts';
-import { PIECE_BYTES_MAX } from '../../wire/messages/output.ts';
+import { LOG_TAIL_BYTES } from '../../domain/output/records.ts';
+import { detached, truncated, wellFormed } from '../../lib/cut-text.ts';
+import { PIECE_BYTES_MAX, type Withdrawal } from '../../wire/messages/output.ts';
 import { plain } from '../../wire/plain.ts';
 
 export interface EncodedPiece {
   readonly members: string;
   /** Size of the user's data as JSON. */
   readonly bytes: number;
+  /** Of a log line: the end of its text and fields, as it is stored after a failure. */
+  readonly line?: string;
 }
 
 /** A line that is too long is cut to this many characters, which fit even if all need escapes. */
@@ -26,17 +29,24 @@ export function encodeValue(value: unknown): EncodedPiece {
   );
 }
 
-/** Never throws: a log line must not fail its task. `line` is the text with its fields, as it is stored after a failure. */
-export function encodeLog(given: unknown, fields: unknown): EncodedPiece & { readonly line: string } {
-  const text = firstCharacters(textOf(given), Infinity);
+/** Never throws: a log line must not fail its task. */
+export function encodeLog(given: unknown, fields: unknown): EncodedPiece {
+  const text = wellFormed(textOf(given));
   const json = fields === undefined || fields === null ? null : fieldsJson(fields);
-  const line = json === null ? text : `${text} ${json}`;
+  const line = detached((json === null ? text : `${text} ${json}`).slice(-LOG_TAIL_BYTES - 1));
   const whole = logPiece(text, json);
   if (whole.bytes <= PIECE_BYTES_MAX) return { ...whole, line };
   const cut = truncated(text, CUT_LINE_LENGTH);
   const shorter = logPiece(cut, json);
   if (shorter.bytes <= PIECE_BYTES_MAX) return { ...shorter, line };
   return { ...logPiece(cut, omitted(`a log line is at most ${PIECE_BYTES_MAX} bytes`)), line };
+}
+
+/** Announces that a try's pieces are withdrawn. It is a log line, so that a reader of release 0.3.0 accepts it. */
+export function encodeWithdrawal(withdrawal: Withdrawal): EncodedPiece {
+  const text = `a step is tried again, and writes again what it wrote from piece ${withdrawal.try} on`;
+  const { members, bytes } = logPiece(text, null);
+  return { members: `${members},"withdraws":${JSON.stringify(withdrawal)}`, bytes };
 }
 
 function logPiece(text: string, fields: string | null): EncodedPiece {

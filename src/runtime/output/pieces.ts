@@ -12,6 +12,8 @@ export interface ValuePiece {
   /** Values and log lines are numbered together, from 1 in each attempt. */
   readonly number: number;
   readonly value: unknown;
+  /** It was delivered before, and is delivered again because the last `restart` withdrew it together with a step's pieces. */
+  readonly isRepeat?: true;
   /** Pass it as `after` to continue behind this piece. */
   readonly cursor: string;
 }
@@ -23,6 +25,7 @@ export interface LogPiece {
   readonly number: number;
   readonly text: string;
   readonly fields?: Readonly<Record<string, unknown>>;
+  readonly isRepeat?: true;
   readonly cursor: string;
 }
 
@@ -38,10 +41,10 @@ export interface GapPiece {
   readonly cursor: string;
 }
 
-/** The attempt failed or was lost, and the next one repeats its work since the last saved step. */
+/** Work is repeated, because a step is tried again or an attempt failed or was lost. Other pieces that this withdraws follow again. */
 export interface RestartPiece {
   readonly kind: 'restart';
-  /** The attempt that ended. After a fresh retry it is 1, because all output is withdrawn. */
+  /** The attempt whose pieces are withdrawn. After a fresh retry it is 1, because all output is withdrawn. */
   readonly attempt: number;
   /** Everything that was read after this piece number of that attempt is withdrawn. */
   readonly kept: number;
@@ -61,18 +64,23 @@ export interface OutputOptions {
 export interface OutputPosition {
   readonly attempt: number;
   readonly number: number;
+  /** Only while pieces are repeated: the number of the withdrawal that caused it, or `AT_END`. */
+  readonly repeatsUntil?: number;
 }
 
-export const CURSOR_PATTERN = '^[1-9][0-9]{0,14}-[0-9]{1,15}$';
+/** The end of the attempt has withdrawn the pieces. */
+export const AT_END = 0;
 
-export function cursorOf({ attempt, number }: OutputPosition): string {
-  return `${attempt}-${number}`;
+export const CURSOR_PATTERN = '^[1-9][0-9]{0,14}-[0-9]{1,15}(-[0-9]{1,15})?$';
+
+export function cursorOf({ attempt, number, repeatsUntil }: OutputPosition): string {
+  return repeatsUntil === undefined ? `${attempt}-${number}` : `${attempt}-${number}-${repeatsUntil}`;
 }
 
 /** Throws `INVALID`. */
 export function positionOf(after: unknown = '1-0'): OutputPosition {
   if (typeof after !== 'string' || !new RegExp(CURSOR_PATTERN).test(after))
     throw invalidField('after', 'must be the cursor of a piece, like 1-42');
-  const [attempt = 1, number = 0] = after.split('-').map(Number);
-  return { attempt, number };
+  const [attempt = 1, number = 0, repeatsUntil] = after.split('-').map(Number);
+  return repeatsUntil === undefined ? { attempt, number } : { attempt, number, repeatsUntil };
 }

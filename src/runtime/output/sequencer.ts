@@ -1,12 +1,22 @@
 /**
  * Puts a task's output in order, without I/O. Published pieces may be lost, repeated or early; the agent's backlog fills the holes; the
  * ledger says which attempts count. Each piece comes out once and in order, or is covered by a gap.
+ *
+ * A `restart` withdraws everything after a number. To withdraw one try from between other pieces, the sequencer goes back to the try's
+ * first piece and repeats the others.
  */
-import { getOrMake } from '../../lib/get-or-make.ts';
-import type { WrittenPiece } from '../../wire/messages/output.ts';
+import type { Withdrawal, WrittenPiece } from '../../wire/messages/output.ts';
 import { attemptAfter, firstRecorded, hasEnded, lastDiscarded, planOf } from './attempt-plan.ts';
 import type { AttemptPlan, OutputFacts } from './attempt-plan.ts';
-import { cursorOf, type OutputPiece, type OutputPosition } from './pieces.ts';
+import { HeldPieces, type PieceSource } from './held-pieces.ts';
+import {
+  AT_END,
+  cursorOf,
+  type LogPiece,
+  type OutputPiece,
+  type OutputPosition,
+  type ValuePiece,
+} from './pieces.ts';
 
 /** Asks an agent for the pieces behind a position. */
 export interface BacklogQuery extends OutputPosition {
@@ -19,13 +29,6 @@ export interface BacklogQuery extends OutputPosition {
 }
 
 export type Step = OutputPiece | BacklogQuery | { readonly kind: 'wait' | 'end' };
-
-/** The pieces that one agent sent for one attempt, and that have not been delivered. */
-interface Held {
-  readonly attempt: number;
-  readonly pieces: Map<number, { readonly piece: WrittenPiece; readonly bytes: number }>;
-  highest: number;
-}
 
 /** What the agent of the current attempt has answered. */
 interface Backlog {
@@ -40,15 +43,13 @@ interface Backlog {
   silence: string | null;
 }
 
-/** Memory of a held piece besides its text. */
-const PIECE_BYTES = 100;
 const newBacklog = (): Backlog => ({ asked: 'not', last: null, count: 0, gone: 0, silence: null });
 
 export class Sequencer {
   readonly #isFollowing: boolean;
-  readonly #heldBytesMax: number;
-  readonly #held = new Map<string, Held>();
-  #heldBytes = 0;
+  readonly #held: HeldPieces;
+  /** The tries of the current attempt that this reader has withdrawn. */
+  readonly #withdrawn = new Set<number>();
   #facts: OutputFacts | null = null;
   #plan: AttemptPlan | null = null;
   #position: OutputPosition;
@@ -61,7 +62,7 @@ export class Sequencer {
   ) {
     this.#position = from;
     this.#isFollowing = options.isFollowing;
-    this.#heldBytesMax = options.heldBytesMax;
+    this.#held = new HeldPieces(options.heldBytesMax);
   }
 
   get facts(): OutputFacts | null {
@@ -80,14 +81,14 @@ export class Sequencer {
 
   /** Takes published pieces. A reader that is too far behind drops them, and fetches what the agent still has when it gets there. */
   published(agent: string, attempt: number, pieces: readonly WrittenPiece[], bytes: number): void {
-    if (this.#heldBytes <= this.#heldBytesMax) this.#hold(agent, attempt, pieces, bytes);
+    if (!this.#held.isFull) this.#held.add({ agent, attempt }, pieces, bytes, this.#position);
   }
 
   answered(query: BacklogQuery, count: number, pieces: readonly WrittenPiece[], bytes: number): void {
     const backlog = this.#backlogFor(query);
     if (backlog === null) return;
     const later = pieces.filter(({ number }) => number > query.number);
-    this.#hold(query.agent, query.attempt, later, bytes);
+    this.#held.add(query, later, bytes, this.#position);
     backlog.count = Math.max(backlog.count, count);
     if (query.isOver) backlog.last ??= Math.max(count, query.known);
     backlog.gone = later[0] === undefined ? Math.max(count, query.known) : later[0].number - 1;
@@ -113,7 +114,7 @@ export class Sequencer {
       if (this.#position.attempt !== attempt) continue;
       const plan = (this.#plan ??= planOf(facts, attempt));
       const step = this.#within(plan) ?? this.#leave(plan, facts);
-      if (step !== null) return step;
+      if (step !== null && step !== 'skipped') return step;
     }
   }
 
@@ -134,27 +135,57 @@ export class Sequencer {
   }
 
   /** The next step in the current attempt, or null if the attempt has no more. */
-  #within(plan: AttemptPlan): Step | null {
+  #within(plan: AttemptPlan): Step | 'skipped' | null {
     const { agent } = plan;
     if (agent === null) return null;
-    const { attempt, number } = this.#position;
+    const { attempt, number, repeatsUntil } = this.#position;
+    const source = { agent, attempt };
     const backlog = this.#backlog;
     const isOver = plan.isOver || !this.#isFollowing;
-    const last = plan.last ?? backlog.last ?? Infinity;
-    const held = this.#held.get(keyOf(agent, attempt));
-    const next = held?.pieces.get(number + 1);
-    if (next !== undefined && (number < last || plan.restart === 'always')) {
-      held?.pieces.delete(number + 1);
-      this.#heldBytes -= next.bytes;
-      return delivered(next.piece, attempt, this.#advance(number + 1));
-    }
+    const isAtEnd = repeatsUntil === AT_END;
+    // The cursor is from a reader that knew more of the ledger.
+    if (isAtEnd && !plan.isOver) return isOver ? null : { kind: 'wait' };
+    const last = isAtEnd ? plan.kept : (plan.last ?? backlog.last ?? Infinity);
+    const isWanted = number < last || (plan.restart === 'always' && !isAtEnd);
+    const next = isWanted ? this.#held.take(source, number + 1) : undefined;
+    if (next !== undefined) return this.#deliver(next, source, plan);
     if (number >= last) return null;
-    if (number < backlog.gone) return this.#gap(plan, Math.min(last, backlog.gone), lowestIn(held, number));
-    const known = Math.min(last, Math.max(held?.highest ?? 0, backlog.count, plan.required, plan.last ?? 0));
+    if (number < backlog.gone)
+      return this.#gap(plan, Math.min(last, backlog.gone), this.#held.lowestAfter(source, number));
+    const known = Math.min(
+      last,
+      Math.max(this.#held.highest(source), backlog.count, plan.required, plan.last ?? 0, repeatsUntil ?? 0),
+    );
     const isAsked = isOver ? backlog.asked === 'finally' : backlog.asked !== 'not';
     if (number < known || (!isAsked && !plan.isSilent))
       return { kind: 'fetch', agent, attempt, number, known, isOver };
     return isOver ? null : { kind: 'wait' };
+  }
+
+  #deliver(piece: WrittenPiece, source: PieceSource, plan: AttemptPlan): OutputPiece | 'skipped' {
+    const { repeatsUntil } = this.#position;
+    const cursor = this.#advance(piece.number);
+    const withdrawal = piece.kind === 'log' ? piece.withdraws : undefined;
+    if (repeatsUntil === undefined)
+      return withdrawal === undefined
+        ? delivered(piece, source.attempt, cursor)
+        : this.#withdraw(withdrawal, source);
+    const { try: of = 0, isWithdrawn = this.#withdrawn.has(of) } = piece;
+    if (withdrawal !== undefined || isWithdrawn || (repeatsUntil === AT_END && plan.unsaved.includes(of)))
+      return 'skipped';
+    return { ...delivered(piece, source.attempt, cursor), isRepeat: true };
+  }
+
+  #withdraw({ try: first, isInterleaved }: Withdrawal, source: PieceSource): OutputPiece {
+    this.#withdrawn.add(first);
+    if (isInterleaved) this.#rewind(source, first - 1, this.#position.number);
+    return { kind: 'restart', attempt: source.attempt, kept: first - 1, cursor: cursorOf(this.#position) };
+  }
+
+  #rewind(source: PieceSource, number: number, repeatsUntil: number): void {
+    this.#position = { attempt: source.attempt, number, repeatsUntil };
+    this.#held.rewind(source, number);
+    this.#backlog.gone = 0;
   }
 
   /** Skips what the agent cannot supply. Returns null if all of that is about to be withdrawn. */
@@ -171,7 +202,7 @@ export class Sequencer {
 
   /** Moves on to the next attempt, and returns the piece that closes this one, if any. */
   #leave(plan: AttemptPlan, facts: OutputFacts): OutputPiece | null {
-    const { attempt, number } = this.#position;
+    const { attempt, number, repeatsUntil } = this.#position;
     const { silence } = this.#backlog;
     // The position stays in the last attempt, whose `restart` comes if the task is retried by hand.
     if (!plan.isOver || (attempt === facts.attempt && hasEnded(facts))) {
@@ -180,13 +211,24 @@ export class Sequencer {
       const cursor = cursorOf(this.#position);
       return { kind: 'gap', attempt, from: number + 1, to: null, reason: silence, cursor };
     }
+    if (repeatsUntil === AT_END) {
+      this.#enter(attemptAfter(facts, attempt));
+      return null;
+    }
+    const kept = Math.min(...plan.unsaved.filter((each) => !this.#withdrawn.has(each))) - 1;
+    if (kept < number && plan.agent !== null) {
+      this.#rewind({ agent: plan.agent, attempt }, kept, AT_END);
+      return { kind: 'restart', attempt, kept, cursor: cursorOf(this.#position) };
+    }
     this.#enter(attemptAfter(facts, attempt));
     const isRestart = plan.restart === 'always' || (plan.restart === 'ifWithdrawn' && number > plan.kept);
     return isRestart ? { kind: 'restart', attempt, kept: plan.kept, cursor: cursorOf(this.#position) } : null;
   }
 
   #advance(number: number): string {
-    this.#position = { attempt: this.#position.attempt, number };
+    const { attempt, repeatsUntil } = this.#position;
+    const isRepeating = repeatsUntil !== undefined && (repeatsUntil === AT_END || number < repeatsUntil);
+    this.#position = isRepeating ? { attempt, number, repeatsUntil } : { attempt, number };
     return cursorOf(this.#position);
   }
 
@@ -194,52 +236,19 @@ export class Sequencer {
     this.#position = { attempt, number: 0 };
     this.#plan = null;
     this.#backlog = newBacklog();
-    for (const [key, held] of this.#held) {
-      if (held.attempt >= attempt) continue;
-      for (const { bytes } of held.pieces.values()) this.#heldBytes -= bytes;
-      this.#held.delete(key);
-    }
+    this.#withdrawn.clear();
+    this.#held.enter(attempt);
   }
 
-  #hold(agent: string, attempt: number, pieces: readonly WrittenPiece[], messageBytes: number): void {
-    const position = this.#position;
-    if (attempt < position.attempt || pieces.length === 0) return;
-    const held = getOrMake(this.#held, keyOf(agent, attempt), (): Held => ({
-      attempt,
-      pieces: new Map(),
-      highest: 0,
-    }));
-    const bytes = PIECE_BYTES + Math.round(messageBytes / pieces.length);
-    const delivered = attempt === position.attempt ? position.number : 0;
-    for (const piece of pieces) {
-      if (piece.number <= delivered || held.pieces.has(piece.number)) continue;
-      held.pieces.set(piece.number, { piece, bytes });
-      held.highest = Math.max(held.highest, piece.number);
-      this.#heldBytes += bytes;
-    }
-  }
-
-  /** Notes that the query has ended. Returns null if the reader has left its attempt meanwhile. */
-  #backlogFor({ attempt, isOver }: BacklogQuery): Backlog | null {
-    if (attempt !== this.#position.attempt) return null;
+  /** Notes that the query has ended. Returns null if the reader has left its attempt or gone back meanwhile. */
+  #backlogFor({ attempt, number, isOver }: BacklogQuery): Backlog | null {
+    if (attempt !== this.#position.attempt || number > this.#position.number) return null;
     this.#backlog.asked = isOver ? 'finally' : 'lately';
     return this.#backlog;
   }
 }
 
-/** Only the pieces from the attempt's own agent count, and the broker's permissions enforce the sender. */
-function keyOf(agent: string, attempt: number): string {
-  return `${attempt} ${agent}`;
-}
-
-/** The lowest held number above `number`, or Infinity. */
-function lowestIn(held: Held | undefined, number: number): number {
-  let lowest = Infinity;
-  for (const each of held?.pieces.keys() ?? []) if (each > number && each < lowest) lowest = each;
-  return lowest;
-}
-
-function delivered(piece: WrittenPiece, attempt: number, cursor: string): OutputPiece {
+function delivered(piece: WrittenPiece, attempt: number, cursor: string): ValuePiece | LogPiece {
   const { number } = piece;
   if (piece.kind === 'value') return { kind: 'value', attempt, number, value: piece.value, cursor };
   const { text, fields } = piece;

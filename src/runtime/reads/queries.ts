@@ -36,7 +36,7 @@ import { itself, shownPage, sliceOf, type Cut } from './cursor.ts';
 import { explanationIn } from './explanation-view.ts';
 import { formatView } from './format-view.ts';
 import { membershipOf } from './membership.ts';
-import { progressOf } from '../heartbeats/progress.ts';
+import { progressOf, runningStepsOf } from '../heartbeats/progress.ts';
 import type { FailuresQuery, FailuresView } from '../../wire/failures.ts';
 import type { TypesQuery, TypesView } from '../../wire/task-types.ts';
 import { failuresView } from './failures/failure-groups.ts';
@@ -329,11 +329,12 @@ export class Queries {
 
   #taskView(task: Task, preview?: number): TaskView {
     const progress = this.#progressOf(task);
-    return preview === undefined ? taskView(task, progress) : taskPreview(task, progress, preview);
+    const view = preview === undefined ? taskView(task, progress) : taskPreview(task, progress, preview);
+    const runningSteps = runningStepsOf(task, this.#source.roster);
+    return runningSteps === null ? view : { ...view, runningSteps };
   }
 
   #progressOf(task: Task): ProgressView | null {
-    const { roster, now } = this.#source;
-    return progressOf(task, { heartbeat: (agent) => roster.get(agent), now: now() });
+    return progressOf(task, this.#source.roster, this.#source.now());
   }
 }

@@ -20,10 +20,11 @@ import {
   versionFieldsOf,
   type TaskType,
 } from '../task-type.ts';
-import type { TaskHandle, TaskInput } from '../task.ts';
+import type { ResultOptions, TaskHandle, TaskInput } from '../task.ts';
+import { untilAborted } from '../wait.ts';
 import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';
-import { sendMessage, taskHandle } from './tasks.ts';
+import { sendMessage, signalIn, taskHandle } from './tasks.ts';
 import { flag } from '../option-values.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {
@@ -35,14 +36,18 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
   // No message has this number, so the reply lists nothing.
   const find = () => session.caller.call('workflow', { type, name, message: Number.MAX_SAFE_INTEGER });
   const current = async (): Promise<TaskHandle> => taskHandle(session, (await find()).id, definition);
+  const currentFor = (options: ResultOptions | undefined): Promise<TaskHandle> => {
+    const signal = signalIn(options);
+    return untilAborted(current(), signal);
+  };
   const handle: NamedHandle = {
     type,
     name,
     current,
     status: async () => (await find()).status,
     assigned: async () => (await current()).assigned(),
-    outcome: async () => (await current()).outcome(),
-    result: async () => (await current()).result(),
+    outcome: async (options) => (await currentFor(options)).outcome(options),
+    result: async (options) => (await currentFor(options)).result(options),
     cancel: async (options) => (await current()).cancel(options),
     async *output(options) {
       yield* (await current()).output(options);

@@ -1,10 +1,11 @@
 /** `task.output()`. */
-import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
 import type { OutputFacts } from '../../runtime/output/attempt-plan.ts';
 import { OutputReader } from '../../runtime/output/output-reader.ts';
 import type { OutputOptions, OutputPiece } from '../../runtime/output/pieces.ts';
 import { checkNames } from '../../wire/unknown-name.ts';
 import type { Caller } from '../caller.ts';
+import { abortSignal, flag } from '../option-values.ts';
 import { simplyWait } from '../wait.ts';
 import type { FleetSession } from './session.ts';
 
@@ -14,11 +15,7 @@ export function readOutput(
   id: string,
   options: OutputOptions = {},
 ): AsyncIterableIterator<OutputPiece> {
-  checkNames<OutputOptions>(options, { after: true, follow: true, signal: true });
-  const { follow = true, signal } = options;
-  if (typeof follow !== 'boolean') throw invalidField('follow', 'must be true or false');
-  if (signal !== undefined && !(signal instanceof AbortSignal))
-    throw invalidField('signal', 'must be an AbortSignal');
+  checkNames<OutputOptions>(options, { after: true, follow: flag, signal: abortSignal });
   const reader = new OutputReader({
     ...dependencies,
     ...options,

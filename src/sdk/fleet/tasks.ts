@@ -1,4 +1,5 @@
 /** Calls on tasks that have been submitted. */
+import { invalidField } from '../../domain/model/errors.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { explainOlderRetry } from '../../compat/older-leader.ts';
 import { given } from '../../domain/model/fields.ts';
@@ -10,6 +11,7 @@ import {
   resultOf,
   type CancelOptions,
   type Receipt,
+  type ResultOptions,
   type RetryOptions,
   type SendOptions,
   type TaskFilter,
@@ -20,7 +22,7 @@ import {
 import type { FleetSession } from './session.ts';
 import { readOutput } from './output.ts';
 import type { Outbound } from '../sends.ts';
-import { callback, flag } from '../option-values.ts';
+import { abortSignal, callback, flag } from '../option-values.ts';
 import type { TaskView } from '../../wire/views.ts';
 
 export function taskHandle<Result>(
@@ -29,9 +31,10 @@ export function taskHandle<Result>(
   type?: TaskType<unknown, unknown, unknown, Result> | null,
 ): TaskHandle<Result> {
   const { outcomes, assignments } = session.awaiting;
-  const outcome = async (): Promise<TaskOutcome<Result>> => {
+  const outcome = async (options?: ResultOptions): Promise<TaskOutcome<Result>> => {
+    const signal = signalIn(options);
     try {
-      const ended = await outcomes.wait(id);
+      const ended = await outcomes.wait(id, signal);
       const schema = type?.result ?? null;
       return schema === null
         ? (outcomeOf(ended) as TaskOutcome<Result>)
@@ -45,7 +48,7 @@ export function taskHandle<Result>(
     status: () => statusOf(session, id),
     assigned: () => assignments.wait(id),
     outcome,
-    result: async () => resultOf(await outcome()),
+    result: async (options) => resultOf(await outcome(options)),
     output: (options) => readOutput(session, id, options),
     cancel: (options = {}) => cancelTask(session, id, options),
     send: (message, options = {}) => sendToTask(session, { id, ...versionFieldsOf(type) }, message, options),
@@ -55,6 +58,14 @@ export function taskHandle<Result>(
 async function statusOf({ caller }: FleetSession, id: string): Promise<TaskView['status']> {
   const { status, successor } = await caller.call('task', { id });
   return successor === undefined ? status : (await caller.call('task', { id, latest: true })).status;
+}
+
+/** Throws `INVALID`. Anything but an object is ignored, since `result` may be passed as a callback that gets arguments. */
+export function signalIn(options: ResultOptions | undefined): AbortSignal | undefined {
+  if (typeof options !== 'object' || (options as unknown) === null) return undefined;
+  if (options instanceof AbortSignal) throw invalidField('options', 'must be an object, as in { signal }');
+  checkNames<ResultOptions>(options, { signal: abortSignal });
+  return options.signal;
 }
 
 export async function listTasks({ caller }: FleetSession, filter: TaskFilter): Promise<TaskPage> {

@@ -1,9 +1,9 @@
 /** The type of a value after it has been stored. docs/reference/values.md lists the conversions. */
 
-/** What `T` becomes in the ledger: a `Date` is a string, a `Set` a list, a `Map` an object, and `undefined` is null. */
+/** What `T` becomes in the ledger: a `Date` is a string, a `Set` a list, a `Map` an object, and `undefined` is null. An `Error` stays one. */
 export type Stored<T> = unknown extends T
   ? T
-  : T extends string | number | boolean | null
+  : T extends Json
     ? T
     : T extends void
       ? null
@@ -11,21 +11,38 @@ export type Stored<T> = unknown extends T
         ? number
         : StoredObject<T>;
 
+/** A type that is JSON already stays as it is, however it refers to itself. */
+type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
+
 type StoredObject<T> = T extends ArrayBuffer | ArrayBufferView
   ? number[]
-  : T extends { toJSON(): infer Json }
-    ? Stored<Json>
-    : T extends readonly unknown[]
-      ? { [Index in keyof T]: Stored<T[Index]> }
-      : T extends ReadonlyMap<unknown, infer Value>
-        ? Record<string, Stored<Value>>
-        : T extends ReadonlySet<infer Item>
-          ? Stored<Item>[]
-          : {
-              [Key in keyof T as T[Key] extends Method ? MethodKey<T[Key], Key> : Key]: StoredField<
-                Required<T>[Key]
-              >;
-            };
+  : IsError<T> extends true
+    ? StoredError<Omit<T, keyof Error>>
+    : T extends { toJSON(): infer Converted }
+      ? Stored<Converted>
+      : T extends readonly unknown[]
+        ? StoredList<T>
+        : T extends ReadonlyMap<unknown, infer Value>
+          ? { [key: string]: Stored<Value> }
+          : T extends ReadonlySet<infer Item>
+            ? Stored<Item>[]
+            : StoredFields<T>;
+
+/** Any object with a name and a message extends `Error`. */
+type IsError<T> = T extends Error ? ('stack' extends keyof T ? true : false) : false;
+
+type StoredError<Own> = [keyof Own] extends [never] ? Error : Error & StoredFields<Own>;
+
+/** The compiler expands a mapped tuple at once, but an array only on demand, which lets its items be recursive. */
+type StoredList<T extends readonly unknown[]> = T[number][] extends T
+  ? T extends unknown[]
+    ? Stored<T[number]>[]
+    : readonly Stored<T[number]>[]
+  : { [Index in keyof T]: Stored<T[Index]> };
+
+type StoredFields<T> = {
+  [Key in keyof T as T[Key] extends Method ? MethodKey<T[Key], Key> : Key]: StoredField<Required<T>[Key]>;
+};
 
 type Method = (...args: never[]) => unknown;
 

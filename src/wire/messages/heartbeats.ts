@@ -1,5 +1,6 @@
 /** Schemas of agents' heartbeats and of the leader's periodic broadcast. */
 import { Type, type Static } from '../schema.ts';
+import { NAME_LENGTH_MAX } from '../../domain/durable/bounds.ts';
 import { FORMAT_BASE } from '../../domain/formats/format-numbers.ts';
 import { HEARTBEAT_MS_MAX } from '../../domain/members/pace.ts';
 import { PROBLEM_TEXT_MAX } from '../../domain/health/work-problems.ts';
@@ -19,6 +20,15 @@ const RunningSchema = Closed({
       agoMs: Elapsed,
     }),
   ),
+});
+
+/** Names of running steps per attempt. */
+export const STEP_NAMES_MAX = 10;
+/** Not part of `running`, where a 0.3.0 leader would reject it. */
+const RunningStepsSchema = Type.Object({
+  ...ofAttempt,
+  names: Type.Array(Text(NAME_LENGTH_MAX), { maxItems: STEP_NAMES_MAX }),
+  total: Count,
 });
 
 /** Defaults for the optional fields of a heartbeat. */
@@ -48,6 +58,8 @@ export const HeartbeatSchema = Type.Object({
   number: Type.Optional(Count),
   intervalMs: Ms(3_600_000),
   running: Type.Array(RunningSchema, { maxItems: 10_000 }),
+  /** The steps that its attempts are running. */
+  steps: Type.Optional(Type.Array(RunningStepsSchema, { maxItems: 10_000 })),
   /** Unanswered reports. While there are any, an attempt missing from `running` is not considered lost. */
   reportsPending: Count,
   health: Type.Optional(Type.Number({ minimum: 0, maximum: 1, default: unsaid.health })),

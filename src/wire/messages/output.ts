@@ -1,5 +1,5 @@
 /** Schemas of a task's output, which goes from an agent straight to its readers, always as JSON. */
-import { LOG_TAIL_BYTES } from '../../domain/output/records.ts';
+import { LOG_TAIL_BYTES, UNSAVED_TRIES_MAX } from '../../domain/output/records.ts';
 import { Type, type Static } from '../schema.ts';
 import { Closed } from '../views.ts';
 import { Count, ofAttempt, Text } from './fields.ts';
@@ -8,14 +8,29 @@ import { Count, ofAttempt, Text } from './fields.ts';
 export const PIECE_BYTES_MAX = 65_536;
 
 const number = Type.Integer({ minimum: 1, description: 'counts from 1 within the attempt' });
+const ofPiece = {
+  number,
+  /** Only if a step wrote it: the number of the first piece of that try. */
+  try: Type.Optional(number),
+  /** Only in a backlog: the try has been withdrawn since. */
+  isWithdrawn: Type.Optional(Type.Boolean()),
+};
+const WithdrawalSchema = Type.Object({
+  try: number,
+  /** Pieces that are not withdrawn have been written since the try's first one. */
+  isInterleaved: Type.Boolean(),
+});
+export type Withdrawal = Static<typeof WithdrawalSchema>;
 const pieces = Type.Array(
   Type.Union([
-    Type.Object({ number, kind: Type.Literal('value'), value: Type.Unknown() }),
+    Type.Object({ ...ofPiece, kind: Type.Literal('value'), value: Type.Unknown() }),
     Type.Object({
-      number,
+      ...ofPiece,
       kind: Type.Literal('log'),
       text: Type.String(),
       fields: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
+      /** The line is not the handler's, and announces that a step is tried again. */
+      withdraws: Type.Optional(WithdrawalSchema),
     }),
   ]),
 );
@@ -42,8 +57,10 @@ export type BacklogReply = Static<typeof BacklogReplySchema>;
 
 /** In the reports of an attempt that has written. A 0.2.0 leader rejects it. */
 export const ReportedOutputSchema = Closed({
-  /** Number of pieces written so far. */
+  /** Number of pieces written so far. In a `saved` report, up to the last one that a later attempt does not write again. */
   pieces: Count,
+  /** The tries among those pieces that are not saved. Stored from format 4; a 0.3.0 leader rejects it. */
+  unsaved: Type.Optional(Type.Array(number, { minItems: 1, maxItems: UNSAVED_TRIES_MAX })),
   /** The end of the log. Stored only from a `failed` report. */
   log: Type.Optional(Text(LOG_TAIL_BYTES)),
 });

@@ -3,7 +3,13 @@
 /** The data of an event of the output stream. */
 export type StreamedPiece = { readonly attempt: number; readonly cursor: string } & (
   | { readonly kind: 'value'; readonly number: number; readonly value: unknown }
-  | { readonly kind: 'log'; readonly number: number; readonly text: string; readonly fields?: object }
+  | {
+      readonly kind: 'log';
+      readonly number: number;
+      readonly text: string;
+      readonly fields?: object;
+      readonly isRepeat?: true;
+    }
   | { readonly kind: 'gap'; readonly from: number; readonly to: number | null; readonly reason: string }
   | { readonly kind: 'restart'; readonly kept: number }
 );
@@ -94,7 +100,8 @@ export class OutputLines {
         break;
       }
       case 'log': {
-        const { number, text, fields } = piece;
+        const { number, text, fields, isRepeat } = piece;
+        if (isRepeat === true) break;
         const line = fields === undefined ? text : `${text} ${JSON.stringify(fields)}`;
         if (attempt > 1 && !this.logged.has(attempt) && !this.log.isEmpty)
           this.log.add({ attempt, number, ...note(`Attempt ${attempt}`) });

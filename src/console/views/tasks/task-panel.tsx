@@ -1,6 +1,7 @@
 /** The detail panel of a task: its status and explanation, attempts, payload and result. */
 import { taskVersionText } from '../../../domain/versions/version-text.ts';
 import type { ComponentChildren } from 'preact';
+import { runningStepsText } from '../../../domain/durable/running-steps-text.ts';
 import { change } from '../../api/request.ts';
 import type { Explanation, Task, Term } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
@@ -87,6 +88,12 @@ function Standing({ task, why }: { readonly task: Task; readonly why: Explanatio
   return (
     <span class={tone === 'bad' ? 'bad' : ''}>
       <Icon of={glyph} tone={tone} /> <Sentence text={text} />
+      {task.running_steps !== undefined && (
+        <>
+          , in {task.running_steps.total === 1 ? 'step' : 'steps'}{' '}
+          <b>{runningStepsText(task.running_steps)}</b>
+        </>
+      )}
       {task.status === 'running' && task.progress !== null && <Share of={task.progress.share} />}
       {task.proposal !== null && (
         <>

@@ -1,0 +1,37 @@
+/** Splits a value that is too long for one answer. */
+import { invalidField } from '../domain/model/errors.ts';
+import { ANSWER_BYTES_MAX } from './budget.ts';
+import { prefixOf, textOf, UNTRUSTED_BYTES_MAX } from './untrusted.ts';
+
+interface Part {
+  readonly text: string;
+  /** Size of the whole value. */
+  readonly bytes: number;
+  readonly nextOffset: number | null;
+}
+
+/** Room in an answer for what surrounds a part. */
+const ENVELOPE_BYTES = 500;
+
+/** The part of a value's text or JSON that starts at a byte offset. Throws `INVALID`, naming the field that the offset came from. */
+export function partOf(
+  value: unknown,
+  { field, offset }: { readonly field: 'offset' | 'after'; readonly offset: number },
+): Part {
+  const data = Buffer.from(textOf(value));
+  // A UTF-8 continuation byte has the form 10xxxxxx.
+  if (offset > data.length || (data[offset] ?? 0) >> 6 === 0b10)
+    throw invalidField(
+      field,
+      field === 'offset'
+        ? 'must be 0 or the next_offset of the previous part'
+        : 'must be the next_cursor of the previous call',
+    );
+  for (let size = UNTRUSTED_BYTES_MAX; ; size /= 2) {
+    const text = prefixOf(data.subarray(offset), size);
+    // Escapes can make a text six times as long.
+    if (Buffer.byteLength(JSON.stringify(text)) > ANSWER_BYTES_MAX - ENVELOPE_BYTES) continue;
+    const end = offset + Buffer.byteLength(text);
+    return { text, bytes: data.length, nextOffset: end < data.length ? end : null };
+  }
+}

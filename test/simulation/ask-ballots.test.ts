@@ -1,0 +1,48 @@
+/** The ballots in the message that ends a vote. */
+import { expect, test } from 'vitest';
+import type { AskBallot } from '../../src/wire/messages/durable.ts';
+import { waitingFleet } from './support/waiting-fleet.ts';
+
+/** The people approve in order. The task reads the decision a day later, after the proposal has been dropped. */
+async function ballotsOf(reasons: Readonly<Record<string, string | undefined>>): Promise<AskBallot[]> {
+  const people = Object.keys(reasons);
+  const proposal = { type: 'go', people, approvals: people.length };
+  const { fleet, pass } = await waitingFleet(
+    {
+      job: (attempt) => {
+        const [end] = attempt.messages;
+        if (end?.kind === 'vote') return end.ballots;
+        const wake = { at: attempt.at + 86_400_000, children: 'none' } as const;
+        return attempt.suspend({ votes: [{ key: 'may', proposal }] }, wake);
+      },
+    },
+    { settings: { decidedProposalsMax: 1 } },
+  );
+  await pass(90_000);
+  const task = await fleet.submit({ type: 'job' });
+  await pass(1_000);
+  const id = (await fleet.workflow(task.id)).children[0]!.id;
+  for (const person of people)
+    await fleet.vote({ proposal: id, person, decision: 'approve', reason: reasons[person] });
+  for (const type of ['one', 'two']) await fleet.propose({ type, timeoutMs: 1_000 });
+  await pass(60_000);
+  await expect(fleet.proposal(id)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  return (await task.result()) as AskBallot[];
+}
+
+test('name their voters and reasons, and outlive the proposal', async () => {
+  expect(await ballotsOf({ bob: 'within budget', alice: undefined })).toEqual([
+    { voter: 'bob', decision: 'approve', reason: 'within budget', isPerson: true },
+    { voter: 'alice', decision: 'approve', reason: null, isPerson: true },
+  ]);
+});
+
+test('take at most 16 KiB, because the last reasons are shortened', async () => {
+  const reason = 'x'.repeat(1_000);
+  const ballots = await ballotsOf(
+    Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`p${i}`, reason])),
+  );
+  expect(ballots).toHaveLength(30);
+  expect([ballots[0]?.reason, ballots[29]?.reason]).toEqual([reason, `${'x'.repeat(79)}…`]);
+  expect(JSON.stringify(ballots).length).toBeLessThan(17_000);
+});
