@@ -91,6 +91,8 @@ export class SimulatedLedger {
 
   /** Sets the broker's clock, which cron schedules follow, to the true time plus `ms`. */
   skewClock(ms: number): void {
+    // The leader reads this clock by polling, so no time may be skipped until it has.
+    this.#laws.scheduler.disturb();
     this.stream.clockSkewMs = ms;
   }
 
