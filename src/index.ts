@@ -10,7 +10,7 @@ export {
 export { DoNotRetry, type RunningTask } from './runtime/agent/attempts.ts';
 export type { LowerVersionOptions } from './sdk/fleet/lower-version.ts';
 export type { AssignedTask } from './runtime/agent/running-task.ts';
-export type { Handler, HandlerContext } from './sdk/handler.ts';
+export type { Handler, HandlerContext, WorkflowContext, WorkflowHandler } from './sdk/handler.ts';
 export {
   agentMachine,
   coordinatorMachine,
@@ -112,5 +112,18 @@ export type { TaskChoice } from './domain/tasks/filters.ts';
 export type { TaskOptionValues } from './domain/tasks/options.ts';
 export { RetryLater, type RetryLaterOptions } from './runtime/agent/retry-later.ts';
 export { ChildFailed } from './sdk/steps/child-failed.ts';
-export type { AskResult, ChildOutcome, ReceiveOptions, StepFunctions, StepInfo } from './sdk/steps/steps.ts';
+export { Cancelled } from './sdk/steps/cancelled.ts';
+export type { Continuation } from './sdk/steps/continuation.ts';
+export type {
+  AskResult,
+  ChildOutcome,
+  NamedRecipient,
+  ReceiveOptions,
+  StepFunctions,
+  StepInfo,
+  StepOptions,
+  TryInfo,
+  WaitOptions,
+  WorkflowFunctions,
+} from './sdk/steps/steps.ts';
 export type { Stored } from './sdk/steps/stored.ts';

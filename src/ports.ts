@@ -17,6 +17,8 @@ export interface Clock {
   /** A delay of 0 runs after the input that is already pending. */
   setTimeout(run: () => void, ms: number): TimerHandle;
   clearTimeout(timer: TimerHandle): void;
+  /** Runs once the promise callbacks that are ready, and all that follow from them, have run. Default: a timeout of 0. */
+  readonly afterMicrotasks?: (run: () => void) => void;
   /**
    * The clock for ledger time and the timers that follow it. Default: this one. A simulation has a second clock here, which jumps over
    * idle time while the clock of heartbeats and timeouts stands still.

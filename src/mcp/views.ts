@@ -55,6 +55,7 @@ const StepSchema = Type.Object(
   {
     name: Type.String(),
     kind: Type.String(),
+    isWait: Type.Boolean(),
     state: Type.Enum([...stepStates]),
     startedAt: Type.Number(),
     tookMs: Type.Union([Type.Number(), Type.Null()]),

@@ -1,6 +1,6 @@
 /** The version of a handler's code. It is kept on the function, so that it survives in a record such as `{ order: order.handle().handler }`. */
 import { FIRST_VERSION, type TypeVersion, type TypeVersions } from '../domain/versions/versions.ts';
-import type { Handler } from './handler.ts';
+import type { WorkflowHandler } from './handler.ts';
 import { processWide } from './process-wide.ts';
 
 type Code = Omit<TypeVersion, 'type'>;
@@ -15,24 +15,34 @@ const codeKey: unique symbol = Symbol.for('conclave.version');
 const machines = processWide('machineVersions', () => new Map<string, Code>());
 
 /** Undefined for a plain function. */
-export function codeOf(handler: Handler): Code | undefined {
+export function codeOf(handler: WorkflowHandler): Code | undefined {
   return (handler as { readonly [codeKey]?: Code })[codeKey];
 }
 
 /** Leaves `handler` unchanged, since other types may share it. */
-export function withCode(handler: Handler, code: Code | undefined): Handler {
+export function withCode<Given extends WorkflowHandler>(handler: Given, code: Code | undefined): Given {
   if (code === undefined) return handler;
-  const marked: Handler = (task, context) => handler(task, context);
+  const marked = ((task, context) => handler(task, context)) as Given;
   return Object.assign(marked, { [codeKey]: code });
 }
 
-export function withMachineCode(type: string, handler: Handler, code: Code): Handler {
+export function withMachineCode<Given extends WorkflowHandler>(
+  type: string,
+  handler: Given,
+  code: Code,
+): Given {
   machines.set(type, code);
   return withCode(handler, code);
 }
 
 /** The handler of an item in a list of `tasks`, with the item's version. */
-export function listedHandler({ handler, version }: { handler: Handler; version?: number }): Handler {
+export function listedHandler({
+  handler,
+  version,
+}: {
+  handler: WorkflowHandler;
+  version?: number;
+}): WorkflowHandler {
   const code = codeOf(handler);
   return version === undefined || version === code?.version
     ? handler
@@ -40,7 +50,7 @@ export function listedHandler({ handler, version }: { handler: Handler; version?
 }
 
 /** What an agent with these handlers announces. */
-export function versionsOfHandlers(handlers: Readonly<Record<string, Handler>>): TypeVersions {
+export function versionsOfHandlers(handlers: Readonly<Record<string, WorkflowHandler>>): TypeVersions {
   return Object.entries(handlers).flatMap(([type, handler]) => {
     const code = codeOf(handler) ?? machines.get(type);
     const isDefault = code === undefined || (code.version === FIRST_VERSION && code.digest === undefined);

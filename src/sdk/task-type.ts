@@ -13,8 +13,11 @@ import { given, isRecord } from '../domain/model/fields.ts';
 import { FIRST_VERSION, type VersionFields } from '../domain/versions/versions.ts';
 import type { AssignedTask } from '../runtime/agent/running-task.ts';
 import { withCode } from './handler-version.ts';
+import { Continuation } from './steps/continuation.ts';
+import { define } from './steps/definition.ts';
+import { YEAR_MS } from '../domain/tasks/option-kinds.ts';
 import { positiveNumber } from './option-values.ts';
-import type { Handler, HandlerContext } from './handler.ts';
+import type { Handler, WorkflowContext } from './handler.ts';
 import { DEPTH_MAX } from '../wire/codec.ts';
 import { checkNames } from '../wire/unknown-name.ts';
 import type { EndedView } from './awaiting.ts';
@@ -24,7 +27,14 @@ import { taskType } from './task-type-key.ts';
 import type { TaskInput, TaskOptions, TaskOutcome } from './task.ts';
 import { isTypeName, nameProblem } from '../lib/parse/name.ts';
 
-export interface TaskTypeOptions<PayloadInput, Payload, ResultInput, Result> {
+export interface TaskTypeOptions<
+  PayloadInput,
+  Payload,
+  ResultInput,
+  Result,
+  MessageInput = unknown,
+  Message = MessageInput,
+> {
   /**
    * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
    * value, typed `unknown`.
@@ -42,6 +52,13 @@ export interface TaskTypeOptions<PayloadInput, Payload, ResultInput, Result> {
    * version that has run it, submitted it or sent it an unread message. Default 1.
    */
   readonly version?: number | undefined;
+  /** Schema of the messages that its tasks take. It types and validates `send` and `receive`. Default: any value, typed `unknown`. */
+  readonly messages?: StandardSchema<MessageInput, Message> | undefined;
+  /**
+   * Makes a cancellation or expiry graceful: waits throw `Cancelled`, and the handler has this long to clean up, at most a year. Each step
+   * then costs a second write. Default: the task is cancelled at once.
+   */
+  readonly cleanupMs?: number | undefined;
 }
 
 /** A handler and its task type, for the `tasks` list of `joinFleet`. */
@@ -64,6 +81,8 @@ export interface TaskType<
   Payload = PayloadInput,
   ResultInput = unknown,
   Result = ResultInput,
+  MessageInput = unknown,
+  Message = MessageInput,
 > {
   /** Name of the type. */
   readonly type: string;
@@ -71,6 +90,8 @@ export interface TaskType<
   readonly payload: StandardSchema<PayloadInput, Payload> | null;
   /** Schema of the result, or null to accept any value. */
   readonly result: StandardSchema<ResultInput, Result> | null;
+  /** Schema of the messages, or null to accept any value. */
+  readonly messages?: StandardSchema<MessageInput, Message> | null;
   /** The version given to `defineTask`. Default 1. */
   readonly version?: number;
   /** Builds a task for `submit` or `submitMany`. The payload is validated on submission. */
@@ -81,7 +102,10 @@ export interface TaskType<
    * version.
    */
   handle(
-    run: (task: AssignedTask<Payload>, context: HandlerContext) => ResultInput | Promise<ResultInput>,
+    run: (
+      task: AssignedTask<Payload>,
+      context: WorkflowContext<Message, PayloadInput>,
+    ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
   ): TaskHandler;
 }
 
@@ -100,16 +124,21 @@ export function defineTask<
   Payload = PayloadInput,
   ResultInput = unknown,
   Result = ResultInput,
+  MessageInput = unknown,
+  Message = MessageInput,
 >(
   type: string,
-  options: TaskTypeOptions<PayloadInput, Payload, ResultInput, Result> = {},
-): TaskType<PayloadInput, Payload, ResultInput, Result> {
+  options: TaskTypeOptions<PayloadInput, Payload, ResultInput, Result, MessageInput, Message> = {},
+): TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message> {
   checkDefinition(type, options);
   const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
-  const definition: TaskType<PayloadInput, Payload, ResultInput, Result> = {
+  const { messages, cleanupMs } = options;
+  const forSteps = { messages, cleanupMs: cleanupMs === undefined ? undefined : Math.ceil(cleanupMs) };
+  const definition: TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message> = {
     type,
     payload,
     result,
+    messages: messages ?? null,
     version,
     task: (sent, more = {}) => ({
       ...versionFieldsOf(definition),
@@ -124,8 +153,11 @@ export function defineTask<
       const handler: Handler = async (task, context) => {
         const { startVersion = version } = task;
         const taken = { ...task, startVersion, payload: await received(payload, task.payload, 'payload') };
-        const returned = await run(taken, context);
-        if (result !== null) await checkResult(result, returned);
+        define(context, forSteps);
+        const returned = await run(taken, context as WorkflowContext<Message, PayloadInput>);
+        if (returned instanceof Continuation)
+          await received(payload, structuredClone(returned.payload), 'payload');
+        else if (result !== null) await checkResult(result, returned);
         return returned;
       };
       return { type, handler: withCode(handler, { version }), version };
@@ -147,11 +179,16 @@ function checkDefinition(type: string, options: object): void {
     result: true,
     defaults: true,
     version: positiveNumber,
+    messages: true,
+    cleanupMs: (ms: unknown) =>
+      typeof ms === 'number' && ms > 0 && ms <= YEAR_MS
+        ? null
+        : 'must be a number of milliseconds above 0, up to a year',
   });
   const fields: FieldProblem[] = [];
   if (typeof type !== 'string' || !isTypeName(type))
     fields.push({ field: 'type', message: nameProblem('type') });
-  for (const field of ['payload', 'result'] as const) {
+  for (const field of ['payload', 'result', 'messages'] as const) {
     const schema = (options as Readonly<Record<string, unknown>>)[field];
     if (schema !== undefined && !isStandardSchema(schema))
       fields.push({ field, message: 'must be a Standard Schema, such as a zod, valibot or arktype schema' });

@@ -1,17 +1,17 @@
 /** Registers the promises of user handlers with the world, so that their continuations run between simulation steps. */
 import { codeOf, withCode } from '../sdk/handler-version.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
-import type { Handler } from '../sdk/handler.ts';
+import type { WorkflowHandler } from '../sdk/handler.ts';
 import type { WhileLeading } from '../sdk/while-leading.ts';
 import type { SimulatedHost } from './host.ts';
 import type { SimulatedWorld } from './world.ts';
 
 export function trackedHandlers(
   world: SimulatedWorld,
-  handlers: Readonly<Record<string, Handler>>,
-): Record<string, Handler> {
+  handlers: Readonly<Record<string, WorkflowHandler>>,
+): Record<string, WorkflowHandler> {
   const tracked =
-    (handler: Handler): Handler =>
+    (handler: WorkflowHandler): WorkflowHandler =>
     (task, context) =>
       track(world, () => handler(task, context));
   return Object.fromEntries(

@@ -23,6 +23,8 @@ export interface PlainOptions {
   readonly bytesMax?: number;
   /** The value comes from a decoder, which represents an object as a `Map` with keys of any type. */
   readonly isDecoded?: boolean;
+  /** Returns plain data that replaces an object, or undefined to leave it to the usual rules. */
+  readonly convert?: (value: object) => unknown;
 }
 
 /** Returns a plain-data copy. Throws `INVALID` listing the fields that cannot be sent, or `TOO_LARGE`. */
@@ -110,6 +112,8 @@ class Copy {
   #inside(given: object): unknown {
     if (Array.isArray(given)) return this.#list(given);
     if (this.#options.isDecoded === true) return this.#decoded(given);
+    const converted = this.#options.convert?.(given);
+    if (converted !== undefined) return this.#value(converted);
     const numbers = numbersIn(given);
     if (numbers !== null) return this.#list(numbers);
     if (!speaksForItself(given)) return this.#fields(given);

@@ -1,5 +1,6 @@
 /** Schemas of clients' requests about tasks that wait: sending a message, and reading what a task keeps. */
 import { NAME_LENGTH_MAX, SENDS_MAX } from '../domain/durable/bounds.ts';
+import { journalMarks } from '../domain/durable/durable-model.ts';
 import { proposalStatuses, taskStatuses } from '../domain/model/statuses.ts';
 import { Label, StartSchema, versionFields, WakeSchema } from './messages/durable.ts';
 import { Id, key, page, preview, TypeName } from './messages/fields.ts';
@@ -76,9 +77,19 @@ export type WorkflowQuery = Static<typeof WorkflowSchema>;
 
 const SavedViewSchema = Closed({
   name: Text('name of the value or step'),
-  kind: Nullable(Type.String(), 'what saved it: step, sleep, call, ask, receive or machine; null for `save`'),
+  kind: Nullable(
+    Type.String(),
+    'what saved it: a kind of step, `try` for a step that has not ended, `failure`, `part` or `machine`; null for `save`',
+  ),
   at: Time('when it was saved'),
   tookMs: Nullable(Type.Number(), 'how long it took to compute; null if unknown'),
+  startedAt: Type.Optional(
+    Time('when the step or wait began; absent, like the next fields, before ledger format 4'),
+  ),
+  endedAt: Type.Optional(Nullable(Type.Number(), 'when it ended; null while it is open')),
+  tries: Type.Optional(Count('tries of a step that have ended')),
+  step: Type.Optional(Text('the step that failed, or that this one ran in')),
+  mark: Type.Optional(words(journalMarks, 'why it has no result')),
   value: Type.Unknown(described('the value; null if there is a preview')),
   preview: Type.Optional(PreviewSchema),
 });

@@ -270,7 +270,7 @@ describe('cleanup', () => {
         job: async (attempt) => {
           await attempt.commit({ cleanupMs: HOUR });
           await cancellationOf(attempt);
-          attempt.throwIfAborted();
+          if (attempt.interruption !== null) throw attempt.interruption.reason;
           await attempt.commit({ values: [{ name: 'told', value: attempt.cancellation?.isExpiry }] });
           throw new Error('the undo failed');
         },
@@ -362,7 +362,7 @@ describe('cleanup', () => {
     if (end === 'force') expect(await task.cancel({ force: true })).toBe('cancelled');
     await pass(end === 'force' ? SECOND : 2 * MINUTE);
     expect(await task.status()).toBe('cancelled');
-    if (status === 'running') expect(() => attempts.at(-1)!.throwIfAborted()).toThrow();
+    if (status === 'running') expect(attempts.at(-1)!.interruption).not.toBeNull();
   });
 
   test('a child cleans up when its parent is cancelled, and so does a successor that has not run', async () => {

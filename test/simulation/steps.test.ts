@@ -49,7 +49,7 @@ describe('save', () => {
     });
   });
 
-  test('of a stale attempt is refused, and its next step does not run', async () => {
+  test('of a stale attempt ends it where no catch sees that', async () => {
     const ends: unknown[] = [];
     const { fleet, hostOf, worker, pass, sleep } = await stage({
       work: async ({ attempt }, { save, step }) => {
@@ -67,7 +67,7 @@ describe('save', () => {
     await pass(20_000);
     hostOf('ada').resume();
     expect(await task.outcome()).toMatchObject({ status: 'completed', agent: 'bob' });
-    expect(ends).toEqual(['CONFLICT']);
+    expect(ends).toEqual([]);
     expect((await fleet.workflow(task.id)).saved).toEqual([]);
   });
 
@@ -254,14 +254,6 @@ const mistakes: Record<string, readonly [RegExp, (context: HandlerContext) => Pr
     /name a is used twice/,
     ({ step }) => step('a', () => 1).then(() => step('a', () => 2)),
   ],
-  'a race of waits': [
-    /a and b wait at the same time/,
-    (c) => Promise.race([c.receive('a'), c.sleep('b', 1)]),
-  ],
-  'two calls at once': [
-    /give call a list/,
-    ({ call }) => Promise.all([call('a', { type: 'child' }), call('b', { type: 'child' })]),
-  ],
   'a wait inside a step': [
     /sleep b is called inside step a/,
     ({ step, sleep }) => step('a', () => sleep('b', 1)),
@@ -293,7 +285,7 @@ test('bad arguments throw INVALID and name the field', async () => {
       for (const run of [
         () => step('', () => 1),
         () => step('a', any(1)),
-        () => step('b', () => ({ n: NaN })),
+        () => step('b', () => 1, { retries: -1 }),
         () => save(any(1), 1),
         () => sleep('c', any('1s')),
         () => receive('d', any({ timeout: 1 })),
@@ -306,7 +298,7 @@ test('bad arguments throw INVALID and name the field', async () => {
     },
   });
   expect((await outcome('work')).result).toEqual([
-    ...['name', 'fn', 'result of step b.n', 'name', 'ms', 'timeout'],
+    ...['name', 'fn', 'retries', 'name', 'ms', 'timeout'],
     ...['proposal.people', 'tasks.1.priority', 'task'],
   ]);
 });
@@ -367,7 +359,7 @@ test('ask returns the decision, and opens one vote', async () => {
   await pass(HOUR);
   const [{ id } = { id: '' }] = (await fleet.proposals()).proposals;
   await fleet.vote({ proposal: id, person: 'alice', decision: 'approve' });
-  expect(await task.result()).toEqual({ id, status: 'approved', approved: true });
+  expect(await task.result()).toMatchObject({ id, status: 'approved', approved: true });
   expect((await fleet.proposals()).proposals).toHaveLength(1);
 });
 

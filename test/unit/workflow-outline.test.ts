@@ -24,8 +24,16 @@ test('a wait that was saved with the next step ends where that step began', () =
     saved('work', 'step', 900, 500, 7),
   ];
   expect(stepsOf(values, suspended, 1_000)).toEqual([
-    { name: 'may', kind: 'ask', state: 'done', startedAt: 300, tookMs: 100, summary: 'approved' },
-    { name: 'work', kind: 'step', state: 'done', startedAt: 400, tookMs: 500, summary: '7' },
+    {
+      name: 'may',
+      kind: 'ask',
+      isWait: true,
+      state: 'done',
+      startedAt: 300,
+      tookMs: 100,
+      summary: 'approved',
+    },
+    { name: 'work', kind: 'step', isWait: false, state: 'done', startedAt: 400, tookMs: 500, summary: '7' },
   ]);
 });
 

@@ -45,6 +45,8 @@ export interface JournalEntry {
   readonly beside?: string;
   /** The step ran inside the one that `of` names. */
   readonly isInner?: true;
+  /** The result holds stored errors. */
+  readonly hasErrors?: true;
   /** Why the work has no result. */
   readonly mark?: JournalMark;
 }

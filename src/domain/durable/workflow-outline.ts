@@ -2,9 +2,10 @@
  * Arranges a task's saved values as steps with times, and its children by the step that started them. The command, MCP and the
  * console share it. The records that it reads are written in `src/sdk/steps/`; any task may save other shapes, so none is trusted.
  */
-import { counted } from '../../lib/counted.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { isRecord } from '../model/fields.ts';
+import type { JournalMark } from './durable-model.ts';
+import { isStepKind, recordKinds, stepKinds } from './step-kinds.ts';
 
 /** Enough of a value for one line, and for the leading fields of a wait's record. */
 export const OUTLINE_PREVIEW_LENGTH = 200;
@@ -19,6 +20,12 @@ interface Saved extends Valued {
   readonly kind: string | null;
   readonly at: number;
   readonly tookMs: number | null;
+  /** Absent, like the next fields, in a record without a journal entry. */
+  readonly startedAt?: number | undefined;
+  readonly endedAt?: number | null | undefined;
+  readonly tries?: number | undefined;
+  readonly step?: string | undefined;
+  readonly mark?: JournalMark | undefined;
 }
 
 interface Owner {
@@ -27,13 +34,14 @@ interface Owner {
 }
 
 /** `woken`: the task runs again, and saves the end of the wait with its next step. `unfinished`: the task ended first. */
-export const stepStates = ['done', 'waiting', 'woken', 'unfinished'] as const;
+export const stepStates = ['done', 'failed', 'waiting', 'woken', 'unfinished'] as const;
 
 export interface WorkflowStep {
   readonly name: string;
   readonly kind: string;
+  readonly isWait: boolean;
   readonly state: (typeof stepStates)[number];
-  /** Ledger time. For a finished `ask` or `receive` it is an estimate, since only the duration is saved. */
+  /** Ledger time. For a finished `ask` or `receive` without a journal entry, it is an estimate. */
   readonly startedAt: number;
   /** So far, unless it is done. Null for a value that has no duration. */
   readonly tookMs: number | null;
@@ -41,15 +49,42 @@ export interface WorkflowStep {
   readonly summary: string;
 }
 
-const waits: ReadonlySet<string | null> = new Set(['call', 'ask', 'receive']);
+const markTexts: Readonly<Record<JournalMark, string>> = {
+  timedOut: 'timed out',
+  cancelled: 'cancelled',
+  withdrawn: 'withdrawn',
+  refused: 'refused by its schema',
+  dropped: 'left open by the handler',
+  dormant: 'no longer asked for',
+};
+
+function isWait(kind: string | null): boolean {
+  return isStepKind(kind) && stepKinds[kind].isWait;
+}
 
 /** In the order of their first save, without the parts that hold large values. */
 export function stepsOf(saved: readonly Saved[], owner: Owner, now: number): WorkflowStep[] {
   const steps: WorkflowStep[] = [];
-  for (const each of saved.filter(({ kind }) => kind !== 'part').toReversed()) {
-    const { name, kind } = each;
+  const failed = new Set(
+    saved.flatMap(({ kind, step, startedAt }) =>
+      kind === recordKinds.failure ? `${startedAt ?? 0} ${step ?? ''}` : [],
+    ),
+  );
+  // The record of a step's tries stays behind when its failure is stored.
+  const isShown = ({ kind, name, startedAt }: Saved): boolean =>
+    kind !== recordKinds.part && !(kind === recordKinds.try && failed.has(`${startedAt ?? 0} ${name}`));
+  for (const each of saved.filter(isShown).toReversed()) {
+    const kind =
+      each.kind === recordKinds.try || each.kind === recordKinds.failure ? 'step' : (each.kind ?? 'save');
     const times = timesOf(each, owner, { now: owner.endedAt ?? now, nextAt: steps.at(-1)?.startedAt });
-    steps.push({ name, kind: kind ?? 'save', ...times, summary: summaryOf(each) });
+    const isOpen = times.state !== 'done' && times.state !== 'failed';
+    steps.push({
+      name: each.name,
+      kind,
+      isWait: isWait(kind),
+      ...times,
+      summary: summaryOf(each, kind, isOpen),
+    });
   }
   return steps.toReversed();
 }
@@ -65,29 +100,58 @@ function timesOf(
     startedAt,
     tookMs: Math.max(0, now - startedAt),
   });
+  if (saved.startedAt !== undefined) {
+    const { startedAt, mark } = saved;
+    if (mark === 'dropped' || mark === 'dormant') return { state: 'unfinished', startedAt, tookMs: null };
+    const hasFailed =
+      kind === recordKinds.failure ||
+      mark === 'refused' ||
+      (kind === 'call' && valueLine(saved).includes('"failure":{"id"'));
+    const state = mark === 'cancelled' || mark === 'withdrawn' ? 'unfinished' : hasFailed ? 'failed' : 'done';
+    if (saved.endedAt !== null) return { state, startedAt, tookMs };
+    // The end of a sleep is saved only with the next step.
+    if (kind !== 'sleep') return open(startedAt);
+  }
   if (kind === 'sleep' && tookMs !== null) {
     const until = numberIn(saved, 'until') ?? at + tookMs;
     const startedAt = until - tookMs;
     return until > now ? open(startedAt) : { state: 'done', startedAt, tookMs };
   }
-  if (!waits.has(kind)) return { state: 'done', startedAt: at - (tookMs ?? 0), tookMs };
+  if (!isWait(kind)) return { state: 'done', startedAt: at - (tookMs ?? 0), tookMs };
   const since = numberIn(saved, 'since');
   if (tookMs === null) return open(since ?? at);
   // The end of a wait is saved with the next step, which may have run for long.
   return { state: 'done', startedAt: since ?? Math.min(at, nextAt) - tookMs, tookMs };
 }
 
-function summaryOf(saved: Saved): string {
-  const { kind, value, preview, tookMs } = saved;
-  const record = isRecord(value) ? value : {};
-  if (kind === 'sleep') return '';
-  if (kind === 'call') return counted(numberIn(saved, 'count') ?? 0, 'task');
-  if (kind === 'ask') return typeof record['status'] === 'string' ? record['status'] : '';
-  if (kind !== 'receive') return valueLine(saved);
-  if (tookMs === null) return '';
-  if (preview !== undefined) return `${preview.text.replace(/^\{"message":/, '')}…`;
-  if (record['isTimedOut'] === true) return 'timed out';
-  return 'part' in record ? 'a large message' : JSON.stringify(record['message'] ?? null);
+function summaryOf(saved: Saved, kind: string, isOpen: boolean): string {
+  const { value, mark, tries = 0 } = saved;
+  const line = valueLine(saved);
+  if (mark !== undefined && mark !== 'refused') return markTexts[mark];
+  const record = {
+    value,
+    line,
+    isOpen,
+    isEarlier: saved.startedAt === undefined,
+    numberIn: (field: 'count') => numberIn(saved, field),
+  };
+  const result =
+    saved.kind === recordKinds.failure
+      ? failureLine(line)
+      : isStepKind(kind)
+        ? stepKinds[kind].summary(record)
+        : line;
+  const notes = [
+    mark === undefined ? '' : markTexts[mark],
+    tries > (isOpen ? 0 : 1) ? `${tries} ${tries === 1 ? 'try' : 'tries'}` : '',
+    result,
+  ];
+  return notes.filter((each) => each !== '').join(': ');
+}
+
+/** A stored error's message comes early in its record, so a preview has its beginning. */
+function failureLine(line: string): string {
+  return /"message":"((?:[^"\\]|\\.)*)/.exec(line)?.[1] ?? line;
 }
 
 /** A value as JSON, or its preview. Empty for null. */

@@ -8,6 +8,7 @@ import type { TypeVersions } from '../../domain/versions/versions.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import { attemptKey } from '../../domain/model/state.ts';
+import type { Random } from '../../ports.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import { Attempts } from './attempts.ts';
@@ -23,6 +24,7 @@ import { AgentOutput } from '../output/agent-output.ts';
 /** What the node supplies. */
 export interface WorkOptions extends AgentDependencies {
   readonly settings: Settings;
+  readonly random: Random;
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
   readonly versions?: TypeVersions;
   readonly vote: VoteHandler | null;
@@ -98,11 +100,11 @@ export class AssignedWork {
   }
 
   take(message: WorkMessage): void {
-    const { isUnknown, at, assign, abort, cleanup, vote } = message;
+    const { isUnknown, at, assign, abort, cleanup, vote, format = 0, reachableFormat = format } = message;
     if (isUnknown) this.#options.onUnknown();
     if (assign.length > 0) this.#reachableFormat = message.reachableFormat ?? message.format ?? FORMAT_BASE;
     if (this.#options.isDraining()) for (const assignment of assign) this.#turnAway(assignment);
-    else this.attempts.start(this.#withRecordedVersion(assign), at);
+    else this.attempts.start(this.#withRecordedVersion(assign), at, { format, reachableFormat });
     for (const { id, attempt, reason } of abort) this.#abort(id as TaskId, attempt, reason);
     for (const { id, attempt, at: since, isExpiry } of cleanup ?? [])
       this.attempts.cancelled(id, attempt, { at: since, isExpiry });

@@ -8,7 +8,7 @@ import { shareOf } from '../../domain/model/share.ts';
 import type { Problem } from '../../domain/model/errors.ts';
 import { attemptKey } from '../../domain/model/state.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
-import type { Assignment } from '../../wire/messages/work.ts';
+import { NOT_ASSIGNED, type Assignment } from '../../wire/messages/work.ts';
 import { unpacked } from '../../wire/packed.ts';
 import type { Log } from '../messaging/log.ts';
 import { Timeout } from '../messaging/timeout.ts';
@@ -19,7 +19,7 @@ import { resultToSend } from './packed-changes.ts';
 import type { AgentReport } from './reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
 import type { DurableAttempt } from './durable-attempt.ts';
-import type { DurableControl, RunningAttempt } from './running-attempt.ts';
+import type { DurableControl, Formats, RunningAttempt } from './running-attempt.ts';
 import { RecentKeys } from './recent-keys.ts';
 import type { RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
@@ -40,6 +40,7 @@ const START_REPORT_MS = 250;
 const SAY_PAUSE_MS = 10;
 /** Number of ended attempts to remember: a duplicate assignment may arrive much later. */
 const ENDED_KEPT = 10_000;
+const STOPPED = 'its agent has stopped';
 
 export interface AttemptsOptions extends Omit<DurableHost, 'end' | 'failure'> {
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
@@ -76,7 +77,7 @@ export class Attempts {
     this.#durableHost = {
       ...options,
       end: (report) => this.#end(report),
-      failure: (running, thrown) => this.#failed(running, thrown, isFinal(thrown)),
+      failure: (running, thrown) => this.#threw(running, thrown),
     };
   }
 
@@ -97,7 +98,7 @@ export class Attempts {
     return listedSteps(this.#running.values());
   }
 
-  start(assignments: readonly Assignment[], sentAt?: number): void {
+  start(assignments: readonly Assignment[], sentAt?: number, formats: Formats = {}): void {
     const { clock, onChanged, report } = this.#options;
     const startedAt = clock.now();
     const startedOnLedgerClock = clock.ledgerClock?.now() ?? startedAt;
@@ -118,6 +119,7 @@ export class Attempts {
         startedAt,
         startedOnLedgerClock,
         sentAt,
+        formats,
         durable: null,
         isStartReported,
         batch: null,
@@ -153,7 +155,7 @@ export class Attempts {
     const running = this.#running.get(keyOf(id, attempt));
     if (running === undefined) return;
     running.isRevoked = true;
-    stop(running, reason);
+    stop(running, reason, reason !== NOT_ASSIGNED);
   }
 
   /** The attempt's task has begun to clean up. */
@@ -163,7 +165,7 @@ export class Attempts {
   }
 
   abortAll(reason: string): void {
-    for (const running of this.#running.values()) stop(running, reason);
+    for (const running of this.#running.values()) stop(running, reason, false);
   }
 
   /** Like `abortAll`, but attempts that throw from now on are reported as returned, not failed. */
@@ -176,7 +178,11 @@ export class Attempts {
   stop(): void {
     this.#isStopped = true;
     this.#sayTimer.clear();
-    for (const running of this.#running.values()) this.#durableOf(running).close('its agent has stopped');
+    for (const running of this.#running.values()) {
+      const durable = this.#durableOf(running);
+      durable.close(STOPPED);
+      durable.supervisor?.ended(new Error(STOPPED));
+    }
   }
 
   /** Call with the leader's answer to a commit. `refusal` is null if it was recorded. */
@@ -186,9 +192,8 @@ export class Attempts {
 
   /** Call when the leader has answered that the attempt is no longer this agent's. */
   stale(id: TaskId, attempt: number): void {
-    const reason = 'not assigned to this agent any more';
-    this.abort(id, attempt, reason);
-    this.#running.get(keyOf(id, attempt))?.durable?.close(reason);
+    this.abort(id, attempt, NOT_ASSIGNED);
+    this.#running.get(keyOf(id, attempt))?.durable?.close(NOT_ASSIGNED);
   }
 
   /** Call when the attempt's start is in the ledger. */
@@ -241,9 +246,14 @@ export class Attempts {
     let report: AgentReport = { kind: 'returned', id, attempt };
     try {
       // Skip an attempt that was aborted before it began: a handler waiting for the abort event would wait forever.
-      if (running.abort === null) report = this.#completed(running, await this.#handle(running));
+      if (running.abort === null) {
+        const result = await this.#handle(running);
+        const supervisor = running.durable?.supervisor ?? null;
+        report = this.#completed(running, supervisor === null ? result : await supervisor.returned(result));
+      }
     } catch (thrown) {
-      if (!this.#isHandingBack) report = this.#failed(running, thrown, isFinal(thrown));
+      running.durable?.supervisor?.threw(thrown);
+      if (running.durable?.isEnding !== true) report = this.#threw(running, thrown);
     }
     if (running.durable === null) this.#end(report);
     else running.durable.handlerEnded(report);
@@ -306,6 +316,13 @@ export class Attempts {
     onProgress();
   }
 
+  #threw(running: RunningAttempt, thrown: unknown): AgentReport {
+    const { id, attempt } = running;
+    return this.#isHandingBack
+      ? { kind: 'returned', id, attempt }
+      : this.#failed(running, thrown, isFinal(thrown));
+  }
+
   #failed({ id, attempt }: RunningAttempt, thrown: unknown, isFinal: boolean): AgentReport {
     const needsVersion = versionNeededBy(thrown);
     if (needsVersion !== null) return { kind: 'returned', id, attempt, needsVersion };
@@ -337,8 +354,10 @@ function keyOf(id: string, attempt: number): string {
   return attempt === 1 ? id : attemptKey(id, attempt);
 }
 
-function stop(running: RunningAttempt, reason: string): void {
-  (running.abort ??= new AbortController()).abort(new Error(reason));
+function stop(running: RunningAttempt, why: string, isVisible: boolean): void {
+  const { reason } = (running.interruption ??= { reason: new Error(why), isVisible });
+  (running.abort ??= new AbortController()).abort(reason);
+  running.durable?.supervisor?.aborted(reason);
 }
 
 /** `instanceof` can throw, for example on a revoked proxy. */

@@ -2,22 +2,39 @@
  * The primitive under steps and statecharts: what an attempt was given, and how it saves and suspends. Values are plain here; the
  * runtime checks and packs them.
  */
+import type { JournalEntry } from '../../domain/durable/durable-model.ts';
+import type { Blame } from '../../domain/model/events.ts';
 import { ConclaveError } from '../../domain/model/errors.ts';
 import type { Cancellation, Changes, Message, Wake } from '../../wire/messages/durable.ts';
 import type { TryEnd } from '../output/agent-output.ts';
 
-/** The kinds of saved values that a handler replays. */
-export const stepKinds = ['step', 'sleep', 'call', 'ask', 'receive'] as const;
-
-export function isStepKind(kind: string | undefined): boolean {
-  return (stepKinds as readonly unknown[]).includes(kind);
-}
-
 export interface SavedValue {
   readonly value: unknown;
   readonly kind?: string;
+  readonly journal?: JournalEntry;
   /** The packed form, which a change to `value` does not affect. */
   readonly stored: unknown;
+}
+
+/** The layer that runs a handler's steps, and so decides what the handler's end means. */
+export interface Supervisor {
+  /** Resolves with the task's result once the work that the handler left is done. Never settles if the attempt ends otherwise. */
+  returned(result: unknown): Promise<unknown>;
+  /** Must fail the attempt, unless it has ended. */
+  threw(thrown: unknown): void;
+  /** A failure or a hand-back is reported only when the returned work has settled, or after ten seconds. */
+  unfinished(): Promise<void> | null;
+  /** See `DurableAttempt.interruption`. */
+  aborted(reason: Error): void;
+  /** Nothing more of the attempt can be stored. */
+  ended(reason: Error): void;
+}
+
+/** Why the runtime has aborted an attempt's signal. */
+export interface Interruption {
+  readonly reason: Error;
+  /** The task was cancelled or ran too long, which its handler may see. Otherwise its agent is leaving, or has lost it. */
+  readonly isVisible: boolean;
 }
 
 /** `saved`, `messages` and `open` describe the task at the assignment. The attempt's own commits do not change them. */
@@ -31,6 +48,18 @@ export interface DurableAttempt {
   readonly saved: ReadonlyMap<string, SavedValue>;
   /** Unread messages, in ledger order. */
   readonly messages: readonly Message[];
+  /** Number of the latest message that it is shown, read or not. */
+  readonly shown: number;
+  /** The later unread messages, and the ledger time up to which there are no others. Never settles if the attempt ends first. */
+  fetchMessages(after: number): Promise<{ readonly messages: readonly Message[]; readonly at: number }>;
+  /** The fleet's ledger format, or 0 if its leader runs release 0.3.0 or an earlier one. */
+  readonly format: number;
+  /** The format to which a commit could raise the fleet. */
+  readonly reachableFormat: number;
+  /** What an earlier attempt passed to `reportLate`, if this one must wait for it. */
+  readonly late: string | null;
+  /** Wakes the task after this attempt has suspended it, because a branch has reached a step since. */
+  reportLate(step: string): void;
   /** Keys of the open children and votes. */
   readonly open: ReadonlySet<string>;
   /** This agent's version of the task's type. */
@@ -51,21 +80,25 @@ export interface DurableAttempt {
   /** Sets the changes that are stored with the result when the handler returns. */
   completeWith(changes: Changes): void;
   /** Ends the attempt as if the handler had thrown `error`, where the handler cannot catch it. Never settles. */
-  fail(error: unknown): Promise<never>;
+  fail(error: unknown, blame?: Blame): Promise<never>;
   /** The agent is leaving, and a step that starts now might not be saved in time. */
   readonly shouldHandBack: boolean;
   /** Ends the attempt without using a retry, so that another agent continues. Never settles. */
   handBack(): Promise<never>;
-  /** Like the method of the handler's signal, without creating that. */
-  throwIfAborted(): void;
-  /** Resolves once the promise callbacks that are ready now have run. */
-  nextTurn(): Promise<void>;
+  readonly interruption: Interruption | null;
+  /** Aborts the handler's signal, and gives the context a new one. */
+  renewSignal(reason: Error): void;
+  /** See `Clock.afterMicrotasks`. */
+  afterMicrotasks(run: () => void): void;
+  /** Returns the function that stops the timer. A simulation skips idle time only on the ledger's clock. */
+  setTimer(ms: number, clock: 'ledger' | 'local', run: () => void): () => void;
+  /** A random number in [0, 1). */
+  chance(): number;
   /** The handler has returned, thrown, suspended or failed. Nothing more may begin. */
   readonly isEnding: boolean;
   /** How many bytes of values and payloads one report can safely carry. A single value may be larger. */
   readonly changesBytesMax: number;
-  /** If set, a failure or a hand-back is reported only when the returned work has settled, or after ten seconds. */
-  unfinished: (() => Promise<void> | null) | null;
+  supervisor: Supervisor | null;
   /** Set once a task with `cleanupMs` is cleaning up: from the assignment, or when the leader's notice arrives. */
   readonly cancellation: Cancellation | null;
   /** Called when `cancellation` is set during the attempt. The runtime does not abort the handler's signal for it. */

@@ -1,12 +1,15 @@
 /** Implements `DurableAttempt` for one running attempt, and holds back its last report until its commits are answered. */
 import { FIRST_VERSION, versionIn, type TypeVersions } from '../../domain/versions/versions.ts';
 import { ConclaveError, type Problem } from '../../domain/model/errors.ts';
-import type { Clock } from '../../ports.ts';
+import { isStepKind, recordKinds } from '../../domain/durable/step-kinds.ts';
+import type { Blame } from '../../domain/model/events.ts';
+import type { Clock, Random } from '../../ports.ts';
 import type { Cancellation, Changes, DurablePage, Message, Wake } from '../../wire/messages/durable.ts';
+import { NEWS_CURSOR } from '../../wire/messages/durable.ts';
 import { unpacked } from '../../wire/packed.ts';
 import type { AgentOutput, TryEnd } from '../output/agent-output.ts';
 import { CommitQueue } from './commit-queue.ts';
-import { isStepKind, type DurableAttempt, type SavedValue } from './durable-attempt.ts';
+import type { DurableAttempt, Interruption, SavedValue, Supervisor } from './durable-attempt.ts';
 import { checkedWake, packedChanges } from './packed-changes.ts';
 import { fetchPages, type PageFetcherOptions } from './page-fetcher.ts';
 import type { AgentReport } from './reports.ts';
@@ -18,6 +21,7 @@ export interface DurableHost extends PageFetcherOptions {
   readonly changesBytesMax: number;
   readonly shortage: Shortage;
   readonly output: Pick<AgentOutput, 'write' | 'addToLogTail' | 'settleWithheld' | 'tryEnded' | 'checkpoint'>;
+  readonly random: Random;
   readonly versions?: TypeVersions;
   /** This process's own estimate of ledger time, if it follows the ledger. */
   readonly ledgerNow: () => number | null;
@@ -47,10 +51,14 @@ export class Durable implements DurableAttempt, DurableControl {
   readonly startVersion: number;
   readonly isLowered: boolean;
   readonly charts: readonly string[];
+  readonly shown: number;
+  readonly late: string | null;
+  readonly format: number;
+  readonly reachableFormat: number;
   readonly changesBytesMax: number;
   isReplaying = false;
   isEnding = false;
-  unfinished: DurableAttempt['unfinished'] = null;
+  supervisor: Supervisor | null = null;
   writer: DurableAttempt['writer'] = null;
   runningSteps: DurableAttempt['runningSteps'] = null;
   cancellation: Cancellation | null;
@@ -73,6 +81,10 @@ export class Durable implements DurableAttempt, DurableControl {
     this.startVersion = assignment.startVersion ?? FIRST_VERSION;
     this.isLowered = assignment.isLowered === true;
     this.charts = assignment.charts ?? [];
+    this.shown = assignment.durable?.shown ?? 0;
+    this.late = assignment.durable?.late ?? null;
+    this.format = running.formats.format ?? 0;
+    this.reachableFormat = running.formats.reachableFormat ?? this.format;
     this.cancellation = assignment.durable?.cancellation ?? null;
     this.changesBytesMax = host.changesBytesMax;
     // A 0.2.0 leader sends no time. It also refuses every commit, so the wall clock is never stored.
@@ -110,10 +122,31 @@ export class Durable implements DurableAttempt, DurableControl {
   #take({ saved, messages, open }: DurablePage): void {
     for (const each of saved) {
       this.saved.set(each.name, { ...each, value: unpacked(each.value), stored: each.value });
-      this.isReplaying ||= isStepKind(each.kind);
+      this.isReplaying ||= isStepKind(each.kind) || Object.hasOwn(recordKinds, each.kind ?? '');
     }
     for (const message of messages) this.messages.push(unpackedMessage(message));
     for (const key of open) this.open.add(key);
+  }
+
+  fetchMessages(after: number): ReturnType<DurableAttempt['fetchMessages']> {
+    const news = { messages: [] as Message[], at: this.at };
+    return new Promise((resolve) => {
+      fetchPages(this.#host, {
+        running: this.#running,
+        cursor: `${NEWS_CURSOR}${after}`,
+        onPage: ({ messages }, now) => {
+          for (const message of messages) news.messages.push(unpackedMessage(message));
+          news.at = now ?? news.at;
+        },
+        onDone: (isComplete) => (isComplete ? resolve(news) : void this.handBack()),
+        onError: (error) => void this.fail(error),
+      });
+    });
+  }
+
+  reportLate(step: string): void {
+    const { id, attempt } = this.#running;
+    if (this.format > 0) this.#host.report({ kind: 'late', id, attempt, step });
   }
 
   now(): number {
@@ -146,8 +179,13 @@ export class Durable implements DurableAttempt, DurableControl {
     this.#completion = Object.keys(changes).length === 0 ? null : changes;
   }
 
-  fail(error: unknown): Promise<never> {
-    this.handlerEnded(this.#host.failure(this.#running, error));
+  fail(error: unknown, blame: Blame = {}): Promise<never> {
+    if (this.isEnding) return forever();
+    const report = this.#host.failure(this.#running, error);
+    const isBlamed = report.kind === 'failed' && this.format > 0 && Object.keys(blame).length > 0;
+    this.handlerEnded(
+      isBlamed ? { ...report, blame, isFinal: report.isFinal || blame.isStored === true } : report,
+    );
     return forever();
   }
 
@@ -169,12 +207,30 @@ export class Durable implements DurableAttempt, DurableControl {
     this.#host.output.tryEnded(this.#running, token, end);
   }
 
-  throwIfAborted(): void {
-    this.#running.abort?.signal.throwIfAborted();
+  get interruption(): Interruption | null {
+    return this.#running.interruption ?? null;
   }
 
-  nextTurn(): Promise<void> {
-    return new Promise((resolve) => this.#host.clock.setTimeout(resolve, 0));
+  renewSignal(reason: Error): void {
+    const { abort, interruption } = this.#running;
+    if (interruption === undefined) this.#running.abort = null;
+    abort?.abort(reason);
+  }
+
+  afterMicrotasks(run: () => void): void {
+    const { clock } = this.#host;
+    if (clock.afterMicrotasks === undefined) clock.setTimeout(run, 0);
+    else clock.afterMicrotasks(run);
+  }
+
+  setTimer(ms: number, which: 'ledger' | 'local', run: () => void): () => void {
+    const clock = which === 'ledger' ? this.#ledgerClock : this.#host.clock;
+    const timer = clock.setTimeout(run, Math.max(0, ms));
+    return () => clock.clearTimeout(timer);
+  }
+
+  chance(): number {
+    return this.#host.random.next();
   }
 
   handlerEnded(report: AgentReport | null): void {
@@ -188,7 +244,7 @@ export class Durable implements DurableAttempt, DurableControl {
       this.#end(this.#withCompletion(report));
       return;
     }
-    const unfinished = this.#running.abort?.signal.aborted === true ? null : (this.unfinished?.() ?? null);
+    const unfinished = this.interruption === null ? (this.supervisor?.unfinished() ?? null) : null;
     if (unfinished === null) this.#end(report);
     else this.#endAfter(unfinished, report);
   }
@@ -251,11 +307,19 @@ export class Durable implements DurableAttempt, DurableControl {
     this.#last = null;
     this.#commits.close(ended);
     this.#host.end(report);
+    if (report.kind === 'completed' || (report.kind !== 'suspended' && this.supervisor === null)) return;
+    const reason = report.kind === 'suspended' ? suspended : ended;
+    this.#running.leftBecause = reason;
+    this.supervisor?.ended(reason);
+    this.#running.abort?.abort(reason);
   }
 }
 
 /** Shared, because creating an error for every attempt would cost more than its commits. */
 const ended = new ConclaveError('CONFLICT', 'the attempt has ended, so it cannot save');
+const suspended = Object.assign(new Error('the task has suspended, and continues in another attempt'), {
+  name: 'Suspended',
+});
 
 /** A new promise each time: a shared one would keep every suspended handler in memory. */
 function forever(): Promise<never> {

@@ -7,7 +7,7 @@ import type { RunningAttempt } from './running-attempt.ts';
 import type { AssignedTask } from './running-task.ts';
 
 export interface AttemptContext {
-  /** Aborted when the task is cancelled, ran too long, or belongs to another agent now. */
+  /** Aborted when the task is cancelled, ran too long, suspends, or belongs to another agent now. */
   readonly signal: AbortSignal;
   /**
    * Reports progress as a fraction from 0 to 1, with an optional note of up to 255 characters. Progress is shown with the task
@@ -50,6 +50,12 @@ function savedIn({ saved }: DurableAttempt): AttemptContext['saved'] {
   return Object.freeze(values);
 }
 
+function signalFor(running: RunningAttempt): AbortSignal {
+  running.abort ??= new AbortController();
+  if (running.leftBecause !== undefined) running.abort.abort(running.leftBecause);
+  return running.abort.signal;
+}
+
 /** A symbol, because a private field cannot be read through a proxy of the context or an object that inherits from it. */
 const signalOf = Symbol('signalOf');
 
@@ -63,7 +69,7 @@ class Context {
   readonly [durableKey]: () => DurableAttempt;
 
   constructor(running: RunningAttempt, host: ContextHost) {
-    this[signalOf] = () => (running.abort ??= new AbortController()).signal;
+    this[signalOf] = () => signalFor(running);
     this.progress = (share, note) => host.progress(running, share, note);
     this.saved = running.durable === null ? nothingSaved : savedIn(running.durable);
     this[durableKey] = () => host.durable(running);

@@ -18,7 +18,8 @@ export interface PageFetcherOptions extends Pick<AgentDependencies, 'clock' | 'b
 export interface PageRequest {
   readonly running: RunningAttempt;
   readonly cursor: string;
-  readonly onPage: (page: DurablePage) => void;
+  /** `now`: the leader's ledger time, with a page of later messages. */
+  readonly onPage: (page: DurablePage, now: number | undefined) => void;
   /** Called once. `isComplete` is false if the attempt was aborted, or is no longer assigned to this agent. */
   readonly onDone: (isComplete: boolean) => void;
   readonly onError: (error: Error) => void;
@@ -30,7 +31,7 @@ const headers = { 'Content-Type': contentTypes.columns };
 export function fetchPages(options: PageFetcherOptions, request: PageRequest): void {
   const { bus, subject, incarnation } = options;
   const { running, cursor, onDone } = request;
-  if (running.abort !== null) {
+  if ((running.interruption ?? running.leftBecause) !== undefined) {
     onDone(false);
     return;
   }
@@ -44,8 +45,8 @@ export function fetchPages(options: PageFetcherOptions, request: PageRequest): v
 function received(options: PageFetcherOptions, request: PageRequest, outcome: RequestOutcome): void {
   const heard = answered(outcome, { ...options, validator });
   if (heard.kind === 'answer') {
-    const { page } = heard.value;
-    if (page !== null) request.onPage(page);
+    const { page, now } = heard.value;
+    if (page !== null) request.onPage(page, now);
     if (page?.next === undefined) request.onDone(page !== null);
     else fetchPages(options, { ...request, cursor: page.next });
   } else if (heard.kind !== 'refused' || errorKinds[heard.problem.code].isRetryable) {

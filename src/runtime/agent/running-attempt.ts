@@ -2,10 +2,10 @@
 import type { Problem } from '../../domain/model/errors.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
 import type { Cancellation, DurablePage } from '../../wire/messages/durable.ts';
-import type { Assignment } from '../../wire/messages/work.ts';
+import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
 import type { Progress } from '../heartbeats/progress.ts';
 import type { TimerHandle } from '../../ports.ts';
-import type { DurableAttempt } from './durable-attempt.ts';
+import type { DurableAttempt, Interruption } from './durable-attempt.ts';
 import type { AgentReport } from './reports.ts';
 
 export interface RunningAttempt {
@@ -20,6 +20,8 @@ export interface RunningAttempt {
   readonly startedOnLedgerClock: number;
   /** The leader's ledger time when it sent the assignment. A 0.2.0 leader does not send it. */
   readonly sentAt: number | undefined;
+  /** The work message's `format` and `reachableFormat`. */
+  readonly formats: Formats;
   /** Created before the handler starts if the task has durable state, and otherwise on first use. */
   durable: (DurableAttempt & DurableControl) | null;
   isStartReported: boolean;
@@ -27,7 +29,12 @@ export interface RunningAttempt {
   batch: Batch | null;
   /** The leader has aborted it, so readers get none of its further output. */
   isRevoked?: true;
+  interruption?: Interruption;
+  /** Why the attempt has ended without its handler. A signal that is created later is aborted from the start. */
+  leftBecause?: Error;
 }
+
+export type Formats = Pick<WorkMessage, 'format' | 'reachableFormat'>;
 
 /** What the agent tells a durable attempt. */
 export interface DurableControl {

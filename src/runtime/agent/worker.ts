@@ -7,7 +7,7 @@ import type { agentMachine } from '../../../actors/agent.ts';
 import { patienceMs } from '../../lib/backoff.ts';
 import { problem as problemWith, type Problem } from '../../domain/model/errors.ts';
 import { goodbyeMs } from '../../domain/settings/settings.ts';
-import type { Subscription, Random } from '../../ports.ts';
+import type { Subscription } from '../../ports.ts';
 import type { JoinReply } from '../../wire/answers.ts';
 import { contentTypes, encode } from '../../wire/codec.ts';
 import { AgentChart } from './agent-chart.ts';
@@ -24,7 +24,6 @@ import { RESEND_MS } from '../messaging/inbox-call.ts';
 import type { Inspector } from '../messaging/inspector.ts';
 
 export interface WorkerOptions extends WorkOptions, HeartbeatSource {
-  readonly random: Random;
   readonly machine: typeof agentMachine;
   readonly inspector: Inspector;
   /** Timeout for joining, or null to wait indefinitely. */

@@ -18,7 +18,13 @@ import {
   type Member,
 } from '../../domain/model/state.ts';
 import { contentTypes, encode, encodeWithin, type Encoded, type Format } from '../../wire/codec.ts';
-import type { Assignment, InboxMessage, InboxReply, WorkMessage } from '../../wire/messages/work.ts';
+import {
+  NOT_ASSIGNED,
+  type Assignment,
+  type InboxMessage,
+  type InboxReply,
+  type WorkMessage,
+} from '../../wire/messages/work.ts';
 import { assignmentOf, type Draft } from './assignments.ts';
 import type { Liveness } from './liveness.ts';
 import { askInbox, RESEND_MS, type InboxCaller, type InboxOutcome } from '../messaging/inbox-call.ts';
@@ -197,7 +203,7 @@ export class Dispatch {
   /** Aborts the handlers still running on a member that was declared dead and has rejoined. */
   #abortSurvivors(id: AgentId): void {
     for (const key of this.#options.state.members.get(id)?.lingering ?? [])
-      this.#box(id).abort.set(key, 'not assigned to this agent any more');
+      this.#box(id).abort.set(key, NOT_ASSIGNED);
   }
 
   #abortCurrent(id: TaskId, reason: string): void {

@@ -14,6 +14,7 @@ import {
   type Member,
   type Task,
 } from '../../domain/model/state.ts';
+import { NOT_ASSIGNED } from '../../wire/messages/work.ts';
 import type { Committer } from './committer.ts';
 import type { Dispatch } from './dispatch.ts';
 import type { ReceivedHeartbeat } from '../heartbeats/roster.ts';
@@ -80,7 +81,7 @@ function stopUnknown(leader: Reconciler, member: Member, heartbeat: ReceivedHear
   leader.committer.afterFreshCommit(() => {
     for (const each of strangers) {
       if (isHis(leader.state, member, each.id as TaskId, each.attempt)) continue;
-      leader.dispatch.abort(member.id, each, 'not assigned to this agent any more');
+      leader.dispatch.abort(member.id, each, NOT_ASSIGNED);
     }
     leader.dispatch.flush();
   });

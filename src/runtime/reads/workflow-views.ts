@@ -1,6 +1,8 @@
 /** Builds the views of tasks that wait, which `src/wire/workflows.ts` defines. */
 import type { Child, DurableData, StoredValue, StoredMessage } from '../../domain/durable/durable.ts';
 import { latestNamed, noNamedTask } from '../../domain/durable/names.ts';
+import { recordKinds } from '../../domain/durable/step-kinds.ts';
+import { given } from '../../domain/model/fields.ts';
 import { ConclaveError, invalidField, invalidFields, type FieldProblem } from '../../domain/model/errors.ts';
 import type { ProposalId, TaskId } from '../../domain/model/ids.ts';
 import type { FleetState, Task } from '../../domain/model/state.ts';
@@ -120,8 +122,16 @@ function shownValue(
   return preview === null ? { value: unpacked(stored) ?? null } : { value: null, preview };
 }
 
-function savedView({ name, value, kind, at, tookMs }: StoredValue, preview: number | undefined): SavedView {
-  return { name, kind: kind ?? null, at, tookMs: tookMs ?? null, ...shownValue(value, preview) };
+function savedView(
+  { name, value, kind, at, tookMs, journal }: StoredValue,
+  preview: number | undefined,
+): SavedView {
+  const view = { name, kind: kind ?? null, at, tookMs: tookMs ?? null, ...shownValue(value, preview) };
+  if (journal?.startedAt === undefined) return view;
+  const { startedAt, order, of: step, mark } = journal;
+  const tries = journal.tries ?? (kind === 'step' || kind === recordKinds.failure ? 1 : undefined);
+  const endedAt = order === undefined ? null : startedAt + (tookMs ?? 0);
+  return { ...view, startedAt, endedAt, ...given({ tries, step, mark }) };
 }
 
 function messageView(message: ShownMessage, preview: number | undefined): MessageView {

@@ -2,27 +2,36 @@
  * `call`: submits children, waits for all of them, and keeps their outcomes in the order of the list. A long list is submitted in
  * several commits, and in rounds of as many children as a task may have open.
  */
-import { OPEN_CHILDREN_MAX } from '../../domain/durable/bounds.ts';
-import { invalidField } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
-import { roundTaskDurations } from '../../wire/durations.ts';
+import { OPEN_CHILDREN_MAX, SAVED_BYTES_MAX } from '../../domain/durable/bounds.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
 import type { Changes } from '../../wire/messages/durable.ts';
-import { TaskSchema, type TaskMessage } from '../../wire/messages/submit.ts';
-import { checkNames } from '../../wire/unknown-name.ts';
-import { validatorFor } from '../../wire/validator.ts';
 import { received } from '../standard-schema.ts';
-import { isTaskType, typeOf, untyped } from '../task-type.ts';
+import { typeOf } from '../task-type.ts';
 import type { TaskInput } from '../task.ts';
-import { CallRecord } from './call-record.ts';
+import { changeIn, digestsOf } from './call-digests.ts';
+import {
+  CallRecord,
+  numbersOf,
+  outcomeOf,
+  type ChildEnd,
+  type ChildFailure,
+  type SavedCall,
+} from './call-record.ts';
 import { ChildFailed } from './child-failed.ts';
-import { checkedInput, copyOfInput } from './input.ts';
+import { checkPayload, messageOf } from './input.ts';
 import type { Journal } from './journal.ts';
+import { changed, misuse } from './names.ts';
+import type { End, Operation, Outcome, Wait } from './operation.ts';
+import { checkedOptions, flagCheck, waitChecks } from './options.ts';
 import { bytesOf } from './parts.ts';
+import * as schemas from './schemas.ts';
 import type { ChildOptions, ChildOutcome } from './steps.ts';
+import { waitFields } from './waits.ts';
 
 type Child = NonNullable<Changes['children']>[number];
 
-interface Call {
+interface Call extends ChildOptions {
   readonly journal: Journal;
   readonly name: string;
   readonly tasks: readonly TaskInput[];
@@ -31,22 +40,232 @@ interface Call {
 
 /** What the leader adds to each child in the ledger. */
 const CHILD_BYTES = 300;
-const taskValidator = validatorFor(TaskSchema);
+/** The smallest outcome that can be saved: an id, a status and a result of one digit. */
+const OUTCOME_BYTES_MIN = bytesOf({ id: '0'.repeat(26), status: 'completed', result: 0 }) + 1;
+/** The last round needs no room, since its ends may stay unread. */
+const CHILDREN_MAX = Math.floor(SAVED_BYTES_MAX / OUTCOME_BYTES_MIN / OPEN_CHILDREN_MAX) * OPEN_CHILDREN_MAX;
 
-export async function call(
+export function call(
   journal: Journal,
   name: string,
   given: TaskInput | readonly TaskInput[],
   options: ChildOptions = {},
 ): Promise<unknown> {
-  const { settled } = checkedOptions(options);
-  const isList = Array.isArray(given);
-  const tasks = isList ? [...(given as readonly TaskInput[])] : [given as TaskInput];
-  const outcomes = await journal.wait(name, 'call', (saved) =>
-    outcomesOf({ journal, name, tasks, isList }, saved),
+  return journal.begin(name, 'call', () => {
+    checkedOptions(options, { ...waitChecks, settled: flagCheck }, '{ settled: true }');
+    const isList = Array.isArray(given);
+    const tasks = isList ? [...(given as readonly TaskInput[])] : [given as TaskInput];
+    const described = { ...options, journal, name, tasks, isList };
+    return {
+      ...waitFields(options, 'call'),
+      hasEnded: (value) =>
+        new CallRecord(journal, name, value as SavedCall).outcomes.length === (value as SavedCall).count,
+      replay: (saved, operation) => replayed(described, saved, operation),
+      run: (operation) => run(described, operation),
+    };
+  });
+}
+
+async function replayed(call: Call, saved: SavedValue, operation: Operation): Promise<Outcome> {
+  const { journal, name } = call;
+  const value = saved.value as SavedCall;
+  const record = new CallRecord(journal, name, value);
+  const change = changeOf(call, record);
+  if (change !== null) throw change;
+  if (value.failure !== undefined) {
+    if (call.settled === true) throw changed(`call ${name} threw, and is now made with settled`);
+    return { error: new ChildFailed(name, value.failure) };
+  }
+  const unread = endsOf(call, record);
+  journal.ending.readAtCompletion(numbersOf(unread));
+  const outcomes = [...record.outcomes, ...unread.map(outcomeOf)];
+  const failure = failureIn(call, outcomes);
+  if (failure !== undefined) return { error: new ChildFailed(name, failure) };
+  return schemas.replayedInput(journal, operation, saved, answerOf(call, outcomes));
+}
+
+async function run(call: Call, operation: Operation): Promise<End> {
+  const { journal, name, tasks } = call;
+  const saved = operation.saved?.value as SavedCall | undefined;
+  const record = new CallRecord(
+    journal,
+    name,
+    saved ?? { since: operation.startedAt, count: tasks.length, submitted: 0 },
   );
-  const failure = outcomes.find((each) => each.status !== 'completed');
-  if (failure !== undefined && settled !== true) throw new ChildFailed(name, failure);
+  const problem = saved === undefined ? excessOf(call) : changeOf(call, record);
+  if (problem !== null) return journal.fail(problem, operation);
+  // Check the whole list before any of it runs.
+  const all = saved === undefined ? await childrenOf(call, indexes(0, record.count)) : null;
+  if (all !== null && journal.isOrdered) record.digests = digestsOf(tasks);
+  for (;;) {
+    const due = journal.cancelledAt(operation) === null ? dueOf(call, record) : [];
+    const children = all === null ? await childrenOf(call, due) : due.map((i) => all[i] as Child);
+    // Another call may have taken the room while the schemas were awaited.
+    const room = OPEN_CHILDREN_MAX - journal.mailbox.open.size;
+    if (journal.open.has(operation))
+      submit(call, operation, record, { children: children.slice(0, room), due });
+    await journal.park(operation, waitOf(call, operation, record));
+    const ends = endsOf(call, record);
+    if (record.outcomes.length + ends.length === record.count) return finished(call, operation, record, ends);
+    // A failure stays unread, so that a retry of its child can still replace it.
+    const failure = call.settled === true ? -1 : ends.findIndex(({ status }) => status !== 'completed');
+    await record
+      .store(operation, failure === -1 ? ends : ends.slice(0, failure))
+      .catch((error: unknown) => journal.fail(error, operation));
+  }
+}
+
+function excessOf({ name, tasks }: Call): Error | null {
+  if (tasks.length <= CHILDREN_MAX) return null;
+  const what = `call ${name} has ${tasks.length} tasks, and a task can keep the results of at most ${CHILDREN_MAX}`;
+  return misuse(`${what}; let each child handle a batch, or call its own children`, 'TOO_LARGE');
+}
+
+function changeOf({ name, tasks }: Call, { count, digests }: CallRecord): Error | null {
+  if (count !== tasks.length)
+    return changed(`call ${name} was made with ${count} tasks, and is now made with ${tasks.length}`);
+  const change = digests === undefined ? null : changeIn(digests, tasks);
+  return change === null ? null : changed(`call ${name} now has ${change}`);
+}
+
+/** The positions of the children to submit now. One is missing if an operator's retry has dropped its end. */
+function dueOf(call: Call, record: CallRecord): number[] {
+  const { children, open } = call.journal.mailbox;
+  const missing = indexes(record.outcomes.length, record.submitted).filter(
+    (i) => !children.has(keyOf(call, i)) && !open.has(keyOf(call, i)),
+  );
+  const room = Math.max(0, OPEN_CHILDREN_MAX - open.size - missing.length);
+  return [...missing, ...indexes(record.submitted, Math.min(record.count, record.submitted + room))];
+}
+
+/** Splits the children into changes that each fit into one report. */
+function submit(
+  { journal }: Call,
+  operation: Operation,
+  record: CallRecord,
+  { children, due }: { readonly children: readonly Child[]; readonly due: readonly number[] },
+): void {
+  let [from, bytes] = [0, 0];
+  const addUpTo = (end: number): void => {
+    record.submitted = Math.max(record.submitted, (due[end - 1] ?? -1) + 1);
+    const values = [journal.recorder.open(operation, record.value())];
+    journal.outbox.add(
+      { values, children: children.slice(from, end) },
+      'soon',
+      bytes + (record.digests?.length ?? 0),
+    );
+    [from, bytes] = [end, 0];
+  };
+  for (const [i, child] of children.entries()) {
+    const size = CHILD_BYTES + bytesOf(child);
+    if (i > from && bytes + size > journal.attempt.changesBytesMax) addUpTo(i);
+    journal.mailbox.open.add(child.key);
+    bytes += size;
+  }
+  if (children.length > 0) addUpTo(children.length);
+}
+
+/** It is due when the children that are open have ended, and it is done or has room for more. */
+function waitOf(call: Call, operation: Operation, record: CallRecord): Wait {
+  const { children, open } = call.journal.mailbox;
+  const keys = indexes(record.outcomes.length, record.submitted).map((i) => keyOf(call, i));
+  let [ended, at] = [0, 0];
+  const arrivedAt = (): number | null => {
+    for (
+      let end = children.get(keys[ended] ?? '');
+      end !== undefined;
+      end = children.get(keys[(ended += 1)] ?? '')
+    )
+      at = Math.max(at, end.at);
+    if (ended === keys.length && record.submitted === record.count) return at;
+    const isStalled = ended === keys.length || !open.has(keys[ended] ?? '');
+    return isStalled && open.size < OPEN_CHILDREN_MAX && call.journal.cancelledAt(operation) === null
+      ? at
+      : null;
+  };
+  return { note: `waits at ${call.name} for ${childrenText(call.tasks)}`, keys: () => keys, arrivedAt };
+}
+
+/** The unread ends that follow the saved outcomes without a gap. */
+function endsOf(call: Call, record: CallRecord): ChildEnd[] {
+  const ends: ChildEnd[] = [];
+  for (let i = record.outcomes.length; i < record.submitted; i += 1) {
+    const end = call.journal.mailbox.children.get(keyOf(call, i));
+    if (end === undefined) break;
+    ends.push(end);
+  }
+  return ends;
+}
+
+async function finished(
+  call: Call,
+  operation: Operation,
+  record: CallRecord,
+  ends: readonly ChildEnd[],
+): Promise<End> {
+  const { journal, name } = call;
+  // The handler may change its results before the record is stored.
+  const outcomes = structuredClone([...record.outcomes, ...ends.map(outcomeOf)]);
+  const failure = failureIn(call, outcomes);
+  const changes = { read: numbersOf(ends) };
+  if (failure !== undefined && journal.isOrdered) {
+    const value = record.value({ failure: structuredClone(failure) });
+    return {
+      outcome: { error: new ChildFailed(name, failure) },
+      record: { value },
+      changes,
+      stored: 'ifHandled',
+    };
+  }
+  const outcome =
+    failure === undefined
+      ? await schemas.outcomeOf(answerOf(call, outcomes))
+      : { error: new ChildFailed(name, failure) };
+  const marks = {
+    ...('error' in outcome && { mark: 'refused' as const }),
+    ...(!journal.isOrdered && { isEarlier: true as const }),
+  };
+  // Once the handler has seen a failure, a retry of that child must not take it back.
+  const hasFailure = ends.some(({ status }) => status !== 'completed');
+  const stored = 'error' in outcome ? 'ifHandled' : hasFailure ? 'beforeEffects' : 'lazily';
+  const bytes = record.inlineBytesOf(ends);
+  if (bytes !== null)
+    return {
+      outcome,
+      record: { value: record.value({ outcomes: ends.map(outcomeOf) }), ...marks },
+      changes,
+      bytes,
+      stored,
+    };
+  if (failure === undefined) await storeOrLeaveUnread(call, operation, record, ends);
+  return { outcome, record: journal.isOrdered ? { value: record.value(), ...marks } : null, stored };
+}
+
+/** In a task that is full, what stays unread gives later attempts the same outcomes. */
+async function storeOrLeaveUnread(
+  call: Call,
+  operation: Operation,
+  record: CallRecord,
+  ends: readonly ChildEnd[],
+): Promise<void> {
+  try {
+    await record.store(operation, ends);
+  } catch (error) {
+    if (!(error instanceof ConclaveError) || error.code !== 'TOO_LARGE')
+      await call.journal.fail(error, operation);
+    call.journal.ending.readAtCompletion(numbersOf(endsOf(call, record)));
+  }
+}
+
+function failureIn({ settled }: Call, outcomes: readonly ChildOutcome[]): ChildFailure | undefined {
+  return settled === true ? undefined : outcomes.find((each) => each.status !== 'completed');
+}
+
+/** What the handler gets. Throws `INVALID`. */
+async function answerOf(
+  { tasks, isList, settled }: Call,
+  outcomes: readonly ChildOutcome[],
+): Promise<unknown> {
   const answers: unknown[] = [];
   for (const [i, outcome] of outcomes.entries()) {
     const schema = outcome.status === 'completed' ? (typeOf(tasks[i])?.result ?? null) : null;
@@ -58,81 +277,14 @@ export async function call(
   return isList ? answers : answers[0];
 }
 
-async function outcomesOf(call: Call, saved: unknown): Promise<readonly ChildOutcome[]> {
-  const { journal, name, tasks } = call;
-  const { attempt } = journal;
-  const record = new CallRecord(journal, name, saved, tasks.length);
-  if (record.count !== tasks.length)
-    return journal.changed(
-      `call ${name} was made with ${record.count} tasks, and is now made with ${tasks.length}`,
-    );
-  if (record.outcomes.length === record.count && saved !== undefined) return record.outcomes;
-  const ends = new Map(
-    attempt.messages.flatMap((each) => (each.kind === 'child' ? [[each.key, each] as const] : [])),
-  );
-  const unstored = indexes(record.outcomes.length, record.submitted);
-  const firstOpen = unstored.findIndex((i) => !ends.has(keyOf(call, i)));
-  const ended = unstored
-    .slice(0, firstOpen === -1 ? undefined : firstOpen)
-    .flatMap((i) => ends.get(keyOf(call, i)) ?? []);
-  if (record.outcomes.length + ended.length === record.count) return record.finish(ended);
-
-  // A child is missing if an operator's retry skipped its end.
-  const missing = unstored.filter((i) => !ends.has(keyOf(call, i)) && !attempt.open.has(keyOf(call, i)));
-  const room = Math.max(0, OPEN_CHILDREN_MAX - attempt.open.size - missing.length);
-  const due = [...missing, ...indexes(record.submitted, Math.min(record.count, record.submitted + room))];
-  // Check the whole list before any of it runs.
-  const children = await childrenOf(call, saved === undefined ? indexes(0, record.count) : due);
-  if (due.length > 0) await record.store(ended);
-  const changes = await submit(call, record, children.slice(0, due.length), due);
-  const ownOpen = unstored.filter((i) => attempt.open.has(keyOf(call, i))).length;
-  // Children of a step that a deployment removed must not hold this one up.
-  const wake = { messages: [], children: ownOpen === attempt.open.size ? 'all' : 'any' } as const;
-  return journal.suspend(changes, wake, `waits at ${name} for ${childrenText(tasks)}`);
-}
-
-/** Commits the children that do not fit into the suspension, and returns the changes for the rest. */
-async function submit(
-  { journal }: Call,
-  record: CallRecord,
-  children: readonly Child[],
-  due: readonly number[],
-): Promise<Changes> {
-  let from = 0;
-  let bytes = 0;
-  const upTo = (end: number): Changes => {
-    record.submitted = Math.max(record.submitted, (due[end - 1] ?? -1) + 1);
-    return { values: [record.value()], children: children.slice(from, end) };
-  };
-  for (const [i, child] of children.entries()) {
-    const size = CHILD_BYTES + bytesOf(child);
-    if (i > from && bytes + size > journal.attempt.changesBytesMax) {
-      await journal.commitForWait(upTo(i));
-      [from, bytes] = [i, 0];
-    }
-    bytes += size;
-  }
-  return upTo(children.length);
-}
-
 /** Copies all tasks first, because the handler may change them while a schema is awaited. Throws `INVALID`. */
 async function childrenOf(call: Call, places: readonly number[]): Promise<Child[]> {
   const fieldOf = (i: number): string => (call.isList ? `tasks.${i}` : 'task');
   const copies = places.map((i) => ({ i, task: messageOf(call.tasks[i] as TaskInput, fieldOf(i)) }));
-  for (const { i, task } of copies) {
-    const schema = typeOf(call.tasks[i])?.payload ?? null;
-    if (schema !== null)
-      await received(schema, structuredClone(task.payload ?? null), `${fieldOf(i)}.payload`);
-  }
-  return copies.map(({ i, task }) => ({ key: keyOf(call, i), task }));
-}
-
-function messageOf(task: TaskInput, field: string): TaskMessage {
-  if (isTaskType(task))
-    throw invalidField(field, `must be a task, not its type: pass ${task.type}.task(payload)`);
-  const copy = copyOfInput(untyped(task), field);
-  roundTaskDurations(copy);
-  return checkedInput(taskValidator, copy, field);
+  for (const { i, task } of copies) await checkPayload(call.tasks[i], task, fieldOf(i));
+  const exempt =
+    call.cancellable === false && call.journal.isOrdered ? ({ cancellable: false } as const) : {};
+  return copies.map(({ i, task }) => ({ key: keyOf(call, i), task, ...exempt }));
 }
 
 function keyOf({ name, tasks }: Call, index: number): string {
@@ -146,13 +298,4 @@ function indexes(from: number, to: number): number[] {
 function childrenText(tasks: readonly TaskInput[]): string {
   const types = [...new Set(tasks.map(({ type }) => type))].join(', ');
   return `${tasks.length === 1 ? 'a child' : `${tasks.length} children`} of type ${types}`;
-}
-
-function checkedOptions(options: ChildOptions): ChildOptions {
-  const given: unknown = options;
-  if (!isRecord(given)) throw invalidField('options', 'must be an object like { settled: true }');
-  checkNames<ChildOptions>(options, { settled: true });
-  if (!['undefined', 'boolean'].includes(typeof options.settled))
-    throw invalidField('settled', 'must be a boolean');
-  return options;
 }

@@ -2,8 +2,14 @@
 import { errorOf, invalidField, renamed } from '../../domain/model/errors.ts';
 import { isRecord } from '../../domain/model/fields.ts';
 import { VALUE_DEPTH_MAX } from '../../wire/plain.ts';
-import type { MessageValidator } from '../../wire/validator.ts';
-import { asSent } from '../standard-schema.ts';
+import { roundTaskDurations } from '../../wire/durations.ts';
+import { TaskSchema, type TaskMessage } from '../../wire/messages/submit.ts';
+import { validatorFor, type MessageValidator } from '../../wire/validator.ts';
+import { asSent, received } from '../standard-schema.ts';
+import { isTaskType, typeOf, untyped } from '../task-type.ts';
+import type { TaskInput } from '../task.ts';
+
+const taskValidator = validatorFor(TaskSchema);
 
 /** Throws `INVALID` or `TOO_LARGE`. */
 export function copyOfInput(given: unknown, field: string): Record<string, unknown> {
@@ -16,4 +22,23 @@ export function checkedInput<T>(validator: MessageValidator<T>, copy: unknown, f
   const admitted = validator.check(copy);
   if (admitted.kind === 'ok') return admitted.value;
   throw renamed(errorOf(admitted.problem), (inner) => `${field}.${inner}`);
+}
+
+/** A copy of the task as the leader gets it. Throws `INVALID` or `TOO_LARGE`. */
+export function messageOf(task: TaskInput, field: string): TaskMessage {
+  if (isTaskType(task))
+    throw invalidField(field, `must be a task, not its type: pass ${task.type}.task(payload)`);
+  const copy = copyOfInput(untyped(task), field);
+  roundTaskDurations(copy);
+  return checkedInput(taskValidator, copy, field);
+}
+
+/** Checks the copy's payload against the schema of the given task's type, if it has one. Throws `INVALID`. */
+export async function checkPayload(
+  given: TaskInput | undefined,
+  copy: TaskMessage,
+  field: string,
+): Promise<void> {
+  const schema = typeOf(given)?.payload ?? null;
+  if (schema !== null) await received(schema, structuredClone(copy.payload ?? null), `${field}.payload`);
 }

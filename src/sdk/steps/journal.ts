@@ -1,238 +1,526 @@
 /**
- * The steps of one attempt: which names are used, what is running, and what has yet to be stored. Each step is one saved value under
- * its name.
- *
- * The end of a wait is not stored at once, but with the next commit, the suspension or the result. That saves a write, and keeps a
- * message unread until something has come of it. It is safe because a later attempt derives the same end from the same messages.
+ * The steps and waits of one attempt. It makes a handler behave as in one process that never crashes: work that has a record is not
+ * done again, and ends reach the handler in the same order in every attempt. docs/internals/design.md#the-journal has the rules.
  */
-import { ConclaveError, invalidField, type ErrorCode } from '../../domain/model/errors.ts';
-import { NOTE_LENGTH_MAX, SAVED_VALUES_MAX } from '../../domain/durable/bounds.ts';
-import { firstCharacters } from '../../lib/cut-text.ts';
-import { DoNotRetry } from '../../runtime/agent/attempts.ts';
-import { isStepKind, type DurableAttempt, type stepKinds } from '../../runtime/agent/durable-attempt.ts';
-import type { Changes, Wake } from '../../wire/messages/durable.ts';
-import { packed } from '../../wire/packed.ts';
-import { enclosingStep } from './step-scope.ts';
+import { failureName, recordKinds, stepKinds } from '../../domain/durable/step-kinds.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { isRecord } from '../../domain/model/fields.ts';
+import { duration } from '../../lib/duration.ts';
+import type { DurableAttempt, SavedValue } from '../../runtime/agent/durable-attempt.ts';
+import type { Changes } from '../../wire/messages/durable.ts';
+import { Cancellation } from './cancellation.ts';
+import type { Definition } from './definition.ts';
+import { Ending } from './ending.ts';
+import { interruptedEnd, replayedOutcome } from './ends.ts';
+import { Failures, type FailureRecord, type Next } from './failures.ts';
+import { History, type RecordedEnd } from './history.ts';
+import { LateBranches } from './late-branches.ts';
+import { Mailbox } from './mailbox.ts';
+import { checkName, misuse, Names } from './names.ts';
+import {
+  forever,
+  idOf,
+  Operation,
+  type Behaviour,
+  type End,
+  type Outcome,
+  type StepTry,
+  type Wait,
+} from './operation.ts';
+import { Outbox } from './outbox.ts';
+import { Recorder, type Place } from './recorder.ts';
+import { GRACE_MS, Sequencer, type Finished, type Placed, type SequencerHost } from './sequencer.ts';
+import { enclosingScope } from './step-scope.ts';
+import { lostClassOf } from './stored-error.ts';
 
-export type StepKind = (typeof stepKinds)[number];
-export type Value = NonNullable<Changes['values']>[number];
-
-/** Leaves room for the suffixes of children's keys and of further values. */
-const STEP_NAME_LENGTH_MAX = 200;
-
-export class Journal {
+export class Journal implements SequencerHost {
   readonly attempt: DurableAttempt;
-  /** Numbers of the messages that this attempt has taken. */
-  readonly taken = new Set<number>();
-  /** The kind under which this attempt has used each name. */
-  readonly #used = new Map<string, StepKind | 'save'>();
-  readonly #overwritten = new Set<string>();
-  /** The step that was saved last, until the handler reaches it. */
-  #lastSaved: string | null = null;
-  #running = 0;
-  #onIdle: (() => void)[] = [];
-  /** The wait in progress. */
-  #wait: string | null = null;
-  #deferred = { values: [] as Value[], read: [] as number[], bytes: 0 };
-  /** Messages whose content did not fit among the saved values. They stay unread until the task completes. */
-  readonly #readLast: number[] = [];
+  readonly history: History;
+  readonly mailbox: Mailbox;
+  readonly outbox: Outbox;
+  readonly recorder: Recorder;
+  readonly names: Names;
+  readonly late: LateBranches;
+  readonly cancellation: Cancellation;
+  readonly sequencer: Sequencer = new Sequencer(this);
+  readonly failures = new Failures();
+  readonly ending: Ending = new Ending(this);
+  /** Inner steps included. */
+  readonly open = new Set<Operation>();
+  /** Steps whose function is running, or whose result is being checked. */
+  readonly executing = new Set<Operation>();
+  saving = 0;
+  hasRunStep = false;
+  /** The sent message that the handler took last, until something has come of it. */
+  lastMessage: number | undefined;
+  /** The handler's own steps that have no place in the history yet, oldest first. */
+  readonly #steps = new Set<Operation>();
+  /** Work that may not begin while the replay is astray. */
+  #gated: (() => void)[] = [];
+  /** The places of failures that are not stored yet. */
+  readonly #places = new WeakMap<End, Place>();
+  readonly #definition: () => Definition;
+  #delivered = 0;
+  #openWaits = 0;
+  #hasBegun = false;
 
-  constructor(attempt: DurableAttempt) {
+  constructor(attempt: DurableAttempt, definition: () => Definition) {
+    this.#definition = definition;
     this.attempt = attempt;
-    for (const [name, { kind }] of attempt.saved) if (isStepKind(kind)) this.#lastSaved = name;
-    attempt.unfinished = () => (this.#running === 0 ? null : this.#idle());
+    this.history = new History(attempt.saved);
+    this.mailbox = new Mailbox(attempt);
+    this.names = new Names(attempt.saved);
+    this.late = new LateBranches(attempt);
+    this.cancellation = new Cancellation(attempt, this.history.cancelledOrder);
+    this.outbox = new Outbox({
+      attempt,
+      shown: () => this.mailbox.shown,
+      onStored: () => this.ending.stored(),
+      onRefused: (error, step) => this.ending.refused(error, step),
+    });
+    this.recorder = new Recorder(attempt, this.history, this.outbox);
+    attempt.supervisor = this.ending;
+    attempt.writer = () => this.#scope();
+    attempt.runningSteps = () => Array.from(this.executing, ({ name }) => name);
+    attempt.onCancellation = () => this.#cancelRunning();
   }
 
-  /**
-   * Registers a name. Returns false if the attempt is ending, perhaps because of this name; the caller must then never return.
-   * Throws `INVALID`.
-   */
-  claim(name: string, kind: StepKind | 'save'): boolean {
-    if (this.attempt.isEnding) return false;
-    if (kind !== 'save' && (typeof name !== 'string' || name === '' || name.length > STEP_NAME_LENGTH_MAX))
-      throw invalidField('name', `of ${kind} must be a string of 1 to ${STEP_NAME_LENGTH_MAX} characters`);
-    const used = this.#used.get(name);
-    if (used !== undefined && (used !== 'save' || kind !== 'save'))
-      return this.#misused(
-        `the name ${name} is used twice; give each step its own, in a loop as in \`${name}-\${i}\``,
-      );
-    const saved = this.attempt.saved.get(name);
-    if (saved !== undefined && (saved.kind ?? 'save') !== kind) {
-      void this.changed(`${name} was saved by ${saved.kind ?? 'save'}, and is now used for ${kind}`);
-      return false;
-    }
-    this.#used.set(name, kind);
-    if (kind !== 'save') this.#reached(name, saved !== undefined);
-    return true;
+  get definition(): Definition {
+    return this.#definition();
   }
 
-  /** Throws `TOO_LARGE` if the step that has just claimed a new name could not be saved, so that it has no effect either. */
-  checkRoomFor(name: string): void {
-    const { saved } = this.attempt;
-    if (saved.size + this.#used.size <= SAVED_VALUES_MAX) return;
-    if (new Set([...saved.keys(), ...this.#used.keys()]).size <= SAVED_VALUES_MAX) return;
-    throw new ConclaveError(
-      'TOO_LARGE',
-      `step ${name} cannot be saved: a task keeps at most ${SAVED_VALUES_MAX} saved values; move some of its work into child tasks`,
-    );
+  get isOrdered(): boolean {
+    return this.recorder.isOrdered;
   }
 
-  get isInStep(): boolean {
-    return enclosingStep(this) !== null;
-  }
-
-  /** Frees the name of a step that threw, so that the handler may try it again. */
-  release(name: string): void {
-    this.#used.delete(name);
-  }
-
-  /** Fails the attempt because the code no longer matches what was saved. */
-  changed(what: string): Promise<never> {
-    const advice = 'give the changed step a new name, or retry the task with fresh';
-    return this.attempt.fail(new ConclaveError('CONFLICT', `${what}; ${advice}`));
-  }
-
-  /** Whether `save` must write the value. A handler that runs again from the top would otherwise write everything again. */
-  isNews(name: string, value: unknown): boolean {
-    const saved = this.#overwritten.has(name) ? undefined : this.attempt.saved.get(name);
-    if (saved !== undefined && packed(value) === saved.stored) return false;
-    this.#overwritten.add(name);
-    return true;
-  }
-
-  /** Runs work that must be finished and stored before the task suspends. */
-  async run<T>(work: () => Promise<T>): Promise<T> {
-    this.#running += 1;
+  /** Begins a step or wait, or replays it. `describe` throws for bad input. */
+  begin(name: string, kind: Behaviour['kind'], describe: () => Omit<Behaviour, 'kind'>): Promise<unknown> {
+    const scope = this.#scope();
+    const refusal = this.ending.refusalToBegin(scope, name);
+    if (refusal !== null) return refusal;
+    let operation: Operation;
     try {
-      return await work();
-    } finally {
-      this.#running -= 1;
-      if (this.#running === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
-    }
-  }
-
-  /** Runs a wait, of which there may be only one at a time. `work` gets the value that is saved under the name, if any. */
-  async wait<T>(name: string, kind: StepKind, work: (saved: unknown) => Promise<T>): Promise<T> {
-    if (!this.claim(name, kind) || !this.#mayWait(name, kind)) return forever();
-    this.#wait = name;
-    try {
-      // Lets a second wait show itself, even if this one has its answer ready.
-      await Promise.resolve();
-      if (this.attempt.isEnding) return await forever();
-      return await work(this.attempt.saved.get(name)?.value);
-    } finally {
-      this.#wait = null;
-    }
-  }
-
-  /** Stores the changes together with what has been deferred. */
-  async commit(changes: Changes): Promise<void> {
-    const deferred = this.#deferred;
-    const committed = this.attempt.commit(this.#withDeferred(changes));
-    try {
-      await committed;
+      checkName(name, kind);
+      operation = new Operation(name, { ...describe(), kind }, scope);
     } catch (error) {
-      this.#keep(deferred.values, deferred.read, deferred.bytes);
-      throw error;
+      const failed = new Operation(`of ${kind}`, { kind } as Behaviour, scope);
+      this.#reject(failed, error);
+      return failed.promise;
     }
+    const problem = this.#claim(operation);
+    if (problem !== null) return this.fail(problem, operation);
+    this.#start(operation);
+    return operation.promise;
   }
 
-  /** Stores the end of a wait with the next commit, or at once if too much has gathered. `bytes` is the size of the values. */
-  async defer(values: readonly Value[], read: readonly number[], bytes: number): Promise<void> {
-    if (this.#deferred.bytes + bytes <= this.attempt.changesBytesMax / 2) this.#keep(values, read, bytes);
-    else await this.commit({ values, read });
+  /** Registers the name of a `save`. Returns what the caller must return instead of saving, or null. */
+  claimForSave(name: string): Promise<never> | null {
+    const scope = this.#scope();
+    const refusal = this.ending.refusalToBegin(scope, null);
+    if (refusal !== null) return refusal;
+    const problem = this.names.claimForSave(name) ?? this.#declare();
+    if (problem !== null) return this.fail(problem);
+    this.failures.goOn(scope, { id: idOf(name, 1), name });
+    return null;
   }
 
-  readAtCompletion(numbers: readonly number[]): void {
-    this.#readLast.push(...numbers);
-    this.#keep([], [], 0);
+  /** The order of the latest end that the handler was given. */
+  get delivered(): number {
+    return this.#delivered;
   }
 
-  /** Suspends once the steps that run beside the wait have been stored. */
-  async suspend(changes: Changes, wake: Wake, note: string): Promise<never> {
-    let rest = changes;
-    await this.attempt.nextTurn();
-    if (this.#running > 0 && !this.attempt.isEnding) {
-      // Children and votes need not wait for the steps.
-      await this.commitForWait(changes);
-      rest = {};
-      await this.#idle();
+  /** Resolves when the wait is due, and never if it is withdrawn or cancelled. */
+  park(operation: Operation, wait: Wait): Promise<void> {
+    this.executing.delete(operation);
+    if (!this.open.has(operation)) {
+      this.#giveUp(wait);
+      return forever();
     }
-    return this.attempt.suspend(
-      { ...this.#withDeferred(rest), note: firstCharacters(note, NOTE_LENGTH_MAX) },
-      wake,
-    );
+    const due = this.sequencer.park(operation, wait);
+    this.#withdrawIfAborted(operation);
+    return due;
   }
 
-  /** Commits for a wait that is about to suspend, and so must not throw. A refusal fails the attempt. */
-  async commitForWait(changes: Changes): Promise<void> {
-    if (this.attempt.isEnding) return forever();
-    return this.commit(changes).catch((error: unknown) => this.attempt.fail(error));
-  }
-
-  /** Resolves when no step is running, nor about to follow one that has just ended. */
-  async #idle(): Promise<void> {
-    while (this.#running > 0) {
-      await new Promise<void>((resolve) => this.#onIdle.push(resolve));
-      await this.attempt.nextTurn();
+  /** Commits after everything that came before. Rejects only if these changes themselves are refused for good. */
+  async commit(changes: Changes): Promise<void> {
+    this.saving += 1;
+    let refusal: { readonly error: unknown } | null = null;
+    try {
+      await this.outbox.flush();
+      await this.attempt.commit(this.outbox.withShown(changes));
+    } catch (error) {
+      refusal = { error };
     }
+    this.saving -= 1;
+    this.sequencer.poke();
+    this.ending.stored();
+    if (refusal === null) return;
+    await this.ending.unlessOwnCondition(refusal.error);
+    throw refusal.error;
   }
 
-  #keep(values: readonly Value[], read: readonly number[], bytes: number): void {
-    const deferred = this.#deferred;
-    deferred.values.push(...values);
-    deferred.read.push(...read);
-    deferred.bytes += bytes;
-    this.#setCompletion();
+  /** Ends the attempt where no `catch` sees it. */
+  fail(error: unknown, operation?: Operation): Promise<never> {
+    // The steps that wait for this call would hold up the report.
+    for (let each = operation ?? this.#scope()?.operation; each !== undefined; each = each.scope?.operation)
+      this.executing.delete(each);
+    this.ending.stored();
+    return this.attempt.fail(error, operation === undefined ? undefined : { step: operation.name });
   }
 
-  /** The caller takes over what was deferred. */
-  #withDeferred(changes: Changes): Changes {
-    const { values, read } = this.#deferred;
-    if (values.length === 0) return changes;
-    this.#deferred = { values: [], read: [], bytes: 0 };
-    this.#setCompletion();
-    return {
-      ...changes,
-      values: [...values, ...(changes.values ?? [])],
-      read: [...read, ...(changes.read ?? [])],
-    };
+  /** Leaves an operation unsettled for ever, and stops its work. */
+  drop(operation: Operation, reason: unknown): void {
+    const { wait, running } = operation;
+    if (wait !== null) this.#giveUp(wait);
+    this.#close(operation);
+    this.executing.delete(operation);
+    this.#steps.delete(operation);
+    this.sequencer.forget(operation);
+    running?.abandon(reason);
+    for (const inner of running?.inner ?? []) this.drop(inner, reason);
   }
 
-  #setCompletion(): void {
-    const { values } = this.#deferred;
-    const read = [...this.#deferred.read, ...this.#readLast];
-    this.attempt.completeWith(values.length + read.length === 0 ? {} : { values, read });
+  mayAdvance(): boolean {
+    if (this.attempt.isEnding) return false;
+    if (this.#gated.length > 0) {
+      if (!this.isAstray) for (const run of this.#gated.splice(0)) run();
+      else if (!this.sequencer.isPatient()) void this.fail(this.failures.astray());
+    }
+    return this.ending.mayAdvance();
   }
 
-  /** Replay ends at the last saved step. A step that a deployment has added before that only interrupts it. */
-  #reached(name: string, isSaved: boolean): void {
-    if (name === this.#lastSaved) this.#lastSaved = null;
-    this.attempt.isReplaying = isSaved && this.#lastSaved !== null && this.#running === 0;
+  /** Whether the replay has yet to go on from a stored failure as the first run did. */
+  get isAstray(): boolean {
+    const { unasked, pendingOrder, unaskedWaits } = this.history;
+    return this.failures.isAstray((unasked > 0 && pendingOrder > this.#delivered) || unaskedWaits.size > 0);
   }
 
-  #mayWait(name: string, kind: StepKind): boolean {
-    const step = this.#running === 0 ? null : enclosingStep(this);
-    if (step !== null)
-      return this.#misused(
-        `${kind} ${name} is called inside step ${step}, which cannot suspend; move it out of the step`,
+  cancelledAt(operation: Operation): number | null {
+    return this.cancellation.timeFor(operation);
+  }
+
+  cancel(operation: Operation): void {
+    this.#finish(operation, interruptedEnd(operation, this.cancellation.error()), 0);
+  }
+
+  place({ operation, end, at }: Finished): Placed {
+    const order = this.recorder.nextOrder();
+    const placed = { operation, end, at, order, isReady: end.stored !== 'first' };
+    this.#steps.delete(operation);
+    operation.hasRecordedEnd = end.stored === 'first';
+    const place = { order, at, beside: this.#steps.values().next().value?.name };
+    if (end.record?.mark === 'cancelled') this.cancellation.thrownAt(order);
+    if (end.stored === 'ifHandled') this.#places.set(end, place);
+    else this.#record(operation, end, place);
+    if (placed.isReady) return placed;
+    this.#recordBeginnings();
+    void this.outbox.flush(operation.name).then(() => {
+      placed.isReady = true;
+      if (operation.scope === null) this.sequencer.poke();
+      else this.deliver(placed);
+    });
+    return placed;
+  }
+
+  deliver({ operation, end, order }: Placed): void {
+    if (!this.open.has(operation)) return;
+    const place = this.#places.get(end);
+    if (place !== undefined && 'error' in end.outcome) {
+      const store = (next: Next | null): boolean => this.#storeFailure(operation, end, place, next);
+      this.failures.add({ operation, error: end.outcome.error, store });
+    }
+    if (operation.scope === null) this.#goLive();
+    this.#give(operation, end.outcome, { order, ...end.record });
+  }
+
+  replay(recorded: RecordedEnd): void {
+    const { attempt, history } = this;
+    const { saved, order } = recorded;
+    const operation = recorded.operation as Operation;
+    history.delivered(recorded);
+    attempt.settleWithheld(false);
+    attempt.isReplaying = history.hasMoreAfter(order);
+    this.sequencer.poke();
+    if (this.open.has(operation)) this.#replay(operation, saved, recorded.outcome as Outcome);
+  }
+
+  storeBeginnings(): void {
+    this.#recordBeginnings();
+    if (this.outbox.isUrgent) void this.outbox.flush();
+  }
+
+  onIdle(waits: readonly Wait[]): void {
+    this.ending.idle(waits, () => this.#recordBeginnings());
+  }
+
+  #scope(): StepTry | null {
+    return enclosingScope(this) as StepTry | null;
+  }
+
+  #claim(operation: Operation): Error | null {
+    const { name, kind, scope } = operation;
+    if (scope !== null && stepKinds[kind].isWait)
+      return misuse(
+        `${kind} ${name} is called inside step ${scope.operation.name}, which cannot suspend; move it out of the step`,
       );
-    if (this.#wait === null) return true;
-    return this.#misused(
-      `${this.#wait} and ${name} wait at the same time, and a replay could pick another winner; ` +
-        'await one after the other, give call a list, give receive a timeoutMs, or use a statechart',
-    );
+    const problem = this.names.claim(operation) ?? this.#declare();
+    if (problem === null) this.failures.goOn(scope, operation);
+    return problem;
   }
 
-  /** Fails the task, since a retry would make the same mistake. */
-  #misused(message: string): false {
-    this.attempt.unfinished = null;
-    void this.attempt.fail(Object.assign(new DoNotRetry(message), { code: 'INVALID' satisfies ErrorCode }));
-    return false;
+  /** Tells the leader of `cleanupMs` before anything runs that may need cleaning up. */
+  #declare(): Error | null {
+    const { cleanupMs } = this.definition;
+    if (this.#hasBegun || cleanupMs === undefined) return null;
+    this.#hasBegun = true;
+    this.outbox.add({ cleanupMs }, 'lazily');
+    return this.recorder.require('cleanupMs');
+  }
+
+  #start(operation: Operation): void {
+    const { attempt, recorder, sequencer } = this;
+    const { name, kind, use, scope, behaviour } = operation;
+    const failure = failureName(name, use);
+    const recordName = recorder.savedUnder(failure) === undefined ? name : failure;
+    const saved = this.#recordOf(operation, recordName);
+    const { journal } = saved ?? {};
+    operation.seen = this.#delivered;
+    operation.after = journal?.after ?? this.#delivered;
+    operation.startedAt = journal?.startedAt ?? sinceIn(saved) ?? attempt.now();
+    if (scope === null) {
+      this.late.begun(name, saved === undefined && sequencer.isQuiet);
+      this.#noteReplay(saved !== undefined);
+      sequencer.poke();
+    }
+    if (journal?.mark === 'dropped') return;
+    scope?.inner.push(operation);
+    this.open.add(operation);
+    this.#openWaits += Number(stepKinds[kind].isWait);
+    const isEnd =
+      journal === undefined
+        ? saved !== undefined && behaviour.hasEnded?.(saved.value) !== false
+        : journal.order !== undefined;
+    if (saved !== undefined && isEnd) this.#ask(operation, recordName, saved);
+    else this.#run(operation, saved);
+  }
+
+  /** The record of a step's tries belongs to one use of its name, and to one run of the task. */
+  #recordOf(operation: Operation, name: string): SavedValue | undefined {
+    const saved = this.recorder.savedUnder(name);
+    if (saved?.kind !== recordKinds.try) return saved;
+    const { use, generation } = saved.value as { readonly use?: number; readonly generation?: number };
+    return use === operation.use && generation === this.attempt.generation ? saved : undefined;
+  }
+
+  /** Output between two steps is withheld until it is known whether an earlier attempt has written it. */
+  #noteReplay(isRecorded: boolean): void {
+    const { attempt, history } = this;
+    if (isRecorded) this.sequencer.renewGrace();
+    if (!attempt.isReplaying) return;
+    const isNew = !isRecorded && history.isAtEnd(this.#delivered);
+    attempt.settleWithheld(isNew);
+    attempt.isReplaying = !isNew;
+  }
+
+  #goLive(): void {
+    const { attempt } = this;
+    if (!attempt.isReplaying) return;
+    attempt.settleWithheld(false);
+    attempt.isReplaying = false;
+  }
+
+  #ask(operation: Operation, name: string, saved: SavedValue): void {
+    const isInner = operation.scope !== null || saved.journal?.isInner === true;
+    const recorded = this.history.ask(name, operation);
+    operation.hasRecordedEnd = true;
+    if (recorded === null && !isInner) {
+      const late = `step ${operation.name} was not asked for within ${duration(GRACE_MS)} of the work that ran beside it, and counted as removed`;
+      void this.fail(
+        new ConclaveError('CONFLICT', `${late}; put the I/O or timer that comes before it into a step`),
+        operation,
+      );
+      return;
+    }
+    if (recorded !== null && isInner) this.history.delivered(recorded);
+    const known = (outcome: Outcome): void => {
+      if (recorded === null || isInner) this.#replay(operation, saved, outcome);
+      else recorded.outcome = outcome;
+    };
+    const outcome = replayedOutcome(saved, operation);
+    if (!(outcome instanceof Promise)) known(outcome);
+    else
+      outcome.then(
+        (found) => (known(found), this.sequencer.poke()),
+        (error: unknown) => void this.fail(error, operation),
+      );
+  }
+
+  #replay(operation: Operation, saved: SavedValue, outcome: Outcome): void {
+    const { name, behaviour } = operation;
+    const { journal } = saved;
+    if ('error' in outcome && journal !== undefined && journal.mark !== 'withdrawn')
+      this.failures.replayed(name, outcome.error);
+    if (saved.kind === recordKinds.failure) {
+      const { error, next } = saved.value as FailureRecord;
+      // Other code may rightly ask for other steps.
+      const isSameCode = this.attempt.version === this.attempt.startVersion && operation.scope === null;
+      this.failures.expect({
+        step: name,
+        next,
+        lostClass: isSameCode ? lostClassOf(error, behaviour.errors) : null,
+      });
+    }
+    this.#give(operation, outcome, journal ?? {});
+  }
+
+  #give(operation: Operation, outcome: Outcome, entry: Partial<NonNullable<SavedValue['journal']>>): void {
+    if (entry.mark === 'cancelled') this.cancellation.signal();
+    if (operation.scope === null) {
+      this.#delivered = Math.max(this.#delivered, entry.order ?? 0);
+      if (operation.kind !== 'step' || 'value' in outcome) this.lastMessage = entry.message?.number;
+    }
+    this.#close(operation);
+    operation.settle(outcome);
+  }
+
+  #close(operation: Operation): void {
+    if (this.open.delete(operation)) this.#openWaits -= Number(stepKinds[operation.kind].isWait);
+    operation.release?.();
+    if (operation.scope !== null) this.sequencer.poke();
+  }
+
+  #run(operation: Operation, saved: SavedValue | undefined): void {
+    const { name, kind, scope, behaviour } = operation;
+    const { recorder } = this;
+    operation.saved = saved;
+    this.history.askOpen(name);
+    if (this.open.size > 1 && scope === null) recorder.prefer();
+    const problem =
+      this.names.reserve(name, name) ??
+      (this.#openWaits > 1 ? recorder.require(`${kind} ${name} beside another wait`) : null) ??
+      (behaviour.needsOrder === undefined ? null : recorder.require(`${behaviour.needsOrder} ${name}`));
+    if (problem !== null) {
+      void this.fail(problem, operation);
+      return;
+    }
+    if (kind === 'step' && scope === null) this.#steps.add(operation);
+    const { signal } = behaviour;
+    if (signal !== undefined) {
+      const withdraw = (): void => this.#withdrawIfAborted(operation);
+      signal.addEventListener('abort', withdraw);
+      operation.release = () => signal.removeEventListener('abort', withdraw);
+    }
+    if (saved !== undefined || !this.isAstray) this.#work(operation);
+    else void new Promise<void>((resolve) => this.#gated.push(resolve)).then(() => this.#work(operation));
+  }
+
+  #work(operation: Operation): void {
+    const { behaviour, saved } = operation;
+    if (saved === undefined && this.cancelledAt(operation) !== null) this.cancel(operation);
+    else if (saved === undefined && behaviour.signal?.aborted === true) this.#withdraw(operation);
+    else
+      behaviour.run(operation).then(
+        (end) => this.#finish(operation, end, this.attempt.now()),
+        (error: unknown) => this.#reject(operation, error),
+      );
+  }
+
+  /** Bad input is found again by every attempt, so it has neither a record nor a place. */
+  #reject(operation: Operation, error: unknown): void {
+    this.#close(operation);
+    this.#steps.delete(operation);
+    this.sequencer.forget(operation);
+    this.failures.add({ operation, error, store: null });
+    operation.settle({ error });
+  }
+
+  #finish(operation: Operation, end: End, at: number): void {
+    this.executing.delete(operation);
+    const { interruption, isEnding } = this.attempt;
+    if (this.open.has(operation)) {
+      if (interruption?.isVisible === true)
+        this.#reject(operation, 'error' in end.outcome ? end.outcome.error : interruption.reason);
+      else if (operation.scope === null && !isEnding) this.sequencer.finish(operation, end, at);
+      else if (operation.scope !== null || end.stored === 'first') {
+        const placed = this.place({ operation, end, at });
+        if (placed.isReady) this.deliver(placed);
+      }
+    }
+    this.ending.stored();
+  }
+
+  #withdrawIfAborted(operation: Operation): void {
+    if (operation.wait !== null && operation.behaviour.signal?.aborted === true) this.#withdraw(operation);
+  }
+
+  /** The end of the attempt also aborts signals, and must not be taken for the handler's wish. */
+  #withdraw(operation: Operation): void {
+    const { isEnding, interruption } = this.attempt;
+    if (isEnding || interruption?.isVisible === false) return;
+    this.#finish(operation, interruptedEnd(operation, operation.behaviour.signal?.reason), 0);
+  }
+
+  #giveUp({ keys }: Wait): void {
+    const cancel = keys?.() ?? [];
+    if (cancel.length > 0) this.outbox.add({ cancel }, 'soon');
+  }
+
+  #cancelRunning(): void {
+    if (this.attempt.isEnding) return;
+    for (const operation of this.executing)
+      if (this.cancelledAt(operation) !== null) operation.running?.abort(this.cancellation.error());
+    this.cancellation.signal();
+    this.sequencer.poke();
+  }
+
+  #recordBeginnings(): void {
+    for (const operation of this.sequencer.waiting) {
+      const { wait } = operation;
+      if (wait?.beginning === undefined || operation.isRecorded || operation.saved !== undefined) continue;
+      operation.isRecorded = true;
+      this.outbox.add(
+        { values: [{ ...this.recorder.open(operation, wait.beginning.value), ...wait.beginning }] },
+        'soon',
+      );
+    }
+  }
+
+  #record(operation: Operation, end: End, place: Place): void {
+    const { record, changes, bytes, stored, writer } = end;
+    if (writer !== undefined) this.attempt.tryEnded(writer, 'saved');
+    if (record === null) return;
+    for (const key of changes?.cancel ?? []) this.mailbox.open.delete(key);
+    const isLazy =
+      stored === 'first' ||
+      (stored === 'lazily' && this.open.size <= 1 && operation.behaviour.signal === undefined);
+    const values = [this.recorder.ended(operation, record, place)];
+    const urgency = isLazy || !this.isOrdered ? 'lazily' : 'beforeEffects';
+    this.outbox.add(changes === undefined ? { values } : { values, ...changes }, urgency, bytes);
+  }
+
+  /** Returns whether the failure is stored. */
+  #storeFailure(operation: Operation, end: End, place: Place, next: Next | null): boolean {
+    const { name, use } = operation;
+    const { record } = end;
+    if (record?.isFailure !== true) {
+      this.#record(operation, end, place);
+      return this.isOrdered;
+    }
+    // Without a record, a later attempt takes the result of the next use for that of this one.
+    if (!this.recorder.prefer() && (next === null ? this.ending.hasReturned : next.name === name))
+      return false;
+    const problem =
+      this.recorder.require(`going on after the failure of step ${name}`) ??
+      this.names.reserve(failureName(name, use), name);
+    const value = { ...(record.value as FailureRecord), ...(next !== null && { next: next.id }) };
+    if (problem === null) this.#record(operation, { ...end, record: { ...record, value } }, place);
+    else void this.fail(problem, operation);
+    return problem === null;
   }
 }
 
-/** What a step returns once its attempt is ending: neither a value nor an error, so that no more of the handler runs. */
-export function forever(): Promise<never> {
-  return new Promise(() => undefined);
+/** When a wait began that has no journal entry. */
+function sinceIn(saved: SavedValue | undefined): number | undefined {
+  const since = isRecord(saved?.value) && saved.kind !== 'step' ? saved.value['since'] : undefined;
+  return typeof since === 'number' ? since : undefined;
 }

@@ -1,7 +1,8 @@
 /** Further saved values of a step whose answer does not fit into one. */
 import { SAVED_VALUE_BYTES_MAX } from '../../domain/durable/bounds.ts';
+import { recordKinds } from '../../domain/durable/step-kinds.ts';
 import { packed, storedBytes } from '../../wire/packed.ts';
-import type { Value } from './journal.ts';
+import type { Value } from './operation.ts';
 
 /** Room for the record around a result or a message. */
 const RECORD_BYTES = 1_024;
@@ -20,5 +21,5 @@ export function partName(step: string, number: number): string {
 }
 
 export function partOf(step: string, number: number, value: unknown): Value {
-  return { name: partName(step, number), kind: 'part', value };
+  return { name: partName(step, number), kind: recordKinds.part, value };
 }

@@ -1,31 +1,133 @@
 /** The steps on a handler's second argument: their public types. */
 import type { TaskError } from '../../domain/model/events.ts';
 import type { ProposalOutcome } from '../../domain/votes/proposal.ts';
+import type { AskBallot } from '../../wire/messages/durable.ts';
 import type { ProposalInput } from '../proposal.ts';
 import type { StandardSchema } from '../standard-schema.ts';
 import type { taskType } from '../task-type-key.ts';
-import type { TaskInput } from '../task.ts';
+import type { TaskInput, TaskOptions } from '../task.ts';
+import type { Continuation } from './continuation.ts';
 import type { Stored } from './stored.ts';
 
 export interface StepFunctions {
   /** `save(name, value)` resolves when the ledger has the value. Later attempts find it in `saved`. The same name replaces it. */
   readonly save: (name: string, value: unknown) => Promise<void>;
   /**
-   * `step(name, fn)` calls `fn({ key })`, saves its result, and returns it as stored. Later attempts get the result without calling
-   * `fn`. If `fn` throws, nothing is saved.
+   * `step(name, fn, options)` calls `fn({ key })`, saves its result, and returns it as stored. Later attempts get the result without
+   * calling `fn`. A failure is saved if the handler goes on from it.
    */
-  readonly step: <Result>(name: string, fn: (step: StepInfo) => Result) => Promise<Stored<Awaited<Result>>>;
+  readonly step: <Result>(
+    name: string,
+    fn: (step: StepInfo) => Result,
+    options?: StepOptions & { readonly schema?: undefined },
+  ) => Promise<Stored<Awaited<Result>>>;
   /** `sleep(name, ms)` suspends the task for this long, counted from the first time the handler gets here. */
-  readonly sleep: (name: string, ms: number) => Promise<void>;
+  readonly sleep: (name: string, ms: number, options?: WaitOptions) => Promise<void>;
   /**
    * `call(name, task)` submits a child task, or a list of them, and suspends until all have ended. Returns the result or results, or
    * throws `ChildFailed`. With `{ settled: true }` it returns the outcomes instead.
    */
   readonly call: Call;
   /** `ask(name, proposal)` opens a vote and suspends until it is decided. Returns `{ id, status, approved }`. */
-  readonly ask: (name: string, proposal: ProposalInput) => Promise<AskResult>;
+  readonly ask: (name: string, proposal: ProposalInput, options?: WaitOptions) => Promise<AskResult>;
   /** `receive(name, options)` returns the oldest unread message, and suspends until there is one. Returns null at its timeout. */
   readonly receive: Receive;
+}
+
+/** The functions as an agent passes them. `Message` is the type's `messages`, and `Payload` what its tasks are submitted with. */
+export interface WorkflowFunctions<Message = unknown, Payload = unknown> extends Pick<
+  StepFunctions,
+  'save' | 'sleep' | 'call'
+> {
+  /** Like that of `StepFunctions`. `fn` also gets `signal` and `attempt`, and with a `schema` the step returns the schema's output. */
+  readonly step: Step;
+  /** Like that of `StepFunctions`, with the ballots. */
+  readonly ask: (
+    name: string,
+    proposal: ProposalInput,
+    options?: WaitOptions,
+  ) => Promise<AskResult & { readonly ballots: readonly AskBallot[] }>;
+  /** Like that of `StepFunctions`, typed by the type's `messages`. */
+  readonly receive: unknown extends Message ? Receive : TypedReceive<Message> & Receive;
+  /** `start(name, task)` submits a task once and returns `{ id }`. It does not wait, and the task outlives this one. */
+  readonly start: (
+    name: string,
+    task: ChildTask,
+    options?: CancelOptions,
+  ) => Promise<{ readonly id: string }>;
+  /** `send(name, to, message)` sends a message once. Throws `NOT_FOUND` or `ALREADY_ENDED` if nobody can get it. */
+  readonly send: <Input = unknown, Sent = unknown>(
+    name: string,
+    to: Recipient<Input, Sent>,
+    message: NoInfer<Sent>,
+    options?: CancelOptions,
+  ) => Promise<void>;
+  /** `return continueAsNew(payload)` ends the task and starts its successor, with the same name, options, parent and unread messages. */
+  continueAsNew(this: void, payload?: Payload): Continuation;
+}
+
+interface Step {
+  <Parsed>(
+    name: string,
+    fn: (step: TryInfo) => unknown,
+    options: StepOptions & { readonly schema: StandardSchema<unknown, Parsed> },
+  ): Promise<Parsed>;
+  <Result>(
+    name: string,
+    fn: (step: TryInfo) => Result,
+    options?: StepOptions,
+  ): Promise<Stored<Awaited<Result>>>;
+}
+
+export type ErrorClass = abstract new (...args: never[]) => Error;
+
+export interface CancelOptions {
+  /** False: in a type with `cleanupMs`, a cancellation neither stops it nor makes it throw `Cancelled`. Default true. */
+  readonly cancellable?: boolean | undefined;
+}
+
+export interface StepOptions extends CancelOptions {
+  /** How often a failed step is tried again before it throws. `DoNotRetry` ends the tries. Default 0. */
+  readonly retries?: number | undefined;
+  /** The pause before the first retry, which doubles up to `maxMs`. Each is shortened by up to half, at random. Default 500 ms and 60 s. */
+  readonly backoff?: TaskOptions['backoff'];
+  /** Time limit of each try. Then its signal is aborted, and it fails with `TIMEOUT`. Default none. */
+  readonly timeoutMs?: number | undefined;
+  /** Error classes that `instanceof` must recognise on replay. Built-in classes need no listing. Default none. */
+  readonly errors?: readonly ErrorClass[] | undefined;
+  /** A Standard Schema that parses the stored result, also on replay. A mismatch fails the try with `INVALID`. Default none. */
+  readonly schema?: StandardSchema | undefined;
+}
+
+export interface WaitOptions extends CancelOptions {
+  /** Withdraws the wait, which then throws the signal's reason. Its children are cancelled, and it takes no message. Default none. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A task's id, or its type and name. */
+export type Recipient<Input = unknown, Sent = unknown> =
+  | string
+  | { readonly id: string }
+  | NamedRecipient<Input, Sent>;
+
+export interface NamedRecipient<Input = unknown, Sent = unknown> {
+  /** The name of a type, or what `defineTask` returned. */
+  readonly type:
+    | string
+    | {
+        readonly type: string;
+        readonly payload: StandardSchema<Input, unknown> | null;
+        readonly messages?: StandardSchema<Sent, unknown> | null;
+      };
+  readonly name: string;
+  /** The payload of a task to start if no task has the name. Default: `send` throws `NOT_FOUND` instead. */
+  readonly orStart?: NoInfer<Input> | undefined;
+  /** Options of the task that `orStart` starts. Default: those of the task type. */
+  readonly startOptions?:
+    | Omit<TaskOptions, 'name' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | 'approval'>
+    | undefined;
+  /** Throws `ALREADY_ENDED` instead of starting a second task, while the first is kept. Default false. */
+  readonly once?: boolean | undefined;
 }
 
 /** The argument of a step's function. */
@@ -34,7 +136,15 @@ export interface StepInfo {
   readonly key: string;
 }
 
-export interface ChildOptions {
+/** The argument of a step's function, as an agent passes it. */
+export interface TryInfo extends StepInfo {
+  /** Aborted at the step's time limit, when the task is cancelled, and when nobody waits for the step any more. */
+  readonly signal: AbortSignal;
+  /** Number of this try, from 1. It is counted across crashes. */
+  readonly attempt: number;
+}
+
+export interface ChildOptions extends WaitOptions {
   /** Returns how each child ended, instead of throwing the first failure. Default false. */
   readonly settled?: boolean | undefined;
 }
@@ -64,7 +174,7 @@ type Call = <
 >(
   name: string,
   tasks: Tasks,
-  options?: { readonly settled?: IsSettled },
+  options?: WaitOptions & { readonly settled?: IsSettled },
 ) => Promise<
   Tasks extends readonly unknown[]
     ? { -readonly [Index in keyof Tasks]: Returned<Tasks[Index], IsSettled> }
@@ -76,14 +186,16 @@ export interface AskResult {
   readonly id: string;
   readonly status: ProposalOutcome;
   readonly approved: boolean;
+  /** Who voted, how and why. */
+  readonly ballots?: readonly AskBallot[];
 }
 
-export interface ReceiveOptions<Message = unknown> {
-  /** Takes only a message whose `type` field has this value. Others stay unread, and do not wake the task. Default: any message. */
-  readonly type?: string | undefined;
+export interface ReceiveOptions<Message = unknown> extends WaitOptions {
+  /** Takes only a message whose `type` field has this value, or one of these. Others stay unread, and do not wake the task. Default: any message. */
+  readonly type?: string | readonly string[] | undefined;
   /** Time after which it returns null, counted from the first time the handler gets here. Default: no timeout. */
   readonly timeoutMs?: number | undefined;
-  /** A Standard Schema that validates and types the message. A mismatch throws `INVALID`. Default: any value. */
+  /** A Standard Schema that validates and types the message. A mismatch throws `INVALID`. Default: the type's `messages`, or any value. */
   readonly schema?: StandardSchema<unknown, Message> | undefined;
 }
 
@@ -93,4 +205,28 @@ interface Receive {
     options?: ReceiveOptions<Message> & { readonly timeoutMs?: undefined },
   ): Promise<Message>;
   <Message = unknown>(name: string, options: ReceiveOptions<Message>): Promise<Message | null>;
+}
+
+type TypeOf<Message> = Message extends { readonly type: infer Type extends string } ? Type : never;
+type OfType<Message, Type> = [Type] extends [never]
+  ? Message
+  : Message extends unknown
+    ? Type extends TypeOf<Message>
+      ? Message
+      : never
+    : never;
+type TypedOptions<Type> = WaitOptions & {
+  readonly type?: Type | readonly Type[];
+  readonly schema?: undefined;
+};
+
+interface TypedReceive<Message> {
+  <Type extends TypeOf<Message> = never>(
+    name: string,
+    options?: TypedOptions<Type> & { readonly timeoutMs?: undefined },
+  ): Promise<OfType<Message, Type>>;
+  <Type extends TypeOf<Message> = never>(
+    name: string,
+    options: TypedOptions<Type> & { readonly timeoutMs?: number | undefined },
+  ): Promise<OfType<Message, Type> | null>;
 }

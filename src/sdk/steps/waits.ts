@@ -1,160 +1,250 @@
-/**
- * `sleep`, `ask` and `receive`. Each saves a record when it first suspends, and replaces it with its answer. Every decision rests on
- * ledger times, so all attempts make the same one.
- */
+/** `sleep`, `ask` and `receive`. Each saves a record when it begins to wait, and replaces it with its answer. */
 import { NAME_LENGTH_MAX } from '../../domain/durable/bounds.ts';
-import { invalidField } from '../../domain/model/errors.ts';
 import { isRecord } from '../../domain/model/fields.ts';
-import type { Message } from '../../wire/messages/durable.ts';
-import { ProposeSchema } from '../../wire/messages/votes.ts';
-import { checkNames } from '../../wire/unknown-name.ts';
+import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
 import { roundVoteTimeout } from '../../wire/durations.ts';
+import { ProposeSchema } from '../../wire/messages/votes.ts';
 import { validatorFor } from '../../wire/validator.ts';
 import type { ProposalInput } from '../proposal.ts';
-import { isStandardSchema, received } from '../standard-schema.ts';
+import { received } from '../standard-schema.ts';
 import { checkedInput, copyOfInput } from './input.ts';
 import type { Journal } from './journal.ts';
+import type { MessageOf } from './mailbox.ts';
+import { misuse } from './names.ts';
+import type { End, Operation, Outcome, Wait } from './operation.ts';
+import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
-import type { AskResult, ReceiveOptions } from './steps.ts';
+import { outcomeOf, replayedInput } from './schemas.ts';
+import type { AskResult, ReceiveOptions, WaitOptions } from './steps.ts';
 
-/** A hundred years. */
-const WAIT_MS_MAX = 3_155_760_000_000;
 const proposalValidator = validatorFor(ProposeSchema);
 
 interface SleepRecord {
   readonly until: number;
 }
 
-export async function sleep(journal: Journal, name: string, ms: number): Promise<void> {
-  const tookMs = waitMs(ms, 'ms');
-  return journal.wait(name, 'sleep', async (saved) => {
-    const { attempt } = journal;
-    const record = saved as SleepRecord | undefined;
-    if (record !== undefined && attempt.at >= record.until) return undefined;
-    const until = record?.until ?? attempt.now() + tookMs;
-    const changes =
-      record === undefined ? { values: [{ name, kind: 'sleep', value: { until }, tookMs }] } : {};
-    return journal.suspend(changes, { at: until, messages: [], children: 'none' }, `sleeps at ${name}`);
+export function sleep(
+  journal: Journal,
+  name: string,
+  ms: number,
+  options: WaitOptions = {},
+): Promise<unknown> {
+  return journal.begin(name, 'sleep', () => {
+    const tookMs = waitMs(ms, 'ms');
+    return {
+      ...waitFields(checkedOptions(options, waitChecks, '{ signal }'), 'sleep'),
+      hasEnded: (value) => (value as SleepRecord).until <= journal.attempt.at,
+      replay: () => ({ value: undefined }),
+      run: async (operation) => {
+        const value = (operation.saved?.value as SleepRecord | undefined) ?? {
+          until: operation.startedAt + tookMs,
+        };
+        operation.startedAt = value.until - tookMs;
+        await journal.park(operation, {
+          until: value.until,
+          note: `sleeps at ${name}`,
+          beginning: { value, tookMs },
+        });
+        return {
+          outcome: { value: undefined },
+          record: journal.isOrdered ? { value } : null,
+          stored: timeIsUp(operation),
+        };
+      },
+    };
   });
 }
 
-/** `since` is when the vote was opened. */
-type AskRecord = { readonly since: number } | AskResult;
+export function waitFields(
+  { signal, cancellable }: WaitOptions,
+  kind: string,
+): WaitOptions & { readonly needsOrder?: string } {
+  return signal === undefined
+    ? { cancellable }
+    : { signal, cancellable, needsOrder: `the signal of ${kind}` };
+}
 
-export function ask(journal: Journal, name: string, given: ProposalInput): Promise<AskResult> {
-  return journal.wait(name, 'ask', async (saved) => {
-    const { attempt } = journal;
-    const record = saved as AskRecord | undefined;
-    if (record !== undefined && 'status' in record) return record;
-    const end = attempt.messages.find((each) => each.kind === 'vote' && each.key === name);
-    if (record !== undefined && end?.kind === 'vote') {
-      const value = { id: end.id, status: end.status, approved: end.approved };
-      const tookMs = Math.max(0, end.at - record.since);
-      await journal.defer([{ name, kind: 'ask', value, tookMs }], [end.number], bytesOf(value));
-      return { ...value };
-    }
-    const wake = { messages: [], children: 'any' } as const;
-    const note = `waits for the vote ${name}`;
-    if (record !== undefined && attempt.open.has(name)) return journal.suspend({}, wake, note);
+/** Only the record of a wait's beginning lets another attempt find that its time is up. */
+function timeIsUp({ saved }: Operation): End['stored'] {
+  return saved === undefined ? 'beforeEffects' : 'lazily';
+}
+
+export function ask(
+  journal: Journal,
+  name: string,
+  given: ProposalInput,
+  options: WaitOptions = {},
+): Promise<unknown> {
+  const { mailbox, outbox, recorder } = journal;
+  const open = (operation: Operation): void => {
     const proposal = copyOfInput(given, 'proposal');
     roundVoteTimeout(proposal);
-    const votes = [{ key: name, proposal: checkedInput(proposalValidator, proposal, 'proposal') }];
-    return journal.suspend(
-      { values: [{ name, kind: 'ask', value: { since: attempt.now() } }], votes },
-      wake,
-      note,
+    const vote = { key: name, proposal: checkedInput(proposalValidator, proposal, 'proposal') };
+    const votes = [
+      options.cancellable === false && journal.isOrdered ? { ...vote, cancellable: false as const } : vote,
+    ];
+    mailbox.open.add(name);
+    outbox.add(
+      { values: [recorder.open(operation, { since: operation.startedAt })], votes },
+      'soon',
+      bytesOf(proposal),
     );
-  });
+  };
+  return journal.begin(name, 'ask', () => ({
+    ...waitFields(checkedOptions(options, waitChecks, '{ signal }'), 'ask'),
+    hasEnded: (value) => isRecord(value) && 'status' in value,
+    replay: ({ value }) => ({ value: { ballots: [], ...(value as AskResult) } }),
+    run: async (operation) => {
+      const isMissing = !mailbox.votes.has(name) && !mailbox.open.has(name);
+      if (isMissing && journal.cancelledAt(operation) === null) open(operation);
+      const arrivedAt = (): number | null => mailbox.votes.get(name)?.at ?? null;
+      await journal.park(operation, { note: `waits for the vote ${name}`, keys: () => [name], arrivedAt });
+      const { id, status, approved, ballots = [], number } = mailbox.votes.get(name) as MessageOf<'vote'>;
+      const value = { id, status, approved, ...(ballots.length > 0 && { ballots }) };
+      const outcome = { value: { ballots: [], ...structuredClone(value) } };
+      return {
+        outcome,
+        record: { value },
+        changes: { read: [number] },
+        bytes: bytesOf(value),
+        stored: 'lazily',
+      };
+    },
+  }));
 }
-
-/** While it waits; with the message; or with the name of the value that holds a large one. */
-type ReceiveRecord =
-  | Waiting
-  | { readonly message: unknown; readonly isTimedOut?: true }
-  | { readonly part: string };
 
 interface Waiting {
   readonly since: number;
   readonly until?: number;
 }
 
-type Sent = Extract<Message, { kind: 'sent' }>;
+/** The end of a `receive` without a journal entry: the message, or the name of the value that holds a large one. */
+type EarlierEnd = { readonly message: unknown; readonly isTimedOut?: true } | { readonly part: string };
 
-export async function receive(
-  journal: Journal,
-  name: string,
-  options: ReceiveOptions = {},
-): Promise<unknown> {
-  const { type, timeoutMs, schema } = checkedOptions(options);
-  const answer = await journal.wait(name, 'receive', async (saved) => {
-    const { attempt, taken } = journal;
-    const record = saved as ReceiveRecord | undefined;
-    if (record !== undefined && 'message' in record) return record;
-    if (record !== undefined && 'part' in record) return { message: attempt.saved.get(record.part)?.value };
-    const until = record?.until ?? Infinity;
-    const oldest = attempt.messages.find(
-      (each): each is Sent =>
-        each.kind === 'sent' && !taken.has(each.number) && (type ?? each.type) === each.type,
-    );
-    if (oldest !== undefined && oldest.at < until)
-      return take(journal, name, oldest, record?.since ?? oldest.at);
-    if (record === undefined || attempt.at < until)
-      return waitForMessage(journal, name, record, { type, timeoutMs });
-    const value = { message: null, isTimedOut: true };
-    await journal.defer([{ name, kind: 'receive', value, tookMs: until - record.since }], [], bytesOf(value));
-    return value;
+const isType = (type: unknown): boolean => typeof type === 'string' && type.length <= NAME_LENGTH_MAX;
+const receiveChecks = {
+  ...waitChecks,
+  type: (type: unknown) =>
+    isType(type) || (Array.isArray(type) && type.length > 0 && type.every(isType))
+      ? null
+      : `must be a string of at most ${NAME_LENGTH_MAX} characters, or a list of one or more`,
+  timeoutMs: true,
+  schema: schemaCheck,
+} as const;
+
+export function receive(journal: Journal, name: string, options: ReceiveOptions = {}): Promise<unknown> {
+  return journal.begin(name, 'receive', () => {
+    const {
+      type,
+      timeoutMs,
+      schema = journal.definition.messages,
+    } = checkedOptions(options, receiveChecks, "{ type: 'closed' }");
+    const ms = timeoutMs === undefined ? undefined : waitMs(timeoutMs, 'timeoutMs');
+    const types = type === undefined ? 'any' : [type].flat();
+    const check = (message: unknown): Promise<unknown> => received(schema ?? null, message, 'message');
+    return {
+      ...waitFields(options, 'receive'),
+      hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
+      replay: (saved, operation): Outcome | Promise<Outcome> => {
+        const found = messageIn(journal, saved);
+        if (found === null || schema === undefined) return { value: found?.message ?? null };
+        return replayedInput(journal, operation, saved, check(found.message));
+      },
+      run: async (operation) => {
+        const sent = await arrival(journal, operation, types, ms);
+        return sent === null ? timedOut(journal, operation) : taken(journal, name, sent, check);
+      },
+    };
   });
-  return 'isTimedOut' in answer ? null : received(schema ?? null, answer.message, 'message');
 }
 
-async function take(
+/** Null if the wait timed out. */
+function messageIn(
+  { attempt }: Journal,
+  { value, journal }: SavedValue,
+): { readonly message: unknown } | null {
+  if (journal !== undefined) return journal.mark === 'timedOut' ? null : { message: value };
+  const end = value as EarlierEnd;
+  if ('part' in end) return { message: attempt.saved.get(end.part)?.value };
+  return end.isTimedOut === true ? null : end;
+}
+
+async function arrival(
+  journal: Journal,
+  operation: Operation,
+  types: NonNullable<Wait['types']>,
+  timeoutMs: number | undefined,
+): Promise<MessageOf<'sent'> | null> {
+  const { mailbox } = journal;
+  const { name, saved, startedAt: since } = operation;
+  const rival = saved === undefined ? rivalOf(journal, types) : undefined;
+  if (rival !== undefined)
+    return journal.fail(
+      misuse(
+        `receive ${rival.name} is still open, for example after a lost race, and would swallow the message for receive ${name}; ` +
+          'give it a timeoutMs instead of racing it, withdraw it with a signal, or await its promise again',
+      ),
+      operation,
+    );
+  const value =
+    (saved?.value as Waiting | undefined) ??
+    (timeoutMs === undefined ? { since } : { since, until: since + timeoutMs });
+  const { until } = value;
+  const oldest = (): MessageOf<'sent'> | null => {
+    const sent = mailbox.oldest(types);
+    return sent !== undefined && (sent.at < (until ?? Infinity) || sent.at <= value.since) ? sent : null;
+  };
+  const note = `waits at ${name} for a message${types === 'any' ? '' : ` of type ${types.join(' or ')}`}`;
+  await journal.park(operation, {
+    note,
+    until,
+    types,
+    arrivedAt: () => oldest()?.at ?? null,
+    beginning: { value },
+  });
+  return oldest();
+}
+
+/** An open `receive` that could take the same message, and that another end has overtaken. */
+function rivalOf(journal: Journal, wanted: NonNullable<Wait['types']>): Operation | undefined {
+  for (const each of journal.sequencer.waiting) {
+    const types = each.wait?.types;
+    if (types === undefined || each.seen >= journal.delivered) continue;
+    if (types === 'any' || wanted === 'any' || types.some((type) => wanted.includes(type))) return each;
+  }
+  return undefined;
+}
+
+function timedOut({ isOrdered }: Journal, operation: Operation): End {
+  const record = isOrdered
+    ? ({ value: null, mark: 'timedOut' } as const)
+    : ({ value: { message: null, isTimedOut: true }, isEarlier: true } as const);
+  return { outcome: { value: null }, record, stored: timeIsUp(operation) };
+}
+
+async function taken(
   journal: Journal,
   name: string,
-  sent: Sent,
-  since: number,
-): Promise<{ message: unknown }> {
-  const { number, at, data } = sent;
+  sent: MessageOf<'sent'>,
+  check: (message: unknown) => Promise<unknown>,
+): Promise<End> {
+  const { number, at, type, data } = sent;
+  journal.mailbox.take(sent);
+  // The handler may change its message before the record is stored.
+  const outcome = await outcomeOf(check(structuredClone(data)));
+  const isRefused = 'error' in outcome;
   const bytes = bytesOf(data);
-  const step = { name, kind: 'receive', tookMs: Math.max(0, at - since) };
+  const end = {
+    outcome,
+    changes: { read: [number] },
+    bytes,
+    stored: isRefused ? 'ifHandled' : 'lazily',
+  } as const;
+  const message = { number, at, type };
+  if (journal.isOrdered)
+    return { ...end, record: { value: data, message, ...(isRefused && { mark: 'refused' }) } };
+  if (!isLarge(bytes)) return { ...end, record: { value: { message: data }, message, isEarlier: true } };
   const part = partOf(name, 1, data);
-  const values = isLarge(bytes)
-    ? [part, { ...step, value: { part: part.name } }]
-    : [{ ...step, value: { message: data } }];
-  await journal.defer(values, [number], bytes + name.length);
-  journal.taken.add(number);
-  // The handler may change its message before the deferred one is stored.
-  return { message: structuredClone(data) };
-}
-
-function waitForMessage(
-  journal: Journal,
-  name: string,
-  saved: Waiting | undefined,
-  { type, timeoutMs }: ReceiveOptions,
-): Promise<never> {
-  const since = journal.attempt.now();
-  const record = saved ?? (timeoutMs === undefined ? { since } : { since, until: since + timeoutMs });
-  const { until } = record;
-  const changes = saved === undefined ? { values: [{ name, kind: 'receive', value: record }] } : {};
-  const wake = { messages: type === undefined ? 'any' : [type], children: 'none' } as const;
-  const note = `waits at ${name} for a message${type === undefined ? '' : ` of type ${type}`}`;
-  return journal.suspend(changes, until === undefined ? wake : { ...wake, at: until }, note);
-}
-
-function checkedOptions(options: ReceiveOptions): ReceiveOptions {
-  const given: unknown = options;
-  if (!isRecord(given)) throw invalidField('options', "must be an object like { type: 'closed' }");
-  checkNames<ReceiveOptions>(options, { type: true, timeoutMs: true, schema: true });
-  const { type, timeoutMs, schema } = options;
-  if (type !== undefined && (typeof type !== 'string' || type.length > NAME_LENGTH_MAX))
-    throw invalidField('type', `must be a string of at most ${NAME_LENGTH_MAX} characters`);
-  if (schema !== undefined && !isStandardSchema(schema))
-    throw invalidField('schema', 'must be a Standard Schema, such as a zod, valibot or arktype schema');
-  return { type, schema, timeoutMs: timeoutMs === undefined ? undefined : waitMs(timeoutMs, 'timeoutMs') };
-}
-
-/** A time that has passed means no wait, so that `deadline - now` needs no check. */
-function waitMs(ms: number, field: string): number {
-  if (Number.isFinite(ms) && ms <= WAIT_MS_MAX) return Math.max(0, Math.ceil(ms));
-  throw invalidField(field, `must be a number of milliseconds up to 100 years, not ${String(ms)}`);
+  journal.outbox.add({ values: [part] }, 'lazily', bytes);
+  return { ...end, bytes: 0, record: { value: { part: part.name }, message, isEarlier: true } };
 }

@@ -1,40 +1,54 @@
-/** Adds the steps to each handler's context. A handler that uses none pays for six closures and nothing else. */
+/** Adds the steps to each handler's context. A handler that uses none pays for their closures and nothing else. */
+import type { StepKind } from '../../domain/durable/step-kinds.ts';
 import { durableOf } from '../../runtime/agent/durable-attempt.ts';
 import type { AttemptContext, AttemptHandler } from '../../runtime/agent/handler-context.ts';
-import type { Handler, HandlerContext } from '../handler.ts';
+import type { WorkflowContext, WorkflowHandler } from '../handler.ts';
 import { call } from './call.ts';
+import { definitionKey, type Definition, type TakesDefinition } from './definition.ts';
+import { continueAsNew, send, start } from './effects.ts';
 import { Journal } from './journal.ts';
-import { save, step } from './saving.ts';
-import type { StepFunctions } from './steps.ts';
+import { save } from './save.ts';
+import { step } from './step.ts';
+import type { WorkflowFunctions } from './steps.ts';
 import { ask, receive, sleep } from './waits.ts';
 
-export function withSteps(handlers: Readonly<Record<string, Handler>>): Record<string, AttemptHandler> {
+/** Each function with its own parameters, and without the result types that only the caller's arguments determine. */
+type Untyped = {
+  [Name in StepKind | 'save' | 'continueAsNew']: (...args: Parameters<WorkflowFunctions[Name]>) => unknown;
+};
+
+export function withSteps(
+  handlers: Readonly<Record<string, WorkflowHandler>>,
+): Record<string, AttemptHandler> {
   const extended =
-    (handler: Handler): AttemptHandler =>
+    (handler: WorkflowHandler): AttemptHandler =>
     (task, context) =>
       handler(task, addSteps(task.id, context));
   return Object.fromEntries(Object.entries(handlers).map(([type, handler]) => [type, extended(handler)]));
 }
 
 /** Changes the context in place: a copy would read, and so create, its signal. */
-function addSteps(taskId: string, context: AttemptContext): HandlerContext {
+function addSteps(taskId: string, context: AttemptContext): WorkflowContext {
   let made: Journal | undefined;
-  const journal = (): Journal => (made ??= new Journal(durableOf(context)));
-  const steps = context as AttemptContext & { -readonly [Name in keyof StepFunctions]: StepFunctions[Name] };
-  steps.save = (name, value) => handled(save(journal(), name, value));
-  steps.step = (name, fn) => handled(step(journal(), taskId, name, fn));
-  steps.sleep = (name, ms) => handled(sleep(journal(), name, ms));
-  steps.call = (name, tasks, options) => handled(call(journal(), name, tasks, options));
-  steps.ask = (name, proposal) => handled(ask(journal(), name, proposal));
-  steps.receive = (name: string, options?: object) => handled(receive(journal(), name, options));
-  return steps;
+  let definition: Definition = {};
+  const journal = (): Journal => (made ??= new Journal(durableOf(context), () => definition));
+  const steps: Untyped & TakesDefinition = {
+    save: (name, value) => handled(save(journal(), name, value)),
+    step: (name, fn, options) => step(journal(), taskId, name, fn, options),
+    sleep: (name, ms, options) => sleep(journal(), name, ms, options),
+    call: (name, tasks, options) => call(journal(), name, tasks, options),
+    ask: (name, proposal, options) => ask(journal(), name, proposal, options),
+    receive: (name, options) => receive(journal(), name, options),
+    start: (name, task, options) => start(journal(), name, task, options),
+    send: (name, to, message, options) => send(journal(), name, to, message, options),
+    continueAsNew: (payload) => continueAsNew(journal(), payload),
+    [definitionKey]: (given) => void (definition = given),
+  };
+  return Object.assign(context, steps) as WorkflowContext;
 }
 
-/**
- * A handler may start a step and await it later, or never if it suspends first. Its rejection must not end the process as an
- * unhandled one. The result's type is what `StepFunctions` declares.
- */
-function handled(promise: Promise<unknown>): Promise<never> {
+/** A `save` need not be awaited. Its rejection must not end the process as an unhandled one. */
+function handled(promise: Promise<void>): Promise<void> {
   promise.catch(() => undefined);
-  return promise as Promise<never>;
+  return promise;
 }

@@ -53,6 +53,7 @@ const journalFields = {
   tries: Type.Optional(Count),
   beside: Type.Optional(Label),
   isInner: Type.Optional(Type.Literal(true)),
+  hasErrors: Type.Optional(Type.Literal(true)),
   mark: Type.Optional(Type.Enum([...journalMarks])),
 };
 

@@ -79,6 +79,9 @@ export const ReportSchema = Closed({
 });
 export type ReportMessage = Shown<typeof ReportSchema>;
 
+/** The reason of an abort that neither a cancellation nor a time limit has caused. */
+export const NOT_ASSIGNED = 'not assigned to this agent any more';
+
 /** The leader's messages to an agent. Work is resent until acknowledged, and duplicates are harmless. */
 export const InboxSchema = Type.Union([
   Type.Object({ kind: Type.Literal('probe'), term: Count }),

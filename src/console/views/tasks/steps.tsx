@@ -13,6 +13,7 @@ const SHOWN = 20;
 
 const glyphs: Readonly<Record<WorkflowStep['state'], Glyph>> = {
   done: 'completed',
+  failed: 'failed',
   waiting: 'suspended',
   woken: 'running',
   unfinished: 'cancelled',
@@ -21,7 +22,12 @@ const glyphs: Readonly<Record<WorkflowStep['state'], Glyph>> = {
 export function Steps({ task, saved }: { readonly task: Task; readonly saved: Workflow['saved'] }) {
   const [isWhole, setWhole] = useState(false);
   const now = shownAt.value;
-  const values = saved.map((each) => ({ ...each, tookMs: each.took_ms }));
+  const values = saved.map((each) => ({
+    ...each,
+    tookMs: each.took_ms,
+    startedAt: each.started_at,
+    endedAt: each.ended_at,
+  }));
   const all = stepsOf(values, { status: task.status, endedAt: task.ended_at }, now);
   if (all.length === 0) return null;
   const steps = isWhole ? all : all.slice(-SHOWN);
@@ -58,15 +64,18 @@ interface RowProps {
 
 function Row({ task, step, from, spanMs }: RowProps) {
   const [isOpen, setOpen] = useState(false);
-  const { name, kind, state, startedAt, tookMs, summary } = step;
+  const { name, kind, isWait, state, startedAt, tookMs, summary } = step;
   const percent = (ms: number): string => `${(100 * ms) / spanMs}%`;
   const bar = { marginLeft: percent(startedAt - from), width: percent(tookMs ?? 0) };
-  const isWait = ['sleep', 'call', 'ask', 'receive'].includes(kind);
   return (
     <li>
       <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
         <summary>
-          <Icon of={glyphs[state]} tone={state === 'done' ? 'dim' : ''} label={state} />
+          <Icon
+            of={glyphs[state]}
+            tone={state === 'done' ? 'dim' : state === 'failed' ? 'bad' : ''}
+            label={state}
+          />
           <span class="what" title={name}>
             <b>{name}</b> <small>{[kind, summary].filter((each) => each !== '').join(' · ')}</small>
           </span>

@@ -1,0 +1,38 @@
+/** The graceful cancellation of a task with `cleanupMs`: which operations throw `Cancelled`, and which signals are aborted. */
+import type { DurableAttempt } from '../../runtime/agent/durable-attempt.ts';
+import { Cancelled } from './cancelled.ts';
+import type { Operation } from './operation.ts';
+
+export class Cancellation {
+  readonly #attempt: DurableAttempt;
+  /** The order of the first end that threw `Cancelled`. What the handler began after that is its cleanup. */
+  #thrownOrder: number | null;
+  #isSignalled = false;
+
+  constructor(attempt: DurableAttempt, thrownOrder: number | null) {
+    this.#attempt = attempt;
+    this.#thrownOrder = thrownOrder;
+  }
+
+  /** Ledger time of the cancellation, if it concerns this operation. An inner step follows its outer one. */
+  timeFor({ behaviour, scope, seen }: Operation): number | null {
+    const { cancellation } = this.#attempt;
+    if (cancellation === null || behaviour.cancellable === false || scope !== null) return null;
+    return seen < (this.#thrownOrder ?? Infinity) ? cancellation.at : null;
+  }
+
+  error(): Cancelled {
+    return new Cancelled(this.#attempt.cancellation?.isExpiry ?? false);
+  }
+
+  thrownAt(order: number): void {
+    this.#thrownOrder ??= order;
+  }
+
+  /** Aborts the handler's signal, once. The cleanup gets a new one. */
+  signal(): void {
+    if (this.#isSignalled) return;
+    this.#isSignalled = true;
+    this.#attempt.renewSignal(this.error());
+  }
+}

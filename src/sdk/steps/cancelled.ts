@@ -1,0 +1,15 @@
+/**
+ * What a step or wait throws when a task with `cleanupMs` is cancelled or expires. `catch` and `finally` may then run further steps and
+ * waits. The task ends as cancelled, or as expired, however its handler ends.
+ */
+export class Cancelled extends Error {
+  override readonly name = 'Cancelled';
+  /** The task's `expiresMs` has passed. Otherwise somebody cancelled it. */
+  readonly isExpiry: boolean;
+
+  /** @internal */
+  constructor(isExpiry: boolean) {
+    super(isExpiry ? 'the task has expired' : 'the task was cancelled');
+    this.isExpiry = isExpiry;
+  }
+}

@@ -1,0 +1,12 @@
+/** What `continueAsNew` returns. A handler that returns it ends its task, and starts the successor. */
+export class Continuation {
+  /** @internal */
+  readonly payload: unknown;
+  /** Keeps other objects from passing for one. */
+  declare private readonly brand: never;
+
+  /** @internal */
+  constructor(payload: unknown) {
+    this.payload = payload;
+  }
+}

@@ -1,0 +1,20 @@
+/** What a task's type tells the steps of its handler. */
+import type { StandardSchema } from '../standard-schema.ts';
+
+export interface Definition {
+  readonly cleanupMs?: number | undefined;
+  /** The default schema of `receive`. */
+  readonly messages?: StandardSchema | undefined;
+}
+
+/** The same symbol in every copy of this package. */
+export const definitionKey: unique symbol = Symbol.for('conclave.definition');
+
+export interface TakesDefinition {
+  readonly [definitionKey]: (definition: Definition) => void;
+}
+
+/** Does nothing for a context that was built by hand. */
+export function define(context: object, definition: Definition): void {
+  (context as Partial<TakesDefinition>)[definitionKey]?.(definition);
+}

@@ -1,0 +1,49 @@
+/** The ends that every kind of step shares, and what their records give on replay. */
+import { recordKinds, stepKinds } from '../../domain/durable/step-kinds.ts';
+import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
+import { Cancelled } from './cancelled.ts';
+import { chainOf, type FailureRecord } from './failures.ts';
+import type { End, Operation, Outcome } from './operation.ts';
+import { restored, storedError } from './stored-error.ts';
+
+/** Upper bound of a stored error's size. */
+const ERROR_BYTES = 40_000;
+
+/** The end of a step, `start` or `send` that threw. */
+export function failedEnd(error: unknown, tries = 1): End {
+  const value: FailureRecord = { error: storedError(error) };
+  const record = { value, isFailure: true, ...(tries > 1 && { tries }) } as const;
+  return { outcome: { error }, record, bytes: ERROR_BYTES, stored: 'ifHandled' };
+}
+
+/** A failure that the cancellation caused tells the handler of it, so it is stored whatever the handler does. */
+export function asCancelled(end: End): End {
+  const { outcome, record } = end;
+  const isCancelled =
+    'error' in outcome && [...chainOf(outcome.error)].some((each) => each instanceof Cancelled);
+  return isCancelled && record !== null
+    ? { ...end, record: { ...record, mark: 'cancelled' }, stored: 'beforeEffects' }
+    : end;
+}
+
+/** The end of an operation that its signal or the cancellation cuts short. It gives up its children. */
+export function interruptedEnd({ kind, wait }: Operation, error: unknown): End {
+  if (!stepKinds[kind].isWait) return asCancelled(failedEnd(error));
+  const cancel = wait?.keys?.() ?? [];
+  const mark = error instanceof Cancelled ? 'cancelled' : 'withdrawn';
+  return {
+    outcome: { error },
+    record: { value: { error: storedError(error) }, mark },
+    ...(cancel.length > 0 && { changes: { cancel } }),
+    stored: 'beforeEffects',
+  };
+}
+
+export function replayedOutcome(saved: SavedValue, operation: Operation): Outcome | Promise<Outcome> {
+  const { behaviour } = operation;
+  const mark = saved.journal?.mark;
+  if (mark === 'withdrawn' && behaviour.signal?.aborted === true) return { error: behaviour.signal.reason };
+  if (saved.kind !== recordKinds.failure && mark !== 'cancelled' && mark !== 'withdrawn')
+    return behaviour.replay(saved, operation);
+  return { error: restored((saved.value as FailureRecord).error, behaviour.errors) };
+}

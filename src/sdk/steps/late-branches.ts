@@ -1,0 +1,84 @@
+/**
+ * The journal cannot see plain I/O, so a task may suspend while a branch is still on its way to a step. That branch then wakes the task,
+ * and the next attempt waits for it.
+ */
+import { NAME_LENGTH_MAX } from '../../domain/durable/bounds.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import { duration } from '../../lib/duration.ts';
+import type { DurableAttempt } from '../../runtime/agent/durable-attempt.ts';
+
+/** In place of a step's name: the handler returned. */
+const RETURN = '(return)';
+/** In place of a step's name: something happened that the suspension itself may have caused, by aborting the signal. */
+const UNSURE = '(abort)';
+const WAIT_MS = 30_000;
+const UNSURE_WAIT_MS = 5_000;
+const NOTICES_MAX = 10;
+
+export class LateBranches {
+  readonly #attempt: DurableAttempt;
+  /** What this attempt waits for before it suspends. */
+  #awaited: string | null;
+  #stopTimer: (() => void) | null = null;
+  #phase: 'running' | 'aborting' | 'suspended' = 'running';
+  #mayBeUnsure = true;
+  #notices = 0;
+
+  constructor(attempt: DurableAttempt) {
+    this.#attempt = attempt;
+    this.#awaited = attempt.late;
+  }
+
+  get isAwaiting(): boolean {
+    return this.#awaited !== null;
+  }
+
+  /** Starts the time limit, once the attempt has nothing else to do. `onOver` gets the error if the branch should have come. */
+  await(onOver: (error: Error | null) => void): void {
+    const name = this.#awaited;
+    this.#stopTimer ??= this.#attempt.setTimer(name === UNSURE ? UNSURE_WAIT_MS : WAIT_MS, 'local', () => {
+      this.#awaited = null;
+      // Otherwise a wrapper that throws at every abort would wake its task for ever.
+      this.#mayBeUnsure = false;
+      onOver(
+        name === UNSURE ? null : missed(name === RETURN ? 'the end of the handler' : `step ${name ?? ''}`),
+      );
+    });
+  }
+
+  /** Call when the handler begins something. `isUnprompted`: it is new, and no end has led to it. */
+  begun(name: string, isUnprompted: boolean): void {
+    if (name === this.#awaited || isUnprompted) this.stop();
+  }
+
+  stop(): void {
+    this.#awaited = null;
+    this.#stopTimer?.();
+  }
+
+  /** Call before the attempt suspends. */
+  suspending(): void {
+    this.#phase = 'aborting';
+    this.#attempt.setTimer(0, 'local', () => (this.#phase = 'suspended'));
+  }
+
+  /** Call when a handler whose attempt has ended reaches a step, returns or throws. */
+  arrived(at: { readonly step: string } | 'return' | 'throw'): void {
+    if (this.#phase === 'running' || this.#notices >= NOTICES_MAX) return;
+    const isUnsure = this.#phase === 'aborting' || at === 'throw';
+    if (isUnsure && (!this.#mayBeUnsure || this.#notices > 0)) return;
+    this.#notices += 1;
+    this.#attempt.reportLate(
+      isUnsure ? UNSURE : at === 'return' ? RETURN : firstCharacters(at.step, NAME_LENGTH_MAX) || UNSURE,
+    );
+  }
+}
+
+function missed(what: string): Error {
+  return new ConclaveError(
+    'CONFLICT',
+    `an earlier attempt reached ${what} after the task had suspended, and this one has not reached it within ${duration(WAIT_MS)}; ` +
+      'put the I/O or timer that comes before it into a step',
+  );
+}

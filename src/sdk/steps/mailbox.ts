@@ -1,0 +1,78 @@
+/** The unread messages that an attempt knows of: those of its assignment, and those that it has fetched since. */
+import { getOrMake } from '../../lib/get-or-make.ts';
+import type { DurableAttempt } from '../../runtime/agent/durable-attempt.ts';
+import type { Message } from '../../wire/messages/durable.ts';
+
+export type MessageOf<Kind extends Message['kind']> = Extract<Message, { readonly kind: Kind }>;
+type Sent = MessageOf<'sent'>;
+
+export class Mailbox {
+  /** Ledger time up to which it has every message. */
+  horizon: number;
+  /** Number of the latest message, once the attempt has fetched any. */
+  shown: number | undefined;
+  /** Keys of the open children and votes. */
+  readonly open: Set<string>;
+  /** By key. */
+  readonly children = new Map<string, MessageOf<'child'>>();
+  readonly votes = new Map<string, MessageOf<'vote'>>();
+  readonly starts = new Map<string, MessageOf<'started'>>();
+  readonly #attempt: DurableAttempt;
+  /** Sets, which keep the order and remove in constant time. */
+  readonly #sent = new Set<Sent>();
+  readonly #sentByType = new Map<string | null, Set<Sent>>();
+  #fetching: Promise<void> | null = null;
+
+  constructor(attempt: DurableAttempt) {
+    this.#attempt = attempt;
+    this.horizon = attempt.at;
+    this.open = new Set(attempt.open);
+    for (const message of attempt.messages) this.#add(message);
+  }
+
+  get isFetching(): boolean {
+    return this.#fetching !== null;
+  }
+
+  /** Fetches the messages that were stored since. A fetch that is under way is shared. */
+  fetch(): Promise<void> {
+    return (this.#fetching ??= this.#fetch());
+  }
+
+  oldest(types: 'any' | readonly string[]): Sent | undefined {
+    if (types === 'any') return this.#sent.values().next().value;
+    let oldest: Sent | undefined;
+    for (const type of types) {
+      const first = this.#sentByType.get(type)?.values().next().value;
+      if (first !== undefined && first.number < (oldest?.number ?? Infinity)) oldest = first;
+    }
+    return oldest;
+  }
+
+  take(sent: Sent): void {
+    this.#sent.delete(sent);
+    this.#sentByType.get(sent.type)?.delete(sent);
+  }
+
+  async #fetch(): Promise<void> {
+    const attempt = this.#attempt;
+    const askedAt = attempt.now();
+    const { messages, at } = await attempt.fetchMessages(this.shown ?? attempt.shown);
+    for (const message of messages) this.#add(message);
+    this.shown = messages.at(-1)?.number ?? this.shown;
+    this.horizon = Math.max(this.horizon, at, askedAt);
+    this.#fetching = null;
+  }
+
+  #add(message: Message): void {
+    if (message.kind === 'sent') {
+      this.#sent.add(message);
+      getOrMake(this.#sentByType, message.type, () => new Set<Sent>()).add(message);
+    } else if (message.kind === 'started') this.starts.set(message.key, message);
+    else {
+      this.open.delete(message.key);
+      if (message.kind === 'child') this.children.set(message.key, message);
+      else this.votes.set(message.key, message);
+    }
+  }
+}

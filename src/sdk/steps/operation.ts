@@ -1,0 +1,166 @@
+/** One use of a step or wait in an attempt: the promise that the handler holds, and what the journal knows of the work behind it. */
+import type { JournalEntry } from '../../domain/durable/durable-model.ts';
+import type { StepKind } from '../../domain/durable/step-kinds.ts';
+import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
+import type { Changes } from '../../wire/messages/durable.ts';
+import type { StepScope } from './step-scope.ts';
+import type { ErrorClass } from './steps.ts';
+
+/** One call of a step's function. */
+export type StepTry = StepScope<Operation>;
+
+export type Value = NonNullable<Changes['values']>[number];
+
+/** What the handler gets. */
+export type Outcome = { readonly value: unknown } | { readonly error: unknown };
+
+/** How an operation ended in this attempt. */
+export interface End {
+  readonly outcome: Outcome;
+  /** What is saved, or null if later attempts derive the end from what stays unread. */
+  readonly record: EndRecord | null;
+  /** Stored with the record. */
+  readonly changes?: Pick<Changes, 'read' | 'cancel'>;
+  /** Estimated size of the record's value. */
+  readonly bytes?: number;
+  /**
+   * When the record is stored.
+   * - `first`: before the handler gets the outcome.
+   * - `beforeEffects`: before the next step runs.
+   * - `lazily`: with the next write, because any attempt would come to the same end. Beside other work it means `beforeEffects`.
+   * - `ifHandled`: only if the handler awaits this failure and goes on.
+   */
+  readonly stored: 'first' | 'beforeEffects' | 'lazily' | 'ifHandled';
+  /** The try whose output the record keeps. */
+  readonly writer?: StepTry | undefined;
+}
+
+export interface EndRecord extends Pick<JournalEntry, 'message' | 'tries' | 'mark' | 'hasErrors'> {
+  readonly value: unknown;
+  /** A failed step's record has a name of its own, so that the step's name can be used again. */
+  readonly isFailure?: true;
+  /** The value has the form of release 0.3.0, and so gets no journal entry. */
+  readonly isEarlier?: true;
+}
+
+/** What an operation waits for while it runs no code. */
+export interface Wait {
+  /** Completes "the task …". */
+  readonly note: string;
+  /** Ledger time at which it ends if nothing else has ended it. */
+  readonly until?: number | undefined;
+  /** The types of sent messages that end it. */
+  readonly types?: 'any' | readonly string[];
+  /** The keys of its open children or vote. */
+  readonly keys?: () => readonly string[];
+  /** Ledger time of the message that ends it, or null if the attempt has none yet. */
+  readonly arrivedAt?: () => number | null;
+  /** The record of its beginning, which is not written if it ends at once. */
+  readonly beginning?: Pick<Value, 'value' | 'tookMs'>;
+  /** The pause between two tries of a step. Its end is nothing that the handler sees. */
+  readonly isPause?: true;
+}
+
+/** How one kind of step does its work. */
+export interface Behaviour {
+  readonly kind: StepKind;
+  /** Whether a value without a journal entry, as release 0.3.0 saves it, is an end. Default true. */
+  readonly hasEnded?: (value: unknown) => boolean;
+  /** The outcome that a recorded end gives. */
+  readonly replay: (saved: SavedValue, operation: Operation) => Outcome | Promise<Outcome>;
+  /** Does the work. It throws only for bad input, before any effect. */
+  readonly run: (operation: Operation) => Promise<End>;
+  readonly cancellable?: boolean | undefined;
+  /** What about it needs ledger format 4, as in `the signal of sleep`. */
+  readonly needsOrder?: string | undefined;
+  /** The classes that a stored error may get back. */
+  readonly errors?: readonly ErrorClass[] | undefined;
+  /** Withdraws a wait. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Notes whether anybody has awaited or chained it. `await` calls `then` only on a subclass. */
+class Observed extends Promise<unknown> {
+  isObserved = false;
+
+  static override get [Symbol.species](): PromiseConstructor {
+    return Promise;
+  }
+
+  override then<Fulfilled, Rejected = never>(
+    onFulfilled?: ((value: unknown) => Fulfilled | PromiseLike<Fulfilled>) | null,
+    onRejected?: ((reason: unknown) => Rejected | PromiseLike<Rejected>) | null,
+  ): Promise<Fulfilled | Rejected> {
+    this.isObserved = true;
+    return super.then(onFulfilled, onRejected);
+  }
+}
+
+export class Operation {
+  readonly name: string;
+  readonly behaviour: Behaviour;
+  /** The try of the step that it runs in, if any. */
+  readonly scope: StepTry | null;
+  readonly promise: Observed;
+  /** From 1. A name is used again after its step has failed. */
+  use = 1;
+  /** The record of its beginning, if an earlier attempt saved one. */
+  saved: SavedValue | undefined;
+  /** The highest order that the handler had been given when it asked for this. */
+  seen = 0;
+  /** Like `seen`, as it is or will be recorded. */
+  after = 0;
+  /** Ledger time. */
+  startedAt = 0;
+  /** Null unless it waits. */
+  wait: Wait | null = null;
+  /** The latest call of a step's function. */
+  running: StepTry | null = null;
+  /** Removes its listener or timer. */
+  release: (() => void) | undefined;
+  /** This attempt has recorded its beginning. */
+  isRecorded = false;
+  hasRecordedEnd = false;
+  hasFailed = false;
+  #resolve!: (value: unknown) => void;
+  #reject!: (error: unknown) => void;
+
+  constructor(name: string, behaviour: Behaviour, scope: StepTry | null) {
+    this.name = name;
+    this.behaviour = behaviour;
+    this.scope = scope;
+    this.promise = new Observed((resolve, reject) => {
+      this.#resolve = resolve;
+      this.#reject = reject;
+    });
+  }
+
+  get kind(): StepKind {
+    return this.behaviour.kind;
+  }
+
+  /** Unique within a task, and the same in every attempt. */
+  get id(): string {
+    return idOf(this.name, this.use);
+  }
+
+  settle(outcome: Outcome): void {
+    if ('value' in outcome) {
+      this.#resolve(outcome.value);
+      return;
+    }
+    this.hasFailed = true;
+    // The journal reports a failure that nobody awaits. It must not end the process as an unhandled rejection.
+    void Promise.prototype.then.call(this.promise, null, () => undefined);
+    this.#reject(outcome.error);
+  }
+}
+
+export function idOf(name: string, use: number): string {
+  return `${use}:${name}`;
+}
+
+/** What a step returns once its attempt is ending: neither a value nor an error, so that no more of the handler runs. */
+export function forever(): Promise<never> {
+  return new Promise(() => undefined);
+}

@@ -1,0 +1,117 @@
+/**
+ * The changes of an attempt that have yet to be stored, in their order. Most go with the next step, the suspension or the result. That
+ * saves a write, and keeps a message unread until something has come of it.
+ */
+import type { DurableAttempt } from '../../runtime/agent/durable-attempt.ts';
+import type { Changes } from '../../wire/messages/durable.ts';
+
+/**
+ * - `lazily`: with the next write.
+ * - `soon`: as soon as the handler has nothing more to add, even if the attempt goes on.
+ * - `beforeEffects`: like `soon`, and no step may run until it is stored.
+ */
+export type Urgency = 'lazily' | 'soon' | 'beforeEffects';
+
+export interface OutboxOptions {
+  readonly attempt: Pick<DurableAttempt, 'commit' | 'changesBytesMax'>;
+  /** Number of the latest message that the attempt has fetched while it ran, if any. */
+  readonly shown: () => number | undefined;
+  readonly onStored: () => void;
+  /** `step`: the step whose result was among the changes. */
+  readonly onRefused: (error: unknown, step: string | undefined) => void;
+}
+
+/** Size of a record apart from its value. */
+const RECORD_BYTES = 300;
+const NUMBER_BYTES = 5;
+
+export class Outbox {
+  /** Whether it holds something that should not wait for the next write. */
+  isUrgent = false;
+  /** Commits that are not answered yet. */
+  inFlight = 0;
+  readonly #options: OutboxOptions;
+  #items: Changes[] = [];
+  #bytes = 0;
+  #blocksEffects = false;
+  #isBroken = false;
+  /** The latest unanswered commit with more than a step's result. Effects and further commits wait for it. */
+  #barrier: Promise<void> | null = null;
+
+  constructor(options: OutboxOptions) {
+    this.#options = options;
+  }
+
+  add(changes: Changes, urgency: Urgency, valueBytes = 0): void {
+    const bytes = RECORD_BYTES + valueBytes + NUMBER_BYTES * (changes.read?.length ?? 0);
+    // The leader cancels before it submits, so one report cannot take back its own child.
+    const takesBack =
+      changes.cancel !== undefined &&
+      this.#items.some(({ children, votes }) => (children ?? votes) !== undefined);
+    if (takesBack || this.#bytes + bytes > this.#options.attempt.changesBytesMax) void this.flush();
+    this.#items.push(changes);
+    this.#bytes += bytes;
+    this.isUrgent ||= urgency !== 'lazily';
+    this.#blocksEffects ||= urgency === 'beforeEffects';
+  }
+
+  /** Resolves when what it holds is stored. After a refusal it never settles, because the attempt ends. */
+  flush(step?: string): Promise<void> {
+    if (this.#items.length === 0 || this.#isBroken) return this.#barrier ?? Promise.resolve();
+    const { attempt, onStored, onRefused } = this.#options;
+    const isBarrier = step === undefined || this.#items.length > 1;
+    const changes = this.take();
+    // If the earlier commit is refused, this one must not be stored without the ends that led to it.
+    const committed = this.#barrier?.then(() => attempt.commit(changes)) ?? attempt.commit(changes);
+    this.inFlight += 1;
+    const stored = new Promise<void>((resolve) => {
+      committed.then(
+        () => {
+          this.inFlight -= 1;
+          if (this.#barrier === stored) this.#barrier = null;
+          resolve();
+          onStored();
+        },
+        (error: unknown) => {
+          // The commits that wait behind a barrier are never sent.
+          this.inFlight = isBarrier ? 0 : Math.max(0, this.inFlight - 1);
+          this.#isBroken ||= isBarrier;
+          onRefused(error, step);
+        },
+      );
+    });
+    if (isBarrier) this.#barrier = stored;
+    return stored;
+  }
+
+  /** Resolves when an effect may follow, or is null if it may at once. */
+  beforeEffect(): Promise<void> | null {
+    return this.#blocksEffects ? this.flush() : this.#barrier;
+  }
+
+  /** The caller takes over what it holds. */
+  take(): Changes {
+    const changes = merged(this.#items);
+    this.#items = [];
+    this.#bytes = 0;
+    this.isUrgent = this.#blocksEffects = false;
+    return this.withShown(changes);
+  }
+
+  /** Lets the changes read messages that the attempt has fetched. */
+  withShown(changes: Changes): Changes {
+    const shown = changes.read === undefined ? undefined : this.#options.shown();
+    return shown === undefined ? changes : { ...changes, shown };
+  }
+}
+
+/** Lists are joined, and a value replaces an earlier one of its name. */
+function merged(items: readonly Changes[]): Changes {
+  if (items.length <= 1) return items[0] ?? {};
+  const all: Changes = Object.assign({}, ...items) as Changes;
+  for (const list of ['values', 'read', 'cancel', 'children', 'votes'] as const)
+    if (all[list] !== undefined)
+      Object.assign(all, { [list]: items.flatMap((each): readonly unknown[] => each[list] ?? []) });
+  if (all.values === undefined) return all;
+  return { ...all, values: [...new Map(all.values.map((each) => [each.name, each])).values()] };
+}

@@ -1,0 +1,113 @@
+/**
+ * Writes the records of an attempt's operations. Below ledger format 4 it writes only what release 0.3.0 reads, until something needs
+ * more.
+ */
+import type { JournalEntry } from '../../domain/durable/durable-model.ts';
+import { failureName, recordKinds } from '../../domain/durable/step-kinds.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+import type { DurableAttempt, SavedValue } from '../../runtime/agent/durable-attempt.ts';
+import type { History } from './history.ts';
+import type { EndRecord, Operation, Value } from './operation.ts';
+import type { Outbox } from './outbox.ts';
+
+const FORMAT = 4;
+
+/** An end's place in the task's history. */
+export interface Place {
+  readonly order: number;
+  /** Ledger time. */
+  readonly at: number;
+  readonly beside: string | undefined;
+}
+
+export class Recorder {
+  /** Whether records get a journal entry. */
+  isOrdered: boolean;
+  /** What needs a format that the leader may refuse. */
+  required: string | null = null;
+  readonly #attempt: DurableAttempt;
+  readonly #history: History;
+  readonly #outbox: Outbox;
+  /** What inner steps have saved in this attempt, for the next try of their outer step. */
+  readonly #inner = new Map<string, SavedValue>();
+  #lastOrder: number;
+
+  constructor(attempt: DurableAttempt, history: History, outbox: Outbox) {
+    const { format, reachableFormat } = attempt;
+    this.#attempt = attempt;
+    this.#history = history;
+    this.#outbox = outbox;
+    this.#lastOrder = history.lastOrder;
+    // The first save raises a new fleet anyway. One in format 3 may be in a rolling upgrade, and is raised only on demand.
+    this.isOrdered = format >= FORMAT || (format < 3 && reachableFormat >= FORMAT);
+  }
+
+  /** Orders the records from now on, if the fleet allows it. */
+  prefer(): boolean {
+    return (this.isOrdered ||= this.#attempt.reachableFormat >= FORMAT);
+  }
+
+  /** Like `prefer`. If the leader may refuse, it is asked before the next effect. Returns the error if it cannot even be asked. */
+  require(what: string): Error | null {
+    if (this.prefer()) return null;
+    if (this.#attempt.format === 0)
+      return new ConclaveError(
+        'CONFLICT',
+        `${what} needs ledger format ${FORMAT}, and the leader runs an older release: upgrade every electable agent`,
+      );
+    this.isOrdered = true;
+    this.required = what;
+    this.#outbox.add({ shown: this.#attempt.shown }, 'beforeEffects');
+    return null;
+  }
+
+  savedUnder(name: string): SavedValue | undefined {
+    return this.#inner.get(name) ?? this.#attempt.saved.get(name);
+  }
+
+  nextOrder(): number {
+    return (this.#lastOrder += 1);
+  }
+
+  /** The record of work that has begun. */
+  open(operation: Operation, value: unknown, more: Partial<JournalEntry> = {}): Value {
+    const { name, kind } = operation;
+    const record = { name, kind: kind === 'step' ? recordKinds.try : kind, value };
+    return this.#noted(
+      operation,
+      this.isOrdered ? { ...record, journal: { ...this.#entry(operation), ...more } } : record,
+    );
+  }
+
+  ended(
+    operation: Operation,
+    { value, isFailure, isEarlier, ...more }: EndRecord,
+    { order, at, beside }: Place,
+  ): Value {
+    const { name, kind, use, startedAt } = operation;
+    const tookMs = Math.max(0, at - startedAt);
+    if (!this.isOrdered || isEarlier === true) return this.#noted(operation, { name, kind, value, tookMs });
+    const journal = Object.assign(this.#entry(operation), more, { order });
+    if (beside !== undefined) Object.assign(journal, { beside });
+    if (isFailure !== true) return this.#noted(operation, { name, kind, value, tookMs, journal });
+    const failure = { name: failureName(name, use), kind: recordKinds.failure, value, tookMs };
+    return this.#noted(operation, { ...failure, journal: { ...journal, of: name } });
+  }
+
+  #entry(operation: Operation): JournalEntry {
+    const { scope, startedAt } = operation;
+    // New work that comes before recorded work was added by a deployment, and did not run beside it.
+    if (operation.saved === undefined)
+      operation.after = Math.max(operation.after, this.#history.pendingOrder);
+    const { after } = operation;
+    return scope === null
+      ? { after, startedAt }
+      : { after, startedAt, of: scope.operation.name, isInner: true };
+  }
+
+  #noted({ scope }: Operation, record: Value): Value {
+    if (scope !== null)
+      this.#inner.set(record.name, { ...record, value: structuredClone(record.value), stored: null });
+    return record;
+  }
+}

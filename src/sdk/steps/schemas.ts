@@ -1,0 +1,50 @@
+/** What a schema means for a value that is already stored. */
+import { ConclaveError } from '../../domain/model/errors.ts';
+import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
+import type { Journal } from './journal.ts';
+import type { Operation, Outcome } from './operation.ts';
+
+/** The outcome of a check that an earlier attempt passed. Rejects, which ends the attempt, if the schema has changed so that it fails. */
+export async function replayedThrough(
+  { attempt }: Journal,
+  { name }: Operation,
+  checked: Promise<unknown>,
+): Promise<Outcome> {
+  try {
+    return { value: await checked };
+  } catch (error) {
+    throw new ConclaveError(
+      'CONFLICT',
+      `the schema of ${name} refuses the value that is stored for this task, whose startVersion is ${attempt.startVersion}: ${(error as Error).message}; ` +
+        'let the schema accept it, or retry the task with from',
+      { cause: error },
+    );
+  }
+}
+
+/** Like `replayedThrough`, for a message or a child's result, whose refusal the handler may have caught the first time. */
+export async function replayedInput(
+  journal: Journal,
+  operation: Operation,
+  saved: SavedValue,
+  checked: Promise<unknown>,
+): Promise<Outcome> {
+  // Release 0.3.0 did not record whether the schema had refused it.
+  if (saved.journal === undefined) return outcomeOf(checked);
+  if (saved.journal.mark !== 'refused') return replayedThrough(journal, operation, checked);
+  const outcome = await outcomeOf(checked);
+  if ('error' in outcome) return outcome;
+  return {
+    error: new ConclaveError(
+      'INVALID',
+      `the value of ${operation.name} did not match its schema when it arrived`,
+    ),
+  };
+}
+
+export function outcomeOf(checked: Promise<unknown>): Promise<Outcome> {
+  return checked.then(
+    (value) => ({ value }),
+    (error: unknown) => ({ error }),
+  );
+}

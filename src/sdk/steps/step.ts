@@ -1,0 +1,246 @@
+/** `step`: runs a function until it succeeds or has no tries left, and saves its result. */
+import { SAVED_VALUE_BYTES_MAX } from '../../domain/durable/bounds.ts';
+import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { defaultSettings } from '../../domain/settings/settings.ts';
+import { backoffMs } from '../../lib/backoff.ts';
+import { firstCharacters } from '../../lib/cut-text.ts';
+import { duration } from '../../lib/duration.ts';
+import { DoNotRetry } from '../../runtime/agent/attempts.ts';
+import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
+import { deferralOf } from '../../runtime/agent/retry-later.ts';
+import { taskErrorOf } from '../../runtime/agent/task-error.ts';
+import { plain } from '../../wire/plain.ts';
+import { received } from '../standard-schema.ts';
+import { unstorable } from './ending.ts';
+import { asCancelled, failedEnd, interruptedEnd } from './ends.ts';
+import type { Journal } from './journal.ts';
+import { forever, type End, type Operation, type Outcome, type StepTry } from './operation.ts';
+import { checkedStepOptions } from './options.ts';
+import { replayedThrough } from './schemas.ts';
+import { StepScope } from './step-scope.ts';
+import type { StepOptions, TryInfo } from './steps.ts';
+import { isError, restored, storedError, withoutClasses } from './stored-error.ts';
+
+interface Step extends StepOptions {
+  readonly journal: Journal;
+  readonly taskId: string;
+  readonly fn: (step: TryInfo) => unknown;
+}
+
+/** The value of a step's record before its end. The journal entry counts the tries that have failed. */
+interface TryRecord {
+  readonly use: number;
+  readonly generation: number;
+  /** Ledger time of the next try. */
+  readonly until?: number;
+  /** Why the last one failed. */
+  readonly error?: string;
+}
+
+const ERROR_LENGTH_MAX = 200;
+
+export function step(
+  journal: Journal,
+  taskId: string,
+  name: string,
+  fn: Step['fn'],
+  given?: StepOptions,
+): Promise<unknown> {
+  return journal.begin(name, 'step', () => {
+    if (typeof fn !== 'function')
+      throw invalidField('fn', "must be a function, as in step('plan', () => plan())");
+    const options = given === undefined ? {} : checkedStepOptions(given);
+    const described = { ...options, journal, taskId, fn };
+    return {
+      errors: options.errors,
+      cancellable: options.cancellable,
+      needsOrder: (options.retries ?? 0) > 0 ? 'the option retries of step' : undefined,
+      replay: (saved, operation) => replayed(described, saved, operation),
+      run: (operation) => run(described, operation),
+    };
+  });
+}
+
+function replayed(
+  { journal, schema, errors }: Step,
+  saved: SavedValue,
+  operation: Operation,
+): Outcome | Promise<Outcome> {
+  // An inner step's record serves every try of its outer step.
+  const isCopied = saved.journal?.hasErrors === true || operation.scope !== null;
+  const value = !isCopied
+    ? saved.value
+    : saved.journal?.hasErrors === true
+      ? restored(saved.value, errors)
+      : structuredClone(saved.value);
+  return schema === undefined
+    ? { value }
+    : replayedThrough(journal, operation, received(schema, value, 'result'));
+}
+
+async function run(step: Step, operation: Operation): Promise<End> {
+  const { journal, retries = 0 } = step;
+  const { attempt, outbox } = journal;
+  let until = (operation.saved?.value as TryRecord | undefined)?.until;
+  for (let tries = (operation.saved?.journal?.tries ?? 0) + 1; ; tries += 1) {
+    if (until !== undefined) await pause(journal, operation, until);
+    if (attempt.shouldHandBack && operation.scope === null) return attempt.handBack();
+    // After a crash, a cancellation must know that the step may have had its effect, and wait for its result.
+    const isAnnounced = journal.definition.cleanupMs !== undefined && operation.scope === null;
+    if (isAnnounced && (until !== undefined || operation.saved === undefined))
+      noteTries(journal, operation, tries - 1, {});
+    const barrier = outbox.beforeEffect();
+    if (barrier !== null) await barrier;
+    if (!journal.open.has(operation) || (attempt.isEnding && operation.scope === null)) return forever();
+    // Another attempt may be running the same step by now.
+    if (attempt.interruption !== null) return interrupted(journal, operation, attempt.interruption.reason);
+    const isCutOff = operation.saved !== undefined && until === undefined;
+    if (!isCutOff && journal.cancelledAt(operation) !== null)
+      return interruptedEnd(operation, journal.cancellation.error());
+    const current = new StepScope(journal, operation);
+    let error: unknown;
+    try {
+      return await succeeded(step, current, await called(step, current, tries), tries);
+    } catch (thrown) {
+      error = thrown;
+    }
+    if (!journal.open.has(operation)) return forever();
+    if (deferralOf(error) !== null) return journal.fail(error, operation);
+    if (attempt.interruption !== null) return interrupted(journal, operation, error);
+    const isLast = tries > retries || isFinal(journal, error) || journal.cancelledAt(operation) !== null;
+    await endInner(journal, current);
+    const said =
+      retries === 0 ? {} : { error: firstCharacters(taskErrorOf(error).message, ERROR_LENGTH_MAX) };
+    if (isLast || attempt.isEnding) {
+      // The task's own retries then continue the count, instead of multiplying it.
+      if (retries > 0 && !attempt.isEnding) noteTries(journal, operation, tries, said);
+      const end = { ...failedEnd(error, tries), writer: current };
+      return attempt.cancellation === null ? end : asCancelled(end);
+    }
+    attempt.tryEnded(current, 'withdrawn');
+    until = attempt.now() + pauseMs(step, tries);
+    noteTries(journal, operation, tries, { until, ...said });
+  }
+}
+
+/** Calls the function once, within its time limit. */
+function called({ journal, taskId, fn, timeoutMs }: Step, current: StepTry, tries: number): Promise<unknown> {
+  const { attempt } = journal;
+  const { operation } = current;
+  const { name } = operation;
+  operation.running = current;
+  journal.executing.add(operation);
+  journal.hasRunStep = true;
+  if (journal.cancelledAt(operation) !== null) current.abort(journal.cancellation.error());
+  else if (operation.scope?.isAborted === true) current.abort(operation.scope.signal.reason);
+  const key = attempt.generation === 0 ? `${taskId}/${name}` : `${taskId}.${attempt.generation}/${name}`;
+  const info: TryInfo = {
+    key,
+    attempt: tries,
+    get signal() {
+      return current.signal;
+    },
+  };
+  const result = current.run(() => fn(info));
+  if (timeoutMs === undefined) return result;
+  return new Promise((resolve, reject) => {
+    const stop = attempt.setTimer(timeoutMs, 'ledger', () => {
+      const error = new ConclaveError('TIMEOUT', `step ${name} took longer than ${duration(timeoutMs)}`);
+      reject(error);
+      current.abandon(error);
+    });
+    current.signal.addEventListener('abort', () => current.state === 'abandoned' && stop());
+    result.finally(stop).then(resolve, reject);
+  });
+}
+
+/** Throws if the schema refuses the result, which counts as a failed try. */
+async function succeeded(
+  { journal, schema, errors }: Step,
+  current: StepTry,
+  result: unknown,
+  tries: number,
+): Promise<End> {
+  const { operation } = current;
+  if (!journal.open.has(operation)) return forever();
+  const found = { hasErrors: false };
+  const convert = (value: object): unknown => {
+    if (!isError(value)) return undefined;
+    if (!journal.recorder.prefer()) return withoutClasses(storedError(value));
+    found.hasErrors = true;
+    return storedError(value);
+  };
+  let stored: unknown;
+  try {
+    stored = plain(result ?? null, {
+      field: `result of step ${operation.name}`,
+      bytesMax: 4 * SAVED_VALUE_BYTES_MAX,
+      convert,
+    });
+  } catch (error) {
+    return journal.fail(unstorable(operation.name, error), operation);
+  }
+  const copy = found.hasErrors ? restored(stored, errors) : stored;
+  const value =
+    schema === undefined
+      ? copy
+      : await received(schema, found.hasErrors ? copy : structuredClone(copy), 'result');
+  journal.failures.forget(current);
+  const record = {
+    value: stored,
+    ...(tries > 1 && { tries }),
+    ...(found.hasErrors && { hasErrors: true as const }),
+  };
+  return { outcome: { value }, record, stored: 'first', writer: current };
+}
+
+/** Only a cancellation or a time limit of the task reaches the handler. */
+function interrupted(journal: Journal, operation: Operation, error: unknown): End | Promise<never> {
+  return journal.attempt.interruption?.isVisible === true ? failedEnd(error) : journal.fail(error, operation);
+}
+
+function isFinal({ failures }: Journal, error: unknown): boolean {
+  return error instanceof DoNotRetry || failures.blame(error)?.isStored === true;
+}
+
+/** Lets the next try use the names of the inner steps again. Those that have ended are not run again. */
+async function endInner(journal: Journal, current: StepTry): Promise<void> {
+  for (const inner of current.inner) {
+    if (current.state === 'abandoned') journal.drop(inner, current.signal.reason);
+    else await inner.promise.catch(() => undefined);
+    releaseNames(journal, inner);
+  }
+  journal.failures.forget(current);
+}
+
+function releaseNames(journal: Journal, { name, running }: Operation): void {
+  journal.names.release(name);
+  for (const inner of running?.inner ?? []) releaseNames(journal, inner);
+}
+
+function noteTries(journal: Journal, operation: Operation, tries: number, more: Partial<TryRecord>): void {
+  const value: TryRecord = { use: operation.use, generation: journal.attempt.generation, ...more };
+  journal.outbox.add({ values: [journal.recorder.open(operation, value, { tries })] }, 'beforeEffects');
+  if (more.error !== undefined && more.until === undefined) void journal.outbox.flush();
+}
+
+/** An inner step cannot suspend, because its outer one is running. */
+function pause(journal: Journal, operation: Operation, until: number): Promise<void> {
+  const { attempt } = journal;
+  if (operation.scope === null)
+    return journal.park(operation, {
+      until,
+      isPause: true,
+      note: `waits to try step ${operation.name} again`,
+    });
+  void journal.outbox.flush();
+  return new Promise(
+    (resolve) => (operation.release = attempt.setTimer(until - attempt.now(), 'ledger', resolve)),
+  );
+}
+
+function pauseMs({ journal, backoff = {} }: Step, failures: number): number {
+  const { firstMs: baseMs = defaultSettings.retryBackoffMs } = backoff;
+  const { maxMs = Math.max(baseMs, defaultSettings.retryBackoffMsMax) } = backoff;
+  return backoffMs({ failures, baseMs, maxMs, chance: journal.attempt.chance() });
+}
