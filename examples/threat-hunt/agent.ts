@@ -26,7 +26,7 @@ const agent = await joinFleet({
   settings: {
     snapshotEntries: 1e9,
     endedTasksMax: 900_000,
-    keptBytesMax: 1e12,
+    endedTasksBytesMax: 160 * 2 ** 20,
   },
 });
 tell({ kind: 'ready' });

@@ -71,6 +71,20 @@ groups:
         annotations:
           summary: The runs of a schedule keep failing, or its ticks keep being skipped.
           description: The label `schedule` names it. `conclave status` gives the cause and the remedy.
+      - alert: ConclaveNearlyFull
+        expr: max by (job, setting) (conclave_capacity_used_ratio{setting="keptBytesMax"}) > 0.7 or max by (job, setting) (conclave_capacity_used_ratio) > 0.9
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The fleet is nearly full, and will soon refuse new work.
+          description: The label `setting` names the limit. `conclave doctor` gives the remedy.
+      - alert: ConclaveFull
+        expr: max by (job) (conclave_capacity_waiting_tasks) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: Tasks have been waiting for room for ten minutes.
+          description: The fleet is full. Answer or cancel open tasks; `conclave status` shows how full it is.
       - alert: ConclaveUnhealthy
         expr: max by (job) (conclave_fleet_health{health="unhealthy"}) > 0
         for: 1m

@@ -16,6 +16,7 @@ import { keptFailedTasks, keptTasks } from './retention/task-retention.ts';
 import { openRunsOf } from './schedules/open-runs.ts';
 import { expiryOf } from './tasks/expiry.ts';
 import { cleanupDeadlineOf } from './lifetime/cleanup.ts';
+import { roomWaitOf } from './capacity/room-wait.ts';
 
 export type Timer =
   | { readonly kind: 'task.due'; readonly at: number; readonly id: TaskId }
@@ -182,7 +183,7 @@ function orExpiry(state: FleetState, task: Task, timer: Timer | null): Timer | n
 function timerOf(task: Task, { at: now, format }: FleetState): Timer | null {
   const { id, runTimeoutMs } = task.spec;
   if ((task.status === 'scheduled' || task.status === 'suspended') && task.dueAt !== null)
-    return { kind: 'task.due', at: task.dueAt, id };
+    return roomWaitOf(task) === null ? { kind: 'task.due', at: task.dueAt, id } : null;
   if (runTimeoutMs === null) return null;
   const attempt = currentAttempt(task);
   if (format >= 3 && waitsAfterTimeout(task))

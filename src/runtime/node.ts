@@ -242,6 +242,7 @@ export class FleetNode {
       appends: () => this.elector?.leader?.committer.appendTimes.figures() ?? null,
       deaf: (max) => this.elector?.leader?.liveness.deaf(max) ?? [],
       problems: () => this.elector?.leader?.workHealth.check() ?? [],
+      capacity: () => this.elector?.leader?.room.capacity ?? null,
       snapshotError: () => this.elector?.snapshotter.error ?? null,
       term: () => this.#term,
       joinTimeoutMs: joinTimeoutMs ?? null,

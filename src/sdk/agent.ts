@@ -21,6 +21,7 @@ import { withSteps } from './steps/with-steps.ts';
 import { traced, untraced } from './tracing.ts';
 import { VERSION } from './version.ts';
 import { simplyWait, type Wait } from './wait.ts';
+import { loweredLimitText } from '../domain/retention/ledger-size.ts';
 
 /** Properties that a running agent can change. Omitted ones keep their value. */
 export type AgentChanges = Pick<JoinOptions, 'capabilities' | 'priority' | 'slots' | 'labels'>;
@@ -187,6 +188,8 @@ export async function startAgent(options: JoinOptions, parts: AgentParts): Promi
   parts.onMade?.(agent, node);
   node.start();
   await wait(joined.promise);
+  const lowered = profile.electable ? loweredLimitText(settings, node.ports.ledger.broker?.bytesMax) : null;
+  if (lowered !== null) log.warn({ setting: 'keptBytesMax' }, lowered);
   return agent;
 }
 

@@ -438,6 +438,19 @@ export const StatusViewSchema = Described('fleet status', {
   }),
   durability: DurabilityViewSchema,
   format: Type.Optional(FormatViewSchema),
+  capacity: Type.Optional(
+    Described('how full the fleet is; absent without a leader, in the past, and from a leader before 0.4.0', {
+      limits: Type.Array(
+        Closed({
+          setting: Text('the setting that is the limit, such as keptBytesMax'),
+          used: Count('in use, without completed and cancelled tasks, which give way'),
+          max: Type.Number(described('the value in force')),
+        }),
+        described('the limits on what the fleet holds'),
+      ),
+      waiting: Count('tasks that cannot continue until there is room'),
+    }),
+  ),
 });
 export type StatusView = Shown<typeof StatusViewSchema>;
 

@@ -87,6 +87,7 @@ describe('a healthy fleet', () => {
     expect(notOk).toHaveLength(1);
     expect(notOk[0]).toMatch(/^unknown +fsync: .* → set `sync_interval: always`/);
     expect(lines.length).toBeGreaterThan(14);
+    expect(stdout).toMatch(/^ok +capacity: 0 % of keptBytesMax/m);
   });
 
   test('every finding that is not ok says what to do, also as JSON', async () => {

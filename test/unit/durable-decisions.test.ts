@@ -312,12 +312,19 @@ describe('keptBytesMax', () => {
   const submit = (fleet: Harness) =>
     refusalOf(decideSubmit(fleet, { key: `${fleet.state.tasksCreated}`, digest: '', tasks: [taskOf()] }));
 
-  test('clients are refused at 80 % only while a task is suspended', () => {
+  test('new tasks are refused at 80 % only while a task is suspended, and messages are not', () => {
     const { fleet, id } = waitingTask({}, { keptBytesMax: 1_000_000 });
     fleet.save(id, { values: [value('a', 810_000)] });
     expect([submit(fleet), refusalOf(fleet.send(id))]).toEqual(['accepted', 'accepted']);
     fleet.suspend(id, {}, { messages: [] });
-    expect([submit(fleet), refusalOf(fleet.send(id))]).toEqual(['LIMIT_REACHED', 'LIMIT_REACHED']);
+    expect([submit(fleet), refusalOf(fleet.send(id))]).toEqual(['LIMIT_REACHED', 'accepted']);
+  });
+
+  test('past 110 %, a task gets only the messages that it waits for, and in the end only small ones', () => {
+    const { fleet, id } = waitingTask({}, { keptBytesMax: 1_000_000 });
+    fleet.suspend(id, { values: [value('a', 1_400_000)] }, { messages: [] });
+    const answers = ['x'.repeat(5_000), 'yes', 'again'].map((data) => refusalOf(fleet.send(id, { data })));
+    expect(answers).toEqual(['LIMIT_REACHED', 'accepted', 'LIMIT_REACHED']);
   });
 
   test('work that has begun goes first, may always shrink, and may always complete', () => {
@@ -327,8 +334,6 @@ describe('keptBytesMax', () => {
     fleet.suspend(id, { values: [value('a', 910_000)] });
     expect(fleet.save(fresh, { values: [value('a')] })).toBe('LIMIT_REACHED');
     expect(fleet.save(begun, { values: [value('b', 200_000)] })).toBe('recorded');
-    // Past 110 %, the oldest workflow that can go on has a reserve.
-    expect(fleet.save(begun, { values: [value('d', 200_000)] })).toBe('recorded');
     expect(fleet.save(begun, { children: [child('k')] })).toBe('LIMIT_REACHED');
     expect(fleet.save(begun, { values: [value('b', 199_000)] })).toBe('recorded');
     expect(fleet.finish(begun, { values: [value('c', 200_000)] })).toBe('recorded');

@@ -8,6 +8,7 @@ import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { passed, watched } from './drops.ts';
 import { Harness } from './harness.ts';
+import { settingsWithin } from '../../src/domain/retention/ledger-size.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -70,11 +71,14 @@ test('under a low tasksMax, results make room for them and for new work', () => 
 });
 
 test('young results use no more room than fits into a snapshot, however high keptBytesMax is', () => {
-  const { fleet } = failedBeforeRaise({ keptBytesMax: 1e9, endedTasksBytesMax: 1e7 }, 0);
+  const { fleet } = failedBeforeRaise(
+    settingsWithin({ ...defaultSettings, keptBytesMax: 1e9, endedTasksBytesMax: 1e7 }, undefined),
+    0,
+  );
   const page = 'x'.repeat(250_000);
   const timers = watched(fleet);
-  for (let i = 0; i < 900; i += 1) fleet.completed(fleet.running('a'), page);
+  for (let i = 0; i < 800; i += 1) fleet.completed(fleet.running('a'), page);
   passed(fleet, timers);
-  expect(fleet.state.bytes.kept).toBeLessThan(defaultSettings.keptBytesMax);
+  expect(fleet.state.bytes.kept).toBeLessThan(0.95 * defaultSettings.keptBytesMax);
   expect(fleet.state.bytes.kept).toBeGreaterThan(defaultSettings.keptBytesMax / 2);
 });

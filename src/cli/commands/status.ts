@@ -10,6 +10,7 @@ import { countsOf, factsOf, rounded, tableOf, type Cell, type Fact } from '../ou
 import { pauseNote } from '../output/pause-note.ts';
 import { colors, paragraphs, compose, type Printable } from '../output/styled.ts';
 import { withFleetOption } from '../../lib/suggestions.ts';
+import { fullestOf, useText } from '../../domain/capacity/fullness.ts';
 
 export function addStatus(program: Command): void {
   program
@@ -48,6 +49,7 @@ export function statusText(view: StatusView): Printable {
 function factsAbout(view: StatusView): Fact[] {
   const { election, recovery, tasks, proposals } = view;
   const { cause, durationMs, candidates } = election;
+  const fullest = view.capacity && fullestOf(view.capacity);
   const how =
     cause === null ? null : `${cause}${durationMs === null ? '' : `, took ${duration(durationMs)}`}`;
   const paused = view.pauses.map(({ name, since, until, by, reason }) => {
@@ -73,6 +75,7 @@ function factsAbout(view: StatusView): Fact[] {
       'recovery',
       `${counted(recovery.deaths, 'death')}, ${counted(recovery.reassigned, 'attempt')} lost, ${counted(recovery.reElections, 're-election')}`,
     ],
+    ...(fullest === undefined ? [] : [['capacity', useText(fullest)] as const]),
     ['ledger', ledgerText(view)],
     ['durability', durabilityText(view.durability)],
   ];

@@ -7,6 +7,7 @@ import type { ReceivedHeartbeat } from '../../runtime/heartbeats/roster.ts';
 import { checkJetStream } from './check-jetstream.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
+import { fullestOf, fullFleet, useText } from '../../domain/capacity/fullness.ts';
 
 /** Advice for a ledger fault, which needs no agent restart. */
 const LEDGER_REMEDY = 'fix the reported ledger problem; running agents recover automatically';
@@ -40,6 +41,17 @@ export function checkHealth({ status }: Diagnostics): Finding[] {
   const found = `${health}: ${reasons.join('; ')}`;
   const advice = adviceFor(reasons);
   return [health === 'degraded' ? warning('health', found, advice) : error('health', found, advice)];
+}
+
+/** A leader before 0.4.0 does not say how full it is. */
+export function checkCapacity({ status, subjects }: Diagnostics): Finding[] {
+  const capacity = 'failure' in status ? undefined : status.value.capacity;
+  const fullest = capacity && fullestOf(capacity);
+  if (capacity === undefined || fullest === undefined) return [];
+  const problem = fullFleet(subjects.fleet, capacity);
+  return [
+    problem === null ? ok('capacity', useText(fullest)) : warning('capacity', problem.text, problem.remedy),
+  ];
 }
 
 function adviceFor(reasons: readonly string[]): string {

@@ -32,13 +32,3 @@ export const SENDS_MAX = 1_000;
 export const UNREAD_STARTS_MAX = 1_000;
 /** A message's idempotency key outlives its window while it is among this many of its open recipient's latest messages. */
 export const KEYED_MESSAGES_KEPT = 10_000;
-
-/** While tasks are suspended, clients may fill this share of `keptBytesMax`. The rest is for work that has begun. */
-export const CLIENTS_BYTES_SHARE = 0.8;
-/** While tasks are suspended, a task may save for the first time only until open work takes this share. */
-export const FIRST_SAVE_BYTES_SHARE = 0.9;
-/** Work that has begun may grow until open work takes this share. It is above 1, since pending tasks may have filled the fleet before any suspended. */
-export const BEGUN_BYTES_SHARE = 1.1;
-/** Beyond that, one workflow at a time may grow: the oldest that can go on now up to this share, and the oldest of all up to the next. */
-export const NEXT_BYTES_SHARE = 1.3;
-export const OLDEST_BYTES_SHARE = 1.5;

@@ -17,7 +17,7 @@ import {
   SAVED_VALUES_MAX,
   UNREAD_STARTS_MAX,
 } from './bounds.ts';
-import { growthLimitOf, startsLimitOf } from './capacity.ts';
+import { shortfallOf, shortfallText } from '../capacity/capacity.ts';
 import { namesakeOf, refusalOfName } from './decide-names.ts';
 import {
   deliveriesOf,
@@ -352,6 +352,7 @@ function refusalOfGrowth(
   let growth = savedGrowthOf(task, changes, removals);
   for (const message of removals.read) if (message.kind === 'sent') growth -= contentBytes(message);
   if (growth <= 0 && tasks + votes.length + sends.length === 0) return null;
-  const limit = growthLimitOf(context, task) ?? (tasks === 0 ? null : startsLimitOf(context, task, tasks));
-  return limit === null ? null : refused('LIMIT_REACHED', limit);
+  const lack = shortfallOf(context, task, tasks > 0);
+  if (lack === null || context.roomQueue?.admits(task, lack, tasks > 0, context.at) === true) return null;
+  return refused('LIMIT_REACHED', shortfallText(context, lack));
 }

@@ -12,7 +12,8 @@ import { valueBytes } from '../model/value-bytes.ts';
 import { createTask, tasksLimitOf, type TaskRequest } from '../tasks/create-task.ts';
 import { noTask } from '../tasks/missing-task.ts';
 import { UNREAD_BYTES_MAX, UNREAD_MAX } from './bounds.ts';
-import { newWorkLimitOf } from './capacity.ts';
+import { messageLimitOf, newWorkLimitOf } from '../capacity/capacity.ts';
+import { wakesFor } from './durable.ts';
 import { failedHolderText, holderOf, lacksItsName, latestNamed, nameKeyOf, noNamedTask } from './names.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { latestOf } from '../lifetime/chains.ts';
@@ -50,7 +51,8 @@ export function decideSend(
   if (found.kind === 'refused') return found;
   const starts = found.value.filter(({ task }) => task === null).length;
   const limit =
-    newWorkLimitOf(context) ??
+    (starts === 0 ? context.refusalOfNew?.() : newWorkLimitOf(context)) ??
+    roomLimitOf(context, found.value) ??
     keyLimitOf(context, request) ??
     mailboxLimitOf(found.value) ??
     (starts === 0 ? null : tasksLimitOf(context, starts));
@@ -74,6 +76,8 @@ export function versionFieldsOf(letters: readonly Letter[]): (VersionFields | un
 /** What a list of letters adds to one mailbox. `task` is null if it is yet to start. */
 interface Delivery {
   readonly task: Task | null;
+  /** The type of the first letter. */
+  readonly type: string | null;
   count: number;
   bytes: number;
 }
@@ -86,7 +90,12 @@ export function deliveriesOf(state: FleetState, letters: readonly AddressedLette
     const found = deliveries.has(name) ? accepted(null) : recipientOf(state, letter);
     if (found.kind === 'refused') return found;
     const task = found.value;
-    const delivery = getOrMake(deliveries, task ?? name, () => ({ task, count: 0, bytes: 0 }));
+    const delivery = getOrMake(deliveries, task ?? name, () => ({
+      task,
+      type: letter.type,
+      count: 0,
+      bytes: 0,
+    }));
     delivery.count += 1;
     delivery.bytes += valueBytes(letter.data) + valueBytes(letter.start);
   }
@@ -114,6 +123,16 @@ function taskAt(state: FleetState, { to, once }: AddressedLetter): Task | undefi
 function noRecipient(state: FleetState, to: Address): Refusal {
   if ('id' in to) return refused('NOT_FOUND', noTask(to.id, state));
   return refused('NOT_FOUND', `${noNamedTask(to.type, to.name)} and open; send with orStart to start one`);
+}
+
+/** Why a full fleet cannot take a delivery, or null. A task awaits it if it has read all others, or if it wakes the task. */
+function roomLimitOf(context: DecisionContext, deliveries: readonly Delivery[]): string | null {
+  for (const { task, type, bytes } of deliveries) {
+    const { sent = 0, wake = null } = task?.durable ?? {};
+    const limit = messageLimitOf(context, bytes, sent === 0 || (wake !== null && wakesFor(wake, type)));
+    if (limit !== null) return limit;
+  }
+  return null;
 }
 
 /** Why a mailbox cannot take its delivery, or null. */

@@ -303,9 +303,14 @@ function countChild(totals: Totals, { key, type, status }: Child, sign: Sign): v
 export function wakes({ wake, open }: DurableData, message: StoredMessage): boolean {
   if (wake === null) return false;
   if (message.kind === 'started') return true;
-  const { messages = 'any', children = 'any' } = wake;
+  const { children = 'any' } = wake;
   if (message.kind !== 'sent') return children === 'any' || (children === 'all' && open === 0);
-  return messages === 'any' || (message.type !== null && messages.includes(message.type));
+  return wakesFor(wake, message.type);
+}
+
+/** Whether a sent message of this type meets the condition. */
+export function wakesFor({ messages = 'any' }: WakeCondition, type: string | null): boolean {
+  return messages === 'any' || (type !== null && messages.includes(type));
 }
 
 /** The first message that wakes the task among those that its latest attempt was not shown. */

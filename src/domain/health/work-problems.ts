@@ -8,6 +8,7 @@ export const workProblemCauses = [
   'hung_handlers',
   'starved_tasks',
   'failing_tasks',
+  'fleet_full',
   'snapshots_failing',
   'overdue_schedules',
   'failing_schedules',

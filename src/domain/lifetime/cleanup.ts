@@ -10,6 +10,7 @@ import type { Task } from '../model/state.ts';
 import { endAtOnce, isActive } from '../tasks/end-task.ts';
 import { cancelDescendants } from './descendants.ts';
 import type { Cleanup, CleanupCause } from './lifetime-model.ts';
+import { roomWaitOf } from '../capacity/room-wait.ts';
 
 type Failure = Omit<EventOf<'task.failed'>, 'type' | 'id'>;
 
@@ -22,7 +23,8 @@ const CANCELLED = 'Cancelled';
 export function beginCleanup(context: DecisionContext, task: Task, cause: CleanupCause): void {
   const { id } = task.spec;
   context.emit({ type: 'task.cleanupStarted', id, ...cause });
-  if (task.status === 'scheduled') context.emit({ type: 'task.due', id });
+  // The cleanup must know of the steps that have run, so held results are stored first.
+  if (task.status === 'scheduled' && roomWaitOf(task) !== 'held') context.emit({ type: 'task.due', id });
 }
 
 /** Ledger time by which the task's cleanup ends, or null if it is not cleaning up. */

@@ -9,7 +9,7 @@ import type { Asked, LedgerEvent } from './events.ts';
 import { problem, type ErrorCode, type FieldProblem, type Problem } from './errors.ts';
 import type { AgentId, TaskId } from './ids.ts';
 import type { Settings } from '../settings/settings.ts';
-import type { FleetState, Member } from './state.ts';
+import type { FleetState, Member, Task } from './state.ts';
 import type { Calendar, ClockReading } from '../schedules/calendar.ts';
 
 export interface DecisionContext {
@@ -37,12 +37,24 @@ export interface DecisionContext {
   readonly versionsOf?: VersionsOf;
   /** Whether a client waits for the outcome of this task and has not been sent it. Default: none does. */
   readonly isAwaited?: (id: TaskId) => boolean;
+  /** Gives tasks turns at the reserve of a full fleet. Default: no task gets one. */
+  readonly roomQueue?: RoomKeeper;
   /** Evaluates cron expressions. Required by decisions about schedules. */
   readonly calendar?: Calendar;
   /** The latest reading of the NATS server's clock in this term. Default: none yet. */
   readonly clockReading?: ClockReading | null;
   /** Marks the start of a separate decision, which may go into another entry. `bytes` adds to its estimated size. */
   mayBreak?(bytes?: number): void;
+}
+
+/** What a task needs and a full fleet does not have. */
+export type Shortfall = 'bytes' | 'tasks';
+
+export interface RoomKeeper {
+  /** Whether a task that lacks room may use the reserve. `startsTasks`: its changes add tasks. */
+  admits(task: Task, lack: Shortfall, startsTasks: boolean, at: number): boolean;
+  /** What the task's running attempt was last refused for, if it was. */
+  refusedFor(id: TaskId): Shortfall | undefined;
 }
 
 export interface Refusal {

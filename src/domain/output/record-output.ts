@@ -47,7 +47,8 @@ export function recordOutput(context: DecisionContext, report: OutputReport): vo
   const reported = task?.attempts.find((each) => each.attempt === attempt);
   if (task === undefined || reported === undefined) return;
   const record = outputOf(task, attempt);
-  if (record !== undefined && record.pieces !== null) return;
+  // A held result is saved after the end of its attempt.
+  if (record !== undefined && record.pieces !== null && kind !== 'saved') return;
   const known = keptOf(record?.kept ?? 0, record?.unsaved);
   const now = keptOf(
     output.pieces,
@@ -57,7 +58,7 @@ export function recordOutput(context: DecisionContext, report: OutputReport): vo
   if (kind === 'saved') {
     const isNews =
       now.kept > known.kept || (now.kept === known.kept && String(now.unsaved) !== String(known.unsaved));
-    if (isNews) context.emit({ ...event, pieces: null, ...now, log: null });
+    if (isNews) context.emit({ ...event, pieces: record?.pieces ?? null, ...now, log: record?.log ?? null });
     return;
   }
   // A handler that returns after its time limit also reports `completed`, but the next attempt repeats its work.

@@ -14,7 +14,7 @@ import { currentAttempt, usedSlots, type FleetState, type Member, type Task } fr
 import { requirementOf, type Requirement } from './waiting.ts';
 import { featuresRemedy, featuresText, type AgentFeature } from '../formats/agent-features.ts';
 import { expiryOf } from '../tasks/expiry.ts';
-import { RETRY_LATER } from '../tasks/retry-later.ts';
+import { RETRY_LATER, roomWaitOf } from '../capacity/room-wait.ts';
 import { suspensionText } from '../durable/suspension-text.ts';
 import { cleanupDeadlineOf } from '../lifetime/cleanup.ts';
 
@@ -96,6 +96,11 @@ function scheduledText({ task, until, now }: Facts): string {
   const last = currentAttempt(task);
   if (last === undefined) return `is delayed; it is due ${inTime}`;
   const { attempt, error } = last;
+  const wait = roomWaitOf(task);
+  if (wait !== null) {
+    const held = wait === 'held' ? `; ${last.agent} holds the results of its steps` : '';
+    return `waits for room: ${error?.message ?? ''}${held}`;
+  }
   if (error?.code === RETRY_LATER)
     return `runs again ${inTime}, as its handler asked in attempt ${attempt} (${error.message}); that uses no retry`;
   return `will be retried ${inTime}: attempt ${attempt} failed (${errorText(error)})`;

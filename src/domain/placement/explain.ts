@@ -57,6 +57,7 @@ import {
 import { goesFirst, requirementOf, signatureOf } from './waiting.ts';
 import { holdsOf } from '../limits/holds.ts';
 import { groupOf } from '../limits/scopes.ts';
+import { roomWaitOf } from '../capacity/room-wait.ts';
 
 /** Facts that are not in the replicated state. */
 export interface LiveFacts extends Announcements {
@@ -93,7 +94,9 @@ export function explain(state: FleetState, task: Task, sight: LiveFacts): Explan
     status: task.status,
     until:
       ballots?.deadlineAt ??
-      (task.status === 'scheduled' || task.status === 'suspended' ? task.dueAt : (limits[0]?.roomAt ?? null)),
+      ((task.status === 'scheduled' && roomWaitOf(task) === null) || task.status === 'suspended'
+        ? task.dueAt
+        : (limits[0]?.roomAt ?? null)),
     ...(limits.length === 0 ? {} : { limits }),
     proposal: ballots,
     run: isWaiting || isEnded(task) || task.status === 'suspended' ? null : runOf(task, sight),

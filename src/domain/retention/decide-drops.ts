@@ -2,20 +2,54 @@
 import { present } from '../../lib/assert.ts';
 import type { DecisionContext } from '../model/decision.ts';
 import type { ProposalId, TaskId } from '../model/ids.ts';
-import { oldestToDrop, type Kept } from './retention.ts';
+import { DROP_BATCH_MAX, oldestToDrop, type Kept } from './retention.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { FleetState } from '../model/state.ts';
 import { keptTasks, type TaskRetentionSettings } from './task-retention.ts';
+import { clientsBytesMaxOf, usedBytesOf, type LimitedState } from '../capacity/capacity.ts';
+import { bytesWithGate } from '../model/bytes.ts';
 
 export type RetentionSettings = TaskRetentionSettings &
   Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;
 
 /** Upper bound on the size of an id in an entry. */
 const ID_BYTES = 32;
+/** A client may be about to ask for a result this young. It is not dropped for a request that is refused anyway. */
+const JUST_ENDED_MS = 5_000;
 
 /** Drops the oldest of one queue of ended tasks, each with the proposal that it waited for. */
 export function decideTasksDrop(context: DecisionContext, keptOf = keptTasks): void {
-  const ids = oldestToDrop(keptOf(context.state, context.settings, context.isAwaited), context.at);
+  dropTasks(context, oldestToDrop(keptOf(context.state, context.settings, context.isAwaited), context.at));
+}
+
+/** Whether `tasks` new tasks from a client would be refused for lack of room. */
+export function lacksRoomFor(fleet: LimitedState, tasks: number): boolean {
+  const { state, settings } = fleet;
+  return state.bytes.kept >= clientsBytesMaxOf(fleet) || state.tasks.size + tasks > settings.tasksMax;
+}
+
+/** Drops the oldest completed and cancelled tasks that nobody awaits, as far as `tasks` new ones need it. At most one batch. */
+export function decideDropForRoom(context: DecisionContext, tasks: number): void {
+  const { state, settings, at, isAwaited } = context;
+  const bytesMax = clientsBytesMaxOf(context);
+  const isInVain =
+    usedBytesOf(state) >= bytesMax || state.tasks.size - state.ended.size + tasks > settings.tasksMax;
+  let excessBytes = state.bytes.kept - bytesMax;
+  let excess = state.tasks.size + tasks - settings.tasksMax;
+  const ids: TaskId[] = [];
+  for (const id of state.ended) {
+    if ((excessBytes < 0 && excess <= 0) || ids.length === DROP_BATCH_MAX) break;
+    const task = present(state.tasks.get(id), 'task ', id);
+    if (isInVain && (task.endedAt ?? 0) + JUST_ENDED_MS > at) break;
+    if (task.status === 'failed' || isAwaited?.(id) === true) continue;
+    excessBytes -= bytesWithGate(state, task);
+    excess -= 1;
+    ids.push(id);
+  }
+  dropTasks(context, ids);
+}
+
+function dropTasks(context: DecisionContext, ids: readonly TaskId[]): void {
   if (ids.length === 0) return;
   const gates = context.state.proposals.size === 0 ? [] : ids.flatMap((id) => gateOf(context.state, id));
   context.mayBreak?.((ids.length + gates.length) * ID_BYTES);

@@ -45,8 +45,12 @@ export function burstBytes(ledgerBytesMax: number): number {
     : 2 * snapshotIntervalBytes(defaultSettings, ledgerBytesMax);
 }
 
-/** Lowers `keptBytesMax` and its shares for a small ledger, so that three snapshots of the state fit in the snapshot stream. */
-export function settingsWithin(settings: Settings, ledgerBytesMax: number | undefined): Settings {
+/** The highest `keptBytesMax`. With the reserve of a full fleet, a larger state would not fit into a snapshot of 256 MiB. */
+export const KEPT_BYTES_MAX = 192 * MIB;
+
+/** Lowers `keptBytesMax` and its shares, so that the state fits into a snapshot, and three snapshots into the snapshot stream. */
+export function settingsWithin(given: Settings, ledgerBytesMax: number | undefined): Settings {
+  const settings = withinSnapshot(given);
   const scale = scaleOf(ledgerBytesMax);
   const share = scale === 1 ? 1 : (defaultSettings.keptBytesMax * scale) / settings.keptBytesMax;
   if (share >= 1) return settings;
@@ -58,7 +62,43 @@ export function settingsWithin(settings: Settings, ledgerBytesMax: number | unde
   };
 }
 
+function withinSnapshot(settings: Settings): Settings {
+  if (settings.keptBytesMax <= KEPT_BYTES_MAX) return settings;
+  return {
+    ...settings,
+    keptBytesMax: KEPT_BYTES_MAX,
+    endedTasksBytesMax: Math.min(settings.endedTasksBytesMax, defaultSettings.endedTasksBytesMax),
+    decidedProposalsBytesMax: Math.min(
+      settings.decidedProposalsBytesMax,
+      defaultSettings.decidedProposalsBytesMax,
+    ),
+  };
+}
+
+/** The warning for a `keptBytesMax` that was chosen and cannot be used, or null. */
+export function loweredLimitText(settings: Settings, ledgerBytesMax: number | undefined): string | null {
+  const { keptBytesMax } = settingsWithin(settings, ledgerBytesMax);
+  if (keptBytesMax === settings.keptBytesMax || settings.keptBytesMax === defaultSettings.keptBytesMax)
+    return null;
+  const why =
+    keptBytesMax === KEPT_BYTES_MAX
+      ? 'a larger state would not fit into a snapshot; keep large values in an object store, or use several fleets'
+      : `the ledger has only ${mebibytes(ledgerBytesMax ?? 0)} (ledgerBytesMax)`;
+  return `settings.keptBytesMax is lowered from ${settings.keptBytesMax} to ${keptBytesMax}: ${why}`;
+}
+
 /** For messages: `128 MiB`, rounded down. */
 export function mebibytes(bytes: number): string {
   return `${Math.floor(bytes / MIB)} MiB`;
+}
+
+const TOO_LARGE = 'the state is too large for a snapshot';
+
+export function oversizedStateText(bytes: number, bytesMax: number): string {
+  return `${TOO_LARGE}: it has ${bytes} bytes, and the limit is ${bytesMax}`;
+}
+
+/** Whether the error in a heartbeat was made by `oversizedStateText`. */
+export function isOversizedState(snapshotError: string): boolean {
+  return snapshotError.includes(TOO_LARGE);
 }

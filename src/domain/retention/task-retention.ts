@@ -6,9 +6,9 @@ import { present } from '../../lib/assert.ts';
 import { bytesWithGate } from '../model/bytes.ts';
 import type { TaskId } from '../model/ids.ts';
 import { slackBytesOf, slackOf, type Kept } from './retention.ts';
-import { defaultSettings, type Settings } from '../settings/settings.ts';
+import type { Settings } from '../settings/settings.ts';
 import type { FleetState } from '../model/state.ts';
-import { openBytesOf } from '../durable/capacity.ts';
+import { FIRST_SAVE_SHARE, usedBytesOf } from '../capacity/capacity.ts';
 
 export type TaskRetentionSettings = Pick<
   Settings,
@@ -26,8 +26,10 @@ const YOUNG_BYTES_SHARE = 0.9;
 
 /** While tasks are suspended, ended tasks give way once the fleet uses this share, which is below the one at which clients are refused. */
 const YIELDING_BYTES_SHARE = 0.75;
-/** The share of `endedTasksBytesMax` that results keep even then. */
+/** The share of `endedTasksBytesMax` that results keep even then, until new work needs the room. */
 const RESULTS_BYTES_SHARE_MIN = 0.25;
+/** Results never make the state larger than this, so that it fits into a snapshot. */
+const STATE_BYTES_MAX = 250 * 2 ** 20;
 
 const isNeverAwaited: IsAwaited = () => false;
 
@@ -39,11 +41,11 @@ export function keptTasks(
 ): Kept<TaskId> {
   const { bytes } = state;
   const isFormat3 = state.format >= 3;
-  // The default fits into a snapshot. A higher `keptBytesMax` need not, so young results alone must not fill it.
-  const roomBytes = Math.min(settings.keptBytesMax, defaultSettings.keptBytesMax);
-  const isYielding = state.counts.tasks.suspended > 0;
+  const { keptBytesMax } = settings;
+  const isYielding =
+    state.counts.tasks.suspended > 0 || (isFormat3 && usedBytesOf(state) >= FIRST_SAVE_SHARE * keptBytesMax);
   const spareBytesMax = isFormat3
-    ? (isYielding ? YIELDING_BYTES_SHARE : YOUNG_BYTES_SHARE) * roomBytes
+    ? (isYielding ? YIELDING_BYTES_SHARE : YOUNG_BYTES_SHARE) * keptBytesMax
     : -Infinity;
   return {
     ids: state.ended,
@@ -63,10 +65,10 @@ export function keptTasks(
 
 function yieldedBytesMaxOf(state: FleetState, settings: TaskRetentionSettings): number {
   const { keptBytesMax, endedTasksBytesMax } = settings;
-  const least =
-    RESULTS_BYTES_SHARE_MIN * endedTasksBytesMax + Math.min(state.bytes.failed, failedBytesMaxOf(settings));
-  const left = YIELDING_BYTES_SHARE * keptBytesMax - openBytesOf(state) - state.bytes.decided;
-  return Math.min(endedTasksBytesMax, Math.max(least, left));
+  const failed = Math.min(state.bytes.failed, failedBytesMaxOf(settings));
+  const others = state.bytes.kept - state.bytes.ended;
+  const least = Math.min(RESULTS_BYTES_SHARE_MIN * endedTasksBytesMax + failed, STATE_BYTES_MAX - others);
+  return Math.min(endedTasksBytesMax, Math.max(failed, least, YIELDING_BYTES_SHARE * keptBytesMax - others));
 }
 
 export function keptFailedTasks(

@@ -136,7 +136,7 @@ export const settingNotes: Readonly<Record<keyof Settings, SettingNote>> = {
   keptBytesMax: {
     unit: 'bytes',
     reason:
-      'Maximum bytes of retained tasks, proposals and keys. Further submits and proposals are rejected. A ledger below 1 GiB lowers it in proportion. The whole state must fit into a snapshot of 256 MiB.',
+      'Maximum bytes of retained tasks, proposals and keys. Further submits and proposals are rejected. A value above the default is lowered to it, since the state must fit into a snapshot. A ledger below 1 GiB lowers it in proportion.',
   },
   endedTasksMax: {
     unit: 'tasks',

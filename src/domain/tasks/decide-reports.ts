@@ -21,6 +21,7 @@ import type { WakeCondition } from '../durable/durable-model.ts';
 import { endCancelled, endCompleted } from './end-task.ts';
 import { endCleanup } from '../lifetime/cleanup.ts';
 import { endContinued } from '../lifetime/decide-successor.ts';
+import { roomWaitOf } from '../capacity/room-wait.ts';
 
 export type Report = { readonly id: TaskId; readonly attempt: number } & (
   | { readonly kind: 'started'; /** Time since the start. Default 0. */ readonly agoMs?: number }
@@ -54,6 +55,10 @@ export function decideReport(context: DecisionContext, from: Reporter, report: R
   if (attempt.agent !== from.agent || attempt.incarnation !== from.incarnation) return 'stale';
   if (report.kind === 'saved') return save(context, task, attempt, report);
   if (report.kind === 'late') return noteLateBranch(context, task, report);
+  if (report.kind === 'returned' && holdsResults(task, attempt)) {
+    context.emit({ type: 'task.due', id: report.id });
+    return 'recorded';
+  }
   if (attempt.end === null) return record(context, task, report) ?? 'recorded';
   return afterTheEnd(context, attempt, report);
 }
@@ -103,6 +108,11 @@ function record(
   }
 }
 
+/** Whether the task waits for the results that this attempt's agent holds. The agent reports `returned` when it holds no more. */
+function holdsResults(task: Task, { attempt }: Attempt): boolean {
+  return task.attempt === attempt && roomWaitOf(task) === 'held';
+}
+
 /** An attempt that can be resumed may save too: `stale` would abort a handler whose result is still wanted. */
 function save(
   context: DecisionContext,
@@ -112,7 +122,7 @@ function save(
 ): ReportAnswer {
   const isOwned =
     attempt.end === null ? task.status !== 'cancelling' : isResumable(context.state, attempt, report);
-  if (!isOwned) return 'stale';
+  if (!isOwned && !holdsResults(task, attempt)) return 'stale';
   if (report.commit <= (task.durable?.commit ?? 0)) return 'recorded';
   const refusal = refusalOfChanges(context, task, report.changes);
   if (refusal === null) emitChanges(context, task, report.changes, report.commit);

@@ -13,7 +13,7 @@ import { requireFormat } from '../formats/format.ts';
 import { formatNeededBy } from './stored-options.ts';
 import { requireFormatOfTasks } from '../formats/wide-input.ts';
 import type { Tick } from '../schedules/schedule.ts';
-import { newWorkLimitOf } from '../durable/capacity.ts';
+import { newWorkLimitOf } from '../capacity/capacity.ts';
 import { latestOf } from '../lifetime/chains.ts';
 import { cancelDescendants, hasOpenDescendants } from '../lifetime/descendants.ts';
 import { keyedIn, planOf, submitOne } from './submit-task.ts';

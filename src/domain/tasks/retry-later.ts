@@ -5,9 +5,8 @@ import type { DecisionContext } from '../model/decision.ts';
 import type { TaskError } from '../model/events.ts';
 import type { Task } from '../model/state.ts';
 import { ownPauseNames, pauseUntil } from '../pauses/timed-pauses.ts';
+import { RETRY_LATER, roomWaitNames, type RoomWait } from '../capacity/room-wait.ts';
 
-/** The error code of an attempt that was deferred. */
-export const RETRY_LATER = 'RETRY_LATER';
 /** A task keeps 100 attempts and may be deferred in all of them, so their errors are short. */
 const MESSAGE_LENGTH_MAX = 255;
 
@@ -15,6 +14,8 @@ export interface Deferral {
   readonly afterMs: number;
   /** Work to pause for the same time. */
   readonly pause?: string;
+  /** The agent holds results of steps that the fleet had no room for. */
+  readonly isHeld?: boolean;
 }
 
 /** An attempt that could not be deferred counts as failed. `delayMs` replaces the backoff. */
@@ -27,7 +28,7 @@ interface NotDeferred {
 export function defer(
   context: DecisionContext,
   task: Task,
-  { afterMs, pause }: Deferral,
+  { afterMs, pause, isHeld }: Deferral,
   error: TaskError,
 ): NotDeferred | null {
   const names = ownPauseNames(task.spec);
@@ -45,16 +46,23 @@ export function defer(
   const { id } = task.spec;
   const retryAt = context.at + delayMs;
   const message = truncated(error.message, MESSAGE_LENGTH_MAX);
+  const wait = error.code === 'LIMIT_REACHED' ? roomWaitFor(context, task, isHeld === true) : undefined;
   context.emit({
     type: 'task.attemptFailed',
     id,
     attempt: task.attempt,
     end: 'failed',
-    error: { message, code: RETRY_LATER },
+    error: { message, code: RETRY_LATER, ...(wait !== undefined && { name: roomWaitNames[wait] }) },
     retryAt,
     lingers: false,
     isDeferred: true,
   });
   if (pause !== undefined) pauseUntil(context, pause, retryAt, `task ${id}: ${message}`);
   return null;
+}
+
+/** What the task waits for instead of a time, if the fleet had no room for its changes. */
+function roomWaitFor(context: DecisionContext, task: Task, isHeld: boolean): RoomWait | undefined {
+  if (isHeld && requireFormat(context, 4, 'a held result') === null) return 'held';
+  return context.roomQueue?.refusedFor(task.spec.id);
 }

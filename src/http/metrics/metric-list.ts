@@ -44,9 +44,15 @@ export const metricList = {
   conclave_fleet_health: gauge('fleet', '1 for the current health: healthy, degraded or unhealthy', 'health'),
   conclave_work_problems: gauge(
     'fleet',
-    'Agents or task types that degrade the fleet, by cause: hung_handlers, starved_tasks, failing_tasks, snapshots_failing, overdue_schedules, failing_schedules, skipping_schedules, clock_went_back',
+    'Agents or task types that degrade the fleet, by cause: hung_handlers, starved_tasks, failing_tasks, fleet_full, snapshots_failing, overdue_schedules, failing_schedules, skipping_schedules, clock_went_back',
     'cause',
   ),
+  conclave_capacity_used_ratio: gauge(
+    'fleet',
+    'Share of a limit that is in use, without completed and cancelled tasks: keptBytesMax, tasksMax, requestKeysMax, proposalsOpenMax',
+    'setting',
+  ),
+  conclave_capacity_waiting_tasks: gauge('fleet', 'Tasks that cannot continue until the fleet has room'),
   conclave_schedules: gauge('fleet', 'Schedules by state: active, paused', 'state'),
   conclave_schedule_ticks_total: counterBy(
     'fleet',

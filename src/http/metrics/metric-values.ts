@@ -114,6 +114,9 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
     ...others.map((each) => [each, 0] as const),
   ]);
   fleet.set('conclave_work_problems', 'cause', problemCounts(readReplica));
+  const shares = view.capacity?.limits.map(({ setting, used, max }) => [setting, used / max] as const);
+  fleet.set('conclave_capacity_used_ratio', 'setting', shares ?? []);
+  fleet.setOne('conclave_capacity_waiting_tasks', view.capacity?.waiting ?? null);
   fillSchedules(fleet, readReplica);
   fillReady(fleet, readReplica);
   fleet.set('conclave_agents', 'state', Object.entries(states));

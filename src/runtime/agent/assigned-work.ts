@@ -15,6 +15,7 @@ import { Attempts } from './attempts.ts';
 import type { AttemptHandler } from './handler-context.ts';
 import type { Ballots, VoteHandler } from './ballots.ts';
 import type { Standing } from './heartbeat.ts';
+import { HeldResults } from './held-results.ts';
 import { ReportOutbox } from './report-outbox.ts';
 import { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
@@ -51,6 +52,7 @@ export class AssignedWork {
   readonly #output: AgentOutput;
   /** The highest ledger format that the leader could reach when it last assigned work. */
   #reachableFormat: number = FORMAT_BASE;
+  readonly #held: HeldResults;
   /** When the leader acknowledged the drain. */
   #drainedAt = Infinity;
   /** Assignments received after the drain began but before the leader acknowledged it. */
@@ -61,8 +63,14 @@ export class AssignedWork {
     const { subjects, settings, id, standing, onChanged } = options;
     this.#output = new AgentOutput(options);
     const shortage = new Shortage(options.clock);
+    this.#held = new HeldResults({
+      log: options.log,
+      format: () => this.#reachableFormat,
+      report: (report) => this.#reportOutbox.add(report),
+    });
     this.attempts = new Attempts({
       ...options,
+      held: this.#held,
       shortage,
       subject: subjects.agent('report', id),
       // A third of an entry, which leaves room for a large result and for the leader's own fields.
@@ -108,6 +116,7 @@ export class AssignedWork {
     for (const { id, attempt, reason } of abort) this.#abort(id as TaskId, attempt, reason);
     for (const { id, attempt, at: since, isExpiry } of cleanup ?? [])
       this.attempts.cancelled(id, attempt, { at: since, isExpiry });
+    this.#takeForHeld(message);
     for (const request of vote) this.#options.ballots.ask(request);
   }
 
@@ -148,6 +157,12 @@ export class AssignedWork {
       if (version !== undefined) this.attempts.turnAway(assignment, version);
       return version === undefined;
     });
+  }
+
+  #takeForHeld({ assign, abort, offer = [] }: WorkMessage): void {
+    for (const { id, attempt } of assign) this.#held.forget(id, attempt - 1);
+    for (const { id, attempt } of abort) this.#held.forget(id, attempt);
+    for (const { id, attempt } of offer) this.#held.offer(id as TaskId, attempt);
   }
 
   /** Holds the assignment until the drain is acknowledged. Returned earlier, it would be assigned to this agent again. */

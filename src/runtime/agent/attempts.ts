@@ -188,12 +188,14 @@ export class Attempts {
   /** Call with the leader's answer to a commit. `refusal` is null if it was recorded. */
   answered(id: TaskId, attempt: number, refusal: Problem | null): void {
     this.#running.get(keyOf(id, attempt))?.durable?.answered(refusal);
+    this.#options.held.answered(id, attempt, refusal);
   }
 
   /** Call when the leader has answered that the attempt is no longer this agent's. */
   stale(id: TaskId, attempt: number): void {
     this.abort(id, attempt, NOT_ASSIGNED);
     this.#running.get(keyOf(id, attempt))?.durable?.close(NOT_ASSIGNED);
+    this.#options.held.forget(id, attempt);
   }
 
   /** Call when the attempt's start is in the ledger. */

@@ -1,6 +1,7 @@
 /**
  * Sends one attempt's commits in order. Only one is in flight, because the leader recognises a repeat by its number alone. Commits
- * that queue up meanwhile and only save values share the next report.
+ * that queue up meanwhile and only save values share the next report. Results of steps that are refused for the time being are kept
+ * for `held-results.ts`.
  */
 import { errorKinds, errorOf, type Problem } from '../../domain/model/errors.ts';
 import type { ReportedOutput } from '../../domain/output/record-output.ts';
@@ -8,6 +9,7 @@ import type { Changes } from '../../wire/messages/durable.ts';
 import { changesBytesOf } from './packed-changes.ts';
 import { RetryLater } from './retry-later.ts';
 import type { Shortage } from './shortage.ts';
+import type { HeldCommit, Unstored } from './held-results.ts';
 
 interface Commit {
   /** Already packed. */
@@ -39,6 +41,9 @@ export class CommitQueue {
   #number = 0;
   #refusals = 0;
   #closedBy: Error | null = null;
+  readonly #unstored: HeldCommit[] = [];
+  /** Set with the first of `#unstored`. Later commits must not overtake it, so they are refused too. */
+  #postponedBy: Error | null = null;
 
   constructor(options: CommitQueueOptions) {
     this.#options = options;
@@ -46,6 +51,10 @@ export class CommitQueue {
 
   get isEmpty(): boolean {
     return this.#inFlight.length === 0;
+  }
+
+  get unstored(): Unstored {
+    return { commits: this.#unstored, number: this.#number };
   }
 
   add(changes: Changes, output?: ReportedOutput): Promise<void> {
@@ -73,7 +82,7 @@ export class CommitQueue {
       return;
     }
     if (refusal === null) for (const { resolve } of sent) resolve();
-    else if (isTemporary) postpone(sent, refusal, shortage.postpone());
+    else if (isTemporary) this.#postpone(sent, retryLaterFor(refusal, shortage.postpone()));
     else if (sent.length === 1) sent[0]?.reject(errorOf(refusal));
     else this.#waiting.unshift(...sent.map((each) => ({ ...each, mayShare: false })));
     this.#sendNext();
@@ -86,7 +95,18 @@ export class CommitQueue {
     this.#sendNext();
   }
 
+  #postpone(commits: readonly Commit[], error: Error): void {
+    for (const { changes, output, reject } of commits) {
+      if (changes.values?.some(({ kind }) => kind === 'step') === true) {
+        this.#unstored.push({ changes, output });
+        this.#postponedBy = error;
+      }
+      reject(error);
+    }
+  }
+
   #sendNext(): void {
+    if (this.#postponedBy !== null) this.#postpone(this.#waiting.splice(0), this.#postponedBy);
     this.#refusals = 0;
     this.#inFlight = this.#waiting.splice(0, this.#sharing());
     if (this.isEmpty) this.#options.onEmpty();
@@ -116,8 +136,8 @@ export class CommitQueue {
   }
 }
 
-function postpone(commits: readonly Commit[], { code, message }: Problem, afterMs: number): void {
-  for (const { reject } of commits) reject(Object.assign(new RetryLater({ afterMs, message }), { code }));
+function retryLaterFor({ code, message }: Problem, afterMs: number): RetryLater {
+  return Object.assign(new RetryLater({ afterMs, message }), { code });
 }
 
 function merged(commits: readonly Commit[]): Changes {

@@ -10,6 +10,7 @@ import { unpacked } from '../../wire/packed.ts';
 import type { AgentOutput, TryEnd } from '../output/agent-output.ts';
 import { CommitQueue } from './commit-queue.ts';
 import type { DurableAttempt, Interruption, SavedValue, Supervisor } from './durable-attempt.ts';
+import type { HeldResults } from './held-results.ts';
 import { checkedWake, packedChanges } from './packed-changes.ts';
 import { fetchPages, type PageFetcherOptions } from './page-fetcher.ts';
 import type { AgentReport } from './reports.ts';
@@ -22,6 +23,7 @@ export interface DurableHost extends PageFetcherOptions {
   readonly shortage: Shortage;
   readonly output: Pick<AgentOutput, 'write' | 'addToLogTail' | 'settleWithheld' | 'tryEnded' | 'checkpoint'>;
   readonly random: Random;
+  readonly held: HeldResults;
   readonly versions?: TypeVersions;
   /** This process's own estimate of ledger time, if it follows the ledger. */
   readonly ledgerNow: () => number | null;
@@ -306,7 +308,7 @@ export class Durable implements DurableAttempt, DurableControl {
     if (report === null) return;
     this.#last = null;
     this.#commits.close(ended);
-    this.#host.end(report);
+    this.#host.end(this.#host.held.keep(report, this.#commits.unstored));
     if (report.kind === 'completed' || (report.kind !== 'suspended' && this.supervisor === null)) return;
     const reason = report.kind === 'suspended' ? suspended : ended;
     this.#running.leftBecause = reason;

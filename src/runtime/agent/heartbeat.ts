@@ -11,6 +11,7 @@ import type { AppendFigures } from '../ledger/append-times.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { agentFeatures } from '../../domain/formats/agent-features.ts';
 import type { ReplicatedTasks } from './replicated-payloads.ts';
+import type { Capacity } from '../../domain/capacity/fullness.ts';
 
 /** The health and load that an agent reports. */
 export interface Condition {
@@ -44,6 +45,8 @@ export interface HeartbeatSource extends AgentDependencies {
   readonly deaf: (max: number) => readonly AgentId[];
   /** Leader only: reasons why work is not completing. */
   readonly problems: () => readonly WorkProblem[];
+  /** How full the fleet is, or null if this process is not the leader. */
+  readonly capacity: () => Capacity | null;
   /** Why a due snapshot could not be saved, or null. */
   readonly snapshotError: () => string | null;
   readonly term: () => number;
@@ -69,6 +72,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const appends = source.appends();
   const deaf = source.deaf(UNRESPONSIVE_REPORTED_MAX);
   const problems = source.problems();
+  const capacity = source.capacity();
   const snapshotError = source.snapshotError();
   return {
     incarnation,
@@ -95,6 +99,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     ...(trouble === null ? {} : { trouble: firstCharacters(trouble, FAULT_CHARS_MAX) }),
     ...(snapshotError === null ? {} : { snapshotError: firstCharacters(snapshotError, FAULT_CHARS_MAX) }),
     ...(problems.length === 0 ? {} : { problems: [...problems] }),
+    ...(capacity === null ? {} : { capacity: { ...capacity, limits: [...capacity.limits] } }),
     ...(deaf.length === 0 ? {} : { deaf: [...deaf] }),
     ...(appends === null ? {} : { appends: { ...appends, buckets: [...appends.buckets] } }),
   };

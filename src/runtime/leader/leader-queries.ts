@@ -5,11 +5,13 @@ import { Queries } from '../reads/queries.ts';
 import type { Liveness } from './liveness.ts';
 import type { LeaderOptions } from './options.ts';
 import type { WorkHealth } from './work-health/work-health.ts';
+import type { Capacity } from '../../domain/capacity/fullness.ts';
 
 interface QueriedLeader {
   readonly options: LeaderOptions;
   readonly state: FleetState;
   readonly trouble: string | null;
+  readonly room: { readonly capacity: Capacity };
   readonly liveness: Liveness;
   readonly workHealth: WorkHealth;
 }
@@ -28,6 +30,7 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     hasLeader: () => true,
     trouble: () => ledgerTrouble(leader.trouble),
     problems: () => leader.workHealth.check(),
+    capacity: () => leader.room.capacity,
     broker: () => ledger.broker,
   });
 }

@@ -41,6 +41,7 @@ import { announcedFeatures, announcedVersions, announcementsIn } from '../heartb
 import { cronCalendar } from '../reads/cron-calendar.ts';
 import { ServerClockWatch } from './server-clock.ts';
 import { decideFollowUps, hasFollowUps } from '../../domain/durable/decide-follow-ups.ts';
+import { LeaderRoom } from './room.ts';
 
 export class Leader {
   readonly options: LeaderOptions;
@@ -51,6 +52,7 @@ export class Leader {
   readonly placement: Placement;
   readonly requestQueue: RequestQueue;
   readonly retention: LeaderRetention;
+  readonly room: LeaderRoom;
   readonly waits: Waits;
   readonly workHealth: WorkHealth;
   /** Queries over the speculative state, including uncommitted entries. */
@@ -70,16 +72,13 @@ export class Leader {
     const { state } = options.replica;
     this.committer = new Committer({
       ...options,
-      onApplied: (event) => {
-        this.#applied(event);
-      },
+      onApplied: (event) => this.#applied(event),
       onSeal: () => this.#place(),
-      onCommitted: (entry, sequence) => {
-        this.#committed(entry, sequence);
-      },
+      onCommitted: (entry, sequence) => this.#committed(entry, sequence),
       onOutcome: options.onOver,
     });
     this.requestQueue = new RequestQueue(this);
+    this.room = new LeaderRoom(this);
     this.directives = new Directives({
       ...options,
       state,
@@ -176,18 +175,15 @@ export class Leader {
       announcedFormat: (member) => roster.formatOf(member),
       featuresOf: announcedFeatures(roster),
       versionsOf: announcedVersions(roster),
-      emit: (event) => {
-        this.committer.emit(event);
-      },
+      emit: (event) => this.committer.emit(event),
       isAccepted: (agent, task) => this.dispatch.isDelivered(agent, task),
       isAwaited: this.retention.awaited.has,
+      roomQueue: this.room.queue,
       refusalOfNew: () => {
         const { fullness } = this.#ledgerWatch;
         return fullness === null ? null : `the ledger ${fullness}`;
       },
-      mayBreak: (bytes = 0) => {
-        this.committer.admit(bytes);
-      },
+      mayBreak: (bytes = 0) => this.committer.admit(bytes),
     };
   }
 
@@ -266,6 +262,7 @@ export class Leader {
       ...this.options,
       fleet: this.options.subjects.fleet,
       state: this.state,
+      capacity: () => this.room.capacity,
       queueHeads: () => this.placement.queueHeads(),
       memberState: (id) => this.liveness.stateOf(id),
     });
@@ -276,6 +273,7 @@ export class Leader {
     this.#alarm.observe(event);
     this.queries.touch(event);
     this.retention.observe(event);
+    this.room.queue.observe(event);
     this.workHealth.observe(event);
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
@@ -285,6 +283,7 @@ export class Leader {
     for (const event of entry.events) {
       this.dispatch.observe(event, sequence);
       this.waits.observe(event, entry.at);
+      this.room.committed(event);
       if (event.type === 'member.joined') this.directives.joined(event.id);
       if (event.type === 'format.raised')
         this.options.log.info({ format: event.format, sequence }, 'ledger format raised');
@@ -312,8 +311,9 @@ export class Leader {
       if (this.requestQueue.isSettling) return;
       if (hasFollowUps(this.state)) decideFollowUps(this.context(), () => this.committer.room);
       if (this.retention.isFull) return;
+      this.room.call();
       decidePlacement(this.context(), this.placement, () => this.committer.room);
-      this.committer.pokeAt(this.placement.roomAt);
+      this.committer.pokeAt(this.room.queue.nextAt(this.placement.roomAt));
     });
   }
 
@@ -322,6 +322,7 @@ export class Leader {
       for (;;) {
         const timer = this.#alarm.takeDue();
         if (timer === null) break;
+        if (timer.kind === 'feature' && this.state.schedules.has(timer.id)) this.retention.makeRoom(1);
         this.committer.admit(0);
         decideTimer(this.context(), timer);
       }

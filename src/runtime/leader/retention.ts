@@ -1,5 +1,5 @@
 /** The leader's part of retention: which results clients wait for, and how results and new work share `keptBytesMax`. */
-import { decideTasksDrop } from '../../domain/retention/decide-drops.ts';
+import { decideDropForRoom, lacksRoomFor } from '../../domain/retention/decide-drops.ts';
 import type { LedgerEvent } from '../../domain/model/events.ts';
 import { BLOCKED_PAUSE_MS } from '../../domain/retention/retention.ts';
 import { isFullOfResults } from '../../domain/retention/task-retention.ts';
@@ -31,13 +31,14 @@ export class LeaderRetention {
       this.awaited.continued(event.id, event.successor);
   }
 
-  /** Call before deciding on new work. If results fill the limit, drops some now rather than at the next scheduled drop. */
-  makeRoom(): void {
+  /** Call before deciding on new work that adds up to `tasks` tasks. Drops results rather than have it refused. */
+  makeRoom(tasks: number): void {
     const leader = this.#leader;
-    const { clock } = leader.options;
-    while (this.isFull && clock.now() >= this.#blockedAt + BLOCKED_PAUSE_MS) {
+    const { clock, settings } = leader.options;
+    const fleet = { state: leader.state, settings };
+    while (lacksRoomFor(fleet, tasks) && clock.now() >= this.#blockedAt + BLOCKED_PAUSE_MS) {
       const before = leader.state.tasks.size;
-      leader.whileLeading('retention', () => decideTasksDrop(leader.context()));
+      leader.whileLeading('retention', () => decideDropForRoom(leader.context(), tasks));
       if (leader.state.tasks.size < before) continue;
       this.#blockedAt = clock.now();
       return;

@@ -53,7 +53,7 @@ export function setSchedule(leader: Leader, body: ScheduleMessage, message: Inco
 
 export function runSchedule(leader: Leader, body: RunScheduleMessage, message: Incoming): void {
   const request = nameOf(body, message.data, () => leader.options.random.id());
-  leader.retention.makeRoom();
+  leader.retention.makeRoom(1);
   leader.requestQueue.decide<unknown>(message, {
     decide: (context) => {
       const repeat = repeatOf(context, request);

@@ -15,6 +15,7 @@ import { entryBytesMaxOf } from './request-queue.ts';
 import { nameOf } from './submission.ts';
 import { firstIdOf } from '../../domain/lifetime/chains.ts';
 import type { FleetState } from '../../domain/model/state.ts';
+import { holderOf } from '../../domain/durable/names.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
@@ -41,7 +42,8 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
     'idempotencyKey' in body
       ? keyedRequest(leader.state, body.idempotencyKey, letters[0] as AddressedLetter)
       : nameOf(body, message.data, () => random.id());
-  leader.retention.makeRoom();
+  const starts = letters.filter(({ start }) => start !== null && holderOf(leader.state, start) === undefined);
+  if (starts.length > 0) leader.retention.makeRoom(starts.length);
   leader.requestQueue.decide(message, {
     bytes,
     decide: (context) => decideSend(context, request, letters),

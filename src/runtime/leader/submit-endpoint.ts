@@ -29,7 +29,7 @@ export function submit(leader: Leader, _: unknown, message: Incoming): void {
     leader.requestQueue.refuse(message, tooLarge);
     return;
   }
-  leader.retention.makeRoom();
+  leader.retention.makeRoom(tasks.length);
   leader.requestQueue.decide(message, {
     bytes: bytesOfTasks(tasks, leader.state),
     events: tasks.length,

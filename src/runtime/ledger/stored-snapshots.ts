@@ -7,6 +7,7 @@ import type { Snapshots, StoredSnapshot } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
 import { restoredFrom } from './snapshot-loader.ts';
 import { answerTo, available, GivenUp, type Steps } from '../../steps.ts';
+import { oversizedStateText } from '../../domain/retention/ledger-size.ts';
 
 /** Number of valid snapshots to rely on. */
 export const KEPT = 2;
@@ -53,7 +54,7 @@ export class StoredSnapshots {
   *save(store: Snapshots, point: Point, data: Uint8Array): Steps<void> {
     const { sequence } = point;
     const saved = available(yield* answerTo(store.saveSnapshot.bind(store, { sequence, data })));
-    if (saved.kind === 'tooLarge') throw new GivenUp(`it has ${data.length} bytes`);
+    if (saved.kind === 'tooLarge') throw new GivenUp(oversizedStateText(data.length, saved.bytesMax));
     const { name } = saved;
     const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, name)));
     // A former stream leader may not have it yet. Keep it, and check it in the next pass.

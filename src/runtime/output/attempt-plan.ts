@@ -2,6 +2,7 @@
 import { endStatuses, isOneOf } from '../../domain/model/statuses.ts';
 import { OUTPUT_RECORDS_MAX } from '../../domain/output/records.ts';
 import type { TaskView } from '../../wire/views.ts';
+import { roomWaitNames } from '../../domain/capacity/room-wait.ts';
 
 /** The part of a task that a reader needs. */
 export type OutputFacts = Pick<TaskView, 'status' | 'attempt' | 'attempts' | 'output'>;
@@ -48,6 +49,9 @@ export function planOf(facts: OutputFacts, attempt: number): AttemptPlan {
   // An attempt that the leader gave up is resumed if its handler turns out to be running, until the next one is assigned.
   if (isLatest && (end === null || end === 'lost' || end === 'returned'))
     return { ...plan, isOver: false, last: null, restart: 'never' };
+  // Held results may yet be stored, and keep the output of their steps.
+  if (isLatest && facts.status === 'scheduled' && known?.error?.name === roomWaitNames.held)
+    return { ...plan, isOver: false, restart: 'never' };
   if (end === 'failed' || end === 'timedOut') return { ...plan, restart: 'always' };
   // Do not wait for an agent that is probably dead, only to withdraw what it sends.
   if (end === 'lost') return { ...plan, last: kept, restart: 'always' };

@@ -7,6 +7,7 @@ import type { TaskRetentionSettings } from '../../domain/retention/task-retentio
 import type { Suspicion } from '../../wire/views.ts';
 import type { ReceivedHeartbeat } from '../heartbeats/roster.ts';
 import type { OverviewSources } from './overview/overview.ts';
+import type { Capacity } from '../../domain/capacity/fullness.ts';
 
 export interface QueriesSource {
   readonly fleet: string;
@@ -28,6 +29,8 @@ export interface QueriesSource {
   readonly trouble: () => string | null;
   /** Why work is not completing, according to the leader. Default: none known. */
   readonly problems?: () => readonly WorkProblem[];
+  /** How full the fleet is, according to the leader. Default: not known. */
+  readonly capacity?: () => Capacity | undefined;
   /** Recent news for the overview, from a process that follows the ledger continuously. */
   readonly told?: () => Pick<OverviewSources, 'news' | 'heard'>;
   /** The retention in force, which only the leader knows. */

@@ -66,6 +66,7 @@ import { schedulesPage } from './schedule-views.ts';
 import type { WorkflowQuery, WorkflowView } from '../../wire/workflows.ts';
 import { withAdvice, workflowView } from './workflow-views.ts';
 import { keptOrLatest, latestOf } from '../../domain/lifetime/chains.ts';
+import { given } from '../../domain/model/fields.ts';
 
 /** Maximum pending tasks examined for one explanation. */
 const EXPLAINED_MAX = 10_000;
@@ -245,7 +246,8 @@ export class Queries {
     });
     const at = ledgerNow();
     const pace = statistics.pace(at);
-    return statusView(state, { fleet, hasLeader, at, health, agents, pace, format, broker: broker() });
+    const view = statusView(state, { fleet, hasLeader, at, health, agents, pace, format, broker: broker() });
+    return { ...view, ...given({ capacity: this.#source.capacity?.() }) };
   }
 
   limits(): LimitsView {

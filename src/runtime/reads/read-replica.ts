@@ -8,7 +8,7 @@ import { ledgerTrouble } from '../../domain/health/health.ts';
 import type { AgentId } from '../../domain/model/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import { isPresent, type FleetState, type MemberStatus } from '../../domain/model/state.ts';
-import type { WorkProblem } from '../../domain/health/work-problems.ts';
+import type { Heartbeat } from '../../wire/messages/heartbeats.ts';
 import type { Bus, Clock, Ledger, Random, Subscription, TimerHandle } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { AsOf } from '../../wire/views.ts';
@@ -107,7 +107,8 @@ export class ReadReplica {
       hasLeader: () => this.hasLeader,
       broker: () => ledger.broker,
       trouble: () => this.cutOffBy ?? ledgerTrouble(this.#hearsay()),
-      problems: () => this.#problems(),
+      problems: () => this.#leaderHeartbeat()?.problems ?? [],
+      capacity: () => this.#leaderHeartbeat()?.capacity,
       told: () => ({ news: this.#news.stories(), heard: this.#heard }),
     });
   }
@@ -193,12 +194,11 @@ export class ReadReplica {
     return heartbeat?.incarnation === leader.incarnation && heartbeat.deaf?.includes(id) === true;
   }
 
-  /** The work problems in the leader's latest heartbeat. */
-  #problems(): readonly WorkProblem[] {
+  #leaderHeartbeat(): Heartbeat | undefined {
     const { leader } = this.state;
-    if (leader === null || !this.hasLeader) return [];
+    if (leader === null || !this.hasLeader) return undefined;
     const heartbeat = this.roster.get(leader.id);
-    return heartbeat?.incarnation === leader.incarnation ? (heartbeat.problems ?? []) : [];
+    return heartbeat?.incarnation === leader.incarnation ? heartbeat : undefined;
   }
 
   /** Resolves to true once this sequence has been applied, or to false on timeout. */

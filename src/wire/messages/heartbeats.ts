@@ -100,6 +100,15 @@ export const HeartbeatSchema = Type.Object({
   snapshotError: Type.Optional(Text(512)),
   /** Why work is not completing. Leader only. */
   problems: Type.Optional(Type.Array(WorkProblemSchema, { maxItems: 16 })),
+  /** How full the fleet is, as in its status. Leader only. */
+  capacity: Type.Optional(
+    Type.Object({
+      limits: Type.Array(Type.Object({ setting: Text(64), used: Count, max: Type.Number() }), {
+        maxItems: 16,
+      }),
+      waiting: Count,
+    }),
+  ),
   /** Members that send heartbeats but do not answer on their inbox. Leader only. */
   deaf: Type.Optional(Names),
   /** Append latency since the term began, with the `buckets` of `append-times.ts`. Leader only. */

@@ -30,6 +30,8 @@ export const PAUSE_NAME_LENGTH_MAX = 255;
 const RetryLaterSchema = Closed({
   afterMs: Type.Number({ maximum: YEAR_MS }),
   pause: Type.Optional(Text(PAUSE_NAME_LENGTH_MAX)),
+  /** The agent holds commits that were refused for lack of room. The task waits until it has been asked for them. Format 4. */
+  isHeld: Type.Optional(Type.Boolean()),
 });
 
 const output = Type.Optional(ReportedOutputSchema);
@@ -134,6 +136,8 @@ export const InboxSchema = Type.Union([
     abort: Type.Array(Type.Object({ ...ofAttempt, reason: Text(255) })),
     /** Attempts whose task has begun to clean up. Their handlers go on. Only for tasks that have stored `cleanupMs`. */
     cleanup: Type.Optional(Type.Array(Type.Object({ ...ofAttempt, ...CancellationSchema.properties }))),
+    /** Ended attempts whose held commits the leader has room for. Report them as `saved`, and then `returned`. */
+    offer: Type.Optional(Type.Array(Type.Object(ofAttempt))),
     vote: Type.Array(
       Type.Object({
         id: Id,

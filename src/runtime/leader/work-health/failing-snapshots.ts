@@ -3,6 +3,7 @@ import type { AgentId } from '../../../domain/model/ids.ts';
 import { isPresent, type FleetState } from '../../../domain/model/state.ts';
 import { commandText, type WorkProblem } from '../../../domain/health/work-problems.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
+import { isOversizedState } from '../../../domain/retention/ledger-size.ts';
 
 export function failingSnapshots(
   fleet: string,
@@ -18,11 +19,14 @@ export function failingSnapshots(
   }
   const [first] = failures;
   if (first === undefined) return null;
+  const remedy = isOversizedState(first.error)
+    ? `let open tasks end, or cancel some; ${commandText(fleet, 'types')} counts them`
+    : `give the snapshot stream storage, and the agents permission to write it; ${commandText(fleet, 'doctor')} checks both`;
   return {
     cause: 'snapshots_failing',
     subject: first.id,
     count: failures.length,
     text: 'snapshots cannot be saved, so the ledger will fill up',
-    remedy: `give the snapshot stream storage, and the agents permission to write it; ${commandText(fleet, 'doctor')} checks both. Agent \`${first.id}\` reports: ${first.error}`,
+    remedy: `${remedy}. Agent \`${first.id}\` reports: ${first.error}`,
   };
 }

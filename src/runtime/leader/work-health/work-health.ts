@@ -18,12 +18,14 @@ import {
 import { isCron } from '../../../domain/schedules/schedule.ts';
 import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
 import { cronCalendar } from '../../reads/cron-calendar.ts';
+import { fullFleet, type Capacity } from '../../../domain/capacity/fullness.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly clock: Pick<Clock, 'now' | 'ledgerClock'>;
   readonly ledgerNow: () => number;
   readonly roster: Pick<Roster, 'get'>;
   readonly log: Log;
+  readonly capacity: () => Capacity;
 }
 
 /** A problem that comes and goes, or whose subject changes, is logged at most this often. */
@@ -67,6 +69,7 @@ export class WorkHealth {
       this.#hung.check(state, now),
       this.#starved.check(now, at),
       this.#failing.check(at),
+      fullFleet(fleet, this.#options.capacity()),
       failingSnapshots(fleet, state, roster),
       overdueSchedules(state, at),
       ...troubledSchedules(fleet, state, at, cronCalendar),

@@ -1,0 +1,79 @@
+/** How full a fleet is, and the problem that degrades it before anything is refused. */
+import { counted } from '../../lib/counted.ts';
+import { commandText, type WorkProblem } from '../health/work-problems.ts';
+import type { FleetState } from '../model/state.ts';
+import { KEPT_BYTES_MAX } from '../retention/ledger-size.ts';
+import type { Settings } from '../settings/settings.ts';
+import { usedBytesOf } from './capacity.ts';
+
+/** The settings that bound what a fleet holds, each with the share of it at which the fleet is degraded. */
+const warningShares = {
+  // New tasks are refused at 80 % as soon as any task suspends.
+  keptBytesMax: 0.7,
+  tasksMax: 0.9,
+  requestKeysMax: 0.9,
+  proposalsOpenMax: 0.9,
+} satisfies Partial<Settings>;
+
+type LimitName = keyof typeof warningShares;
+
+export interface Capacity {
+  /** `used` leaves out completed and cancelled tasks, which are dropped when their room is needed. */
+  readonly limits: readonly { readonly setting: string; readonly used: number; readonly max: number }[];
+  /** Tasks that wait for room. */
+  readonly waiting: number;
+}
+
+export function capacityOf(state: FleetState, settings: Settings, waiting: number): Capacity {
+  const used: Record<LimitName, number> = {
+    keptBytesMax: usedBytesOf(state),
+    tasksMax: state.tasks.size - state.counts.tasks.completed - state.counts.tasks.cancelled,
+    requestKeysMax: Math.max(state.requests.size, state.keys.size),
+    proposalsOpenMax: state.counts.proposals.open,
+  };
+  const names = Object.keys(used) as LimitName[];
+  const limits = names.map((setting) => ({
+    setting,
+    used: Math.ceil(used[setting]),
+    max: Math.ceil(settings[setting]),
+  }));
+  return { limits, waiting };
+}
+
+/** Such as `72 % of keptBytesMax`. */
+export function useText({ setting, used, max }: Capacity['limits'][number]): string {
+  return `${Math.floor((100 * used) / max)} % of ${setting}`;
+}
+
+/** The limit of which the largest share is used. */
+export function fullestOf({ limits }: Pick<Capacity, 'limits'>): Capacity['limits'][number] | undefined {
+  return limits.toSorted((a, b) => b.used / b.max - a.used / a.max)[0];
+}
+
+export function fullFleet(fleet: string, { limits, waiting }: Capacity): WorkProblem | null {
+  const near = limits.filter(({ setting, used, max }) => used >= warningShares[setting as LimitName] * max);
+  const worst = fullestOf({ limits: near });
+  if (worst === undefined) return null;
+  const { setting, used, max } = worst;
+  const isFull = waiting > 0 || used >= max;
+  const waiters =
+    waiting === 0 ? '' : `, and ${counted(waiting, 'task')} cannot continue until there is room`;
+  return {
+    cause: 'fleet_full',
+    subject: setting,
+    count: near.length,
+    text: `the fleet is ${isFull ? 'full' : 'nearly full'}: it uses ${near.map(useText).join(' and ')}${waiters}`,
+    remedy: remedyFor(fleet, worst),
+  };
+}
+
+function remedyFor(fleet: string, { setting, max }: Capacity['limits'][number]): string {
+  if (setting === 'requestKeysMax')
+    return 'send fewer and larger requests, shorten the windows of keys, or raise requestKeysMax';
+  if (setting === 'proposalsOpenMax')
+    return `decide the open proposals (${commandText(fleet, 'proposals')}), or raise proposalsOpenMax`;
+  const drain = `let open tasks end, or cancel some (${commandText(fleet, 'tasks --status open')})`;
+  if (setting === 'tasksMax') return `${drain}, or raise tasksMax`;
+  const raise = max < KEPT_BYTES_MAX ? ', or raise keptBytesMax, up to 192 MiB with a ledger of 1 GiB' : '';
+  return `${drain}; keep large values in an object store${raise}`;
+}

@@ -1,0 +1,123 @@
+/**
+ * The last bytes of a full fleet. Tasks that all need more before they end would wait for each other, so they get turns, one at a time.
+ * A task keeps its turn until it ends. The next turn begins then, or when the task has taken too long: it may be waiting for ever.
+ *
+ * Each turn that is passed on in this way leaves less of the reserve, so the patience grows with its use. However long tasks
+ * usually wait, the reserve then lasts, and only a task that waits unusually long is passed over. Turns are not stored.
+ */
+import type { TaskId } from '../model/ids.ts';
+import { isEnded, type FleetState, type Task } from '../model/state.ts';
+import { YEAR_MS } from '../tasks/option-kinds.ts';
+import {
+  BEGUN_SHARE,
+  hasBegun,
+  lastReserveBytesOf,
+  reserveBytesOf,
+  usedBytesOf,
+  type LimitedState,
+} from './capacity.ts';
+
+/** The patience with an unused reserve. */
+const PATIENCE_MS_MIN = 1_000;
+/** The patience reaches a year when this share of the reserve is used, which leaves the rest to the latest turn. */
+const PASSED_SHARE = 0.85;
+/** The least patience with a task that is running, has child tasks, or sleeps no longer than this. */
+const ACTIVE_PATIENCE_MS = 120_000;
+
+interface Turn {
+  readonly task: Task;
+  readonly at: number;
+}
+
+export class Reserve {
+  readonly #fleet: LimitedState;
+  readonly #holders = new Set<TaskId>();
+  #latest: Turn | null = null;
+
+  constructor(fleet: LimitedState) {
+    this.#fleet = fleet;
+  }
+
+  get isUnused(): boolean {
+    return this.#holders.size === 0;
+  }
+
+  /** Whether the task's turn lets it grow now. */
+  allows({ spec }: Task): boolean {
+    if (!this.#holders.has(spec.id)) return false;
+    const limitOf = this.#latest?.task.spec.id === spec.id ? lastReserveBytesOf : reserveBytesOf;
+    return usedBytesOf(this.#fleet.state) < limitOf(this.#fleet);
+  }
+
+  /** The ledger time from which this task may have the next turn. */
+  nextTurnAt(task: Task): number {
+    const { state, settings } = this.#fleet;
+    const limit = hasBegun(task) ? lastReserveBytesOf(this.#fleet) : BEGUN_SHARE * settings.keptBytesMax;
+    if (usedBytesOf(state) >= limit) return Infinity;
+    if (this.#latest === null) return 0;
+    // A parent needs its children to end. They come after older workflows, so those must not wait either.
+    const isParent = hasChildTasks(this.#latest.task);
+    if (isParent && rootOf(state, task).ordinal <= rootOf(state, this.#latest.task).ordinal) return 0;
+    return this.#overdueAt(this.#latest, isParent);
+  }
+
+  /** Whether the task descends from the one with the latest turn. */
+  isInherited(task: Task): boolean {
+    const parent = parentOf(this.#fleet.state, task);
+    return parent !== undefined && (parent === this.#latest?.task || this.isInherited(parent));
+  }
+
+  give(task: Task, at: number): void {
+    this.#holders.add(task.spec.id);
+    this.#latest = { task, at };
+  }
+
+  /** Call when a task has ended. A child's turn goes back to its parent. */
+  ended(task: Task): void {
+    if (!this.#holders.delete(task.spec.id) || this.#latest?.task !== task) return;
+    const { state } = this.#fleet;
+    const parent = parentOf(state, task);
+    this.#latest =
+      parent !== undefined && this.#holders.has(parent.spec.id) ? { task: parent, at: state.at } : null;
+  }
+
+  /** Call when the shortage is over. */
+  clear(): void {
+    this.#holders.clear();
+    this.#latest = null;
+  }
+
+  #overdueAt({ task, at }: Turn, isParent: boolean): number {
+    const patientUntil = at + this.#patienceMs();
+    const activeUntil = Math.max(patientUntil, at + ACTIVE_PATIENCE_MS);
+    const wake = task.durable?.wake ?? null;
+    if (wake === null || isParent || (wake.at ?? Infinity) <= activeUntil) return activeUntil;
+    const sleeps = wake.messages?.length === 0 && task.durable?.open === 0;
+    return sleeps ? 0 : patientUntil;
+  }
+
+  #patienceMs(): number {
+    const from = BEGUN_SHARE * this.#fleet.settings.keptBytesMax;
+    const span = PASSED_SHARE * (lastReserveBytesOf(this.#fleet) - from);
+    const used = (usedBytesOf(this.#fleet.state) - from) / span;
+    return PATIENCE_MS_MIN * (YEAR_MS / PATIENCE_MS_MIN) ** (Math.min(1, Math.max(0, used)) ** 2);
+  }
+}
+
+export function hasChildTasks({ durable }: Task): boolean {
+  if (durable === undefined || durable.open === 0) return false;
+  for (const { kind, status } of durable.children.values())
+    if (kind === 'child' && status === 'open') return true;
+  return false;
+}
+
+/** The topmost open ancestor, or the task itself. */
+export function rootOf(state: FleetState, task: Task): Task {
+  const parent = parentOf(state, task);
+  return parent === undefined ? task : rootOf(state, parent);
+}
+
+function parentOf({ tasks }: FleetState, { spec }: Task): Task | undefined {
+  const parent = spec.parent === undefined ? undefined : tasks.get(spec.parent.id);
+  return parent === undefined || isEnded(parent) ? undefined : parent;
+}

@@ -1,0 +1,200 @@
+/**
+ * The leader's index of the tasks that wait for room. When there is room, or a turn at the reserve, it calls the first of them: work
+ * that has begun, the oldest workflow, children before their parents. It is rebuilt when a term starts.
+ */
+import { KeyedHeap } from '../../lib/heap.ts';
+import { SAVED_VALUE_BYTES_MAX } from '../durable/bounds.ts';
+import type { DecisionContext, RoomKeeper, Shortfall } from '../model/decision.ts';
+import { taskOf, type LedgerEvent } from '../model/events.ts';
+import type { TaskId } from '../model/ids.ts';
+import { currentAttempt, isEnded, presentMember, type Attempt, type Task } from '../model/state.ts';
+import {
+  FIRST_SAVE_SHARE,
+  freeBytesFor,
+  hasBegun,
+  shortfallOf,
+  openTasksOf,
+  reserveBytesOf,
+  usedBytesOf,
+  type LimitedState,
+} from './capacity.ts';
+import { hasChildTasks, Reserve, rootOf } from './reserve.ts';
+import { roomWaitOf } from './room-wait.ts';
+
+/** Tasks that have been called and have not used their room yet. More would only be refused again. */
+const CALLED_MAX = 16;
+/** After this time a call no longer counts, and an agent that has not offered its results is asked again. */
+const CALL_MS = 5_000;
+
+interface Place {
+  readonly key: TaskId;
+  readonly task: Task;
+  /** Compared in order. */
+  readonly rank: readonly number[];
+}
+
+/** Asks the attempt's agent to offer the results that it holds. */
+export type OfferRequest = Pick<Attempt, 'agent' | 'incarnation' | 'attempt'> & { readonly id: TaskId };
+
+export class RoomQueue implements RoomKeeper {
+  readonly #fleet: LimitedState;
+  readonly #reserve: Reserve;
+  readonly #queues = { bytes: new KeyedHeap<Place>(goesFirst), tasks: new KeyedHeap<Place>(goesFirst) };
+  /** Until when each call counts, in the order of the calls. */
+  readonly #called = new Map<TaskId, number>();
+  /** What running attempts were refused for. */
+  readonly #refused = new Map<TaskId, Shortfall>();
+  readonly #waiting = new Set<TaskId>();
+  #nextAt = Infinity;
+
+  constructor(fleet: LimitedState) {
+    this.#fleet = fleet;
+    this.#reserve = new Reserve(fleet);
+    for (const task of fleet.state.tasks.values()) this.#enqueue(task);
+  }
+
+  /** Number of tasks that wait for room. */
+  get size(): number {
+    return this.#waiting.size;
+  }
+
+  /** Whether there is no shortage, so that nothing is tracked. */
+  get isIdle(): boolean {
+    return this.#waiting.size + this.#called.size + this.#refused.size === 0 && this.#reserve.isUnused;
+  }
+
+  /** The ledger time at which `call` has more to do even if nothing happens, or `other` if that is earlier. */
+  nextAt(other: number | null): number | null {
+    return !this.isIdle && this.#nextAt < (other ?? Infinity) ? this.#nextAt : other;
+  }
+
+  refusedFor(id: TaskId): Shortfall | undefined {
+    return this.#refused.get(id);
+  }
+
+  admits(task: Task, lack: Shortfall, startsTasks: boolean, at: number): boolean {
+    const { id } = task.spec;
+    const reserve = this.#reserve;
+    // The rest of the reserve is for the children that it has.
+    if (startsTasks && usedBytesOf(this.#fleet.state) >= reserveBytesOf(this.#fleet) && hasChildTasks(task))
+      return false;
+    if (reserve.allows(task)) return true;
+    const isNext =
+      (this.#first() === undefined || reserve.isInherited(task)) && reserve.nextTurnAt(task) <= at;
+    if (isNext) reserve.give(task, at);
+    else if (task.status !== 'scheduled') this.#refused.set(id, lack);
+    else if (lack === 'bytes' && this.#called.delete(id)) this.#enqueue(task);
+    return isNext;
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    if (this.isIdle && event.type !== 'task.attemptFailed') return;
+    const id = taskOf(event);
+    const task = id === null ? undefined : this.#fleet.state.tasks.get(id);
+    if (id === null || task === undefined) return;
+    if (isEnded(task)) this.#reserve.ended(task);
+    const isRunning = task.status === 'assigned' || task.status === 'running';
+    if (!isRunning || event.type === 'task.saved') this.#refused.delete(id);
+    if (event.type === 'task.attemptFailed') {
+      this.#called.delete(id);
+      this.#enqueue(task);
+    } else if (roomWaitOf(task) === null) {
+      this.#dequeue(id);
+      if (!isRunning || event.type === 'task.saved') this.#called.delete(id);
+    }
+  }
+
+  /** Lets the tasks continue for which there is room. Returns those whose agents must first be asked for their results. */
+  call(context: DecisionContext): OfferRequest[] {
+    const requests: OfferRequest[] = [];
+    const { at } = context;
+    this.#expireCalls(at);
+    for (let task = this.#next(at); task !== undefined; task = this.#next(at)) {
+      const { id } = task.spec;
+      const request = this.#offerRequestOf(task);
+      this.#queues.bytes.remove(id);
+      if (request === null) context.emit({ type: 'task.due', id });
+      else requests.push(request);
+      this.#called.set(id, at + CALL_MS);
+    }
+    const [firstCall = Infinity] = this.#called.values();
+    const first = this.#first();
+    const turnAt = first === undefined ? Infinity : this.#reserve.nextTurnAt(first);
+    // A turn that is due and was not given is not needed: the first task waits only for the earlier calls.
+    this.#nextAt = Math.min(firstCall, turnAt > at ? turnAt : Infinity);
+    return requests;
+  }
+
+  /** The task to call now, which gets a turn if it needs one. */
+  #next(at: number): Task | undefined {
+    const first = this.#first();
+    if (first === undefined) {
+      if (!this.#reserve.isUnused && this.#isShortageOver()) this.#reserve.clear();
+      return undefined;
+    }
+    let isBlocked = false;
+    for (const lack of ['tasks', 'bytes'] as const) {
+      const task = this.#queues[lack].peek()?.task;
+      if (task === undefined) continue;
+      if (this.#reserve.allows(task)) return task;
+      const fitting = Math.min(CALLED_MAX, freeBytesFor(this.#fleet, task) / SAVED_VALUE_BYTES_MAX);
+      if (shortfallOf(this.#fleet, task, lack === 'tasks') !== null) isBlocked ||= task === first;
+      else if (this.#called.size < fitting) return task;
+    }
+    if (!isBlocked || this.#reserve.nextTurnAt(first) > at) return undefined;
+    this.#reserve.give(first, at);
+    return first;
+  }
+
+  #first(): Task | undefined {
+    const [a, b] = [this.#queues.bytes.peek(), this.#queues.tasks.peek()];
+    return (a === undefined || (b !== undefined && goesFirst(b, a)) ? b : a)?.task;
+  }
+
+  #isShortageOver(): boolean {
+    const { state, settings } = this.#fleet;
+    return (
+      usedBytesOf(state) < FIRST_SAVE_SHARE * settings.keptBytesMax && openTasksOf(state) < settings.tasksMax
+    );
+  }
+
+  #expireCalls(at: number): void {
+    for (const [id, until] of this.#called) {
+      if (until > at) return;
+      this.#called.delete(id);
+      const task = this.#fleet.state.tasks.get(id);
+      if (task !== undefined) this.#enqueue(task);
+    }
+  }
+
+  /** Null if nothing is held, or the process that held it has gone. */
+  #offerRequestOf(task: Task): OfferRequest | null {
+    const last = currentAttempt(task);
+    if (last === undefined || roomWaitOf(task) !== 'held') return null;
+    const { agent, incarnation, attempt } = last;
+    const member = presentMember(this.#fleet.state, { id: agent, incarnation });
+    return member === undefined ? null : { id: task.spec.id, attempt, agent, incarnation };
+  }
+
+  #enqueue(task: Task): void {
+    const wait = roomWaitOf(task);
+    if (wait === null) return;
+    const { id, parent } = task.spec;
+    const { ordinal } = rootOf(this.#fleet.state, task);
+    const rank = [hasBegun(task) ? 0 : 1, ordinal, -(parent?.level ?? 0), task.ordinal];
+    this.#queues[wait === 'tasks' ? wait : 'bytes'].set({ key: id, task, rank });
+    this.#waiting.add(id);
+  }
+
+  #dequeue(id: TaskId): void {
+    if (!this.#waiting.delete(id)) return;
+    this.#queues.bytes.remove(id);
+    this.#queues.tasks.remove(id);
+  }
+}
+
+function goesFirst(a: Place, b: Place): boolean {
+  const i = a.rank.findIndex((each, index) => each !== b.rank[index]);
+  return (a.rank[i] ?? 0) < (b.rank[i] ?? 0);
+}

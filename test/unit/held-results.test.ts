@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest';
+import { problem } from '../../src/domain/model/errors.ts';
+import type { TaskId } from '../../src/domain/model/ids.ts';
+import { HeldResults } from '../../src/runtime/agent/held-results.ts';
+import type { AgentReport } from '../../src/runtime/agent/reports.ts';
+
+const large = 'x'.repeat(2 ** 20);
+const stepOf = (name: string, value = '1') => ({ changes: { values: [{ name, value, kind: 'step' }] } });
+const idOf = (i: number) => `task-${i}` as TaskId;
+const deferralOf = (id: TaskId, code = 'LIMIT_REACHED'): AgentReport => ({
+  kind: 'failed',
+  id,
+  attempt: 1,
+  error: { message: 'full', code },
+  isFinal: false,
+  retryLater: { afterMs: 1 },
+});
+
+function holder() {
+  const reports: AgentReport[] = [];
+  const warnings: string[] = [];
+  const log = {
+    debug() {},
+    info() {},
+    error() {},
+    warn: (_: unknown, text: string) => void warnings.push(text),
+  };
+  const held = new HeldResults({ report: (report) => reports.push(report), format: () => 4, log });
+  const sent = () =>
+    reports
+      .splice(0)
+      .map((each) => (each.kind === 'saved' ? [each.commit, each.changes.values?.[0]?.name] : each.kind));
+  return { held, sent, warnings };
+}
+
+test('offers commits in order, one at a time, and pauses at a refusal until it is asked again', () => {
+  const { held, sent } = holder();
+  const id = idOf(1);
+  const report = held.keep(deferralOf(id), { commits: [stepOf('a'), stepOf('b')], number: 5 });
+  expect(report).toMatchObject({ retryLater: { isHeld: true } });
+  held.offer(id, 1);
+  held.offer(id, 1);
+  held.answered(id, 1, null);
+  held.answered(id, 1, problem('LIMIT_REACHED', 'full'));
+  expect(sent()).toEqual([
+    [6, 'a'],
+    [7, 'b'],
+  ]);
+  held.offer(id, 1);
+  held.answered(id, 1, null);
+  expect(sent()).toEqual([[8, 'b'], 'returned']);
+});
+
+test('lets the task continue after a permanent refusal', () => {
+  const { held, sent } = holder();
+  const id = idOf(1);
+  held.keep(deferralOf(id), { commits: [stepOf('a'), stepOf('b')], number: 0 });
+  held.offer(id, 1);
+  held.answered(id, 1, problem('TOO_LARGE', 'too many'));
+  expect(sent()).toEqual([[1, 'a'], 'returned']);
+});
+
+test("holds nothing for a handler's own RetryLater", () => {
+  const report = deferralOf(idOf(1), 'BUSY');
+  expect(holder().held.keep(report, { commits: [stepOf('a')], number: 0 })).toBe(report);
+});
+
+test('forgets the oldest results beyond 64 MiB, and warns once', () => {
+  const { held, sent, warnings } = holder();
+  const ids = Array.from({ length: 100 }, (_, i) => idOf(i));
+  for (const id of ids) held.keep(deferralOf(id), { commits: [stepOf('a', large)], number: 0 });
+  for (const id of ids) held.offer(id, 1);
+  expect(sent()).toEqual([...Array<unknown>(37).fill('returned'), ...Array<unknown>(63).fill([1, 'a'])]);
+  expect(warnings).toHaveLength(1);
+});
