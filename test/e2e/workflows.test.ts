@@ -1,6 +1,7 @@
 /** An operator follows a workflow in the task panel, goes to a child and back, sends a message, and looks at the past. */
 import { describe, expect, test } from 'vitest';
 import type { Handler } from '../../src/index.ts';
+import { lifetimeHandlers } from '../support/lifetime-handlers.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, withVisitor } from './visitor.ts';
 
@@ -48,5 +49,27 @@ describe.skipIf(hasNoBrowser)('the task panel of a workflow', () => {
     const past = await open(`?at=${waiting.sequence}#/tasks/${id}`);
     await past.getByRole('heading', { name: 'Waited for' }).waitFor();
     expect(await past.getByRole('button', { name: 'Send the message' }).count()).toBe(0);
+  });
+
+  test('links a task to its successor, and forces the end of a cleanup', async () => {
+    await join({ id: 'keeper', capabilities: ['keep'], tasks: lifetimeHandlers });
+    const submit = async (task: object): Promise<string> =>
+      (await call<{ readonly task_id: string }>('tasks', { ...task, required_capabilities: ['keep'] }))
+        .task_id;
+    const first = await open(`#/tasks/${await submit({ task_type: 'countdown', payload: 1 })}`);
+    await first.getByRole('link', { name: 'View the successor' }).waitFor();
+    await first.getByRole('link', { name: 'View the successor' }).click();
+    await first.getByRole('complementary').getByText('liftoff').waitFor();
+
+    const page = await open(`#/tasks/${await submit({ task_type: 'rent' })}`);
+    const panel = page.getByRole('complementary');
+    await panel.getByRole('heading', { name: 'Waits for' }).waitFor();
+    await panel.getByRole('button', { name: 'Cancel', exact: true }).click();
+    await page.getByRole('button', { name: 'Cancel the task' }).click();
+    await panel.getByText('cleaning up after its cancellation').waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    await panel.getByRole('button', { name: 'Force cancel' }).click();
+    await page.getByRole('button', { name: 'End it now' }).click();
+    await panel.getByText('cancelled after 2 attempts').waitFor();
   });
 });

@@ -8,6 +8,7 @@ import { failures } from './failures.ts';
 import { formats } from './formats.ts';
 import { leaderWork } from './leader-work.ts';
 import { groups } from './groups.ts';
+import { lifetime } from './lifetime.ts';
 import { limits } from './limits.ts';
 import { liveness } from './liveness.ts';
 import { machines } from './machines.ts';
@@ -46,6 +47,7 @@ export const mutants: readonly Mutant[] = [
   ...schedules,
   ...waiting,
   ...repairs,
+  ...lifetime,
   ...machines,
   ...steps,
   ...output,

@@ -40,7 +40,7 @@ function stage() {
     await world.advance(200);
     dispatch.stop();
   };
-  return { fleet, heard, commit };
+  return { world, fleet, dispatch, heard, commit };
 }
 
 test('a handler that outlived a dropped task is told to stop all the same', async () => {
@@ -58,4 +58,24 @@ test('nobody is told to stop a task that was cancelled meanwhile and dropped', a
   fleet.completed(id);
   await commit('task.cancelling');
   expect(heard).toEqual([]);
+});
+
+test('an assignment waits until the start of a cleanup is committed', async () => {
+  const { world, fleet, dispatch, heard } = stage();
+  const id = fleet.running('a');
+  fleet.emit({ type: 'format.raised', format: 4 });
+  fleet.emit({ type: 'task.saved', id, attempt: 1, cleanupMs: 1_000 });
+  fleet.emit({ type: 'task.attemptReturned', id, attempt: 1 });
+  fleet.emit({ type: 'task.assigned', id, attempt: 2, agent: agent('a') });
+  accept(decideCancel(fleet, id));
+  const commit = async (type: 'task.assigned' | 'task.cleanupStarted'): Promise<void> => {
+    dispatch.observe(fleet.events(type).at(-1)!);
+    dispatch.flush();
+    await world.advance(50);
+  };
+  await commit('task.assigned');
+  expect(heard).toEqual([]);
+  await commit('task.cleanupStarted');
+  dispatch.stop();
+  expect(heard[0]).toMatchObject({ assign: [{ id, durable: { cancellation: { isExpiry: false } } }] });
 });

@@ -23,7 +23,8 @@ export function outputSourceOf(parts: {
       heldBytesMax: OUTPUT_HELD_BYTES_MAX,
       look: () => {
         const facts = queries.task(id, 0);
-        if (facts !== null) return Promise.resolve(facts);
+        // A dropped task that was continued gives its successor, whose output has another id.
+        if (facts?.id === id) return Promise.resolve(facts);
         return Promise.reject(new ConclaveError('NOT_FOUND', queries.missingTask(id)));
       },
     });

@@ -77,7 +77,7 @@ export function addOutputRoute(app: FastifyInstance, backend: Backend, shutdown:
       } catch (error) {
         throw renamed(error, () => 'Last-Event-ID');
       }
-      if (queries.task(id, 0) === null) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
+      if (queries.task(id, 0)?.id !== id) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
       if (streams >= OUTPUT_STREAMS_MAX) {
         const message = `this server has reached its limit of ${OUTPUT_STREAMS_MAX} output streams`;
         throw new ConclaveError('LIMIT_REACHED', message);

@@ -194,7 +194,7 @@ export function addCancel(app: FastifyInstance, { writes, reads, queries, freshK
       const force = request.query.force === true && { force: true };
       const answer = await writes.write({ request, reply }, 'cancel', { id, ...force, key: freshKey() });
       const status = 'status' in answer ? answer.status : 'cancelling';
-      const task = queries.latestTask(id);
+      const task = queries.task(id, undefined, { latest: true });
       void reply.code((task?.status ?? status) === 'cancelled' ? 200 : 202);
       return reads.answer(reply, shapes.task.outward(task ?? { id }));
     },
@@ -228,7 +228,7 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
       const { task_id: id } = request.params;
       const how = given({ fresh: request.body?.fresh, from: request.body?.from, skip: request.body?.skip });
       const answer = await writes.write({ request, reply }, 'retry', { id, ...how, key: freshKey() });
-      const task = shapes.task.outward(queries.latestTask(id) ?? { id });
+      const task = shapes.task.outward(queries.task(id, undefined, { latest: true }) ?? { id });
       return reads.answer(reply, 'warnings' in answer ? { ...task, warnings: answer.warnings } : task);
     },
   );

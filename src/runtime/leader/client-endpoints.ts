@@ -65,8 +65,8 @@ const tooManyWait = problem('LIMIT_REACHED', 'too many clients are waiting for o
 
 const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Handler<RequestOf<V>> } = {
   submit,
-  task: one(({ queries }, id, limit, { preview, latest }) => {
-    const whole = latest === true ? queries.latestTask(id, preview) : queries.task(id, preview);
+  task: one(({ queries }, id, limit, { preview, latest = false }) => {
+    const whole = queries.task(id, preview, { latest });
     return whole === null ? null : fittingTask(whole, limit);
   }, noTask),
   tasks: list(({ queries }, filter, limit) => {

@@ -6,63 +6,25 @@
 import type { AttemptEnd, LedgerEvent } from '../../domain/model/events.ts';
 import { isElector } from '../../domain/votes/decide-proposals.ts';
 import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
-import { maxPayloadFor, RECEIVABLE_BYTES, type MaxPayloadOf } from '../../domain/placement/message-size.ts';
 import { waitingAloneOn } from '../../domain/tasks/running-alone.ts';
-import type { Settings } from '../../domain/settings/settings.ts';
-import {
-  attemptKey,
-  currentAttempt,
-  isPresent,
-  partsOfKey,
-  type FleetState,
-  type Member,
-} from '../../domain/model/state.ts';
-import { contentTypes, encode, encodeWithin, type Encoded, type Format } from '../../wire/codec.ts';
+import { attemptKey, currentAttempt, isPresent, type Member } from '../../domain/model/state.ts';
+import { contentTypes, encode, type Format } from '../../wire/codec.ts';
 import {
   NOT_ASSIGNED,
-  type Assignment,
   type InboxMessage,
   type InboxReply,
   type WorkMessage,
 } from '../../wire/messages/work.ts';
-import { assignmentOf, type Draft } from './assignments.ts';
 import type { Liveness } from './liveness.ts';
 import { askInbox, RESEND_MS, type InboxCaller, type InboxOutcome } from '../messaging/inbox-call.ts';
-import { HEADER_BYTES } from '../messaging/respond.ts';
-import {
-  acknowledge,
-  ITEMS_MAX,
-  likelyToFit,
-  needsNotice,
-  receivableVote,
-  take,
-  takeNotices,
-  voteRequest,
-  type Outbox,
-} from './work-items.ts';
-import { FORMAT_LATEST } from '../../domain/formats/format-numbers.ts';
-import { agentFeatures, type FeaturesOf } from '../../domain/formats/agent-features.ts';
+import { acknowledge, needsNotice, type Outbox } from './work-items.ts';
+import { composeWork, type ComposeOptions } from './work-message.ts';
 
-export interface DispatchOptions extends InboxCaller {
-  readonly settings: Settings;
-  readonly state: FleetState;
-  readonly term: number;
-  /** Default: the state's time. */
-  readonly ledgerNow?: () => number;
-  /** Default: every agent can receive every message. */
-  readonly maxPayloadOf?: MaxPayloadOf;
-  /** Default: every agent has every feature. */
-  readonly featuresOf?: FeaturesOf;
-  /** Default: the fleet's format. */
-  readonly reachableFormat?: () => number;
+export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'> {
   /** Notified of how each inbox responds. */
   readonly liveness: Pick<Liveness, 'answered' | 'unanswered' | 'unreachable'>;
   /** An agent replied with a higher term, so ours may be over. */
   readonly onHigherTerm: () => void;
-}
-
-interface Composed extends Encoded {
-  readonly message: WorkMessage;
 }
 
 const headers = { 'Content-Type': contentTypes.json };
@@ -74,12 +36,10 @@ export class Dispatch {
   /** Agents being emptied for a task that must run alone. It is sent once nothing else runs there. */
   readonly #emptied = new Set<AgentId>();
   readonly #expected = new Map<TaskId, number>();
-  readonly #maxPayloadOf: MaxPayloadOf;
   #isStopped = false;
 
   constructor(options: DispatchOptions) {
     this.#options = options;
-    this.#maxPayloadOf = options.maxPayloadOf ?? (() => Infinity);
     for (const member of options.state.members.values()) this.#derive(member);
     for (const proposal of options.state.proposals.values()) {
       if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);
@@ -264,7 +224,11 @@ export class Dispatch {
   #send(id: AgentId): void {
     const box = this.#boxes.get(id);
     if (box === undefined || box.isBusy || this.#isStopped) return;
-    const composed = this.#composeFitting(id, box);
+    const { state } = this.#options;
+    const member = state.members.get(id);
+    if (member === undefined || !isPresent(member)) return;
+    if (waitingAloneOn(state, member) !== null) this.#emptied.add(id);
+    const composed = composeWork(this.#options, member, box);
     if (composed === null) return;
     box.isBusy = true;
     const { clock } = this.#options;
@@ -287,80 +251,9 @@ export class Dispatch {
     });
   }
 
-  /** Composes as much of the outbox as fits into one message. */
-  #composeFitting(id: AgentId, box: Outbox): Composed | null {
-    const { bus, settings, state } = this.#options;
-    const member = state.members.get(id);
-    if (member === undefined) return null;
-    const format = this.#formatOf(id);
-    const bytesMax =
-      Math.min(bus.payloadBytesMax, this.#maxPayloadOf(member) ?? RECEIVABLE_BYTES) - HEADER_BYTES;
-    const now = this.#options.ledgerNow?.() ?? state.at;
-    const bytesGoal = Math.min(settings.entryBytesMax, bytesMax);
-    const omitsPayloads = format === 'columns' && box.payloadHolder === member.incarnation;
-    const likely = omitsPayloads ? ITEMS_MAX : likelyToFit(state, box.assign, bytesGoal);
-    for (let itemsMax = likely; ; itemsMax = Math.ceil(itemsMax / 4)) {
-      const draft = { format, state, now, omitsPayloads, bytesMax: bytesMax / 4, bytes: 0 };
-      const message = this.#compose(id, box, itemsMax, draft);
-      if (message === null) return null;
-      if (itemsMax === 1) return { message, ...encodeWithin(message, format, bytesMax) };
-      const data = encode(message, format);
-      if (data.length <= bytesGoal) return { message, data, format };
-    }
-  }
-
   /** The encoding that the agent requested when it joined. */
   #formatOf(id: AgentId): Format {
     return this.#options.state.members.get(id)?.profile.encoding ?? 'json';
-  }
-
-  /** Composes one message from the outbox items that are still valid, or returns null if there are none. */
-  #compose(id: AgentId, box: Outbox, itemsMax: number, draft: Draft): WorkMessage | null {
-    const { state, term, featuresOf = () => agentFeatures } = this.#options;
-    const member = state.members.get(id);
-    if (member === undefined || !isPresent(member)) return null;
-    const later = waitingAloneOn(state, member)?.spec.id;
-    const maxPayload = this.#maxPayloadOf(member);
-    if (later !== undefined) this.#emptied.add(id);
-    const mustWait = (task: TaskId): boolean =>
-      task === later ||
-      // The assignment would show a cleanup whose start is not committed yet.
-      (needsNotice(state.tasks.get(task)) && !box.cleanup.has(task)) ||
-      maxPayloadFor(state.tasks.get(task)?.spec ?? {}) > (maxPayload ?? RECEIVABLE_BYTES);
-    const vote = take(box.vote, itemsMax, ([each]) =>
-      receivableVote(voteRequest(state, id, each), maxPayload, featuresOf(member)),
-    );
-    const assign = take(box.assign, itemsMax - vote.length, ([task, attempt]) => {
-      const assignment = this.#assignment(id, task, attempt, draft);
-      return assignment !== null && mustWait(task) ? 'later' : assignment;
-    });
-    const abort = [...box.abort].slice(0, itemsMax).map(([key, reason]) => ({ ...partsOfKey(key), reason }));
-    const cleanup = takeNotices(state, box, assign, itemsMax);
-    if (assign.length + abort.length + vote.length + cleanup.length === 0) return null;
-    const message: WorkMessage = {
-      kind: 'work',
-      term,
-      to: member.incarnation,
-      assign,
-      abort,
-      vote,
-      isUnknown: false,
-    };
-    if (cleanup.length > 0) message.cleanup = cleanup;
-    if (assign.length === 0) return message;
-    message.at = draft.now;
-    message.format = state.format;
-    const reachable = state.format < FORMAT_LATEST ? this.#options.reachableFormat?.() : undefined;
-    if (reachable !== undefined) message.reachableFormat = reachable;
-    return message;
-  }
-
-  #assignment(agent: AgentId, id: TaskId, attemptNumber: number, draft: Draft): Assignment | 'later' | null {
-    const task = this.#options.state.tasks.get(id);
-    const attempt = task === undefined ? undefined : currentAttempt(task);
-    if (task?.status !== 'assigned' || attempt?.agent !== agent || attempt.attempt !== attemptNumber)
-      return null;
-    return assignmentOf(task, attempt, draft);
   }
 
   /** Processes the outcome of a send. Returns true if the agent replied, so that the next message can follow. */

@@ -110,14 +110,8 @@ export class Queries {
     return (this.#types ??= new TypeStatistics(state, this.#source.retention));
   }
 
-  task(id: string, preview?: number): TaskView | null {
-    const task = keptOrLatest(this.#stateNow(), id as TaskId);
-    return task === undefined ? null : withAdvice(this.#taskView(task, preview), task, this.#stateNow());
-  }
-
-  /** Like `task`, but a task that was continued gives its latest successor. */
-  latestTask(id: string, preview?: number): TaskView | null {
-    const task = latestOf(this.#stateNow(), id as TaskId);
+  task(id: string, preview?: number, { latest = false } = {}): TaskView | null {
+    const task = (latest ? latestOf : keptOrLatest)(this.#stateNow(), id as TaskId);
     return task === undefined ? null : withAdvice(this.#taskView(task, preview), task, this.#stateNow());
   }
 

@@ -8,6 +8,7 @@ import type { Caller } from '../caller.ts';
 import { abortSignal, flag } from '../option-values.ts';
 import { simplyWait } from '../wait.ts';
 import type { FleetSession } from './session.ts';
+import { missingTaskText } from '../../domain/tasks/missing-task.ts';
 
 /** Throws `INVALID` for bad options. */
 export function readOutput(
@@ -36,7 +37,10 @@ function lookerAt(caller: Caller, id: string): () => Promise<OutputFacts> {
   let preview: { readonly preview?: number } = { preview: 0 };
   const look = async (): Promise<OutputFacts> => {
     try {
-      return await caller.call('task', { id, ...preview }, { wait: simplyWait });
+      const task = await caller.call('task', { id, ...preview }, { wait: simplyWait });
+      // A dropped task that was continued gives its successor, whose output has another id.
+      if (task.id !== id) throw new ConclaveError('NOT_FOUND', missingTaskText(id, true));
+      return task;
     } catch (error) {
       // A 0.2.0 leader does not know the field.
       if (!(error instanceof ConclaveError && error.code === 'INVALID' && 'preview' in preview)) throw error;

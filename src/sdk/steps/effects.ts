@@ -117,6 +117,7 @@ async function letterOf(to: Recipient, given: unknown): Promise<Send> {
   const type = definition?.type ?? (to.type as string);
   await received(definition?.messages ?? null, structuredClone(message), 'message');
   const letter = { to: { type, name }, message, ...versionFieldsOf(definition) };
+  if (once === true && payload === undefined) throw invalidField('once', 'requires orStart');
   if (payload === undefined) return letter;
   const task = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
   const copy = messageOf(task, 'orStart');

@@ -206,7 +206,7 @@ function Actions({ task }: { readonly task: Task }) {
               more: 'so what it holds may not be released',
             },
       ],
-      yes: 'Force cancel',
+      yes: 'End it now',
       no: 'Keep waiting',
       command: `conclave cancel ${task.task_id} --force`,
       act: () => change('DELETE', `${path}?force=true`),

@@ -1,0 +1,58 @@
+/** Successors, cleanups, descendants and the keys of messages. */
+import { of, type Mutant } from './mutant.ts';
+
+const file = 'simulation/lifetime';
+
+export const lifetime: readonly Mutant[] = [
+  {
+    rule: 'successors',
+    breaks: "a parent is told of the first task's end",
+    file: 'src/domain/tasks/apply-task.ts',
+    find: 'if (isContinued) abandonChildren(state, task);\n  else if',
+    replace: 'if',
+    tests: of(file, "a parent gets only the last one's end, and cancels the latest"),
+  },
+  {
+    rule: 'successors',
+    breaks: 'each successor restarts the expiry',
+    file: 'src/domain/lifetime/apply-successor.ts',
+    find: 'previous.retriedAt ?? previous.submittedAt',
+    replace: 'state.at',
+    tests: of(file, 'the expiry counts from the first submission'),
+  },
+  {
+    rule: 'cleanup',
+    breaks: 'a new leader does not tell a running attempt',
+    file: 'src/runtime/leader/dispatch.ts',
+    find: "'cancelled');\n      this.#tellCleanup(id);",
+    replace: "'cancelled');",
+    tests: of('simulation/cleanup', 'the next leader tells an attempt that the notice did not reach'),
+  },
+  {
+    rule: 'cleanup',
+    breaks: 'an assignment shows a cleanup that is not committed',
+    file: 'src/runtime/leader/work-message.ts',
+    find: '(needsNotice(state.tasks.get(task)) && !box.cleanup.has(task)) ||',
+    replace: '',
+    tests: of('simulation/dispatch', 'an assignment waits until the start of a cleanup is committed'),
+  },
+  {
+    rule: 'cleanup',
+    breaks: 'an attempt that was not told sleeps through its cleanup',
+    file: 'src/domain/tasks/decide-reports.ts',
+    find: 'changes.isCancelSeen !== true',
+    replace: 'false',
+    tests: of(
+      'simulation/cleanup',
+      'an attempt that suspends without knowing of the cancellation is woken again',
+    ),
+  },
+  {
+    rule: 'message keys',
+    breaks: "the window does not restart at the recipient's end",
+    file: 'src/domain/tasks/apply-task.ts',
+    find: 'if (task.durable !== undefined) restartMessageWindowsOf(state, event.id);',
+    replace: '',
+    tests: of(file, 'a key lives while its recipient or a successor is open, and for the window afterwards'),
+  },
+];
