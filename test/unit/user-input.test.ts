@@ -104,17 +104,17 @@ describe('variables', () => {
     ],
     ['CONCLAVE_AGENT_RUN', 'a=./a x=y,*=cat', 'agent.run', { a: './a x=y', '*': 'cat' }],
   ])('%s=%j', async (variable, text, path, value) => {
-    expect((await configured('', { [variable]: text })).value(path)).toEqual(value);
+    expect((await configured('fleet: default', { [variable]: text })).value(path)).toEqual(value);
   });
 
   test('an ambiguous number is refused, and the error names the variable', async () => {
-    await expect(configured('', { CONCLAVE_SETTINGS_ENDED_TASKS_MAX: '50.000' })).rejects.toThrow(
-      /is ambiguous.*CONCLAVE_SETTINGS_ENDED_TASKS_MAX/,
-    );
+    await expect(
+      configured('fleet: default', { CONCLAVE_SETTINGS_ENDED_TASKS_MAX: '50.000' }),
+    ).rejects.toThrow(/is ambiguous.*CONCLAVE_SETTINGS_ENDED_TASKS_MAX/);
   });
 
   test('a quoted password is kept, with a warning', async () => {
-    const configuration = await configured('', { NATS_USER: 'a', NATS_PASSWORD: '"7up"' });
+    const configuration = await configured('fleet: default', { NATS_USER: 'a', NATS_PASSWORD: '"7up"' });
     expect(configuration.value('nats.password')).toBe('"7up"');
     expect(configuration.warnings).toEqual([expect.stringContaining('NATS_PASSWORD is enclosed in quotes')]);
   });
