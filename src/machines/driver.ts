@@ -5,6 +5,7 @@
 import type { AnyEventObject } from 'xstate';
 import { assert } from '../lib/assert.ts';
 import { ConclaveError } from '../domain/model/errors.ts';
+import { given } from '../domain/model/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
 import type { DurableAttempt } from '../runtime/agent/durable-attempt.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
@@ -25,7 +26,16 @@ export interface InstanceAttempt {
   readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name'>;
   readonly durable: Pick<
     DurableAttempt,
-    'at' | 'now' | 'saved' | 'messages' | 'open' | 'isLowered' | 'commit' | 'suspend' | 'completeWith'
+    | 'at'
+    | 'now'
+    | 'saved'
+    | 'messages'
+    | 'open'
+    | 'isLowered'
+    | 'commit'
+    | 'suspend'
+    | 'completeWith'
+    | 'blame'
   >;
   readonly write: (value: unknown) => void;
   readonly log: StepSite['log'];
@@ -43,13 +53,19 @@ const SAFE_STATE_MAX = 32_000;
 
 /** Resolves with the machine's output if it is done. Otherwise it suspends the attempt, or rejects. */
 export function runInstance(chart: DurableChart, attempt: InstanceAttempt): Promise<unknown> {
-  return new Batch(chart, attempt).run();
+  const batch = new Batch(chart, attempt);
+  return batch.run().catch((error: unknown) => {
+    attempt.durable.blame(given({ message: batch.suspect }));
+    throw error;
+  });
 }
 
 class Batch implements StepSite {
   readonly taskId: string;
   readonly name: string | null;
   readonly log: StepSite['log'];
+  /** Number of the message that is being taken or stored. Undefined for the start, a migration or a timer. */
+  suspect: number | undefined;
   readonly #chart: DurableChart;
   readonly #attempt: InstanceAttempt;
   readonly #steps: MachineStep[] = [];
@@ -139,6 +155,7 @@ class Batch implements StepSite {
         if (previous.effects.length > 0) effectsSize += sizeOf(previous.effects);
         if (stateSize > BATCH_STATE_MAX || effectsSize > BATCH_EFFECTS_MAX) return true;
       }
+      this.suspect = due === undefined ? message?.number : undefined;
       if (due !== undefined) {
         const before = { ...stored, timers: afterFiring(stored.timers, due) };
         stored = this.#add(await this.#take(before, due.event ?? { type: due.id }, due.at));
@@ -199,8 +216,13 @@ class Batch implements StepSite {
     try {
       await durable.commit(changesOf(steps));
     } catch (error) {
-      if (steps.length === 1) throw error;
-      for (const step of steps) await durable.commit(changesOf([step]));
+      const { suspect } = this;
+      for (const step of steps) {
+        this.suspect = step.read;
+        if (steps.length === 1) throw error;
+        await durable.commit(changesOf([step]));
+      }
+      this.suspect = suspect;
     }
   }
 

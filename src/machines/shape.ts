@@ -34,6 +34,7 @@ export function withShape(
   return {
     ...{ at, saved, messages, open, isLowered },
     now: () => durable.now(),
+    blame: (blame) => durable.blame(blame),
     commit: (changes) => durable.commit({ ...changes, chart }),
     suspend: (changes, wake) => durable.suspend({ ...changes, chart }, wake),
     completeWith: (changes) => durable.completeWith({ ...changes, chart }),

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { createMachine } from 'xstate';
 import { defineTask, type Fleet, type Handler } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
+import { SeededRandom } from '../../src/simulation/index.ts';
 import { MINUTE, stage } from './support/workflow-stage.ts';
 
 /** `top` calls `middle`, which calls a list of `pay`. Odd payments fail during the outage. */
@@ -62,6 +63,30 @@ test.each(orders.flatMap((order) => Object.keys(ways).map((way) => [order.join('
       expect(await fleet.handle(id).result()).toEqual([0, 1, 2, 3]);
       expect([bank.paid.toSorted(), (await fleet.tasks({ type: 'pay' })).total]).toEqual([[0, 1, 2, 3], 4]);
     }
+  },
+);
+
+test.each([1, 2, 3, 4])(
+  'retries at random moments of an outage complete every child once (seed %i)',
+  async (seed) => {
+    const { fleet, bank, id, pass, report } = await outage(6);
+    const random = new SeededRandom(seed);
+    const oneOf = <T>(items: readonly T[]): T => items[Math.floor(random.next() * items.length)] as T;
+    const { tasks } = await fleet.tasks({ status: 'failed' });
+    for (let i = 0; i < 60; i += 1) {
+      bank.isDown = random.next() < 0.9;
+      const task = oneOf(tasks);
+      const options = { skip: random.next() < 0.3, onWarning: () => undefined };
+      await (
+        random.next() < 0.5 ? fleet.retryMany({ type: task.type }) : fleet.retry(task.id, options)
+      ).catch((error: unknown) => expect(error).toMatchObject({ code: 'CONFLICT' }));
+      await pass(oneOf([0, 1, 3, 10, 1_000]));
+    }
+    bank.isDown = false;
+    await pass(MINUTE);
+    await fleet.retryMany({ type: 'top' });
+    expect(await fleet.handle(id).result()).toEqual([0, 1, 2, 3, 4, 5]);
+    expect([bank.paid.length, (await fleet.tasks({})).total, report().problems]).toEqual([6, 8, []]);
   },
 );
 

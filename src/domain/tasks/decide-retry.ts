@@ -195,7 +195,7 @@ function skippedOf(state: FleetState, task: Task): number[] {
 /** The child of this end, or why it cannot be retried in place. */
 function childToRetry(state: FleetState, { id }: ChildMessage): Task | { readonly why: string } {
   const child = state.tasks.get(id);
-  const remedy = 'a retry of its parent with `skip` submits it again';
+  const remedy = 'a retry of its parent with `skip` drops its end, and a `call` then submits it again';
   if (child === undefined) return { why: `task ${id} is no longer kept; ${remedy}` };
   if (child.status !== 'failed') return { why: `task ${id} is ${child.status}; ${remedy}` };
   const obstacle = obstacleOf(state, child);

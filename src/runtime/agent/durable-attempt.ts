@@ -81,6 +81,8 @@ export interface DurableAttempt {
   completeWith(changes: Changes): void;
   /** Ends the attempt as if the handler had thrown `error`, where the handler cannot catch it. Never settles. */
   fail(error: unknown, blame?: Blame): Promise<never>;
+  /** Says what is at fault, for a handler that is about to throw. */
+  blame(blame: Blame): void;
   /** The agent is leaving, and a step that starts now might not be saved in time. */
   readonly shouldHandBack: boolean;
   /** Ends the attempt without using a retry, so that another agent continues. Never settles. */

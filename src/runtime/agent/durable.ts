@@ -72,6 +72,7 @@ export class Durable implements DurableAttempt, DurableControl {
   readonly #acceptedAt: number;
   readonly #ledgerClock: Clock;
   #completion: Changes | null = null;
+  #blame: Blame | null = null;
   /** The last report, while it waits for commits. */
   #last: AgentReport | null = null;
 
@@ -181,14 +182,16 @@ export class Durable implements DurableAttempt, DurableControl {
     this.#completion = Object.keys(changes).length === 0 ? null : changes;
   }
 
-  fail(error: unknown, blame: Blame = {}): Promise<never> {
+  fail(error: unknown, blame?: Blame): Promise<never> {
     if (this.isEnding) return forever();
-    const report = this.#host.failure(this.#running, error);
-    const isBlamed = report.kind === 'failed' && this.format > 0 && Object.keys(blame).length > 0;
-    this.handlerEnded(
-      isBlamed ? { ...report, blame, isFinal: report.isFinal || blame.isStored === true } : report,
-    );
+    if (blame !== undefined) this.blame(blame);
+    this.handlerEnded(this.#host.failure(this.#running, error));
     return forever();
+  }
+
+  blame(blame: Blame): void {
+    // An empty blame tells the leader that none of the messages is at fault.
+    if (this.format > 0 && Object.keys(blame).length + this.messages.length > 0) this.#blame = blame;
   }
 
   get shouldHandBack(): boolean {
@@ -299,7 +302,11 @@ export class Durable implements DurableAttempt, DurableControl {
   }
 
   #hold(report: AgentReport): void {
-    this.#last = report;
+    const blame = this.#blame;
+    this.#last =
+      report.kind === 'failed' && blame !== null
+        ? { ...report, blame, isFinal: report.isFinal || blame.isStored === true }
+        : report;
     if (this.#commits.isEmpty) this.#sendLast();
   }
 

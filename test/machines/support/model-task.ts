@@ -94,6 +94,7 @@ export class ModelTask {
           if (store(changes)) [this.wakeAt, this.#shown] = [wake.at ?? null, shown];
           return stop();
         },
+        blame: () => undefined,
         completeWith: (changes: Changes) => (last = changes),
       };
       const task = { id: 'task-1', name: 'one', attempt: (this.#attempts += 1), payload: this.#payload };

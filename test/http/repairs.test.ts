@@ -1,0 +1,73 @@
+/** Repairs of workflows over a real broker: through HTTP, the command and MCP. */
+import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
+import { expect, test } from 'vitest';
+import type { Fleet, Handler } from '../../src/index.ts';
+import { conclave } from '../support/command.ts';
+import { assistantOn } from '../support/mcp-client.ts';
+import { root, withSites } from './site.ts';
+
+const site = withSites();
+const down = (): Promise<never> => Promise.reject(new Error('down'));
+
+async function start() {
+  let charges = 0;
+  const tasks: Record<string, Handler> = {
+    saga: async (_task, { step }) => {
+      const charge = await step('charge', () => (charges += 1));
+      return step('ship', () => (charge % 2 === 1 ? down() : charge)).catch(async (error: unknown) => {
+        await step('refund', () => null);
+        throw error;
+      });
+    },
+    tolerant: (_task, { call }) => call('pay', { type: 'pay', maxRetries: 0 }).catch(() => null),
+    pay: down,
+  };
+  const here = await site({ agents: [{ id: 'ada', slots: 8, tasks }] });
+  const fleet = here.agents[0]?.fleet as Fleet;
+  const run = (...words: string[]) => conclave([...words, '--servers', here.servers, '--fleet', here.fleet]);
+  const ended = async (type: string): Promise<string> => (await (await fleet.submit({ type })).outcome()).id;
+  return { ...here, fleet, run, ended };
+}
+
+test('a task that a stored failure ended shows its step, and is retried from one', async () => {
+  const { call, fleet, run, ended, http } = await start();
+  const first = await ended('saga');
+  const path = `${root}/tasks/${first}`;
+  expect((await call(path)).body).toMatchObject({
+    attempts: [{ blame: { step: 'ship', is_stored: true } }],
+    retry_advice: { allows: 'restart' },
+  });
+  const assistant = await assistantOn(new StreamableHTTPClientTransport(new URL('/mcp', http.url)), {
+    revision: '2025-11-25',
+  });
+  expect(await assistant.call('explain_task', { id: first })).toMatchObject({
+    attempts: [{ blame: { untrusted: { step: 'ship' } } }],
+    retry_advice: { untrusted: { allows: 'restart' } },
+  });
+  const statuses = [];
+  for (const json of [{}, { from: 'pay' }, { from: 'charge' }])
+    statuses.push((await call(`${path}/retry`, { json })).status);
+  expect([statuses, await fleet.handle(first).result()]).toEqual([[409, 400, 200], 2]);
+
+  const second = await ended('saga');
+  expect((await run('task', second)).stdout).toMatch(/^failed step +ship$/m);
+  expect((await run('retry', second)).stderr).toContain('stored failure of step ship');
+  await run('retry', second, '--from', 'charge');
+  expect(await fleet.handle(second).result()).toBe(4);
+});
+
+test('a child whose parent has ended is counted as skipped, and its own retry warns', async () => {
+  const { call, fleet, run, ended } = await start();
+  await ended('tolerant');
+  const id = (await fleet.tasks({ type: 'pay' })).tasks[0]?.id ?? '';
+  expect((await call(`${root}/tasks/retry`, { json: { all: true } })).body).toMatchObject({
+    count: 0,
+    skipped: 1,
+  });
+  expect((await run('retry', '--all', '--yes')).stdout).toContain('1 task skipped');
+  expect((await call(`${root}/tasks/${id}/retry`, { json: {} })).body).toMatchObject({
+    warnings: [expect.stringContaining('is completed')],
+  });
+  await fleet.handle(id).outcome();
+  expect((await run('retry', id)).stderr).toMatch(/warning: .* is completed/);
+});

@@ -1,0 +1,151 @@
+/** Retries with `from`, `fresh` and `skip`, with real handlers. */
+import { expect, test } from 'vitest';
+import { assign, createMachine } from 'xstate';
+import { z } from 'zod';
+import { DoNotRetry } from '../../src/index.ts';
+import { defineMachine } from '../../src/machines/index.ts';
+import { DAY, MINUTE, stage } from './support/workflow-stage.ts';
+
+test('a saga that has refunded needs from or fresh, and its steps then get new keys', async () => {
+  let isDown = true;
+  const effects: string[] = [];
+  const charges = new Set<string>();
+  const { fleet, outcome } = await stage({
+    order: async (_, { step }) => {
+      await step('check', () => void effects.push('check'));
+      await step('charge', ({ key }) => void (charges.add(key), effects.push('charge')));
+      try {
+        await step('ship', () =>
+          isDown ? Promise.reject(new Error('no stock')) : void effects.push('ship'),
+        );
+      } catch (error) {
+        await step('refund', () => void effects.push('refund'));
+        throw error;
+      }
+    },
+  });
+  const { id } = await outcome('order');
+  expect(await fleet.task(id)).toMatchObject({
+    attempts: [{ blame: { step: 'ship', isStored: true } }],
+    retryAdvice: { allows: 'restart' },
+  });
+  isDown = false;
+  await expect(fleet.retry(id)).rejects.toThrow(/step ship.*from.*fresh/);
+  expect(await fleet.retryMany({ all: true })).toMatchObject({ count: 0, skipped: 1 });
+  await expect(fleet.retry(id, { from: 'pay' })).rejects.toThrow(/check, charge, ship, refund$/);
+  await fleet.retry(id, { from: 'charge' });
+  expect((await fleet.handle(id).outcome()).status).toBe('completed');
+  expect([effects, charges.size]).toEqual([['check', 'charge', 'refund', 'charge', 'ship'], 2]);
+});
+
+test('a step that saved nothing keeps its key in a plain retry, and gets a new one after from and fresh', async () => {
+  const keys: string[] = [];
+  const { fleet, outcome } = await stage({
+    once: (_, { step }) => step('only', ({ key }) => Promise.reject(new DoNotRetry(`${keys.push(key)}`))),
+  });
+  const { id } = await outcome('once');
+  for (const options of [{}, { from: 'only' }, { fresh: true }, {}]) {
+    await fleet.retry(id, options);
+    await fleet.handle(id).outcome();
+  }
+  expect(keys.map((key) => keys.indexOf(key))).toEqual([0, 0, 2, 3, 3]);
+});
+
+test('a suspended task continues from a step, reads its message again, and replaces its child', async () => {
+  let version = 1;
+  const ran: string[] = [];
+  const { fleet, pass } = await stage({
+    report: async (_, { step, receive, call }) => {
+      await step('open', () => void ran.push('open'));
+      const text = await step('draft', () => `draft ${version}`);
+      const note = await receive('note');
+      return call('send', { type: 'send', payload: [text, note], delayMs: DAY, name: 'only' });
+    },
+    send: ({ payload }) => (ran.push('send'), payload),
+  });
+  const task = await fleet.submit({ type: 'report' });
+  await task.send('urgent');
+  await pass(MINUTE);
+  version = 2;
+  await fleet.retry(task.id, { from: 'draft' });
+  expect([await task.result(), ran]).toEqual([
+    ['draft 2', 'urgent'],
+    ['open', 'send'],
+  ]);
+});
+
+test('from keeps what another branch had finished before the step, and its open wait', async () => {
+  const ran: string[] = [];
+  const {
+    fleet,
+    pass,
+    sleep: delay,
+  } = await stage({
+    both: (_, { step, sleep }) => {
+      const slow = (name: string, ms: number) => step(name, () => delay(ms).then(() => void ran.push(name)));
+      return Promise.all([
+        slow('a', 100).then(() => sleep('a day', DAY)),
+        slow('b', 200).then(() => slow('c', 100)),
+      ]);
+    },
+  });
+  const task = await fleet.submit({ type: 'both' });
+  await pass(MINUTE);
+  const { waiting } = await fleet.task(task.id);
+  await fleet.retry(task.id, { from: 'b' });
+  await pass(MINUTE);
+  expect(ran).toEqual(['a', 'b', 'c', 'b', 'c']);
+  expect((await fleet.task(task.id)).waiting?.wakeAt).toBe(waiting?.wakeAt);
+  expect((await task.outcome()).status).toBe('completed');
+});
+
+test.each(['its schema', 'the handler', 'a step'])('skip drops the message that %s refused', async (who) => {
+  const paid = z.object({ cents: z.number() });
+  const { fleet } = await stage({
+    order: async (_, { receive, step }) => {
+      const message = await receive('paid', { type: 'paid', ...(who === 'its schema' && { schema: paid }) });
+      const { cents } =
+        who === 'a step' ? await step('book', () => paid.parse(message)) : paid.parse(message);
+      return [cents, await receive('address', { type: 'address' })];
+    },
+  });
+  const task = await fleet.submit({ type: 'order', maxRetries: 1, delayMs: 1_000 });
+  const address = { type: 'address', city: 'Oslo' };
+  for (const message of [address, { type: 'paid', cents: 'many' }, { type: 'paid', cents: 500 }])
+    await task.send(message);
+  expect((await task.outcome()).status).toBe('failed');
+  await fleet.retry(task.id, { skip: true });
+  expect(await fleet.handle(task.id).result()).toEqual([500, address]);
+});
+
+test("skip drops the event on which a machine failed, and none if a timer's action failed", async () => {
+  let isBroken = true;
+  const fail = (): void => {
+    if (isBroken) throw new Error('broken');
+  };
+  const add = assign(({ context }: { context: { n: number } }) => ({ n: context.n + 1 }));
+  const machine = createMachine({
+    context: { n: 0 },
+    after: { 1_000: { actions: assign(() => (fail(), {})) } },
+    on: { add: { actions: add as never }, bad: { actions: assign(() => (JSON.parse('{'), {})) } },
+  });
+  const counter = defineMachine('counter', machine, { defaults: { maxRetries: 0 } });
+  const { fleet, pass } = await stage([counter.handle()]);
+  const instance = fleet.named(counter, 'one');
+  await instance.send({ type: 'add' }, { orStart: {} });
+  await pass(100);
+  await fleet.pause('type:counter');
+  await pass(MINUTE);
+  for (const type of ['add', 'bad', 'add']) await instance.send({ type });
+  await fleet.resume('type:counter');
+  const { id } = await instance.outcome();
+  isBroken = false;
+  const warnings: string[] = [];
+  await fleet.retry(id, { skip: true, onWarning: (warning) => warnings.push(warning) });
+  await pass(MINUTE);
+  expect(warnings).toEqual([expect.stringContaining('none was dropped')]);
+  expect((await fleet.task(id)).attempts.at(-1)?.blame).toEqual({ message: 3 });
+  await fleet.retry(id, { skip: true });
+  await pass(MINUTE);
+  expect((await instance.snapshot()).context).toEqual({ n: 3 });
+});
