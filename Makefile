@@ -33,7 +33,7 @@ WITH ?=#       the only contestants of `bench`: 0.3.0, bullmq, graphile-worker, 
 ROUNDS ?=#     turns of each contestant in `bench` (default: 7)
 VITEST_FLAGS ?=# passed to every vitest run
 
-.PHONY: help setup build check fix format lint types package api test test-long test-all test-unit test-integration e2e fuzz schemathesis fuzz-wire simulate crowds comebacks replay pictures scenarios-update chaos mutants mutants-check release-notes release-image fault-table model demo up bench bench-short bench-million bench-memory bench-console graph clean
+.PHONY: help setup build check fix format lint types package api test test-long test-all test-unit test-integration e2e fuzz schemathesis fuzz-wire simulate differential crowds comebacks replay pictures scenarios-update chaos mutants mutants-check release-notes release-image fault-table model demo up bench bench-short bench-million bench-memory bench-console graph clean
 
 help:
 	@awk 'BEGIN { FS = ":.*## " } /^[a-z-]+:.*## / { printf "  \033[1m%-18s\033[0m %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -116,6 +116,9 @@ fuzz-wire: setup ## MESSAGES messages that nobody should send, at every subject 
 
 simulate: build ## whole fleets under SEEDS seeds, with faults, invariants checked after every step
 	SEEDS=$(SEEDS) COURSE=$(COURSE) node dist/test/simulation/simulate.js
+
+differential: setup ## compare random workflows under faults with plain async code, on SEEDS further seeds (SEED: one)
+	FURTHER_SEEDS=$(SEEDS) SEED=$(SEED) $(vitest) test/workflows/differential.test.ts
 
 crowds: setup ## hundreds of agents that start, lose their broker, come and go together: SEEDS fleets of 300 to 1,000
 	CROWDS=$(SEEDS) $(vitest) test/simulation/crowds.test.ts

@@ -249,7 +249,7 @@ export class SimulatedWorld {
         if (!this.#step(untilMs)) break;
       }
       if (this.#isTurnDue()) await letEventLoopTurn();
-      if (this.#tracked > 0) await letPromisesRun();
+      if (this.#tracked > 0 || this.#laws.hasWorkflowSteps === true) await letPromisesRun();
     }
     this.#laws.scheduler.skipTo(untilMs);
   }

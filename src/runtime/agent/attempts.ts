@@ -3,13 +3,11 @@
  * attempt that is running, or has ended here, is not started again.
  */
 import { versionNeededBy } from './versions.ts';
-import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { shareOf } from '../../domain/model/share.ts';
 import type { Problem } from '../../domain/model/errors.ts';
 import { attemptKey } from '../../domain/model/state.ts';
 import type { TaskId } from '../../domain/model/ids.ts';
 import { NOT_ASSIGNED, type Assignment } from '../../wire/messages/work.ts';
-import { unpacked } from '../../wire/packed.ts';
 import type { Log } from '../messaging/log.ts';
 import { Timeout } from '../messaging/timeout.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../heartbeats/progress.ts';
@@ -21,7 +19,7 @@ import { contextOf, type AttemptHandler, type ContextHost } from './handler-cont
 import type { DurableAttempt } from './durable-attempt.ts';
 import type { DurableControl, Formats, RunningAttempt } from './running-attempt.ts';
 import { RecentKeys } from './recent-keys.ts';
-import type { RunningTask } from './running-task.ts';
+import { assignedTaskOf, type RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
 import { deferralOf } from './retry-later.ts';
 import type { Cancellation } from '../../wire/messages/durable.ts';
@@ -270,38 +268,11 @@ export class Attempts {
   }
 
   #handle(running: RunningAttempt): unknown {
-    const { id, attempt, assignment } = running;
+    const { assignment } = running;
     const { handlers } = this.#options;
     const handler = handlers[Object.hasOwn(handlers, assignment.type) ? assignment.type : '*'];
     if (handler === undefined) throw new DoNotRetry(`no handler for ${assignment.type}`);
-    const {
-      type,
-      fencingToken,
-      attemptToken = fencingToken,
-      target,
-      priority,
-      traceparent = null,
-      startVersion = FIRST_VERSION,
-    } = assignment;
-    const payload = unpacked(assignment.payload);
-    const task = {
-      id,
-      type,
-      attempt,
-      fencingToken,
-      attemptToken,
-      payload,
-      target,
-      priority,
-      traceparent,
-      startVersion,
-    };
-    if (assignment.tracestate !== undefined) Object.assign(task, { tracestate: assignment.tracestate });
-    if (assignment.tick !== undefined) Object.assign(task, { tick: assignment.tick });
-    if (assignment.name !== undefined) Object.assign(task, { name: assignment.name });
-    if (assignment.group !== undefined) Object.assign(task, { group: assignment.group });
-    if (assignment.parent !== undefined) Object.assign(task, { parent: assignment.parent });
-    return handler(task, contextOf(running, this.#host));
+    return handler(assignedTaskOf(assignment), contextOf(running, this.#host));
   }
 
   #progressed(running: RunningAttempt, share: number, note: unknown): void {

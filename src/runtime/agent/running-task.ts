@@ -1,5 +1,8 @@
 /** The first argument of a handler. */
 import type { Tick } from '../../domain/schedules/schedule.ts';
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
+import type { Assignment } from '../../wire/messages/work.ts';
+import { unpacked } from '../../wire/packed.ts';
 
 /**
  * The task that a handler receives. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`,
@@ -48,4 +51,37 @@ export interface AssignedTask<Payload = unknown> extends RunningTask<Payload> {
    * that version 2 added.
    */
   readonly startVersion: number;
+}
+
+export function assignedTaskOf(assignment: Assignment): AssignedTask {
+  const {
+    id,
+    attempt,
+    type,
+    fencingToken,
+    attemptToken = fencingToken,
+    target,
+    priority,
+    traceparent = null,
+    startVersion = FIRST_VERSION,
+  } = assignment;
+  const payload = unpacked(assignment.payload);
+  const task = {
+    id,
+    type,
+    attempt,
+    fencingToken,
+    attemptToken,
+    payload,
+    target,
+    priority,
+    traceparent,
+    startVersion,
+  };
+  if (assignment.tracestate !== undefined) Object.assign(task, { tracestate: assignment.tracestate });
+  if (assignment.tick !== undefined) Object.assign(task, { tick: assignment.tick });
+  if (assignment.name !== undefined) Object.assign(task, { name: assignment.name });
+  if (assignment.group !== undefined) Object.assign(task, { group: assignment.group });
+  if (assignment.parent !== undefined) Object.assign(task, { parent: assignment.parent });
+  return task;
 }

@@ -22,7 +22,7 @@ import { ChildFailed } from './child-failed.ts';
 import { checkPayload, messageOf } from './input.ts';
 import type { Journal } from './journal.ts';
 import { changed, misuse } from './names.ts';
-import type { End, Operation, Outcome, Wait } from './operation.ts';
+import type { End, Operation, Settlement, OpenWait } from './operation.ts';
 import { checkedOptions, flagCheck, waitChecks } from './options.ts';
 import { bytesOf } from './parts.ts';
 import * as schemas from './schemas.ts';
@@ -66,7 +66,7 @@ export function call(
   });
 }
 
-async function replayed(call: Call, saved: SavedValue, operation: Operation): Promise<Outcome> {
+async function replayed(call: Call, saved: SavedValue, operation: Operation): Promise<Settlement> {
   const { journal, name } = call;
   const value = saved.value as SavedCall;
   const record = new CallRecord(journal, name, value);
@@ -166,7 +166,7 @@ function submit(
 }
 
 /** It is due when the children that are open have ended, and it is done or has room for more. */
-function waitOf(call: Call, operation: Operation, record: CallRecord): Wait {
+function waitOf(call: Call, operation: Operation, record: CallRecord): OpenWait {
   const { children, open } = call.journal.mailbox;
   const keys = indexes(record.outcomes.length, record.submitted).map((i) => keyOf(call, i));
   let [ended, at] = [0, 0];

@@ -12,7 +12,7 @@ import { checkPayload, messageOf } from './input.ts';
 import type { Journal } from './journal.ts';
 import type { End, Operation } from './operation.ts';
 import { checkedOptions, flagCheck } from './options.ts';
-import type { CancelOptions, NamedRecipient, Recipient } from './steps.ts';
+import type { CancellableOptions, NamedRecipient, Recipient } from './steps.ts';
 
 type Send = NonNullable<Changes['sends']>[number];
 
@@ -20,7 +20,7 @@ export function start(
   journal: Journal,
   name: string,
   given: TaskInput,
-  options: CancelOptions = {},
+  options: CancellableOptions = {},
 ): Promise<unknown> {
   const { mailbox } = journal;
   const run = async (operation: Operation): Promise<End> => {
@@ -36,7 +36,7 @@ export function start(
     }
     // A fetch that is under way may have been answered before the commit.
     for (let fetches = 0; fetches < 2 && !mailbox.starts.has(name); fetches += 1) await mailbox.fetch();
-    journal.sequencer.poke();
+    journal.delivery.poke();
     const answer = mailbox.starts.get(name);
     if (answer === undefined)
       return journal.fail(new Error(`the id of the task of start ${name} is no longer kept`), operation);
@@ -61,7 +61,7 @@ export function send(
   name: string,
   to: Recipient,
   message: unknown,
-  options: CancelOptions = {},
+  options: CancellableOptions = {},
 ): Promise<unknown> {
   const run = async (operation: Operation): Promise<End> => {
     const refused =
@@ -85,7 +85,7 @@ export function continueAsNew(journal: Journal, payload: unknown): Continuation 
   return new Continuation(asSent(payload, 'payload'));
 }
 
-function cancelFields(options: CancelOptions): CancelOptions {
+function cancelFields(options: CancellableOptions): CancellableOptions {
   return checkedOptions(options, { cancellable: flagCheck }, '{ cancellable: false }');
 }
 

@@ -11,10 +11,10 @@ import type { History } from './history.ts';
 import type { LateBranches } from './late-branches.ts';
 import type { Mailbox } from './mailbox.ts';
 import { misuse } from './names.ts';
-import { forever, type Operation, type StepTry, type Wait } from './operation.ts';
-import type { Outbox } from './outbox.ts';
+import { forever, type Operation, type StepTry, type OpenWait } from './operation.ts';
+import type { PendingChanges } from './pending-changes.ts';
 import type { Recorder } from './recorder.ts';
-import type { Finished, Sequencer } from './sequencer.ts';
+import type { Finished, Delivery } from './delivery.ts';
 import { noteOf, wakeOf } from './wake.ts';
 
 /** What the ending needs of its journal. */
@@ -22,9 +22,9 @@ interface JournalParts {
   readonly attempt: DurableAttempt;
   readonly history: History;
   readonly mailbox: Mailbox;
-  readonly outbox: Outbox;
+  readonly outbox: PendingChanges;
   readonly recorder: Recorder;
-  readonly sequencer: Sequencer;
+  readonly delivery: Delivery;
   readonly failures: Failures;
   readonly late: LateBranches;
   readonly open: ReadonlySet<Operation>;
@@ -100,20 +100,20 @@ export class Ending implements Supervisor {
 
   /** Call when a commit has been answered, or a step has stopped executing. */
   stored(): void {
-    const { attempt, sequencer } = this.#journal;
+    const { attempt, delivery } = this.#journal;
     if (!attempt.isEnding) {
-      if (this.#isSuspending || this.hasReturned) sequencer.poke();
+      if (this.#isSuspending || this.hasReturned) delivery.poke();
     } else if (!this.#isUnfinished) this.#onStored?.();
   }
 
   returned(result: unknown): Promise<unknown> {
-    const { attempt, late, sequencer } = this.#journal;
+    const { attempt, late, delivery } = this.#journal;
     if (attempt.isEnding || this.#isOver) {
       late.arrived('return');
       return forever();
     }
     late.stop();
-    sequencer.poke();
+    delivery.poke();
     return new Promise((resolve) => (this.#returned = { result, resolve }));
   }
 
@@ -139,7 +139,7 @@ export class Ending implements Supervisor {
 
   unfinished(): Promise<void> | null {
     const journal = this.#journal;
-    for (const each of journal.sequencer.takeFinished())
+    for (const each of journal.delivery.takeFinished())
       if (each.end.stored === 'first' && journal.open.has(each.operation)) journal.place(each);
     return this.#isUnfinished ? new Promise((resolve) => (this.#onStored = resolve)) : null;
   }
@@ -149,9 +149,9 @@ export class Ending implements Supervisor {
   }
 
   ended(reason: Error): void {
-    const { sequencer, late, open } = this.#journal;
+    const { delivery, late, open } = this.#journal;
     this.#isOver = true;
-    sequencer.stop();
+    delivery.stop();
     late.stop();
     for (const { running, release } of open) {
       running?.abandon(reason);
@@ -171,13 +171,13 @@ export class Ending implements Supervisor {
   }
 
   /** Suspends if every branch still waits after the input that is pending now. */
-  idle(waits: readonly Wait[], recordBeginnings: () => void): void {
-    const { attempt, sequencer, outbox } = this.#journal;
+  idle(waits: readonly OpenWait[], recordBeginnings: () => void): void {
+    const { attempt, delivery, outbox } = this.#journal;
     if (waits.length === 0) return;
     this.#isSuspending = true;
-    const turn = sequencer.turns;
+    const turn = delivery.turns;
     attempt.setTimer(0, 'local', () => {
-      if (attempt.isEnding || this.#isOver || sequencer.turns !== turn || !this.#goOn()) return;
+      if (attempt.isEnding || this.#isOver || delivery.turns !== turn || !this.#goOn()) return;
       recordBeginnings();
       if (outbox.inFlight === 0) this.#suspend(waits);
     });
@@ -188,7 +188,7 @@ export class Ending implements Supervisor {
     return executing.size + saving + outbox.inFlight > 0;
   }
 
-  #suspend(waits: readonly Wait[]): void {
+  #suspend(waits: readonly OpenWait[]): void {
     const { attempt, history, mailbox, outbox, late } = this.#journal;
     const taken = outbox.take();
     const dormant = Array.from(history.unaskedWaits, ([name, { kind = '', value, journal }]) => ({

@@ -3,7 +3,7 @@ import { recordKinds, stepKinds } from '../../domain/durable/step-kinds.ts';
 import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
 import { Cancelled } from './cancelled.ts';
 import { chainOf, type FailureRecord } from './failures.ts';
-import type { End, Operation, Outcome } from './operation.ts';
+import type { End, Operation, Settlement } from './operation.ts';
 import { restored, storedError } from './stored-error.ts';
 
 /** Upper bound of a stored error's size. */
@@ -39,7 +39,7 @@ export function interruptedEnd({ kind, wait }: Operation, error: unknown): End {
   };
 }
 
-export function replayedOutcome(saved: SavedValue, operation: Operation): Outcome | Promise<Outcome> {
+export function replayedOutcome(saved: SavedValue, operation: Operation): Settlement | Promise<Settlement> {
   const { behaviour } = operation;
   const mark = saved.journal?.mark;
   if (mark === 'withdrawn' && behaviour.signal?.aborted === true) return { error: behaviour.signal.reason };

@@ -5,7 +5,7 @@
 import { isStepKind, recordKinds, stepKinds } from '../../domain/durable/step-kinds.ts';
 import { Heap } from '../../lib/heap.ts';
 import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
-import type { Operation, Outcome } from './operation.ts';
+import type { Operation, Settlement } from './operation.ts';
 
 /** A node in the list of undelivered ends, which is sorted by order. */
 export interface RecordedEnd {
@@ -20,7 +20,7 @@ export interface RecordedEnd {
   /** Null until the handler asks for it. */
   operation: Operation | null;
   /** Null until it is known: a schema may be asynchronous. */
-  outcome: Outcome | null;
+  outcome: Settlement | null;
 }
 
 /** Later than every other value of 0.3.0, in which a sleep never ended beside a running step. */

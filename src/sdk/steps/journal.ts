@@ -2,47 +2,46 @@
  * The steps and waits of one attempt. It makes a handler behave as in one process that never crashes: work that has a record is not
  * done again, and ends reach the handler in the same order in every attempt. docs/internals/design.md#the-journal has the rules.
  */
-import { failureName, recordKinds, stepKinds } from '../../domain/durable/step-kinds.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
-import { duration } from '../../lib/duration.ts';
+import type { JournalEntry } from '../../domain/durable/durable-model.ts';
+import { failureName, stepKinds } from '../../domain/durable/step-kinds.ts';
 import type { DurableAttempt, SavedValue } from '../../runtime/agent/durable-attempt.ts';
 import type { Changes } from '../../wire/messages/durable.ts';
-import { Cancellation } from './cancellation.ts';
+import { Cleanup } from './cleanup.ts';
 import type { Definition } from './definition.ts';
 import { Ending } from './ending.ts';
-import { interruptedEnd, replayedOutcome } from './ends.ts';
+import { interruptedEnd } from './ends.ts';
 import { Failures, type FailureRecord, type Next } from './failures.ts';
-import { History, type RecordedEnd } from './history.ts';
+import { History } from './history.ts';
 import { LateBranches } from './late-branches.ts';
 import { Mailbox } from './mailbox.ts';
-import { checkName, misuse, Names } from './names.ts';
+import { checkName, misuse, StepNames } from './names.ts';
 import {
   forever,
   idOf,
   Operation,
   type Behaviour,
   type End,
-  type Outcome,
+  type Settlement,
   type StepTry,
-  type Wait,
+  type OpenWait,
 } from './operation.ts';
-import { Outbox } from './outbox.ts';
+import { PendingChanges } from './pending-changes.ts';
 import { Recorder, type Place } from './recorder.ts';
-import { GRACE_MS, Sequencer, type Finished, type Placed, type SequencerHost } from './sequencer.ts';
+import { Delivery, type Finished, type PlacedEnd, type DeliveryHost } from './delivery.ts';
+import { Replay, sinceIn } from './replay.ts';
 import { enclosingScope } from './step-scope.ts';
-import { lostClassOf } from './stored-error.ts';
 
-export class Journal implements SequencerHost {
+export class Journal implements DeliveryHost {
   readonly attempt: DurableAttempt;
   readonly history: History;
   readonly mailbox: Mailbox;
-  readonly outbox: Outbox;
+  readonly outbox: PendingChanges;
   readonly recorder: Recorder;
-  readonly names: Names;
+  readonly names: StepNames;
   readonly late: LateBranches;
-  readonly cancellation: Cancellation;
-  readonly sequencer: Sequencer = new Sequencer(this);
+  readonly cleanup: Cleanup;
+  readonly delivery: Delivery = new Delivery(this);
+  readonly replay: Replay = new Replay(this);
   readonly failures = new Failures();
   readonly ending: Ending = new Ending(this);
   /** Inner steps included. */
@@ -69,10 +68,10 @@ export class Journal implements SequencerHost {
     this.attempt = attempt;
     this.history = new History(attempt.saved);
     this.mailbox = new Mailbox(attempt);
-    this.names = new Names(attempt.saved);
+    this.names = new StepNames(attempt.saved);
     this.late = new LateBranches(attempt);
-    this.cancellation = new Cancellation(attempt, this.history.cancelledOrder);
-    this.outbox = new Outbox({
+    this.cleanup = new Cleanup(attempt, this.history.cancelledOrder);
+    this.outbox = new PendingChanges({
       attempt,
       shown: () => this.mailbox.shown,
       onStored: () => this.ending.stored(),
@@ -130,13 +129,13 @@ export class Journal implements SequencerHost {
   }
 
   /** Resolves when the wait is due, and never if it is withdrawn or cancelled. */
-  park(operation: Operation, wait: Wait): Promise<void> {
+  park(operation: Operation, wait: OpenWait): Promise<void> {
     this.executing.delete(operation);
     if (!this.open.has(operation)) {
       this.#giveUp(wait);
       return forever();
     }
-    const due = this.sequencer.park(operation, wait);
+    const due = this.delivery.park(operation, wait);
     this.#withdrawIfAborted(operation);
     return due;
   }
@@ -152,7 +151,7 @@ export class Journal implements SequencerHost {
       refusal = { error };
     }
     this.saving -= 1;
-    this.sequencer.poke();
+    this.delivery.poke();
     this.ending.stored();
     if (refusal === null) return;
     await this.ending.unlessOwnCondition(refusal.error);
@@ -175,7 +174,7 @@ export class Journal implements SequencerHost {
     this.#close(operation);
     this.executing.delete(operation);
     this.#steps.delete(operation);
-    this.sequencer.forget(operation);
+    this.delivery.forget(operation);
     running?.abandon(reason);
     for (const inner of running?.inner ?? []) this.drop(inner, reason);
   }
@@ -184,7 +183,7 @@ export class Journal implements SequencerHost {
     if (this.attempt.isEnding) return false;
     if (this.#gated.length > 0) {
       if (!this.isAstray) for (const run of this.#gated.splice(0)) run();
-      else if (!this.sequencer.isPatient()) void this.fail(this.failures.astray());
+      else if (!this.delivery.isPatient()) void this.fail(this.failures.astray());
     }
     return this.ending.mayAdvance();
   }
@@ -196,52 +195,41 @@ export class Journal implements SequencerHost {
   }
 
   cancelledAt(operation: Operation): number | null {
-    return this.cancellation.timeFor(operation);
+    return this.cleanup.timeFor(operation);
   }
 
   cancel(operation: Operation): void {
-    this.#finish(operation, interruptedEnd(operation, this.cancellation.error()), 0);
+    this.#finish(operation, interruptedEnd(operation, this.cleanup.error()), 0);
   }
 
-  place({ operation, end, at }: Finished): Placed {
+  place({ operation, end, at }: Finished): PlacedEnd {
     const order = this.recorder.nextOrder();
     const placed = { operation, end, at, order, isReady: end.stored !== 'first' };
     this.#steps.delete(operation);
     operation.hasRecordedEnd = end.stored === 'first';
     const place = { order, at, beside: this.#steps.values().next().value?.name };
-    if (end.record?.mark === 'cancelled') this.cancellation.thrownAt(order);
+    if (end.record?.mark === 'cancelled') this.cleanup.thrownAt(order);
     if (end.stored === 'ifHandled') this.#places.set(end, place);
     else this.#record(operation, end, place);
     if (placed.isReady) return placed;
     this.#recordBeginnings();
     void this.outbox.flush(operation.name).then(() => {
       placed.isReady = true;
-      if (operation.scope === null) this.sequencer.poke();
+      if (operation.scope === null) this.delivery.poke();
       else this.deliver(placed);
     });
     return placed;
   }
 
-  deliver({ operation, end, order }: Placed): void {
+  deliver({ operation, end, order }: PlacedEnd): void {
     if (!this.open.has(operation)) return;
     const place = this.#places.get(end);
     if (place !== undefined && 'error' in end.outcome) {
       const store = (next: Next | null): boolean => this.#storeFailure(operation, end, place, next);
       this.failures.add({ operation, error: end.outcome.error, store });
     }
-    if (operation.scope === null) this.#goLive();
-    this.#give(operation, end.outcome, { order, ...end.record });
-  }
-
-  replay(recorded: RecordedEnd): void {
-    const { attempt, history } = this;
-    const { saved, order } = recorded;
-    const operation = recorded.operation as Operation;
-    history.delivered(recorded);
-    attempt.settleWithheld(false);
-    attempt.isReplaying = history.hasMoreAfter(order);
-    this.sequencer.poke();
-    if (this.open.has(operation)) this.#replay(operation, saved, recorded.outcome as Outcome);
+    if (operation.scope === null) this.replay.goLive();
+    this.give(operation, end.outcome, { order, ...end.record });
   }
 
   storeBeginnings(): void {
@@ -249,7 +237,7 @@ export class Journal implements SequencerHost {
     if (this.outbox.isUrgent) void this.outbox.flush();
   }
 
-  onIdle(waits: readonly Wait[]): void {
+  onIdle(waits: readonly OpenWait[]): void {
     this.ending.idle(waits, () => this.#recordBeginnings());
   }
 
@@ -278,19 +266,19 @@ export class Journal implements SequencerHost {
   }
 
   #start(operation: Operation): void {
-    const { attempt, recorder, sequencer } = this;
+    const { attempt, recorder, delivery } = this;
     const { name, kind, use, scope, behaviour } = operation;
     const failure = failureName(name, use);
     const recordName = recorder.savedUnder(failure) === undefined ? name : failure;
-    const saved = this.#recordOf(operation, recordName);
+    const saved = this.replay.recordOf(operation, recordName);
     const { journal } = saved ?? {};
     operation.seen = this.#delivered;
     operation.after = journal?.after ?? this.#delivered;
     operation.startedAt = journal?.startedAt ?? sinceIn(saved) ?? attempt.now();
     if (scope === null) {
-      this.late.begun(name, saved === undefined && sequencer.isQuiet);
-      this.#noteReplay(saved !== undefined);
-      sequencer.poke();
+      this.late.begun(name, saved === undefined && delivery.isQuiet);
+      this.replay.begun(saved !== undefined);
+      delivery.poke();
     }
     if (journal?.mark === 'dropped') return;
     scope?.inner.push(operation);
@@ -300,81 +288,13 @@ export class Journal implements SequencerHost {
       journal === undefined
         ? saved !== undefined && behaviour.hasEnded?.(saved.value) !== false
         : journal.order !== undefined;
-    if (saved !== undefined && isEnd) this.#ask(operation, recordName, saved);
+    if (saved !== undefined && isEnd) this.replay.ask(operation, recordName, saved);
     else this.#run(operation, saved);
   }
 
-  /** The record of a step's tries belongs to one use of its name, and to one run of the task. */
-  #recordOf(operation: Operation, name: string): SavedValue | undefined {
-    const saved = this.recorder.savedUnder(name);
-    if (saved?.kind !== recordKinds.try) return saved;
-    const { use, generation } = saved.value as { readonly use?: number; readonly generation?: number };
-    return use === operation.use && generation === this.attempt.generation ? saved : undefined;
-  }
-
-  /** Output between two steps is withheld until it is known whether an earlier attempt has written it. */
-  #noteReplay(isRecorded: boolean): void {
-    const { attempt, history } = this;
-    if (isRecorded) this.sequencer.renewGrace();
-    if (!attempt.isReplaying) return;
-    const isNew = !isRecorded && history.isAtEnd(this.#delivered);
-    attempt.settleWithheld(isNew);
-    attempt.isReplaying = !isNew;
-  }
-
-  #goLive(): void {
-    const { attempt } = this;
-    if (!attempt.isReplaying) return;
-    attempt.settleWithheld(false);
-    attempt.isReplaying = false;
-  }
-
-  #ask(operation: Operation, name: string, saved: SavedValue): void {
-    const isInner = operation.scope !== null || saved.journal?.isInner === true;
-    const recorded = this.history.ask(name, operation);
-    operation.hasRecordedEnd = true;
-    if (recorded === null && !isInner) {
-      const late = `step ${operation.name} was not asked for within ${duration(GRACE_MS)} of the work that ran beside it, and counted as removed`;
-      void this.fail(
-        new ConclaveError('CONFLICT', `${late}; put the I/O or timer that comes before it into a step`),
-        operation,
-      );
-      return;
-    }
-    if (recorded !== null && isInner) this.history.delivered(recorded);
-    const known = (outcome: Outcome): void => {
-      if (recorded === null || isInner) this.#replay(operation, saved, outcome);
-      else recorded.outcome = outcome;
-    };
-    const outcome = replayedOutcome(saved, operation);
-    if (!(outcome instanceof Promise)) known(outcome);
-    else
-      outcome.then(
-        (found) => (known(found), this.sequencer.poke()),
-        (error: unknown) => void this.fail(error, operation),
-      );
-  }
-
-  #replay(operation: Operation, saved: SavedValue, outcome: Outcome): void {
-    const { name, behaviour } = operation;
-    const { journal } = saved;
-    if ('error' in outcome && journal !== undefined && journal.mark !== 'withdrawn')
-      this.failures.replayed(name, outcome.error);
-    if (saved.kind === recordKinds.failure) {
-      const { error, next } = saved.value as FailureRecord;
-      // Other code may rightly ask for other steps.
-      const isSameCode = this.attempt.version === this.attempt.startVersion && operation.scope === null;
-      this.failures.expect({
-        step: name,
-        next,
-        lostClass: isSameCode ? lostClassOf(error, behaviour.errors) : null,
-      });
-    }
-    this.#give(operation, outcome, journal ?? {});
-  }
-
-  #give(operation: Operation, outcome: Outcome, entry: Partial<NonNullable<SavedValue['journal']>>): void {
-    if (entry.mark === 'cancelled') this.cancellation.signal();
+  /** Settles the handler's promise. */
+  give(operation: Operation, outcome: Settlement, entry: Partial<JournalEntry>): void {
+    if (entry.mark === 'cancelled') this.cleanup.signal();
     if (operation.scope === null) {
       this.#delivered = Math.max(this.#delivered, entry.order ?? 0);
       if (operation.kind !== 'step' || 'value' in outcome) this.lastMessage = entry.message?.number;
@@ -386,7 +306,7 @@ export class Journal implements SequencerHost {
   #close(operation: Operation): void {
     if (this.open.delete(operation)) this.#openWaits -= Number(stepKinds[operation.kind].isWait);
     operation.release?.();
-    if (operation.scope !== null) this.sequencer.poke();
+    if (operation.scope !== null) this.delivery.poke();
   }
 
   #run(operation: Operation, saved: SavedValue | undefined): void {
@@ -429,7 +349,7 @@ export class Journal implements SequencerHost {
   #reject(operation: Operation, error: unknown): void {
     this.#close(operation);
     this.#steps.delete(operation);
-    this.sequencer.forget(operation);
+    this.delivery.forget(operation);
     this.failures.add({ operation, error, store: null });
     operation.settle({ error });
   }
@@ -440,7 +360,7 @@ export class Journal implements SequencerHost {
     if (this.open.has(operation)) {
       if (interruption?.isVisible === true)
         this.#reject(operation, 'error' in end.outcome ? end.outcome.error : interruption.reason);
-      else if (operation.scope === null && !isEnding) this.sequencer.finish(operation, end, at);
+      else if (operation.scope === null && !isEnding) this.delivery.finish(operation, end, at);
       else if (operation.scope !== null || end.stored === 'first') {
         const placed = this.place({ operation, end, at });
         if (placed.isReady) this.deliver(placed);
@@ -460,7 +380,7 @@ export class Journal implements SequencerHost {
     this.#finish(operation, interruptedEnd(operation, operation.behaviour.signal?.reason), 0);
   }
 
-  #giveUp({ keys }: Wait): void {
+  #giveUp({ keys }: OpenWait): void {
     const cancel = keys?.() ?? [];
     if (cancel.length > 0) this.outbox.add({ cancel }, 'soon');
   }
@@ -468,13 +388,13 @@ export class Journal implements SequencerHost {
   #cancelRunning(): void {
     if (this.attempt.isEnding) return;
     for (const operation of this.executing)
-      if (this.cancelledAt(operation) !== null) operation.running?.abort(this.cancellation.error());
-    this.cancellation.signal();
-    this.sequencer.poke();
+      if (this.cancelledAt(operation) !== null) operation.running?.abort(this.cleanup.error());
+    this.cleanup.signal();
+    this.delivery.poke();
   }
 
   #recordBeginnings(): void {
-    for (const operation of this.sequencer.waiting) {
+    for (const operation of this.delivery.waiting) {
       const { wait } = operation;
       if (wait?.beginning === undefined || operation.isRecorded || operation.saved !== undefined) continue;
       operation.isRecorded = true;
@@ -517,10 +437,4 @@ export class Journal implements SequencerHost {
     else void this.fail(problem, operation);
     return problem === null;
   }
-}
-
-/** When a wait began that has no journal entry. */
-function sinceIn(saved: SavedValue | undefined): number | undefined {
-  const since = isRecord(saved?.value) && saved.kind !== 'step' ? saved.value['since'] : undefined;
-  return typeof since === 'number' ? since : undefined;
 }

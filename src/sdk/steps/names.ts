@@ -28,7 +28,7 @@ export function checkName(name: string, kind: StepKind): void {
     throw invalidField('name', `of ${kind} must be a string of 1 to ${STEP_NAME_LENGTH_MAX} characters`);
 }
 
-export class Names {
+export class StepNames {
   readonly #saved: ReadonlyMap<string, SavedValue>;
   readonly #used = new Map<string, Operation | 'save'>();
   /** Records that this attempt adds. */

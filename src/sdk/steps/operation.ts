@@ -12,11 +12,11 @@ export type StepTry = StepScope<Operation>;
 export type Value = NonNullable<Changes['values']>[number];
 
 /** What the handler gets. */
-export type Outcome = { readonly value: unknown } | { readonly error: unknown };
+export type Settlement = { readonly value: unknown } | { readonly error: unknown };
 
 /** How an operation ended in this attempt. */
 export interface End {
-  readonly outcome: Outcome;
+  readonly outcome: Settlement;
   /** What is saved, or null if later attempts derive the end from what stays unread. */
   readonly record: EndRecord | null;
   /** Stored with the record. */
@@ -44,7 +44,7 @@ export interface EndRecord extends Pick<JournalEntry, 'message' | 'tries' | 'mar
 }
 
 /** What an operation waits for while it runs no code. */
-export interface Wait {
+export interface OpenWait {
   /** Completes "the task …". */
   readonly note: string;
   /** Ledger time at which it ends if nothing else has ended it. */
@@ -67,7 +67,7 @@ export interface Behaviour {
   /** Whether a value without a journal entry, as release 0.3.0 saves it, is an end. Default true. */
   readonly hasEnded?: (value: unknown) => boolean;
   /** The outcome that a recorded end gives. */
-  readonly replay: (saved: SavedValue, operation: Operation) => Outcome | Promise<Outcome>;
+  readonly replay: (saved: SavedValue, operation: Operation) => Settlement | Promise<Settlement>;
   /** Does the work. It throws only for bad input, before any effect. */
   readonly run: (operation: Operation) => Promise<End>;
   readonly cancellable?: boolean | undefined;
@@ -113,7 +113,7 @@ export class Operation {
   /** Ledger time. */
   startedAt = 0;
   /** Null unless it waits. */
-  wait: Wait | null = null;
+  wait: OpenWait | null = null;
   /** The latest call of a step's function. */
   running: StepTry | null = null;
   /** Removes its listener or timer. */
@@ -144,7 +144,7 @@ export class Operation {
     return idOf(this.name, this.use);
   }
 
-  settle(outcome: Outcome): void {
+  settle(outcome: Settlement): void {
     if ('value' in outcome) {
       this.#resolve(outcome.value);
       return;

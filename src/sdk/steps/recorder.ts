@@ -8,7 +8,7 @@ import { ConclaveError } from '../../domain/model/errors.ts';
 import type { DurableAttempt, SavedValue } from '../../runtime/agent/durable-attempt.ts';
 import type { History } from './history.ts';
 import type { EndRecord, Operation, Value } from './operation.ts';
-import type { Outbox } from './outbox.ts';
+import type { PendingChanges } from './pending-changes.ts';
 
 const FORMAT = 4;
 
@@ -27,12 +27,12 @@ export class Recorder {
   required: string | null = null;
   readonly #attempt: DurableAttempt;
   readonly #history: History;
-  readonly #outbox: Outbox;
+  readonly #outbox: PendingChanges;
   /** What inner steps have saved in this attempt, for the next try of their outer step. */
   readonly #inner = new Map<string, SavedValue>();
   #lastOrder: number;
 
-  constructor(attempt: DurableAttempt, history: History, outbox: Outbox) {
+  constructor(attempt: DurableAttempt, history: History, outbox: PendingChanges) {
     const { format, reachableFormat } = attempt;
     this.#attempt = attempt;
     this.#history = history;

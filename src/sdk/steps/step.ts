@@ -14,7 +14,7 @@ import { received } from '../standard-schema.ts';
 import { unstorable } from './ending.ts';
 import { asCancelled, failedEnd, interruptedEnd } from './ends.ts';
 import type { Journal } from './journal.ts';
-import { forever, type End, type Operation, type Outcome, type StepTry } from './operation.ts';
+import { forever, type End, type Operation, type Settlement, type StepTry } from './operation.ts';
 import { checkedStepOptions } from './options.ts';
 import { replayedThrough } from './schemas.ts';
 import { StepScope } from './step-scope.ts';
@@ -65,7 +65,7 @@ function replayed(
   { journal, schema, errors }: Step,
   saved: SavedValue,
   operation: Operation,
-): Outcome | Promise<Outcome> {
+): Settlement | Promise<Settlement> {
   // An inner step's record serves every try of its outer step.
   const isCopied = saved.journal?.hasErrors === true || operation.scope !== null;
   const value = !isCopied
@@ -96,7 +96,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (attempt.interruption !== null) return interrupted(journal, operation, attempt.interruption.reason);
     const isCutOff = operation.saved !== undefined && until === undefined;
     if (!isCutOff && journal.cancelledAt(operation) !== null)
-      return interruptedEnd(operation, journal.cancellation.error());
+      return interruptedEnd(operation, journal.cleanup.error());
     const current = new StepScope(journal, operation);
     let error: unknown;
     try {
@@ -131,7 +131,7 @@ function called({ journal, taskId, fn, timeoutMs }: Step, current: StepTry, trie
   operation.running = current;
   journal.executing.add(operation);
   journal.hasRunStep = true;
-  if (journal.cancelledAt(operation) !== null) current.abort(journal.cancellation.error());
+  if (journal.cancelledAt(operation) !== null) current.abort(journal.cleanup.error());
   else if (operation.scope?.isAborted === true) current.abort(operation.scope.signal.reason);
   const key = attempt.generation === 0 ? `${taskId}/${name}` : `${taskId}.${attempt.generation}/${name}`;
   const info: TryInfo = {

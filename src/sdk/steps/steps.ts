@@ -53,14 +53,14 @@ export interface WorkflowFunctions<Message = unknown, Payload = unknown> extends
   readonly start: (
     name: string,
     task: ChildTask,
-    options?: CancelOptions,
+    options?: CancellableOptions,
   ) => Promise<{ readonly id: string }>;
   /** `send(name, to, message)` sends a message once. Throws `NOT_FOUND` or `ALREADY_ENDED` if nobody can get it. */
   readonly send: <Input = unknown, Sent = unknown>(
     name: string,
     to: Recipient<Input, Sent>,
     message: NoInfer<Sent>,
-    options?: CancelOptions,
+    options?: CancellableOptions,
   ) => Promise<void>;
   /** `return continueAsNew(payload)` ends the task and starts its successor, with the same name, options, parent and unread messages. */
   continueAsNew(this: void, payload?: Payload): Continuation;
@@ -81,12 +81,12 @@ interface Step {
 
 export type ErrorClass = abstract new (...args: never[]) => Error;
 
-export interface CancelOptions {
+export interface CancellableOptions {
   /** False: in a type with `cleanupMs`, a cancellation neither stops it nor makes it throw `Cancelled`. Default true. */
   readonly cancellable?: boolean | undefined;
 }
 
-export interface StepOptions extends CancelOptions {
+export interface StepOptions extends CancellableOptions {
   /** How often a failed step is tried again before it throws. `DoNotRetry` ends the tries. Default 0. */
   readonly retries?: number | undefined;
   /** The pause before the first retry, which doubles up to `maxMs`. Each is shortened by up to half, at random. Default 500 ms and 60 s. */
@@ -99,7 +99,7 @@ export interface StepOptions extends CancelOptions {
   readonly schema?: StandardSchema | undefined;
 }
 
-export interface WaitOptions extends CancelOptions {
+export interface WaitOptions extends CancellableOptions {
   /** Withdraws the wait, which then throws the signal's reason. Its children are cancelled, and it takes no message. Default none. */
   readonly signal?: AbortSignal | undefined;
 }

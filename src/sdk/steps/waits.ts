@@ -11,7 +11,7 @@ import { checkedInput, copyOfInput } from './input.ts';
 import type { Journal } from './journal.ts';
 import type { MessageOf } from './mailbox.ts';
 import { misuse } from './names.ts';
-import type { End, Operation, Outcome, Wait } from './operation.ts';
+import type { End, Operation, Settlement, OpenWait } from './operation.ts';
 import { checkedOptions, schemaCheck, waitChecks, waitMs } from './options.ts';
 import { bytesOf, isLarge, partOf } from './parts.ts';
 import { outcomeOf, replayedInput } from './schemas.ts';
@@ -145,7 +145,7 @@ export function receive(journal: Journal, name: string, options: ReceiveOptions 
     return {
       ...waitFields(options, 'receive'),
       hasEnded: (value) => isRecord(value) && ('message' in value || 'part' in value),
-      replay: (saved, operation): Outcome | Promise<Outcome> => {
+      replay: (saved, operation): Settlement | Promise<Settlement> => {
         const found = messageIn(journal, saved);
         if (found === null || schema === undefined) return { value: found?.message ?? null };
         return replayedInput(journal, operation, saved, check(found.message));
@@ -172,7 +172,7 @@ function messageIn(
 async function arrival(
   journal: Journal,
   operation: Operation,
-  types: NonNullable<Wait['types']>,
+  types: NonNullable<OpenWait['types']>,
   timeoutMs: number | undefined,
 ): Promise<MessageOf<'sent'> | null> {
   const { mailbox } = journal;
@@ -206,8 +206,8 @@ async function arrival(
 }
 
 /** An open `receive` that could take the same message, and that another end has overtaken. */
-function rivalOf(journal: Journal, wanted: NonNullable<Wait['types']>): Operation | undefined {
-  for (const each of journal.sequencer.waiting) {
+function rivalOf(journal: Journal, wanted: NonNullable<OpenWait['types']>): Operation | undefined {
+  for (const each of journal.delivery.waiting) {
     const types = each.wait?.types;
     if (types === undefined || each.seen >= journal.delivered) continue;
     if (types === 'any' || wanted === 'any' || types.some((type) => wanted.includes(type))) return each;

@@ -2,12 +2,12 @@
 import { NOTE_LENGTH_MAX, WAKE_TYPES_MAX } from '../../domain/durable/bounds.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import type { Wake } from '../../wire/messages/durable.ts';
-import type { Wait } from './operation.ts';
+import type { OpenWait } from './operation.ts';
 
 const NOTES_MAX = 5;
 
 /** `open` has the keys of the task's open children and votes. */
-export function wakeOf(waits: readonly Wait[], open: ReadonlySet<string>): Wake {
+export function wakeOf(waits: readonly OpenWait[], open: ReadonlySet<string>): Wake {
   const at = earliestOf(waits);
   const types = new Set(waits.flatMap((wait) => (wait.types === 'any' ? [] : (wait.types ?? []))));
   const takesAny = types.size > WAKE_TYPES_MAX || waits.some((wait) => wait.types === 'any');
@@ -21,11 +21,11 @@ export function wakeOf(waits: readonly Wait[], open: ReadonlySet<string>): Wake 
   return { ...(at === Infinity ? {} : { at }), messages: takesAny ? 'any' : [...types], children };
 }
 
-export function earliestOf(waits: readonly Wait[]): number {
+export function earliestOf(waits: readonly OpenWait[]): number {
   return waits.reduce((at, { until = Infinity }) => Math.min(at, until), Infinity);
 }
 
-export function noteOf(waits: readonly Wait[]): string {
+export function noteOf(waits: readonly OpenWait[]): string {
   const more = waits.length > NOTES_MAX ? [`and ${waits.length - NOTES_MAX} more`] : [];
   return firstCharacters(
     [...waits.slice(0, NOTES_MAX).map(({ note }) => note), ...more].join('; '),

@@ -38,6 +38,11 @@ export class SimulatedClock implements Clock {
     return this.#timer('after', run, ms);
   }
 
+  afterMicrotasks(run: () => void): void {
+    this.#process.laws.hasWorkflowSteps = true;
+    this.setTimeout(run, 0);
+  }
+
   #timer(how: 'after' | 'appoint', run: () => void, ms: number): TimerHandle {
     const { laws } = this.#process;
     const timer = new Timer(run);

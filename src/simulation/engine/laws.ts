@@ -19,6 +19,8 @@ export interface Laws {
   readonly constants: Constants;
   /** Called when a callback of a simulated process throws. */
   readonly onError: (error: SimulationFailed) => void;
+  /** Set once a workflow has run. Its steps may outlast its handler, so promise callbacks must then run after every event. */
+  hasWorkflowSteps?: true;
 }
 
 export interface Constants {

@@ -10,9 +10,9 @@ import type { Changes } from '../../wire/messages/durable.ts';
  * - `soon`: as soon as the handler has nothing more to add, even if the attempt goes on.
  * - `beforeEffects`: like `soon`, and no step may run until it is stored.
  */
-export type Urgency = 'lazily' | 'soon' | 'beforeEffects';
+type Urgency = 'lazily' | 'soon' | 'beforeEffects';
 
-export interface OutboxOptions {
+export interface PendingChangesOptions {
   readonly attempt: Pick<DurableAttempt, 'commit' | 'changesBytesMax'>;
   /** Number of the latest message that the attempt has fetched while it ran, if any. */
   readonly shown: () => number | undefined;
@@ -25,12 +25,12 @@ export interface OutboxOptions {
 const RECORD_BYTES = 300;
 const NUMBER_BYTES = 5;
 
-export class Outbox {
+export class PendingChanges {
   /** Whether it holds something that should not wait for the next write. */
   isUrgent = false;
   /** Commits that are not answered yet. */
   inFlight = 0;
-  readonly #options: OutboxOptions;
+  readonly #options: PendingChangesOptions;
   #items: Changes[] = [];
   #bytes = 0;
   #blocksEffects = false;
@@ -38,7 +38,7 @@ export class Outbox {
   /** The latest unanswered commit with more than a step's result. Effects and further commits wait for it. */
   #barrier: Promise<void> | null = null;
 
-  constructor(options: OutboxOptions) {
+  constructor(options: PendingChangesOptions) {
     this.#options = options;
   }
 

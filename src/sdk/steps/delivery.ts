@@ -6,7 +6,7 @@ import type { DurableAttempt } from '../../runtime/agent/durable-attempt.ts';
 import type { History, RecordedEnd } from './history.ts';
 import type { LateBranches } from './late-branches.ts';
 import type { Mailbox } from './mailbox.ts';
-import type { End, Operation, Wait } from './operation.ts';
+import type { End, Operation, OpenWait } from './operation.ts';
 import { earliestOf } from './wake.ts';
 
 /** An end of this attempt. */
@@ -18,13 +18,13 @@ export interface Finished {
 }
 
 /** An end that has its place. */
-export interface Placed extends Finished {
+export interface PlacedEnd extends Finished {
   readonly order: number;
   isReady: boolean;
 }
 
-/** What the sequencer asks of the journal. */
-export interface SequencerHost {
+/** What the delivery asks of the journal. */
+export interface DeliveryHost {
   readonly attempt: DurableAttempt;
   readonly history: History;
   readonly mailbox: Mailbox;
@@ -40,13 +40,13 @@ export interface SequencerHost {
   /** Ledger time of the cancellation, if that is to end the operation. */
   cancelledAt(operation: Operation): number | null;
   cancel(operation: Operation): void;
-  place(finished: Finished): Placed;
-  replay(end: RecordedEnd): void;
-  deliver(placed: Placed): void;
+  place(finished: Finished): PlacedEnd;
+  readonly replay: { deliver(end: RecordedEnd): void };
+  deliver(placed: PlacedEnd): void;
   /** Stores what the open waits have begun. */
   storeBeginnings(): void;
   /** Called when nothing runs and nothing is due. */
-  onIdle(waits: readonly Wait[]): void;
+  onIdle(waits: readonly OpenWait[]): void;
   fail(error: Error): void;
 }
 
@@ -56,15 +56,15 @@ export const GRACE_MS = 3_000;
 const HELD_PAUSE_MS_MAX = 1_000;
 const POLL_MS = { first: 25, max: 500 };
 
-export class Sequencer {
+export class Delivery {
   /** The handler has had nothing to react to since its last turn. */
   isQuiet = false;
   /** Grows whenever something has happened. */
   turns = 0;
-  readonly #host: SequencerHost;
+  readonly #host: DeliveryHost;
   readonly #waiting = new Map<Operation, () => void>();
   readonly #finished: Finished[] = [];
-  readonly #placed: Placed[] = [];
+  readonly #placed: PlacedEnd[] = [];
   /** The wait that is due and works out its end. No other end may come before it. */
   #turn: Operation | null = null;
   #turnAt = 0;
@@ -73,8 +73,9 @@ export class Sequencer {
   #grace: 'unused' | 'over' | (() => void) = 'unused';
   #alarm: { readonly at: number; readonly stop: () => void } | null = null;
   #pollMs = POLL_MS.first;
+  #stopPoll: (() => void) | null = null;
 
-  constructor(host: SequencerHost) {
+  constructor(host: DeliveryHost) {
     this.#host = host;
   }
 
@@ -95,7 +96,7 @@ export class Sequencer {
   }
 
   /** Resolves when the wait is due. */
-  park(operation: Operation, wait: Wait): Promise<void> {
+  park(operation: Operation, wait: OpenWait): Promise<void> {
     operation.wait = wait;
     if (this.#turn === operation) this.#turn = null;
     this.poke();
@@ -147,6 +148,7 @@ export class Sequencer {
     this.#isStopped = true;
     this.renewGrace();
     this.#alarm?.stop();
+    this.#stopPoll?.();
   }
 
   #advance(): void {
@@ -156,11 +158,11 @@ export class Sequencer {
     if (history.hasAsked && history.peek() === null && !this.isPatient()) history.removeBlockers();
     const recorded = history.peek();
     if (recorded !== null) {
-      if (recorded.outcome !== null) host.replay(recorded);
+      if (recorded.outcome !== null) host.replay.deliver(recorded);
       return;
     }
     if (this.#turn !== null) return;
-    const waits = Array.from(this.#waiting.keys(), ({ wait }) => wait as Wait);
+    const waits = Array.from(this.#waiting.keys(), ({ wait }) => wait as OpenWait);
     const isBusy = host.open.size + host.saving > waits.length || waits.some((wait) => this.#holdsSlot(wait));
     const needsMessages = host.isOrdered && waits.some(({ arrivedAt }) => arrivedAt !== undefined);
     const horizon = host.isOrdered && isBusy && !needsMessages ? host.attempt.now() : host.mailbox.horizon;
@@ -177,7 +179,7 @@ export class Sequencer {
     else if (due === null) this.#rest(waits, horizon);
   }
 
-  #holdsSlot({ isPause, until = Infinity }: Wait): boolean {
+  #holdsSlot({ isPause, until = Infinity }: OpenWait): boolean {
     return isPause === true && until - this.#host.attempt.now() <= HELD_PAUSE_MS_MAX;
   }
 
@@ -185,7 +187,7 @@ export class Sequencer {
     const host = this.#host;
     let due = null;
     for (const operation of this.#waiting.keys()) {
-      const { until = Infinity, arrivedAt } = operation.wait as Wait;
+      const { until = Infinity, arrivedAt } = operation.wait as OpenWait;
       // Without an order, only the record of its beginning lets every attempt agree that its time is up.
       const isUp = until <= horizon && (host.isOrdered || operation.saved !== undefined);
       const at = Math.min(
@@ -239,7 +241,7 @@ export class Sequencer {
   }
 
   /** Every branch waits. */
-  #rest(waits: readonly Wait[], horizon: number): void {
+  #rest(waits: readonly OpenWait[], horizon: number): void {
     const host = this.#host;
     const { history } = host;
     const isIncomplete = ({ saved, after }: Operation): boolean =>
@@ -252,7 +254,7 @@ export class Sequencer {
   }
 
   /** The attempt goes on, so it must itself notice what ends its waits. */
-  #watch(waits: readonly Wait[], needsMessages: boolean, horizon: number): void {
+  #watch(waits: readonly OpenWait[], needsMessages: boolean, horizon: number): void {
     const host = this.#host;
     const { attempt, mailbox } = host;
     this.isQuiet = true;
@@ -267,16 +269,19 @@ export class Sequencer {
       this.#fetch();
       return;
     }
-    const at = Math.min(until, needsMessages ? now + this.#pollMs : Infinity);
-    if (at >= (this.#alarm?.at ?? Infinity)) return;
+    if (needsMessages)
+      this.#stopPoll ??= attempt.setTimer(this.#pollMs, 'local', () => {
+        this.#stopPoll = null;
+        this.#pollMs = Math.min(POLL_MS.max, 2 * this.#pollMs);
+        this.#fetch();
+      });
+    if (until >= (this.#alarm?.at ?? Infinity)) return;
     this.#alarm?.stop();
-    const stop = attempt.setTimer(at - now, 'ledger', () => {
+    const stop = attempt.setTimer(until - now, 'ledger', () => {
       this.#alarm = null;
-      this.#pollMs = Math.min(POLL_MS.max, 2 * this.#pollMs);
-      if (needsMessages) this.#fetch();
-      else this.poke();
+      this.poke();
     });
-    this.#alarm = { at, stop };
+    this.#alarm = { at: until, stop };
   }
 
   #fetch(): void {

@@ -1,0 +1,336 @@
+/** Steps and waits side by side: races, losers, work that is not awaited, plain I/O between steps, and changed code. */
+import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import { defineTask, type WorkflowHandler } from '../../src/index.ts';
+import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+
+describe('a race', () => {
+  test('of steps has the same winner on replay, also if the winner is asked for late', async () => {
+    const winners: unknown[] = [];
+    const simulation = await stage({
+      work: async ({ attempt }, { step, sleep }) => {
+        const fast = simulation.sleep(attempt === 1 ? 0 : 1_000).then(() => step('fast', () => 'fast'));
+        winners.push(
+          await Promise.race([step('slow', () => simulation.sleep(500).then(() => 'slow')), fast]),
+        );
+        await sleep('later', HOUR);
+      },
+    });
+    await simulation.outcome('work');
+    expect(winners).toEqual(['fast', 'fast']);
+  });
+
+  test.each<[string, WorkflowHandler]>([
+    ['a sleep', (_, { sleep }) => sleep('other', 1_000)],
+    ['a message', (_, { receive }) => receive('other')],
+    ['a child', (_, { call }) => call('other', { type: 'child' })],
+  ])('is won by %s while a step still runs, whose signal is then aborted', async (_name, other) => {
+    const signals: AbortSignal[] = [];
+    const { fleet, pass } = await stage({
+      child: () => 1,
+      work: async (task, context) => {
+        const endless = context.step('work', ({ signal }) => new Promise(() => signals.push(signal)));
+        await Promise.race([endless, other(task, context)]);
+      },
+    });
+    const task = await fleet.submit({ type: 'work' });
+    await pass(500);
+    await task.send('stop').catch(() => undefined);
+    expect(await task.outcome()).toMatchObject({ status: 'completed', attempt: 1 });
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+  });
+
+  test.each([
+    [59, 'message'],
+    [61, 'sleep'],
+  ])(
+    'of waits that are all due at one waking is won by the earliest, with a message after %i minutes',
+    async (minutes, winner) => {
+      const { fleet, pass, agentOf, worker } = await stage({
+        work: (_, { sleep, receive }) =>
+          Promise.race([sleep('limit', HOUR).then(() => 'sleep'), receive('stop')]),
+      });
+      const task = await fleet.submit({ type: 'work' });
+      await pass(100);
+      await agentOf('ada').leave();
+      await pass(minutes * MINUTE);
+      await task.send('message');
+      await pass(DAY);
+      await worker('bob');
+      expect(await task.result()).toBe(winner);
+    },
+  );
+
+  test('lets its loser go on until the handler returns, and then cancels its children', async () => {
+    const ran: string[] = [];
+    const { outcome, fleet, pass } = await stage({
+      child: (_, { sleep }) => sleep('long', DAY),
+      work: async (_, { step, sleep, call }) => {
+        const loser = sleep('slow', MINUTE)
+          .then(() => step('late', () => ran.push('late')))
+          .then(() => call('child', { type: 'child' }));
+        await Promise.race([loser, step('fast', () => ran.push('fast'))]);
+        await sleep('then', HOUR);
+      },
+    });
+    await outcome('work');
+    await pass(1_000);
+    expect(ran).toEqual(['fast', 'late']);
+    expect((await fleet.tasks({ type: 'child' })).tasks.map(({ status }) => status)).toEqual(['cancelled']);
+  });
+});
+
+describe('receive', () => {
+  const talk =
+    (withdraws: boolean): WorkflowHandler =>
+    async (_, { receive, sleep }) => {
+      const loser = new AbortController();
+      await Promise.race([receive('first', { signal: loser.signal }), sleep('limit', 1_000)]);
+      if (withdraws) loser.abort();
+      return receive('second', { type: ['yes', 'no'] });
+    };
+
+  test('that lost a race fails the task before it can swallow a message', async () => {
+    const { outcome } = await stage({ work: talk(false) });
+    expect((await outcome('work')).error?.message).toMatch(
+      /receive first is still open.*timeoutMs.*signal.*promise/,
+    );
+  });
+
+  test('that is withdrawn takes nothing, and a list of types takes the oldest of them', async () => {
+    const { fleet, pass } = await stage({ work: talk(true) });
+    const task = await fleet.submit({ type: 'work' });
+    await pass(MINUTE);
+    for (const type of ['other', 'no']) await task.send({ type });
+    expect(await task.outcome()).toMatchObject({ result: { type: 'no' }, unread: 1 });
+  });
+
+  test("uses the type's messages schema, and a refusal that was caught is thrown again on replay", async () => {
+    const chat = defineTask('chat', { messages: z.object({ type: z.literal('say'), at: z.coerce.date() }) });
+    const { fleet } = await stage([
+      chat.handle(async (_, { receive, sleep }) => {
+        const first = await receive('first').catch((error: Error) => error.message);
+        const { at } = await receive('second', { type: 'say' });
+        await sleep('later', 1_000);
+        return [first, at.getTime()];
+      }),
+    ]);
+    const task = await fleet.submit({ type: 'chat' });
+    for (const message of [{ type: 'shout' }, { type: 'say', at: 5 }]) await task.send(message);
+    expect(await task.result()).toEqual([expect.stringMatching(/^message\.type does not match/), 5]);
+  });
+});
+
+test('two waits at once are refused below ledger format 4, where parallel steps still work', async () => {
+  const { outcome, fleet } = await stage(
+    {
+      waits: (_, { call }) => Promise.all([call('a', { type: 'child' }), call('b', { type: 'child' })]),
+      steps: (_, { step, sleep }) => Promise.all([step('a', () => 1), step('b', () => 2), sleep('c', 1_000)]),
+    },
+    { settings: { formatMax: 3 } },
+  );
+  expect((await outcome('waits', { maxRetries: 0 })).error?.code).toBe('CONFLICT');
+  expect((await fleet.tasks({ type: 'child' })).total).toBe(0);
+  expect((await outcome('steps')).result).toEqual([1, 2, null]);
+});
+
+describe('work that is not awaited', () => {
+  test('is finished before the task completes, while a loser beside it runs only once', async () => {
+    const ran: string[] = [];
+    const { outcome } = await stage({
+      child: (_, { sleep }) => sleep('work', HOUR).then(() => ran.push('child')),
+      work: async (_, { call, step }) => {
+        void call('notify', { type: 'child' });
+        return Promise.race([
+          step('loser', () => new Promise(() => ran.push('loser'))),
+          step('winner', () => 'winner'),
+        ]);
+      },
+    });
+    expect((await outcome('work')).result).toBe('winner');
+    expect(ran).toEqual(['loser', 'child']);
+  });
+
+  test('fails the attempt if it fails, also while the test only lets time pass', async () => {
+    const simulation = await stage({
+      work: (_, { step }) =>
+        void step('audit', () => simulation.sleep(100).then(() => Promise.reject(new Error('503')))),
+    });
+    const task = await simulation.fleet.submit({ type: 'work', maxRetries: 0 });
+    await simulation.pass(200);
+    expect(await simulation.fleet.task(task.id)).toMatchObject({
+      status: 'failed',
+      error: { message: '503' },
+    });
+  });
+});
+
+describe('plain I/O beside a wait', () => {
+  test.each([30, 10_000])('of %i ms still leads to its step, once', async (ms) => {
+    const ran: string[] = [];
+    const simulation = await stage({
+      work: (_, { step, receive }) =>
+        Promise.all([receive('answer'), simulation.sleep(ms).then(() => step('ask', () => ran.push('ask')))]),
+    });
+    const task = await simulation.fleet.submit({ type: 'work', maxRetries: 0 });
+    await simulation.pass(MINUTE);
+    expect(ran).toEqual(['ask']);
+    await task.send('yes');
+    expect(await task.result()).toEqual(['yes', 1]);
+  });
+
+  test("still leads to the handler's end", async () => {
+    const simulation = await stage({
+      work: async (_, { step, sleep }) => {
+        const winner = await Promise.race([step('work', () => 'work'), sleep('limit', DAY)]);
+        await simulation.sleep(50);
+        return winner;
+      },
+    });
+    const from = simulation.world.now;
+    expect((await simulation.outcome('work')).result).toBe('work');
+    expect(simulation.world.now - from).toBeLessThan(MINUTE);
+  });
+
+  test('that the next attempt does not finish fails it with advice', async () => {
+    const simulation = await stage({
+      work: ({ attempt }, { step, receive }) =>
+        Promise.all([
+          receive('answer'),
+          simulation.sleep(attempt === 1 ? 30 : DAY).then(() => step('ask', () => 1)),
+        ]),
+    });
+    expect((await simulation.outcome('work', { maxRetries: 0 })).error?.message).toMatch(
+      /step ask after the task had suspended/,
+    );
+  });
+});
+
+test('a suspension aborts the signal, and a wrapper that throws at that does not keep its task awake', async () => {
+  const reasons: string[] = [];
+  const { outcome } = await stage({
+    work: (_, { signal, sleep }) =>
+      Promise.race([
+        sleep('nap', HOUR, { signal }).then(() => 'slept'),
+        new Promise((_, reject) =>
+          signal.addEventListener(
+            'abort',
+            () => (reasons.push((signal.reason as Error).name), reject(signal.reason as Error)),
+          ),
+        ),
+      ]),
+  });
+  expect(await outcome('work', { maxRetries: 0 })).toMatchObject({ result: 'slept', attempt: 3 });
+  expect(reasons).toEqual(['Suspended', 'Suspended']);
+});
+
+describe('a deployment', () => {
+  /** Runs `before` until it waits for a message, and `after` from then on. */
+  const deploy = async (before: WorkflowHandler, after: WorkflowHandler) => {
+    const { fleet, pass } = await stage({
+      price: ({ payload }) => payload,
+      stock: ({ payload }) => payload,
+      work: async (task, context) => {
+        const result = await (isDeployed ? after : before)(task, context);
+        await context.receive('go');
+        return result;
+      },
+    });
+    let isDeployed = false;
+    const task = await fleet.submit({ type: 'work', maxRetries: 0 });
+    await pass(MINUTE);
+    isDeployed = true;
+    await task.send('go');
+    return task;
+  };
+  const steps =
+    (...groups: string[][]): WorkflowHandler =>
+    async (_, { step }) => {
+      const results = [];
+      for (const names of groups)
+        results.push(...(await Promise.all(names.map((name) => step(name, () => name)))));
+      return results.join('');
+    };
+  const call =
+    (...tasks: [string, number][]): WorkflowHandler =>
+    (_, context) =>
+      context.call(
+        'facts',
+        tasks.map(([type, payload]) => ({ type, payload })),
+      );
+
+  test.each([
+    ['add a step before parallel ones', steps(['a', 'b']), steps(['n'], ['a', 'b']), 'nab'],
+    ['remove one of parallel steps', steps(['a', 'b'], ['c']), steps(['b'], ['c']), 'bc'],
+    ['reorder steps in a row', steps(['a'], ['b']), steps(['b'], ['a']), 'ba'],
+    ["change a child's payload", call(['price', 1], ['price', 2]), call(['price', 3], ['price', 2]), [1, 2]],
+  ])('may %s', async (_name, before, after, result) => {
+    expect(await (await deploy(before, after)).result()).toEqual(result);
+  });
+
+  test.each([
+    [
+      'asks for a parallel step only after another',
+      steps(['a', 'b']),
+      steps(['b'], ['a']),
+      /step a was not asked for/,
+    ],
+    [
+      'reorders the types of a call',
+      call(['price', 1], ['stock', 1]),
+      call(['stock', 1], ['price', 1]),
+      /type stock at position 0/,
+    ],
+    [
+      'reorders the payloads of a call',
+      call(['price', 1], ['price', 2]),
+      call(['price', 2], ['price', 1]),
+      /that it had at position 1/,
+    ],
+  ])('that %s fails with advice', async (_name, before, after, advice) => {
+    expect((await (await deploy(before, after)).outcome()).error?.message).toMatch(advice);
+  });
+
+  test('that removes a wait does not silence later output', async () => {
+    const { fleet, pass } = await stage({
+      work: async ({ attempt }, { step, receive, write }) => {
+        await step('a', () => write('in a'));
+        if (attempt === 1) await receive('removed');
+        write('last');
+      },
+    });
+    const task = await fleet.submit({ type: 'work' });
+    await pass(100);
+    await task.send('wake');
+    const pieces: unknown[] = [];
+    for await (const piece of task.output()) pieces.push(piece.kind === 'value' ? piece.value : piece.kind);
+    expect(pieces).toEqual(['in a', 'last']);
+  });
+});
+
+describe('input past a limit', () => {
+  test('of 15,000 steps at once is refused at the first step too many', async () => {
+    let ran = 0;
+    const { outcome, report } = await stage({
+      work: (_, { step }) =>
+        Promise.all(Array.from({ length: 15_000 }, (_, i) => step(`s${i}`, () => (ran += 1)))),
+    });
+    expect(await outcome('work')).toMatchObject({
+      attempt: 1,
+      error: { code: 'TOO_LARGE', message: expect.stringContaining('s1000') as string },
+    });
+    expect({ ran, problems: report().problems }).toEqual({ ran: 1_000, problems: [] });
+  });
+
+  test('of 35,000 children is refused before any runs', async () => {
+    const { outcome, fleet } = await stage({
+      work: (_, { call }) =>
+        call(
+          'all',
+          Array.from({ length: 35_000 }, () => ({ type: 'child' })),
+        ),
+    });
+    expect((await outcome('work')).error?.message).toMatch(/call all has 35000 tasks.*at most 30000/);
+    expect((await fleet.tasks({ type: 'child' })).total).toBe(0);
+  });
+});
