@@ -163,4 +163,35 @@ describe.skipIf(release === null)('a fleet with agents of 0.3.0', () => {
     }
     expect(await current.verifyLedger(address)).toMatchObject({ problems: [], outcomes: { failed: 0 } });
   });
+
+  test('in the latest format, gives a non-electable one work, but no records that it would misread', async () => {
+    const { client, start, openWork, untilFormat } = await fleetNamed('mixed');
+    const leader = await current.joinFleet({
+      servers: server().url,
+      fleet: 'mixed',
+      id: 'leader',
+      log: silentLog,
+      handleSignals: false,
+    });
+    onTestFinished(() => leader.leave());
+    await untilFormat(FORMAT_LATEST);
+    const worker = (id: string, version: string) =>
+      start(id, { version }, '--no-electable', '--capability', 'shared');
+
+    const newer = await worker('newer', NEW);
+    const task = await client.submit({ type: 'fallback', requiredCapabilities: ['shared'] });
+    await expect.poll(() => task.status()).toBe('suspended');
+    newer.signal('SIGTERM');
+    await newer.ended;
+
+    await worker('older', OLD);
+    await task.send(OPEN);
+    const finish = await openWork('shared', OLD);
+    await finish(OLD);
+    expect(await task.status()).toBe('pending');
+    expect(JSON.stringify(await client.explain(task.id))).toContain('has not announced');
+
+    await worker('newer', NEW);
+    expect(await task.outcome()).toMatchObject({ result: 'wallet', agent: 'newer' });
+  });
 });

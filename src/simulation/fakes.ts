@@ -1,0 +1,112 @@
+/** A handler's arguments, and a task's handle, for unit tests without a fleet. Later releases add their new members here. */
+import { ConclaveError } from '../domain/model/errors.ts';
+import { given } from '../domain/model/fields.ts';
+import { FIRST_VERSION } from '../domain/versions/versions.ts';
+import type { AttemptContext } from '../runtime/agent/handler-context.ts';
+import type { AssignedTask } from '../runtime/agent/running-task.ts';
+import type { WorkflowContext } from '../sdk/handler.ts';
+import { asSent, received } from '../sdk/standard-schema.ts';
+import { Continuation } from '../sdk/steps/continuation.ts';
+import type { WorkflowFunctions } from '../sdk/steps/steps.ts';
+import type { TaskHandle } from '../sdk/task.ts';
+import { checkNames } from '../wire/unknown-name.ts';
+
+const ID = '00000000000000000000000000';
+
+/** Returns the first argument of a handler: the first attempt of a task of the type `test`, with `fields` in place of the defaults. */
+export function fakeTask<Payload = null>(fields: Partial<AssignedTask<Payload>> = {}): AssignedTask<Payload> {
+  return {
+    id: ID,
+    type: 'test',
+    attempt: 1,
+    fencingToken: 1,
+    attemptToken: 1,
+    payload: null as Payload,
+    target: null,
+    priority: 5,
+    traceparent: null,
+    startVersion: FIRST_VERSION,
+    ...given(fields),
+  };
+}
+
+/** Each workflow function with its parameters. It may return its result without a promise, and needs no cast to do so. */
+type Functions = {
+  readonly [Name in Exclude<keyof WorkflowFunctions, 'continueAsNew'>]: (
+    ...args: Parameters<WorkflowFunctions[Name]>
+  ) => unknown;
+};
+
+/** The members that replace the defaults of `fakeContext`. */
+export type FakeContextOptions = Partial<
+  AttemptContext & Functions & Pick<WorkflowFunctions, 'continueAsNew'>
+>;
+
+/**
+ * Returns the second argument of a handler, with `members` in place of the defaults. `step` calls its function once and returns the
+ * result as it would be stored, or returns what `saved` has under its name. `sleep` ends at once. `call`, `ask`, `receive`, `start` and
+ * `send` throw `INVALID` unless they are given. Nothing is retried or replayed: `simulateFleet` tests that.
+ */
+export function fakeContext(members: FakeContextOptions = {}): WorkflowContext {
+  const { signal = new AbortController().signal, saved = {} } = members;
+  const nothing = (): void => undefined;
+  const needed = (member: string) => (name: string) => {
+    throw new ConclaveError(
+      'INVALID',
+      `the handler called ${member}('${name}'): pass ${member} to fakeContext, or use simulateFleet`,
+    );
+  };
+  const functions: Functions = {
+    save: nothing,
+    step: async (name, fn, options) => {
+      const isSaved = Object.hasOwn(saved, name);
+      const result = isSaved ? saved[name] : await fn({ key: `${ID}:${name}`, signal, attempt: 1 });
+      return received(options?.schema ?? null, asSent(result, name), name);
+    },
+    sleep: nothing,
+    call: needed('call'),
+    ask: needed('ask'),
+    receive: needed('receive'),
+    start: needed('start'),
+    send: needed('send'),
+  };
+  const continueAsNew = (payload?: unknown): Continuation => new Continuation(payload);
+  const defaults = {
+    signal,
+    saved,
+    progress: nothing,
+    write: nothing,
+    log: nothing,
+    continueAsNew,
+    ...functions,
+  };
+  checkNames(members, Object.fromEntries(Object.keys(defaults).map((name) => [name, true])));
+  const context: Record<string, unknown> = { ...defaults, ...given(members) };
+  for (const name of Object.keys(functions)) {
+    const run = context[name] as (...args: unknown[]) => unknown;
+    context[name] = async (...args: unknown[]) => await run(...args);
+  }
+  return context as unknown as WorkflowContext;
+}
+
+/** Returns the handle of a task that has completed with `result` and wrote no output, with `members` in place of the defaults. */
+export function fakeHandle<Result>(
+  result: Result,
+  members: Partial<TaskHandle<Result>> = {},
+): TaskHandle<Result> {
+  const { id = ID } = members;
+  const attempt = { agent: 'test', attempt: 1 };
+  const ended = (): Promise<never> =>
+    Promise.reject(new ConclaveError('ALREADY_ENDED', `task ${id} has completed`));
+  return {
+    id,
+    status: () => Promise.resolve('completed'),
+    assigned: () => Promise.resolve(attempt),
+    outcome: () => Promise.resolve({ id, status: 'completed', result, ...attempt }),
+    result: () => Promise.resolve(result),
+    async *output() {},
+    cancel: ended,
+    send: ended,
+    ...given(members),
+  };
+}
