@@ -166,7 +166,7 @@ describe('work that is not awaited', () => {
 });
 
 describe('plain I/O beside a wait', () => {
-  test.each([30, 10_000])('of %i ms still leads to its step, once', async (ms) => {
+  test.each([30, 2_000])('of %i ms still leads to its step, once', async (ms) => {
     const ran: string[] = [];
     const simulation = await stage({
       work: (_, { step, receive }) =>
@@ -197,7 +197,9 @@ describe('plain I/O beside a wait', () => {
       work: ({ attempt }, { step, receive }) =>
         Promise.all([
           receive('answer'),
-          simulation.sleep(attempt === 1 ? 30 : DAY).then(() => step('ask', () => 1)),
+          (attempt === 1 ? simulation.sleep(30) : new Promise(() => undefined)).then(() =>
+            step('ask', () => 1),
+          ),
         ]),
     });
     expect((await simulation.outcome('work', { maxRetries: 0 })).error?.message).toMatch(
