@@ -124,7 +124,7 @@ function joinAda(servers: string): Promise<Agent> {
 }
 
 /** Routes of every application that is made meanwhile. */
-async function notingRoutes<T>(
+export async function notingRoutes<T>(
   run: () => Promise<T>,
 ): Promise<{ readonly result: T; readonly routes: readonly RouteOptions[] }> {
   const routes: RouteOptions[] = [];

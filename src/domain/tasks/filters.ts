@@ -61,6 +61,8 @@ export interface TaskFilterRow {
   readonly placeholder: string;
   /** Completes "tasks …". */
   readonly help: string;
+  /** It matches a part of a task's data, so whoever may use it can find out that data. */
+  readonly isSearch?: true;
 }
 
 type Rows = {
@@ -100,18 +102,21 @@ const taskFilters: Rows = {
     value: 'text',
     placeholder: 'text',
     help: 'whose target contains this text, in any letter case',
+    isSearch: true,
     matches: ({ spec }, text) => spec.target?.toLowerCase().includes(text.toLowerCase()) === true,
   },
   search: {
     value: 'text',
     placeholder: 'text',
     help: 'whose target, payload or error contains this text, in any letter case',
+    isSearch: true,
     matches: taskContains,
   },
   error: {
     value: 'text',
     placeholder: 'text',
     help: 'whose error or one of its causes contains this text, in any letter case',
+    isSearch: true,
     matches: errorContains,
   },
   code: {
@@ -166,6 +171,11 @@ const taskFilters: Rows = {
 };
 
 export const taskFilterNames = Object.keys(taskFilters) as readonly TaskFilterName[];
+
+/** The filters of `choice` that search a task's data. */
+export function searchesIn(choice: TaskChoice): TaskFilterName[] {
+  return taskFilterNames.filter((name) => taskFilters[name].isSearch === true && choice[name] !== undefined);
+}
 
 /** Builds one value for each filter. */
 export function mapTaskFilters<T>(

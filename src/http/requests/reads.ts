@@ -13,6 +13,7 @@ import {
   type When,
 } from '../../runtime/reads/index.ts';
 import type { AsOf } from '../../wire/views.ts';
+import { visibleTo } from '../access/write-only.ts';
 import { MIN_SEQUENCE_HEADER, SEQUENCE_HEADER } from './headers.ts';
 import { MIN_SEQUENCE_WAIT_MS } from './limits.ts';
 import { whenOf } from '../schemas/moment-query.ts';
@@ -35,8 +36,8 @@ export interface Reads {
   show<L extends QueryName>(exchange: Exchange, wanted: Wanted<L>): Promise<object>;
   /** The `warnings` field for names that the fleet does not know. */
   warningsFor(choice: NamedChoice): Promise<object>;
-  /** Adds `as_of` to a response body, and sets the sequence header to match. */
-  answer<T extends object>(reply: Exchange['reply'], body: T, asOf?: AsOf): T & { readonly as_of: AsOf };
+  /** Reduces a response body to what the caller may see, adds `as_of`, and sets the sequence header to match. */
+  answer(reply: Exchange['reply'], body: object, asOf?: AsOf): object;
 }
 
 export interface Wanted<L extends QueryName> {
@@ -54,7 +55,7 @@ export function readsOf(parts: {
   const answer: Reads['answer'] = (reply, body, asOf = readReplica.asOf) => {
     // A write has already set the header.
     if (!reply.hasHeader(SEQUENCE_HEADER)) void reply.header(SEQUENCE_HEADER, String(asOf.sequence));
-    return { ...body, as_of: asOf };
+    return { ...visibleTo(reply.request, body), as_of: asOf };
   };
   return {
     get asOf() {

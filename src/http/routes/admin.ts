@@ -45,11 +45,12 @@ function addAdminRoute(
           pattern: WORK_PATTERN,
           description: 'type:NAME, capability:NAME, schedule:NAME, a group, KIND:*, or * for all work',
         };
+  const status = tag === 'agents' ? { status: shapes.agent.schema.properties?.['status'] ?? {} } : {};
   const gone = {
-    title: 'only its name, if this server has no further details',
+    title: 'only its name, if this server has no further details or the token lacks the scope read',
     type: 'object',
     required: [field, 'as_of'],
-    properties: { [field]: name, warnings: warningsJsonSchema, as_of: asOf },
+    properties: { [field]: name, ...status, warnings: warningsJsonSchema, as_of: asOf },
   };
   app.route<{ Params: Readonly<Record<string, string>>; Body?: { readonly reason?: string } | null }>({
     method,

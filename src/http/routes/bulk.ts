@@ -3,6 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { given } from '../../domain/model/fields.ts';
 import { inSteps, type BulkOptions, type TaskSelection } from '../../sdk/client.ts';
+import { checkMaySearch } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
 import { fieldPath } from '../../wire/naming.ts';
 import { answers, problems } from '../schemas/openapi.ts';
@@ -51,6 +52,7 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
       async (request, reply) => {
         const { dryRun, before, ...selection } = shapes.bulkInput.inward(request.body) as BulkOptions &
           TaskSelection;
+        checkMaySearch(request, selection);
         const fieldOf = (field: string): string => fieldPath(shapes.bulkInput, field);
         const result = await inSteps(
           (body) => writes.write({ request, reply }, change, { ...body, key: freshKey() }, fieldOf),

@@ -111,7 +111,7 @@ export function addBallots(app: FastifyInstance, { queries, reads, writes, hasTo
   app.post<ById & { Body: Omit<BallotMessage, 'proposal'> & { readonly voter?: string } }>(
     `${path}/proposals/:proposal_id/ballots`,
     {
-      config: { scope: 'operate' },
+      config: { scope: 'operate', echoes: ['voter', 'decision', 'reason'] },
       schema: {
         operationId: 'castBallot',
         tags: ['consensus'],

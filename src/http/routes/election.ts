@@ -31,6 +31,12 @@ const electionSchema = exactly({
   as_of: asOf,
 });
 
+const outcomeSchema = {
+  ...electionSchema,
+  description: 'the other fields need the scope read',
+  required: ['has_leader', 'leader_id', 'term', 'as_of'],
+};
+
 export function addElection(app: FastifyInstance, backend: Backend): void {
   addView(app, backend.reads, path, {
     operationId: 'getElection',
@@ -53,7 +59,7 @@ export function addTrigger(app: FastifyInstance, { reads, writes, queries, until
         summary: 'Hold an election now',
         description:
           'Responds with the outcome: a higher term, whoever wins. Concurrent requests share one election.',
-        response: { 200: answers('a leader was elected', electionSchema), ...problems(409, 413, 415) },
+        response: { 200: answers('a leader was elected', outcomeSchema), ...problems(409, 413, 415) },
       },
     },
     async (request, reply) => {

@@ -11,7 +11,7 @@ import {
 } from '../../wire/schedules.ts';
 import type { Backend } from '../backend.ts';
 import { addView, reading } from '../requests/read-route.ts';
-import { answers, problems, ref } from '../schemas/openapi.ts';
+import { answers, problems, ref, written } from '../schemas/openapi.ts';
 import { pages, queries } from '../schemas/pages.ts';
 import { asOf, exactly, shapes, someOf } from '../schemas/schemas.ts';
 
@@ -75,7 +75,7 @@ export function addScheduleChanges(app: FastifyInstance, { reads, writes, freshK
         params,
         body,
         response: {
-          200: answers('the schedule, with its next five ticks', ref('Schedule')),
+          200: answers('the schedule, with its next five ticks', written('Schedule', 'name')),
           ...problems(409, 413, 415),
         },
       },

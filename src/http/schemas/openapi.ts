@@ -71,13 +71,16 @@ export function ref(name: keyof typeof components): JsonSchema {
 }
 
 /**
- * The response to a write: the whole item, or only its id if this server's replica did not catch up in time. It is one object
- * type rather than a union, so that generated clients can read fields without narrowing.
+ * The response to a write: the whole item, or only its id and status if the token may not read or this server's replica did not
+ * catch up in time. It is one object type rather than a union, so that generated clients can read fields without narrowing.
  */
-export function written(name: 'Task' | 'Proposal', id: string): JsonSchema & { readonly properties: object } {
+export function written(
+  name: 'Task' | 'Proposal' | 'Schedule',
+  id: string,
+): JsonSchema & { readonly properties: object } {
   return {
     type: 'object',
-    description: `most fields are missing if this server has not replicated it yet; fetch it by ${id}`,
+    description: `most fields are missing if the token lacks the scope read, or if this server has not replicated it yet; fetch it by ${id}`,
     required: [id, 'as_of'],
     properties: { ...components[name].properties },
   };

@@ -1,0 +1,40 @@
+/**
+ * What a token without the scope `read` may learn from a write: ids, statuses, and what it sent itself. Responses are reduced to
+ * the fields listed here, so a new route or a new field of a view reveals nothing by default.
+ */
+import type { FastifyRequest } from 'fastify';
+import { searchesIn, type TaskChoice } from '../../domain/tasks/filters.ts';
+import { ConclaveError } from '../../domain/model/errors.ts';
+
+declare module 'fastify' {
+  interface FastifyContextConfig {
+    /** Fields of the response that only repeat the request. Path parameters need not be listed. */
+    readonly echoes?: readonly string[];
+  }
+}
+
+const idsAndStatuses: ReadonlySet<string> = new Set([
+  ...['task_id', 'task_ids', 'proposal_id', 'agent_id', 'status'],
+  // Of a message, a bulk change and an election.
+  ...['number', 'is_started', 'count', 'before', 'has_leader', 'leader_id', 'term'],
+]);
+
+/** The fields of `body` that the caller may see. */
+export function visibleTo(request: FastifyRequest, body: object): object {
+  if (mayRead(request)) return body;
+  const sent = [...Object.keys(request.params ?? {}), ...(request.routeOptions.config.echoes ?? [])];
+  return Object.fromEntries(
+    Object.entries(body).filter(([field]) => idsAndStatuses.has(field) || sent.includes(field)),
+  );
+}
+
+/** Throws `FORBIDDEN` for a search by a caller that may not read: the count of matches reveals a text piece by piece. */
+export function checkMaySearch(request: FastifyRequest, choice: TaskChoice): void {
+  const [filter] = searchesIn(choice);
+  if (filter === undefined || mayRead(request)) return;
+  throw new ConclaveError('FORBIDDEN', `the filter ${filter} needs a token that also has the scope read`);
+}
+
+function mayRead({ identity }: FastifyRequest): boolean {
+  return identity === null || identity.scopes.includes('read');
+}
