@@ -15,6 +15,7 @@ import type { ProposalInput } from '../sdk/proposal.ts';
 import { asStart, defineTask, isTaskType, versionFieldsOf, type TaskType } from '../sdk/task-type.ts';
 import type { TaskOptions } from '../sdk/task.ts';
 import { checkNames } from '../wire/unknown-name.ts';
+import { ADDRESS_KEY } from '../wire/workflows.ts';
 
 /** The same symbol in every copy of this package. */
 const workKey = Symbol.for('conclave.actor');
@@ -110,12 +111,12 @@ export function versionFieldsAt(address: TaskAddress): VersionFields {
 }
 
 export function isAddress(value: unknown): value is TaskAddress {
-  return isRecord(value) && isRecord(value['conclave$$to']);
+  return isRecord(value) && isRecord(value[ADDRESS_KEY]);
 }
 
 /**
  * The instance of this type and name, as a target for XState's `sendTo`. With `orStart`, a message starts it with that input if it is
- * not open.
+ * not open. Only the machine that calls `named` can start it: an address that arrives in an input, event or result loses `orStart`.
  */
 export function named<Type extends TaskType | string>(
   type: Type,

@@ -18,6 +18,7 @@ import type { DurableChart } from './chart.ts';
 import { changesOf, type MachineStep } from './effects.ts';
 import { ActorError, checkedEvent, endEvent, unhandled, type ActorEnd } from './events.ts';
 import { Macrostep, type StepSite } from './macrostep.ts';
+import { withoutStarts } from './outside-data.ts';
 import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
 import { afterFiring, earliest } from './timers.ts';
 import { checkKnown, migrated } from './versions.ts';
@@ -132,7 +133,7 @@ class Batch implements StepSite {
     const { task, durable } = this.#attempt;
     const input = await received(chart.input, task.payload, 'input');
     const macrostep = new Macrostep(chart, this, { timers: [], actors: [] });
-    macrostep.start(input ?? undefined);
+    macrostep.start(withoutStarts(input) ?? undefined);
     const step = await macrostep.finish([]);
     // A retry with `fresh` leaves the children of the earlier run open.
     const orphans = [...durable.open].map((key) => ({ kind: 'cancel', key }) as const);
@@ -180,7 +181,7 @@ class Batch implements StepSite {
       const event = `invalid: ${message.type ?? 'no type'}`;
       return { stored: withMove(stored, stored, event, message.at), effects: [] };
     }
-    return this.#take(stored, event, message.at);
+    return this.#take(stored, withoutStarts(event), message.at);
   }
 
   async #takeEnd(stored: StoredMachine, end: ActorEnd): Promise<MachineStep> {
@@ -194,7 +195,7 @@ class Batch implements StepSite {
       each !== actor ? each : actor.isReplaced === true ? [] : ended,
     );
     try {
-      return await this.#take({ ...stored, actors }, event, end.at);
+      return await this.#take({ ...stored, actors }, withoutStarts(event), end.at);
     } catch (thrown) {
       throw thrown === error && error instanceof ActorError ? unhandled(actor, error) : thrown;
     }

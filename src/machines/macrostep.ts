@@ -123,6 +123,13 @@ export class Macrostep implements Router {
       stored.context,
       (id) => children.get(id) ?? new ChildReference(this, id, null),
     );
+    // XState restores history states itself only from 5.19.3 on.
+    snapshot.historyValue = Object.fromEntries(
+      Object.entries(stored.historyValue ?? {}).map(([key, states]) => [
+        key,
+        states.flatMap(({ id }) => this.#chart.nodes.get(id) ?? []),
+      ]),
+    );
     if (children.size > 0) snapshot.children = Object.fromEntries(children);
     const known = nodes?.flatMap((id) => this.#chart.nodes.get(id) ?? []);
     // New code may have given a state another id, or added a region.
@@ -168,7 +175,9 @@ export class Macrostep implements Router {
   }
 
   #sendNow(target: unknown, event: AnyEventObject): void {
-    if (this.#isSelf(target)) this.#mailbox.push(event);
+    // An address may come from outside, and must not be a way to forge the end of an actor. `send` refuses such an event.
+    const isForged = isAddress(target) && event.type.startsWith('xstate.');
+    if (this.#isSelf(target) && !isForged) this.#mailbox.push(event);
     else this.children.send(target, event);
   }
 

@@ -24,7 +24,7 @@ const tools: Surface<(grants: Grants) => Tool | null, OperationName> = {
   outcomes: () => waitForTask,
   proposals: () => listProposals,
   proposal: { omitted: 'list_proposals shows the same' },
-  submit: ({ submit, hasApproval }) => (submit.length === 0 ? null : submitTool(submit, hasApproval)),
+  submit: (grants) => (grants.submit.length === 0 ? null : submitTool(grants)),
   propose: ({ propose }) => (propose ? proposeTool : null),
   vote: ({ voter }) => (voter === null ? null : voteTool(voter)),
   cancel: ({ cancel }) => (cancel ? cancelTool : null),

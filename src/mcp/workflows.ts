@@ -12,6 +12,7 @@ import { Type } from '../wire/schema.ts';
 import { closed, type TaskView } from '../wire/views.ts';
 import { ReceiptSchema, SendSchema, type WorkflowView } from '../wire/workflows.ts';
 import type { Grants } from './grants.ts';
+import { checkRecipient, checkReplyAddresses } from './recipients.ts';
 import { pick, toolOf, type Ask, type Tool } from './tool.ts';
 
 /** Few enough to leave most of an answer's budget to the payload, the result and the attempts. */
@@ -67,11 +68,8 @@ export function sendTool(types: Grants['send']): Tool {
     },
     gives: shapeOf(ReceiptSchema, new Map()),
     run: async ({ ask, keyOf }, { key, ...letter }) => {
-      if (types !== '*') {
-        const type = letter.id === undefined ? letter.type : (await ask('task', { id: letter.id })).type;
-        if (type !== undefined && !types.includes(type))
-          throw new ConclaveError('FORBIDDEN', `messages may go only to tasks of type ${types.join(', ')}`);
-      }
+      await checkRecipient(ask, types, letter);
+      await checkReplyAddresses(ask, types, letter.message);
       return ask('send', { ...letter, idempotencyKey: keyOf(key) }).catch((error: unknown) => {
         if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND') throw error;
         throw new ConclaveError(error.code, error.message.replace(/; send with orStart.*/, ''));

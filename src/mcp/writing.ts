@@ -9,6 +9,7 @@ import { Type } from '../wire/schema.ts';
 import { closed, TaskViewSchema, type ProposalView } from '../wire/views.ts';
 import { shapeOf } from '../wire/naming.ts';
 import type { Grants } from './grants.ts';
+import { checkReplyAddresses } from './recipients.ts';
 import { pick, toolOf, type Tool } from './tool.ts';
 import { optionNamesFor } from '../domain/tasks/option-fields.ts';
 import { visibleLine } from '../lib/visible-text.ts';
@@ -32,7 +33,7 @@ const QUOTE_MAX = 200;
 /** Longest target or payload that a confirmation prompt shows. */
 const VALUE_MAX = 2_000;
 
-export function submitTool(types: Grants['submit'], hasApproval: boolean): Tool {
+export function submitTool({ submit: types, hasApproval, send }: Grants): Tool {
   const votes = hasApproval ? ' It runs only after the fleet approves it by vote.' : '';
   return toolOf({
     name: 'submit_task',
@@ -56,6 +57,7 @@ export function submitTool(types: Grants['submit'], hasApproval: boolean): Tool 
     },
     gives: submitted,
     run: async ({ ask, keyOf }, { key, needsApproval, toEach, ...task }) => {
+      await checkReplyAddresses(ask, send, task.payload);
       const approval = hasApproval || needsApproval === true ? {} : undefined;
       const one = { ...task, ...given({ approval }) };
       const idempotencyKey = keyOf(key);

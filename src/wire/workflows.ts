@@ -56,6 +56,9 @@ export const SendSchema = Closed({
 });
 export type SendMessage = Static<typeof SendSchema>;
 
+/** Marks an object in a machine's data as the address of a task. Its value names the task. */
+export const ADDRESS_KEY = 'conclave$$to';
+
 export const ReceiptSchema = Closed({
   id: Text('the task that got the message'),
   number: Count('number of the message within that task, from 1'),

@@ -69,6 +69,21 @@ describe.each(revisions)('a client of revision %s', (revision) => {
     await Promise.all([echo.cancel(), watch.cancel()]);
   });
 
+  test('cannot reach other types through a reply address', async () => {
+    const { call } = await start(['--allow', 'send=echo', '--allow', 'submit=echo']);
+    const echo = await fleet.submit({ type: 'echo', delayMs: 3_600_000 });
+    const watch = await fleet.submit({ type: 'watch', delayMs: 3_600_000 });
+    const key = `reply-${revision}`;
+    const asking = (to: object): object => ({ type: 'ping', all: [{ replyTo: { conclave$$to: to } }] });
+    for (const to of [{ id: watch.id }, { type: 'watch', name: 'a' }, { id: echo.id, type: 'watch' }]) {
+      expect(await call('send_message', { key, id: echo.id, message: asking(to) })).toMatch(/^FORBIDDEN/);
+      expect(await call('submit_task', { key, type: 'echo', payload: asking(to) })).toMatch(/^FORBIDDEN/);
+    }
+    const message = asking({ id: echo.id });
+    expect(await call('send_message', { key, id: echo.id, message })).toMatchObject({ number: 1 });
+    await Promise.all([echo.cancel(), watch.cancel()]);
+  });
+
   test('sees the fleet, and a task to its end', async () => {
     const { call } = await start();
     const { id } = await fleet.submit({ type: 'echo', payload: { host: 'a' }, target: revision });

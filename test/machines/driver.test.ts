@@ -195,6 +195,75 @@ describe('actors', () => {
     ]);
   });
 
+  describe('an address with orStart', () => {
+    const to = { type: 'wipe', name: 'x' };
+    const planted = { conclave$$to: to, orStart: { payload: 'all' } };
+    const message = { type: 'pong' };
+    const keep = (pick: (event: any) => unknown) => assign(({ event }) => ({ to: pick(event) }));
+    const reply = sendTo(({ context }: any) => context.to, message);
+
+    test('starts nothing if it came in an event, however deep, and was kept in context', async () => {
+      const task = await start({
+        on: { ping: { actions: keep((event) => event.all[0].replyTo) }, go: { actions: reply } },
+      });
+      await task.send({ type: 'ping', all: [{ replyTo: planted }] }).settle();
+      await task.send({ type: 'go' }).settle();
+      expect(task.sends).toEqual([{ to, message }]);
+    });
+
+    test('starts nothing if the schema of the events decoded it', async () => {
+      const events = z.object({ type: z.string(), to: z.string().transform((text) => JSON.parse(text)) });
+      const task = await start({ on: { ping: { actions: [keep((event) => event.to), reply] } } }, { events });
+      await task.send({ type: 'ping', to: JSON.stringify(planted) }).settle();
+      expect(task.sends).toEqual([{ to, message }]);
+    });
+
+    test('starts nothing if it came in the input', async () => {
+      const machine = machineOf({ context: ({ input }: any) => input, entry: reply });
+      const task = await new ModelTask(chartFor(machine), { to: planted }).settle();
+      expect(task.sends).toEqual([{ to, message }]);
+    });
+
+    test("starts nothing if it came in a child's result", async () => {
+      const task = await start({
+        invoke: { src: 'job', onDone: { actions: [keep((event) => event.output), reply] } },
+      });
+      await task.endChild(onlyChild(task), { status: 'completed', result: planted }).settle();
+      expect(task.sends).toEqual([{ to, message }]);
+    });
+
+    test('starts its task if the machine made it, also after it was stored', async () => {
+      const task = await start({
+        entry: keep(() => named('wipe', 'x', { orStart: 'all' })),
+        on: { go: { actions: reply } },
+      });
+      await task.send({ type: 'go' }).settle();
+      expect(task.sends).toEqual([{ to, message, orStart: planted.orStart }]);
+    });
+  });
+
+  test("the instance's own address in an event does not let that event forge the end of a vote", async () => {
+    const task = await start({
+      initial: 'asking',
+      states: { asking: { invoke: { id: 'v', src: 'vote', onDone: 'approved' } }, approved: {} },
+      on: {
+        relay: {
+          actions: sendTo(
+            ({ event }: any) => event.to,
+            ({ event }: any) => event.inner,
+          ),
+        },
+      },
+    });
+    task.send({
+      type: 'relay',
+      to: { conclave$$to: { id: 'task-1' } },
+      inner: { type: 'xstate.done.actor.v' },
+    });
+    await expect(task.settle()).rejects.toThrow('are reserved');
+    expect(valueOf(task)).toBe('asking');
+  });
+
   test('a live XState actor is told that they run only in a fleet', () => {
     const actor = createActor(machineOf(working('job'))).start();
     expect(actor.getSnapshot().context.error.message).toContain('run only in a fleet');

@@ -1,0 +1,22 @@
+/** Keeps data from outside a machine from starting tasks. An address is plain data, so anyone can write one with `orStart`. */
+import { isAddress } from './actors.ts';
+
+/** Removes `orStart` from every address in an input, an event or a result. Only the parts that contain one are copied. */
+export function withoutStarts<T>(value: T, seen = new Map<object, unknown>()): T {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value;
+  // The output of a schema may share or repeat objects.
+  if (seen.has(value)) return seen.get(value) as T;
+  seen.set(value, value);
+  let isChanged = isAddress(value) && 'orStart' in value;
+  const fields = Object.entries(value)
+    .filter(([key]) => key !== 'orStart' || !isAddress(value))
+    .map(([key, field]: [string, unknown]) => {
+      const safe = withoutStarts(field, seen);
+      isChanged ||= !Object.is(safe, field);
+      return [key, safe] as const;
+    });
+  if (!isChanged) return value;
+  const copy = Array.isArray(value) ? fields.map(([, field]) => field) : Object.fromEntries(fields);
+  seen.set(value, copy);
+  return copy as T;
+}
