@@ -156,6 +156,7 @@ export class Caller {
    * - `NOBODY_ELECTABLE` if no electable agent received a `trigger`;
    * - `CONFLICT` if the leader is too old for the operation;
    * - `NO_NATS` if the connection is down;
+   * - `FORBIDDEN` if the broker's permissions deny the operation;
    * - `INVALID` or `TOO_LARGE`, before sending;
    * - the problem passed to `close`, or the leader's refusal.
    *
@@ -309,8 +310,8 @@ export class Caller {
 
   #read(operation: OperationName, outcome: RequestOutcome): Answered<Answer> {
     const { subjects, rejections } = this.#options;
-    // A forbidden publish is not retried for a ballot, which may have another subject to try, or under older permission files.
-    if ((operation === 'vote' || isNew(operation)) && outcome.kind === 'timeout' && outcome.why !== undefined)
+    // The broker never answers a forbidden publish; it reports it separately.
+    if (outcome.kind === 'timeout' && outcome.why !== undefined)
       return { kind: 'refused', problem: problem('FORBIDDEN', outcome.why) };
     const validator = replyValidator(operation);
     const heard = answered(outcome, { validator, subject: subjects.api(operation), rejections });
@@ -354,6 +355,9 @@ function failure(outcome: Unanswered, call: Call, fleet: string, trouble: string
   switch (outcome.kind) {
     case 'refused': {
       const { code, message } = outcome.problem;
+      // A permission may have been withdrawn after an earlier try.
+      if (code === 'FORBIDDEN' && call.triesInDoubt > 0)
+        return errorOf({ ...outcome.problem, message: message + fateOf(call) });
       // A retryable refusal does not reveal whether an earlier try took effect, so a write in doubt reports `TIMEOUT`.
       if (call.triesInDoubt === 0 || isRead(operation) || !errorKinds[code].isRetryable)
         return errorOf(outcome.problem);

@@ -21,6 +21,30 @@ const permission = { rule: '4, permissions', breaksAlso: [19] } as const;
 
 export const permissions: readonly Mutant[] = [
   {
+    rule: 'scopes',
+    breaks: 'a write returns the whole task to a token that may not read',
+    file: 'src/http/requests/reads.ts',
+    find: '...visibleTo(reply.request, body)',
+    replace: '...body',
+    tests: of('http/scopes', 'gets only ids and statuses from every write'),
+  },
+  {
+    rule: 'scopes',
+    breaks: 'a token that may not read can search payloads',
+    file: 'src/http/routes/bulk.ts',
+    find: 'checkMaySearch(request, selection);',
+    replace: '',
+    tests: of('http/scopes', 'without read, no filter of %s tells which text is in a task'),
+  },
+  {
+    rule: 'machines, addresses',
+    breaks: 'an address in an event starts a task',
+    file: 'src/machines/driver.ts',
+    find: 'this.#take(stored, withoutStarts(event), message.at)',
+    replace: 'this.#take(stored, event, message.at)',
+    tests: of('machines/driver'),
+  },
+  {
     ...permission,
     breaks: 'an agent that may lead may vote as any other',
     ...added('electable-agent', 'conclave.<fleet>.agent.ballot.<name>', 'conclave.<fleet>.agent.ballot.*'),

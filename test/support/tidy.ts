@@ -98,6 +98,7 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   ...rooms('election', 'leader', ['reads', 'agent'], ['ledger', 'output'], 'heartbeats', 'messaging'),
   'src/runtime/reads/cron-calendar.ts': ['src/domain/', 'npm:croner'],
   'src/nats/': [
+    'src/compat/older-permissions.ts',
     'src/files/',
     'src/domain/',
     'src/ports.ts',

@@ -4,6 +4,7 @@
  */
 import type { Subscription } from '../../ports.ts';
 import type { NatsConnection, NatsMessage } from '../connection/client.ts';
+import { logRefusedSubscription } from '../connection/refusal-log.ts';
 import { reasonOf } from '../errors.ts';
 import { fence, type NatsLog } from '../log.ts';
 
@@ -31,7 +32,7 @@ export function keepSubscribed(
     });
   };
   const refused = (error: Error): void => {
-    log.error({ subject, reason: reasonOf(error), retryInMs: waitMs }, 'the broker refused a subscription');
+    logRefusedSubscription(nc, log, subject, reasonOf(error));
     clearTimeout(timer);
     timer = setTimeout(open, waitMs);
     waitMs = Math.min(waitMs * 2, retryWaitMsMax);

@@ -6,6 +6,7 @@ import { ErrorCode, type ConnectionOptions } from 'nats';
 import { given } from '../../domain/model/fields.ts';
 import type { BusStatus } from '../../ports.ts';
 import type { NatsConnection } from './client.ts';
+import { warnOfOlderPermissions } from './refusal-log.ts';
 import { serverErrorOf, type ServerError, type PermissionViolation } from './server-errors.ts';
 import { subscriptionsExceeded } from './connection-limits.ts';
 import { libraryAuth, type LibraryAuth, type NatsAuth } from './credentials.ts';
@@ -165,7 +166,7 @@ export async function broughtConnection(nc: NatsConnection): Promise<NatsConnect
 export type RefusalHandler = (refusal: PermissionViolation) => 'handled' | 'open';
 
 /**
- * Reports each status change to `heard`, ending with `closed`. Permission violations go to `refused` and are logged unless it
+ * Reports each status change to `heard`, ending with `closed`. Permission violations go to `refused`; a publish is logged unless it
  * returns `handled`. Exceeding the subscription limit calls `overSubscribed`. Returns a function that stops watching without
  * closing the connection.
  */
@@ -189,7 +190,12 @@ export function watchConnection(
       return;
     }
     // The broker reports a forbidden publish only through this error, which names the subject.
-    if (serverError.kind === 'permission' && refused(serverError.violation) === 'handled') return;
+    if (serverError.kind === 'permission') {
+      const { violation } = serverError;
+      // A refused subscription gets the error itself, and logs it.
+      if (refused(violation) === 'handled' || violation.operation === 'subscription') return;
+      if (warnOfOlderPermissions(nc, log, violation.subject)) return;
+    }
     const now = performance.now();
     if (now - complainedAt < serverErrorEveryMs) return;
     complainedAt = now;
