@@ -19,8 +19,12 @@ export async function startHttpServer(options: HttpOptions = {}): Promise<HttpSe
   return serve(options);
 }
 
-/** In the package, as built and as source, the folder `console` is beside this module's. A CommonJS bundle has no module URL. */
+/** In the package, as built and as source, the folder `console` is beside this module's. */
 function isBundled(): boolean {
-  const url = import.meta.url as string | undefined;
-  return url === undefined || !existsSync(new URL('../console/index.html', url));
+  try {
+    return !existsSync(new URL('../console/index.html', import.meta.url));
+  } catch {
+    // The built package derives its URL from `__filename`, which an ES module bundle lacks.
+    return true;
+  }
 }

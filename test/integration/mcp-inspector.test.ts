@@ -9,7 +9,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { program } from '../support/command.ts';
 import { withFleets } from '../support/fleets.ts';
 import { withServer } from '../support/nats-server.ts';
-import { otherNode } from '../support/other-node.ts';
+import { otherNode } from '../support/other-runtimes.ts';
 
 const nats = withServer();
 const { join: joinFleet } = withFleets(nats);

@@ -102,13 +102,18 @@ describe('an agent that esbuild has bundled into one file', () => {
     expect(stdout).toMatch(exampleOutput);
   });
 
-  test('is told to mark the package external if it starts the HTTP server', async () => {
-    const outfile = join(newFolder(), 'serve.cjs');
+  const requireForEsm =
+    "--banner:js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);";
+  test.each([
+    ['serve.cjs', []],
+    ['serve.mjs', ['--format=esm', requireForEsm]],
+  ])('is told to mark the package external if %s starts the HTTP server', async (file, format) => {
+    const outfile = join(newFolder(), file);
     writeFileSync(
       join(project, 'serve.ts'),
       "import { startHttpServer } from 'conclave';\nvoid startHttpServer({ servers: process.env.NATS_URL, port: 0 });\n",
     );
-    const flags = ['--bundle', '--platform=node', `--outfile=${outfile}`];
+    const flags = ['--bundle', '--platform=node', `--outfile=${outfile}`, ...format];
     await execa(join(root, 'node_modules/.bin/esbuild'), ['serve.ts', ...flags], { cwd: project });
     const { stderr } = await execa(process.execPath, [outfile], {
       env: { NATS_URL: server().url },

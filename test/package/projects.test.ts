@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { fileSchema } from '../../src/cli/config/schema.ts';
-import { otherNode } from '../support/other-node.ts';
+import { otherNode } from '../support/other-runtimes.ts';
 
 const root = join(import.meta.dirname, '../..');
 const folder = mkdtempSync(join(tmpdir(), 'conclave-projects-'));
@@ -78,14 +78,16 @@ beforeAll(async () => {
   );
 });
 
-test('it declares the packages that users may audit, patch and share, with caret ranges', () => {
+test('it declares the packages that users may audit, patch and share, and of nats only the tested version', () => {
   const { dependencies } = JSON.parse(
     readFileSync(join(installed, 'node_modules/conclave/package.json'), 'utf8'),
   ) as {
     readonly dependencies: Readonly<Record<string, string>>;
   };
   const caret: unknown = expect.stringMatching(/^\^/);
-  expect(dependencies).toEqual({ msgpackr: caret, nats: caret, pino: caret, xstate: caret });
+  // The transport uses private parts of nats.
+  const { version } = createRequire(import.meta.url)('nats/package.json') as { readonly version: string };
+  expect(dependencies).toEqual({ msgpackr: caret, nats: version, pino: caret, xstate: caret });
 });
 
 test('it loads those packages from the project, and has no copies of them', async () => {

@@ -13,6 +13,8 @@
  *
  * The library has one transport factory per process, shared with any application code that uses nats.js. This transport is
  * therefore installed only while one of Conclave's connections creates its transport.
+ *
+ * All of this relies on the library's private parts, so package.json names its exact version.
  */
 import { createConnection, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -26,14 +28,29 @@ import type { NatsConnection as AnyConnection } from './client.ts';
 import { MessageReader } from './message-reader.ts';
 import { MessageWriter } from './message-writer.ts';
 
+/** Deno and Bun report a version of Node too, but only imitate its sockets: on Deno, `onread` loses data. */
+const isNode = !('deno' in process.versions || 'bun' in process.versions);
+
 const writers = new WeakMap<AnyConnection, MessageWriter>();
 
-/** Undefined for a connection that the caller opened. */
+/** Undefined for a connection that has another transport. */
 export function writerOf(nc: AnyConnection): MessageWriter | undefined {
   return writers.get(nc);
 }
 
-class PromptTransport extends NodeTransport {
+/** The library's transport, which verifies a certificate against the right name. */
+class LibraryTransport extends NodeTransport {
+  override startTLS(): Promise<TLSSocket> {
+    const { remoteAddress: host } = this.socket;
+    // Only without a host name: a name is sent to the server as SNI, and an IP address must not be.
+    if (this.tlsName === '' && host !== undefined) {
+      this.options = { ...this.options, tls: { ...this.options.tls, ...{ host } } };
+    }
+    return super.startTLS();
+  }
+}
+
+class PromptTransport extends LibraryTransport {
   readonly #failed: (error: Error) => void;
   readonly #reader: MessageReader;
 
@@ -68,15 +85,6 @@ class PromptTransport extends NodeTransport {
       socket.on('error', (error) => (failure = error));
       socket.on('close', () => reject(failure));
     });
-  }
-
-  override startTLS(): Promise<TLSSocket> {
-    const { remoteAddress: host } = this.socket;
-    // Only without a host name: a name is sent to the server as SNI, and an IP address must not be.
-    if (this.tlsName === '' && host !== undefined) {
-      this.options = { ...this.options, tls: { ...this.options.tls, ...{ host } } };
-    }
-    return super.startTLS();
   }
 
   override setupHandlers(): void {
@@ -141,8 +149,10 @@ async function connectWith(
   const nc = Reflect.construct(NatsConnectionImpl, [options]) as NatsConnectionImpl & NatsConnection;
   const protocol = new ProtocolHandler(nc.options, nc);
   const dialer = protocol as unknown as { prepare(): unknown; outbound: MessageWriter };
-  dialer.outbound = new MessageWriter(protocol);
-  writers.set(nc, dialer.outbound);
+  if (isNode) {
+    dialer.outbound = new MessageWriter(protocol);
+    writers.set(nc, dialer.outbound);
+  }
   const prepare = dialer.prepare.bind(protocol);
   dialer.prepare = () => {
     useTransport(() => transport(protocol));
@@ -166,7 +176,9 @@ async function forwardStatus(nc: NatsConnectionImpl): Promise<void> {
 /** Uninformative dial errors, for which the socket's own error is reported instead. */
 const unsaid: ReadonlySet<string> = new Set([ErrorCode.Timeout, 'ECONNRESET']);
 
+/** Only on Node, where that is tested, does it replace the library's reading and writing. */
 export async function connectPromptly(options: ConnectionOptions): Promise<NatsConnection> {
+  if (!isNode) return connectWith(options, () => new LibraryTransport());
   let failure: Error | undefined;
   const failed = (error: Error): void => {
     failure = error;

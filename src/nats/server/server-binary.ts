@@ -75,7 +75,16 @@ async function versionOf(path: string): Promise<string | undefined> {
 
 /** The folder of Conclave's package.json, whether this file runs from src/ or from dist/. */
 export function packageRoot(): string {
-  let folder = import.meta.dirname;
+  let folder = moduleFolder();
   while (!existsSync(join(folder, 'package.json')) && folder !== dirname(folder)) folder = dirname(folder);
   return folder;
+}
+
+function moduleFolder(): string {
+  try {
+    return import.meta.dirname;
+  } catch {
+    // The built package reads `__dirname`, which an ES module bundle lacks. The bundle is the program.
+    return dirname(process.argv[1] ?? '.');
+  }
 }

@@ -1,0 +1,41 @@
+/** Other versions of Node and XState, and Deno, from npm. They are kept in `.local`. */
+import { execa } from 'execa';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+
+const folder = join(import.meta.dirname, '../../.local/nodes');
+const platform = `${process.platform}-${process.arch}`;
+
+export function otherNode(version: number): Promise<string | null> {
+  return fetched(`node-${version}`, `node-${platform}@${version}`, 'package/bin/node');
+}
+
+export function deno(version: string): Promise<string | null> {
+  const libc = process.platform === 'linux' ? '-glibc' : '';
+  return fetched(`deno-${version}`, `@deno/${platform}${libc}@${version}`, 'package/deno');
+}
+
+/** The folder of the package, which has no dependencies. */
+export function otherXState(version: string): Promise<string | null> {
+  return fetched(`xstate-${version}`, `xstate@${version}`, 'package');
+}
+
+/** The path of one member of a package's archive. Prints `SKIPPED` and returns null if the package cannot be fetched. */
+async function fetched(name: string, spec: string, member: string): Promise<string | null> {
+  const path = join(folder, name);
+  if (existsSync(path)) return path;
+  mkdirSync(folder, { recursive: true });
+  const cwd = mkdtempSync(`${path}-`);
+  try {
+    const got = await execa('npm', ['pack', '--loglevel=error', spec], { cwd, reject: false });
+    if (got.failed) {
+      process.stdout.write(`SKIPPED: ${spec} cannot be fetched: ${got.stderr.split('\n')[0]}\n`);
+      return null;
+    }
+    await execa('tar', ['-xzf', got.stdout, member], { cwd });
+    renameSync(join(cwd, member), path);
+    return path;
+  } finally {
+    rmSync(cwd, { recursive: true });
+  }
+}
