@@ -26,7 +26,7 @@ export const lifetime: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch.ts',
     find: "'cancelled');\n      this.#tellCleanup(id);",
     replace: "'cancelled');",
-    tests: of('simulation/cleanup', 'the next leader tells an attempt that the notice did not reach'),
+    tests: of('simulation/dispatch', 'a running attempt is told of a cleanup after a new leader'),
   },
   {
     rule: 'cleanup',

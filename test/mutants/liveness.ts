@@ -345,9 +345,9 @@ export const liveness: readonly Mutant[] = [
     rule: '6, effects',
     breaksAlso: [8],
     breaks: 'an assignment that is sent again has the fencing token of whoever sends it',
-    file: 'src/runtime/leader/dispatch.ts',
+    file: 'src/runtime/leader/work-message.ts',
     find: 'assignmentOf(task, attempt, draft)',
-    replace: 'assignmentOf(task, { ...attempt, fencingToken: this.#options.state.fencingToken }, draft)',
+    replace: 'assignmentOf(task, { ...attempt, fencingToken: draft.state.fencingToken }, draft)',
     tests: of(
       'simulation/late',
       'an assignment that a new leader sends again has the token of the term that assigned it',

@@ -290,7 +290,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaks: "payloads are omitted for a process because its predecessor's replica had them",
-    file: 'src/runtime/leader/dispatch.ts',
+    file: 'src/runtime/leader/work-message.ts',
     find: 'box.payloadHolder === member.incarnation',
     replace: "typeof box.payloadHolder === 'string'",
     tests: of('simulation/replicated-payloads', 'a new process under the same id gets its payloads in full'),

@@ -17,10 +17,11 @@ function cancellationOf(attempt: DurableAttempt): Promise<void> {
 describe('cleanup', () => {
   /** Waits with two children and a vote. Its cleanup waits for the child that is not cancellable. */
   const renter: Waiter = (attempt) => {
-    if (attempt.cancellation !== null)
-      return attempt.open.size > 0
-        ? attempt.suspend({ isCancelSeen: true }, {})
-        : attempt.completeWith({ successor: { payload: 1 } });
+    if (attempt.cancellation !== null) {
+      if (attempt.open.size > 0) return attempt.suspend({ isCancelSeen: true }, {});
+      attempt.completeWith({ successor: { payload: 1 } });
+      return null;
+    }
     const children = [
       { key: 'a', task: { type: 'idle' } },
       { key: 'b', task: { type: 'counter', payload: [], name: 'b' }, cancellable: false as const },
@@ -94,7 +95,7 @@ describe('cleanup', () => {
     },
   );
 
-  test('the next leader tells an attempt that the notice did not reach', async () => {
+  test('a running attempt cleans up although its leader dies after the cancellation', async () => {
     const { fleet, pass, joinFleet, hostOf, killLeader } = await waitingFleet({}, { ids: ['ada', 'bo'] });
     const job: Handler = async (_, context) => {
       const attempt = durableOf(context);
@@ -181,7 +182,8 @@ describe('cleanup', () => {
         await attempt.commit({ cleanupMs: HOUR });
         if (attempt.messages.length === 0) return attempt.suspend({}, {});
         await fleet.pause('type:job');
-        return attempt.completeWith({ successor: { payload: 'second' } });
+        attempt.completeWith({ successor: { payload: 'second' } });
+        return null;
       },
     });
     const task = await fleet.submit({

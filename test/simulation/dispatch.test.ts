@@ -23,7 +23,8 @@ function stage() {
   const liveness = { answered: none, unanswered: none, unreachable: none };
   const rejections = new Rejections(clock, silentLog);
   const caller = { clock, bus, subjects, rejections, serverOf: () => null };
-  const dispatch = new Dispatch({ ...caller, settings, state, term: 1, liveness, onHigherTerm: none });
+  const lead = () => new Dispatch({ ...caller, settings, state, term: 1, liveness, onHigherTerm: none });
+  const dispatch = lead();
   const heard: InboxMessage[] = [];
   portsOf(world, 'a').bus.subscribe(subjects.inbox(agent('a')), ({ data }) => {
     heard.push(decode(data) as InboxMessage);
@@ -40,7 +41,7 @@ function stage() {
     await world.advance(200);
     dispatch.stop();
   };
-  return { world, fleet, dispatch, heard, commit };
+  return { world, fleet, lead, dispatch, heard, commit };
 }
 
 test('a handler that outlived a dropped task is told to stop all the same', async () => {
@@ -79,3 +80,26 @@ test('an assignment waits until the start of a cleanup is committed', async () =
   dispatch.stop();
   expect(heard[0]).toMatchObject({ assign: [{ id, durable: { cancellation: { isExpiry: false } } }] });
 });
+
+test.each(['a new leader', 'its resumption'])(
+  'a running attempt is told of a cleanup after %s',
+  async (cause) => {
+    const { world, fleet, lead, dispatch: first, heard } = stage();
+    const id = fleet.running('a');
+    const isResumed = cause === 'its resumption';
+    fleet.emit({ type: 'format.raised', format: 4 });
+    fleet.emit({ type: 'task.saved', id, attempt: 1, cleanupMs: 1_000 });
+    if (isResumed) fleet.emit({ type: 'task.attemptReturned', id, attempt: 1, reason: 'no answer' });
+    accept(decideCancel(fleet, id));
+    const dispatch = isResumed ? first : lead();
+    if (isResumed) {
+      const resumed = { type: 'task.attemptResumed', id, attempt: 1 } as const;
+      fleet.emit(resumed);
+      dispatch.observe(resumed, fleet.state.sequence);
+    }
+    dispatch.flush();
+    await world.advance(50);
+    dispatch.stop();
+    expect(heard).toMatchObject([{ abort: [], cleanup: [{ id, attempt: 1, isExpiry: false }] }]);
+  },
+);

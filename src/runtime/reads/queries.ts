@@ -4,7 +4,6 @@
  * nothing.
  */
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
-import type { Problem } from '../../domain/model/errors.ts';
 import { withTimes } from '../../domain/tasks/filters.ts';
 import { type Entry, type LedgerEvent } from '../../domain/model/events.ts';
 import { explain } from '../../domain/placement/explain.ts';
