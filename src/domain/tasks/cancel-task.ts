@@ -8,7 +8,7 @@ import { emptiedFor } from './running-alone.ts';
 import { requireFormat } from '../formats/format.ts';
 import { beginCleanup } from '../lifetime/cleanup.ts';
 
-export interface Urgency {
+export interface CancelMode {
   /** Ends the task now, without waiting for its cleanup or for its handler to stop. */
   readonly force?: boolean;
 }
@@ -18,7 +18,7 @@ export function cancelOpen(
   context: DecisionContext,
   task: Task,
   asked: Asked = {},
-  { force = false }: Urgency = {},
+  { force = false }: CancelMode = {},
 ): 'cancelled' | 'cancelling' {
   if (!force && task.durable?.cleanupMs !== undefined) {
     if (task.durable.cleanup === undefined) beginCleanup(context, task, asked);

@@ -5,7 +5,7 @@ import { refusalOf } from '../votes/decide-proposals.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import { idsIn, runsOf } from '../model/id-runs.ts';
 import type { TaskId } from '../model/ids.ts';
-import { cancelOpen, type Urgency } from './cancel-task.ts';
+import { cancelOpen, type CancelMode } from './cancel-task.ts';
 import { tasksLimitOf, type TaskRequest } from './create-task.ts';
 import { noTask } from './missing-task.ts';
 import { isEnded } from '../model/state.ts';
@@ -80,7 +80,7 @@ export interface CancelAnswer {
 export function decideCancel(
   context: DecisionContext,
   id: TaskId,
-  options: Urgency = {},
+  options: CancelMode = {},
 ): Verdict<CancelAnswer> {
   const { state, asked } = context;
   const task = latestOf(state, id);
