@@ -9,7 +9,7 @@ export const repairs: readonly Mutant[] = [
     breaks: 'a parent never gets the result of its retried child',
     file: 'src/domain/durable/apply-retry.ts',
     find: 'if (isEnded(retried)) tellParent(state, retried);',
-    replace: 'if (isEnded(owner) && !isEnded(owner)) tellParent(state, retried);',
+    replace: '',
     tests: decisions('does not change what its running parent was shown until that attempt has ended'),
   },
   {

@@ -88,6 +88,7 @@ describe('a retry from a step', () => {
     ['late', history.slice(0, -1).map(({ name }) => name)],
     ['open', history.map(({ name }) => name).filter((name) => name !== 'open')],
     ['ship', [...old, 'early', 'open', 'inner']],
+    ['ship (failure 1)', [...old, 'early', 'open', 'inner']],
     ['outer', [...old, 'early', 'open']],
     ['early', old],
     ['old 2', ['old 1', 'old call', 'old call (part 1)']],

@@ -132,7 +132,8 @@ function refusalOfStep(task: Task, from: string): Refusal | null {
   const names = task.durable === undefined ? new Set<string>() : stepNamesOf(task.durable.saved);
   const { step } = blameOf(task) ?? {};
   if (step !== undefined) names.add(step);
-  if (names.has(from)) return null;
+  // Views list a stored failure as a step of its own.
+  if (names.has(from) || task.durable?.saved.get(from)?.kind === 'failure') return null;
   const known =
     names.size === 0 ? 'it has none' : `its steps are ${namesAndRest([...names], names.size, STEPS_LISTED)}`;
   return wrongField('from', `must name a step of task ${task.spec.id}, not ${from}; ${known}`);

@@ -91,7 +91,7 @@ export async function retryTask(
   options: RetryOptions,
 ): Promise<void> {
   checkNames<RetryOptions>(options, { fresh: flag, from: true, skip: flag, onWarning: callback });
-  const { fresh, from, skip, onWarning = (warning) => log.warn({ task: id }, warning) } = options;
+  const { fresh, from, skip, onWarning = (warning: string) => log.warn({ task: id }, warning) } = options;
   // An older leader rejects the fields that it does not know.
   const discards = { ...(fresh === true && { fresh }), ...(skip === true && { skip }), ...given({ from }) };
   const answer = await caller.call('retry', { id, key: random.id(), ...discards }).catch((error: unknown) => {

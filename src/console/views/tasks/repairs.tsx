@@ -87,7 +87,7 @@ function skipOf(task: Task, { messages, children }: Workflow): Pick<RepairProps,
   return { name: `Retry without message ${number}`, detail: 'The task never reads that message.' };
 }
 
-/** `step` is a row of the task's steps. A stored failure stands for its step. */
+/** `step` is a row of the task's steps. */
 export function RetryFrom({
   task,
   step,
@@ -96,7 +96,7 @@ export function RetryFrom({
   readonly step: { readonly name: string; readonly kind: string };
 }) {
   if (!isRepairable(task) || step.kind === 'machine') return null;
-  const from = step.kind === 'failure' ? step.name.replace(/ \(failure \d+\)$/, '') : step.name;
+  const from = step.name;
   return (
     <div class="restarts">
       <Repair
