@@ -95,10 +95,10 @@ export class Fleet {
    * `idempotencyKey` belongs to a different task, and `LIMIT_REACHED` if the fleet has too many tasks. Concurrent calls may be
    * stored in any order; if order matters, await each call or use `submitMany`.
    */
-  submit<Input, Result>(
-    type: TaskType<Input, unknown, unknown, Result>,
+  submit<Input, Result, Message = unknown>(
+    type: TaskType<Input, unknown, unknown, Result, Message, unknown>,
     ...given: PayloadOf<Input>
-  ): Promise<TaskHandle<Result>>;
+  ): Promise<TaskHandle<Result, Message>>;
   submit<Result>(task: TypedTask<Result>): Promise<TaskHandle<Result>>;
   submit(task: TaskInput): Promise<TaskHandle>;
   submit(task: TaskInput | TaskType, payload?: unknown, options?: TaskOptions): Promise<TaskHandle> {
@@ -110,11 +110,11 @@ export class Fleet {
    * `type.task(payload)`. Throws the same errors as `submit`. Also throws `TOO_LARGE` above 1,000 tasks, above 450,000 bytes
    * (`entryBytesMax`), or if the tasks and their approvals may not fit in one NATS message.
    */
-  submitMany<Input, Result>(
-    type: TaskType<Input, unknown, unknown, Result>,
+  submitMany<Input, Result, Message = unknown>(
+    type: TaskType<Input, unknown, unknown, Result, Message, unknown>,
     payloads: readonly Input[],
     options?: TaskOptions,
-  ): Promise<TaskHandle<Result>[]>;
+  ): Promise<TaskHandle<Result, Message>[]>;
   submitMany<const Results extends readonly unknown[]>(tasks: {
     readonly [I in keyof Results]: TypedTask<Results[I]>;
   }): Promise<{ -readonly [I in keyof Results]: TaskHandle<Results[I]> }>;
@@ -132,10 +132,10 @@ export class Fleet {
    * Each has the option `agent`, and by default expires ten minutes after it is due. Returns an empty list if there is no such
    * agent. Throws the same errors as `submitMany`.
    */
-  submitToEach<Input, Result>(
-    type: TaskType<Input, unknown, unknown, Result>,
+  submitToEach<Input, Result, Message = unknown>(
+    type: TaskType<Input, unknown, unknown, Result, Message, unknown>,
     ...given: PayloadOf<Input>
-  ): Promise<TaskHandle<Result>[]>;
+  ): Promise<TaskHandle<Result, Message>[]>;
   submitToEach<Result>(task: TypedTask<Result>): Promise<TaskHandle<Result>[]>;
   submitToEach(task: TaskInput): Promise<TaskHandle[]>;
   submitToEach(task: TaskInput | TaskType, payload?: unknown, options?: TaskOptions): Promise<TaskHandle[]> {
@@ -146,19 +146,19 @@ export class Fleet {
    * Returns a handle for an existing task id. Pass the task's `type` to get a typed result. The id is not checked until the first
    * call on the handle.
    */
-  handle<Result = unknown>(
+  handle<Result = unknown, Message = unknown>(
     id: string,
-    type?: TaskType<unknown, unknown, unknown, Result> | null,
-  ): TaskHandle<Result> {
+    type?: TaskType<unknown, unknown, unknown, Result, Message, unknown> | null,
+  ): TaskHandle<Result, Message> {
     return taskHandle(this.#session, id, type);
   }
 
   /** Returns a handle for whichever task of this type has the name. Throws `INVALID`. The name is not looked up until the first call. */
   named<Handle>(type: NamingType<Handle>, name: string): Handle;
-  named<Input, Result>(
-    type: TaskType<Input, unknown, unknown, Result>,
+  named<Input, Result, Message = unknown>(
+    type: TaskType<Input, unknown, unknown, Result, Message, unknown>,
     name: string,
-  ): NamedHandle<Input, Result>;
+  ): NamedHandle<Input, Result, Message>;
   named(type: string, name: string): NamedHandle;
   named(type: NamingType<unknown> | TaskType | string, name: string): unknown {
     return namedHandle(this.#session, type as TaskType | string, name);

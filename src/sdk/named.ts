@@ -23,7 +23,7 @@ export interface NamedSendOptions<Input = unknown> extends SendOptions {
  * A handle for whichever task has a name. Each call looks the name up: it finds the holder or, if the name is free, the last task that
  * had it and is still kept. Calls throw `NOT_FOUND` if there is neither.
  */
-export interface NamedHandle<Input = unknown, Result = unknown> extends Omit<
+export interface NamedHandle<Input = unknown, Result = unknown, Message = unknown> extends Omit<
   TaskHandle<Result>,
   'id' | 'send'
 > {
@@ -31,9 +31,9 @@ export interface NamedHandle<Input = unknown, Result = unknown> extends Omit<
   readonly type: string;
   readonly name: string;
   /** Like `send` of a task's handle. Also throws `NOT_FOUND` if no task holds the name and there is no `orStart`. */
-  send(message: unknown, options?: NamedSendOptions<Input>): Promise<Receipt>;
+  send(message: Message, options?: NamedSendOptions<Input>): Promise<Receipt>;
   /** Returns a handle for the task that the name finds now. */
-  current(): Promise<TaskHandle<Result>>;
+  current(): Promise<TaskHandle<Result, Message>>;
   /** Like `fleet.workflow`. */
   workflow(options?: WorkflowOptions): Promise<Workflow>;
 }

@@ -83,7 +83,7 @@ export interface UnfinishedTask extends EndedTask {
  * `NOT_FOUND` if the task does not exist or was dropped, `FORBIDDEN` if access is denied, and `CLOSED` if the client is closed. If the
  * task was continued with `continueAsNew`, every method but `output` addresses its latest successor.
  */
-export interface TaskHandle<Result = unknown> {
+export interface TaskHandle<Result = unknown, Message = unknown> {
   /** Id of the task. Any process can pass it to `fleet.handle` to get a new handle. */
   readonly id: string;
   /** Returns the task's status. Throws `NOT_FOUND`. */
@@ -101,8 +101,8 @@ export interface TaskHandle<Result = unknown> {
   output(options?: OutputOptions): AsyncIterableIterator<OutputPiece>;
   /** Cancels the task, like `fleet.cancel`. */
   cancel(options?: CancelOptions): Promise<'cancelled' | 'cancelling'>;
-  /** Sends the task a message, like `fleet.send`. */
-  send(message: unknown, options?: SendOptions): Promise<Receipt>;
+  /** Sends the task a message, like `fleet.send`. Throws `INVALID` if it does not match the type's `messages`. */
+  send(message: Message, options?: SendOptions): Promise<Receipt>;
 }
 
 export interface CancelOptions {

@@ -63,6 +63,9 @@ const BATCHED_SHARE = 0.8;
 
 /** Of those that come one by one. */
 const WORKFLOW_SHARE = 0.07;
+/** Of the workflows, and of those sagas. */
+const SAGA_SHARE = 0.4;
+const CANCELLED_SHARE = 0.4;
 const TENANTS = 5;
 
 /** Sets a schedule, and limits at four times the usual demand, so that they hold the backlog after each fault. */
@@ -154,11 +157,20 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
     track(follow(handle));
     return handle;
   };
+  const mayCancel = async (handle: TaskHandle): Promise<void> => {
+    if (random.next() >= CANCELLED_SHARE) return;
+    await delay(random.below(400));
+    await persistently(() => handle.cancel()).catch((error: unknown) => {
+      if (!['ALREADY_ENDED', 'NOT_FOUND'].includes((error as ConclaveError).code)) throw error;
+    });
+  };
   /** No call may be given up: a workflow that was stored would wait for its messages for ever. */
   const runWorkflow = async (): Promise<void> => {
     outstanding += 1;
     try {
-      const handle = await askOne('workflow', { sleepMs: 500 });
+      const isSaga = random.next() < SAGA_SHARE;
+      const handle = await askOne('workflow', { sleepMs: 500, isSaga });
+      if (isSaga) return await mayCancel(handle);
       for (const number of NOTES)
         await persistently(() => handle.send({ type: 'note', number }, { idempotencyKey: `note-${number}` }));
     } finally {

@@ -9,6 +9,7 @@ const CHILDREN = 3;
 
 interface WorkflowRecord {
   readonly mark: unknown;
+  readonly isSaga: boolean;
   readonly steps: Map<string, unknown>;
   readonly read: Set<number>;
   readonly children: Set<string>;
@@ -20,22 +21,26 @@ export class Workflows {
   readonly #messages = new Finding('messages that were read twice');
   readonly #children = new Finding('children that were submitted twice');
   readonly #results = new Finding('workflows whose result differs from their steps, children and messages');
+  readonly #sagas = new Finding('sagas that paid twice, changed their winner, or did not clean up');
   completed = 0;
 
   event(event: LedgerEvent): void {
     if (event.type === 'task.submitted') this.#submitted(event);
     if (event.type === 'task.saved') this.#saved(event);
     if (event.type === 'task.completed') this.#completed(event);
+    if (event.type === 'task.cancelled') this.#sagaEnded(event.id);
   }
 
   checks(): readonly Check[] {
-    return [this.#steps, this.#messages, this.#children, this.#results].map((finding) => finding.check());
+    return [this.#steps, this.#messages, this.#children, this.#results, this.#sagas].map((finding) =>
+      finding.check(),
+    );
   }
 
   #submitted({ task: { id, type, payload, parent } }: EventOf<'task.submitted'>): void {
     if (type === 'workflow') {
-      const { mark } = unpacked(payload) as { mark: unknown };
-      this.#open.set(id, { mark, steps: new Map(), read: new Set(), children: new Set() });
+      const { mark, isSaga = false } = unpacked(payload) as { mark: unknown; isSaga?: boolean };
+      this.#open.set(id, { mark, isSaga, steps: new Map(), read: new Set(), children: new Set() });
     }
     if (parent === undefined) return;
     const children = this.#open.get(parent.id)?.children;
@@ -56,11 +61,25 @@ export class Workflows {
     }
   }
 
+  /** A cancelled saga has no result, and its last step is saved before the report that ends it. */
+  #sagaEnded(id: string, result?: unknown): void {
+    const steps = this.#open.get(id)?.steps;
+    this.#open.delete(id);
+    if (steps === undefined || steps.size === 0) return;
+    const isAsNoted = result === undefined || JSON.stringify(result) === JSON.stringify(steps.get('noted'));
+    if (!isAsNoted || !steps.has('release') || (steps.has('card') && steps.has('wallet')))
+      this.#sagas.note(`task ${id}: ${JSON.stringify([result, ...steps])}`);
+  }
+
   #completed({ id, result }: EventOf<'task.completed'>): void {
     const record = this.#open.get(id);
     if (record === undefined) return;
-    this.#open.delete(id);
     this.completed += 1;
+    if (record.isSaga) {
+      this.#sagaEnded(id, unpacked(result));
+      return;
+    }
+    this.#open.delete(id);
     const { mark, steps } = record;
     const draw = steps.get('draw');
     const children = Array.from({ length: CHILDREN }, (_, child) => ({ mark, draw, child }));

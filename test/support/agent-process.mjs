@@ -11,6 +11,7 @@ import { settingsFrom } from '../../src/domain/settings/settings.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { FleetNode } from '../../src/runtime/node.ts';
+import { defineTask } from '../../src/sdk/task-type.ts';
 import { withSteps } from '../../src/sdk/steps/with-steps.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 
@@ -72,9 +73,34 @@ const heard = (handler) => (task, context) => {
   return handler(task, context);
 };
 
+// A replay that took another way would save both payments, or return another winner than it noted.
+const saga = defineTask('workflow', { cleanupMs: 3_600_000 }).handle(async ({ payload }, { step, sleep }) => {
+  const quote = (name) =>
+    step(name, () => new Promise((resolve) => setTimeout(resolve, 40 * Math.random(), name)));
+  const card = () => (Math.random() < 0.5 ? 'card' : Promise.reject(new Error('declined')));
+  try {
+    const by = await step('card', card).catch((error) =>
+      error.name === 'Cancelled' ? Promise.reject(error) : step('wallet', () => 'wallet'),
+    );
+    const winner = await Promise.race([
+      quote('left'),
+      quote('right'),
+      sleep('limit', 15).then(() => 'limit'),
+    ]);
+    await step('noted', () => ({ by, winner }));
+    await sleep('hold', payload.sleepMs);
+    return { by, winner };
+  } finally {
+    await step('release', () => null, { cancellable: false });
+  }
+}).handler;
+
 const handlers = withSteps({
   // A step that ran again after its save would draw another number than the children got.
-  workflow: async ({ payload: { mark, sleepMs } }, { step, call, sleep, receive }) => {
+  workflow: async (task, context) => {
+    const { mark, sleepMs, isSaga } = task.payload;
+    if (isSaga) return saga(task, context);
+    const { step, call, sleep, receive } = context;
     const draw = await step('draw', () => Math.random());
     const tasks = [0, 1, 2].map((child) => ({ type: 'echo', payload: { mark, draw, child } }));
     const children = await call('children', tasks);

@@ -64,15 +64,19 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
       const once = options.once === true && { once: true };
       if (once && payload === undefined) throw invalidField('once', 'requires orStart');
       const letter = { type, name, message, idempotencyKey, ...versionFieldsOf(definition) };
-      if (payload === undefined) return await sendMessage(session, letter);
+      if (payload === undefined) return await sendMessage(session, letter, definition);
       const task: TaskInput = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
       const checked = hasSchema(task) ? await checkedStart(session, task, definition) : asSent(session, task);
-      return await sendMessage(session, {
-        ...letter,
-        minVersion: task.minVersion,
-        orStart: asStart(checked),
-        ...once,
-      });
+      return await sendMessage(
+        session,
+        {
+          ...letter,
+          minVersion: task.minVersion,
+          orStart: asStart(checked),
+          ...once,
+        },
+        definition,
+      );
     },
   };
   const extend = (definition as Partial<NamingType<unknown>> | null)?.[extendNamed];

@@ -5,6 +5,7 @@ import { explainOlderRetry } from '../../compat/older-leader.ts';
 import { given } from '../../domain/model/fields.ts';
 import { checkNames, checkObject } from '../../wire/unknown-name.ts';
 import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from '../bulk.ts';
+import { asSent, received } from '../standard-schema.ts';
 import { atCall } from '../stack.ts';
 import { checkedOutcomeOf, outcomeOf, versionFieldsOf, type TaskType } from '../task-type.ts';
 import {
@@ -51,7 +52,8 @@ export function taskHandle<Result>(
     result: async (options) => resultOf(await outcome(options)),
     output: (options) => readOutput(session, id, options),
     cancel: (options = {}) => cancelTask(session, id, options),
-    send: (message, options = {}) => sendToTask(session, { id, ...versionFieldsOf(type) }, message, options),
+    send: (message, options = {}) =>
+      sendToTask(session, { id, ...versionFieldsOf(type) }, message, options, type),
   };
 }
 
@@ -105,14 +107,24 @@ export async function sendToTask(
   to: Pick<Outbound, 'id' | 'minVersion' | 'machineVersion'>,
   message: unknown,
   options: SendOptions,
+  type?: TaskType | null,
 ): Promise<Receipt> {
   checkNames<SendOptions>(options, { idempotencyKey: true });
-  return await sendMessage(session, { ...to, message, idempotencyKey: options.idempotencyKey });
+  return await sendMessage(session, { ...to, message, idempotencyKey: options.idempotencyKey }, type);
 }
 
-export async function sendMessage(session: FleetSession, outbound: Outbound): Promise<Receipt> {
+export async function sendMessage(
+  session: FleetSession,
+  outbound: Outbound,
+  type?: TaskType | null,
+): Promise<Receipt> {
+  const schema = type?.messages ?? null;
   try {
-    return await session.wait(session.sends.one(outbound));
+    if (schema === null) return await session.wait(session.sends.one(outbound));
+    // A copy, because the caller may change the message while the schema is awaited.
+    const message = asSent(outbound.message, 'message');
+    await session.wait(received(schema, structuredClone(message), 'message'));
+    return await session.wait(session.sends.one({ ...outbound, message }));
   } catch (error) {
     throw atCall(error);
   }

@@ -1,5 +1,5 @@
 /** A simulated fleet for tests of steps: a leader that runs nothing, and workers with the given handlers. */
-import type { Handler, JoinOptions } from '../../../src/index.ts';
+import type { JoinOptions } from '../../../src/index.ts';
 import { simulateFleet, type SimulationOptions } from '../../../src/simulation/index.ts';
 
 export const MINUTE = 60_000;
@@ -11,10 +11,7 @@ export interface StageOptions extends Partial<SimulationOptions> {
   readonly settings?: JoinOptions['settings'];
 }
 
-export async function stage(
-  tasks: Record<string, Handler> | JoinOptions['tasks'],
-  options: StageOptions = {},
-) {
+export async function stage(tasks: JoinOptions['tasks'], options: StageOptions = {}) {
   const { slots = 4, settings, ...simulated } = options;
   const simulation = simulateFleet({ seed: 1, ...simulated });
   await simulation.joinFleet({ id: 'leader', priority: 1, settings });

@@ -1,29 +1,48 @@
 /**
  * Workflows under faults. Each follows a random script of steps and waits, while its client sends it numbered messages. Checks that a
  * saved step never runs again, that no message is read twice, that those of one type are read in order, and that each child is
- * submitted once (by its mark, which the witness counts). The ordeal itself checks that every task ends.
+ * submitted once (by its mark, which the witness counts). Also that a caught failure and the winner of a race stay the same, and that a
+ * cancelled workflow cleans up. The ordeal itself checks that every task ends.
  */
 import type {
   ChildOutcome,
-  Handler,
-  HandlerContext,
+  WorkflowContext,
+  WorkflowHandler,
   RunningTask,
   TaskHandle,
   TaskOutcome,
 } from '../../../src/index.ts';
+import { define } from '../../../src/sdk/steps/definition.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { SeededRandom } from '../../../src/simulation/index.ts';
 import { decodeEntry } from '../../../src/wire/entry.ts';
 import { unpacked } from '../../../src/wire/packed.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
 
-const moves = ['step', 'step', 'steps', 'beside', 'sleep', 'call', 'nest', 'ask', 'a', 'a', 'b'] as const;
+const moves = [
+  'step',
+  'step',
+  'steps',
+  'beside',
+  'sleep',
+  'call',
+  'nest',
+  'ask',
+  'caught',
+  'race',
+  'select',
+  'a',
+  'a',
+  'b',
+] as const;
 type Move = (typeof moves)[number];
+const CLEANUP_MS = 3_600_000;
 const messageTypes = ['a', 'b'] as const;
 
 interface Script {
   readonly mark: string;
   readonly moves: readonly Move[];
+  readonly cleansUp?: boolean;
 }
 
 /** What a workflow returns: the result of each step, and the numbers of the messages that it read. */
@@ -52,6 +71,8 @@ export class Workflows {
   /** By `task/name`: the attempt that saved the step, and its value. */
   readonly #saved = new Map<string, { readonly attempt: number; readonly value: unknown }>();
   readonly #read = new Set<string>();
+  /** Workflows that were given `Cancelled`, other than by the loser of a race. */
+  readonly #told = new Set<string>();
 
   constructor(options: WorkloadOptions) {
     this.#options = options;
@@ -59,13 +80,14 @@ export class Workflows {
     world.ledger(name).stream.consume(1, { hear: ({ data }) => this.#stored(data), gone: () => undefined });
   }
 
-  handlerOn(hostId: string): Handler {
+  handlerOn(hostId: string): WorkflowHandler {
     const { fleet, witness } = this.#options;
     const random = this.#options.random.fork(`workflows/${hostId}`);
     return async (task, context) => {
       witness.handlerStarted(hostId, task);
       const { clock } = fleet.world.host(hostId).ports(fleet.name);
       const seen: Seen = { steps: {}, a: [], b: [] };
+      const pause = () => new Promise<void>((resolve) => clock.setTimeout(resolve, random.below(300)));
       const step = async (name: string): Promise<void> => {
         seen.steps[name] = await context.step(name, async () => {
           const saved = this.#saved.get(`${task.id}/${name}`);
@@ -74,13 +96,24 @@ export class Workflows {
             witness.note(
               `attempt ${task.attempt} of ${task.id} runs step ${name}, which attempt ${saved.attempt} saved`,
             );
-          await new Promise<void>((resolve) => clock.setTimeout(resolve, random.below(300)));
+          await pause();
           if (random.next() < 0.05) throw Object.assign(new Error('on purpose'), { stack: '' });
           return `${hostId} ${task.attempt}`;
         });
       };
-      for (const [i, move] of (task.payload as Script).moves.entries())
-        await this.#play(move, `${move}-${i}`, { task, context, step, seen });
+      const script = task.payload as Script;
+      if (script.cleansUp) {
+        define(context, { cleanupMs: CLEANUP_MS });
+        await context.step('acquire', () => null);
+      }
+      try {
+        for (const [i, move] of script.moves.entries())
+          await this.#play(move, `${move}-${i}`, { task, context, step, pause, seen });
+      } catch (error) {
+        if ((error as Error).name === 'Cancelled')
+          await context.step('release', () => null, { cancellable: false });
+        throw error;
+      }
       return seen;
     };
   }
@@ -104,7 +137,7 @@ export class Workflows {
     return workload;
   }
 
-  async #play(move: Move, name: string, { task, context, step, seen }: Playing): Promise<unknown> {
+  async #play(move: Move, name: string, { task, context, step, pause, seen }: Playing): Promise<unknown> {
     const mark = `${(task.payload as Script).mark}/${name}`;
     switch (move) {
       case 'step':
@@ -113,6 +146,35 @@ export class Workflows {
         return Promise.all([1, 2, 3].map((n) => step(`${name}.${n}`)));
       case 'beside':
         return Promise.all([context.sleep(name, 200), step(`${name}.1`).then(() => step(`${name}.2`))]);
+      case 'caught': {
+        // It would succeed in the next attempt, and then both ways would be taken.
+        const risky = context.step(name, () =>
+          task.attempt % 2 === 0 ? null : Promise.reject(Object.assign(new Error('caught'), { stack: '' })),
+        );
+        return this.#keep(
+          context,
+          name,
+          await risky.then(
+            () => 'tried',
+            (error: Error) => (error.name === 'Cancelled' ? Promise.reject(error) : 'caught'),
+          ),
+        );
+      }
+      case 'race':
+        return this.#keep(
+          context,
+          name,
+          await Promise.race([1, 2].map((n) => context.step(`${name}.${n}`, () => pause().then(() => n)))),
+        );
+      case 'select': {
+        const losers = new AbortController();
+        const waits = [100, 100].map((ms, n) =>
+          context.sleep(`${name}.${n}`, ms, { signal: losers.signal }).then(() => n),
+        );
+        const winner = await Promise.race([...waits, context.step(name, () => pause().then(() => 'step'))]);
+        losers.abort();
+        return this.#keep(context, name, winner);
+      }
       case 'sleep':
         return context.sleep(name, 1_500);
       case 'call': {
@@ -140,6 +202,13 @@ export class Workflows {
     }
   }
 
+  /** Saves what the first attempt to get here saw, and compares every later one with it. */
+  async #keep(context: WorkflowContext, name: string, seen: unknown): Promise<void> {
+    const first = await context.step(`${name}.seen`, () => seen);
+    if (first !== seen)
+      this.#options.witness.note(`${name} gave ${String(first)}, and on replay ${String(seen)}`);
+  }
+
   #checkChildren(outcomes: readonly ChildOutcome[]): void {
     for (const { id, status } of outcomes) this.#options.witness.outcomeTold(id, status);
   }
@@ -147,10 +216,11 @@ export class Workflows {
   async #run(client: Fleet, mark: string, random: SeededRandom): Promise<void> {
     const { witness, fleet } = this.#options;
     const script = Array.from({ length: 2 + random.below(6) }, () => moves[random.below(moves.length)]);
-    const task = await client.submit({ type: 'flow', payload: { mark, moves: script }, ...retries });
+    const cancels = random.next() < 0.2;
+    const payload = { mark, moves: script, cleansUp: cancels && random.next() < 0.5 };
+    const task = await client.submit({ type: 'flow', payload, ...retries });
     witness.acknowledged(mark, task.id);
     const pause = () => new Promise<void>((resolve) => fleet.world.after(random.below(2_000), resolve));
-    const cancels = random.next() < 0.1;
     const others = [
       ...messageTypes.map((type) => this.#send(task, type, pause)),
       cancels ? pause().then(() => task.cancel()) : Promise.resolve(),
@@ -170,6 +240,8 @@ export class Workflows {
   #check({ id, status, result, error }: TaskOutcome, mayBeCancelled: boolean): void {
     const { witness } = this.#options;
     witness.outcomeTold(id, status);
+    if (this.#told.has(id) && this.#saved.has(`${id}/acquire`) && !this.#saved.has(`${id}/release`))
+      witness.note(`workflow ${id} was cancelled without its cleanup`);
     if (status !== 'completed') {
       const isExpected = status === 'cancelled' ? mayBeCancelled : expectedFailure.test(error?.message ?? '');
       if (!isExpected) witness.note(`workflow ${id} is ${status}: ${error?.message ?? ''}`);
@@ -188,7 +260,8 @@ export class Workflows {
     const { witness } = this.#options;
     for (const event of decodeEntry(data)?.events ?? []) {
       if (event.type !== 'task.saved') continue;
-      for (const { name, value, kind } of event.values ?? []) {
+      for (const { name, value, kind, journal } of event.values ?? []) {
+        if (journal?.mark === 'cancelled' && !/^(race|select)/.test(name)) this.#told.add(event.id);
         if (kind !== 'step') continue;
         const key = `${event.id}/${name}`;
         if (this.#saved.has(key)) witness.note(`step ${key} is saved twice`);
@@ -209,7 +282,8 @@ export class Workflows {
 
 interface Playing {
   readonly task: RunningTask;
-  readonly context: HandlerContext;
+  readonly context: WorkflowContext;
   readonly step: (name: string) => Promise<void>;
+  readonly pause: () => Promise<void>;
   readonly seen: Seen;
 }

@@ -1,0 +1,113 @@
+/** The patterns of the workflows guide: a saga, a timeout, a cleanup, a long conversation and a deployment. */
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { defineTask, type TaskHandler } from 'conclave';
+import { simulateFleet } from 'conclave/testing';
+
+const HOUR = 3_600_000;
+const DAY = 24 * HOUR;
+
+async function fleetOf(...tasks: TaskHandler[]) {
+  const simulation = simulateFleet({ seed: 1 });
+  await simulation.joinFleet({ id: 'ada', tasks });
+  return { ...simulation, fleet: await simulation.connectFleet() };
+}
+
+test('a saga that cannot ship refunds once, and fails', async () => {
+  const effects: string[] = [];
+  const charge = (_order: unknown, _key: string) => effects.push('charge');
+  const refund = (_order: unknown, _key: string) => effects.push('refund');
+  const ship = (_order: unknown) => Promise.reject(new Error('503 from the carrier'));
+  const saga = defineTask('order').handle(async ({ payload: order }, { step }) => {
+    await step('charge', ({ key }) => charge(order, key), { retries: 5, timeoutMs: 30_000 });
+    try {
+      await step('ship', () => ship(order), { retries: 3 });
+    } catch (error) {
+      await step('refund', ({ key }) => refund(order, key), { retries: 10 });
+      throw error;
+    }
+  });
+  const { fleet } = await fleetOf(saga);
+  expect((await (await fleet.submit({ type: 'order' })).outcome()).status).toBe('failed');
+  expect(effects).toEqual(['charge', 'refund']);
+});
+
+test('a quote that takes a day loses against the time limit', async () => {
+  const quote = defineTask('quote');
+  const buyer = defineTask('buy').handle(async ({ payload: order }, { call, receive, sleep }) => {
+    const winner = await Promise.race([
+      call('quote', quote.task(order)),
+      receive('stop', { type: 'stop' }).then(() => 'stopped'),
+      sleep('limit', HOUR).then(() => 'too late'),
+    ]);
+    return winner;
+  });
+  const { fleet } = await fleetOf(
+    buyer,
+    quote.handle((_, { sleep }) => sleep('think', DAY)),
+  );
+  expect(await (await fleet.submit({ type: 'buy' })).result()).toBe('too late');
+});
+
+test('a rented machine is destroyed after a cancellation', async () => {
+  const machines = new Set<string>();
+  const create = () => (machines.add('vm-1'), 'vm-1');
+  const destroy = (machine: string) => machines.delete(machine);
+  const rent = defineTask('rent', { cleanupMs: HOUR });
+  const renter = rent.handle(async (_, { step, sleep }) => {
+    const machine = await step('create', create);
+    try {
+      await sleep('use', DAY);
+    } finally {
+      await step('destroy', () => destroy(machine), { cancellable: false });
+    }
+  });
+  const { fleet, pass } = await fleetOf(renter);
+  const task = await fleet.submit(rent);
+  await pass(HOUR);
+  expect(machines.size).toBe(1);
+  await task.cancel();
+  expect([(await task.outcome()).status, machines.size]).toEqual(['cancelled', 0]);
+});
+
+test('a conversation outlives the limit of saved values', async () => {
+  const model = { answer: (summary: string, text: string) => `${Number(summary) + text.length}` };
+  const chat = defineTask('chat', {
+    payload: z.string(),
+    messages: z.object({ type: z.literal('say'), text: z.string() }),
+  });
+  const talker = chat.handle(async ({ payload }, { receive, step, continueAsNew }) => {
+    let summary = payload;
+    for (let turn = 0; turn < 100; turn += 1) {
+      const said = await receive(`said-${turn}`, { timeoutMs: DAY });
+      if (said === null) return summary;
+      summary = await step(`answer-${turn}`, () => model.answer(summary, said.text));
+    }
+    return continueAsNew(summary);
+  });
+  const { fleet } = await fleetOf(talker);
+  const task = await fleet.submit(chat, '0');
+  await Promise.all(Array.from({ length: 600 }, () => task.send({ type: 'say', text: 'x' })));
+  expect(await task.result()).toBe('600');
+});
+
+test('a new step runs only in the tasks that the new version starts', async () => {
+  const checked: string[] = [];
+  const checkFraud = (id: string) => checked.push(id);
+  const before = defineTask('checkout').handle((_, { receive }) => receive('paid'));
+  const checkout = defineTask('checkout', { version: 2 });
+  const after = checkout.handle(async ({ id, startVersion }, { step, receive }) => {
+    if (startVersion >= 2) await step('fraud', () => checkFraud(id));
+    return receive('paid');
+  });
+  const { fleet, pass, joinFleet } = await fleetOf(before);
+  const old = await fleet.submit({ type: 'checkout' });
+  await pass(1_000);
+  const recent = await fleet.submit(checkout);
+  await joinFleet({ id: 'bob', tasks: [after] });
+  for (const task of [fleet.handle(old.id, checkout), recent]) {
+    await task.send('yes');
+    expect(await task.outcome()).toMatchObject({ result: 'yes', agent: 'bob' });
+  }
+  expect(checked).toEqual([recent.id]);
+});
