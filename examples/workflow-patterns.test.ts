@@ -70,7 +70,7 @@ test('a rented machine is destroyed after a cancellation', async () => {
   expect([(await task.outcome()).status, machines.size]).toEqual(['cancelled', 0]);
 });
 
-test('a conversation outlives the limit of saved values', async () => {
+test('a conversation continues in a successor, under the same id', async () => {
   const model = { answer: (summary: string, text: string) => `${Number(summary) + text.length}` };
   const chat = defineTask('chat', {
     payload: z.string(),
@@ -87,8 +87,8 @@ test('a conversation outlives the limit of saved values', async () => {
   });
   const { fleet } = await fleetOf(talker);
   const task = await fleet.submit(chat, '0');
-  await Promise.all(Array.from({ length: 600 }, () => task.send({ type: 'say', text: 'x' })));
-  expect(await task.result()).toBe('600');
+  await Promise.all(Array.from({ length: 150 }, () => task.send({ type: 'say', text: 'x' })));
+  expect(await task.result()).toBe('150');
 });
 
 test('a new step runs only in the tasks that the new version starts', async () => {

@@ -15,6 +15,14 @@ export interface Played extends Omit<Observation, 'effects'> {
 
 const PROGRAMS = 4;
 const AGENTS = ['ada', 'bob', 'cleo'];
+/** Few heartbeats and probes, which otherwise take most of the time. */
+const settings = {
+  formatDelayMs: 1,
+  heartbeatIntervalMs: 2_500,
+  probeIntervalMs: 2_000,
+  leaderSilenceMs: 6_000,
+  standbysMax: 2,
+};
 /** Without faults, durations are long beside the fleet's own delays, so that the order of ends is certain. */
 const UNIT_MS = { calm: 15_000, faulty: 1_500 };
 
@@ -79,7 +87,7 @@ export async function play(seed: number, hasFaults: boolean): Promise<Played[]> 
     }),
   ];
   const join = (id: string, version: number) =>
-    simulation.joinFleet({ id, slots: 16, tasks: tasksOf(version), settings: { formatDelayMs: 1 } });
+    simulation.joinFleet({ id, slots: 16, tasks: tasksOf(version), settings });
   for (const id of AGENTS) await join(id, 1);
   const fleet = await simulation.connectFleet({ timeoutMs: 120_000 });
 
