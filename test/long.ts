@@ -62,6 +62,8 @@ export const longFiles: readonly string[] = [
   'test/conformance/nats.test.ts',
   'test/chaos/scenarios/servers.test.ts',
   'test/infra/secured.test.ts',
+  'test/limits/limits.test.ts',
+  'test/simulation/full-fleet.test.ts',
   'test/simulation/edges.test.ts',
   'test/simulation/when-and-where.test.ts',
   'test/simulation/waiting.test.ts',

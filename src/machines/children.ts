@@ -1,6 +1,6 @@
 /** An instance's actors during one step: which it starts and stops, and where its messages go. */
 import type { AnyActor, AnyEventObject } from 'xstate';
-import { NAME_LENGTH_MAX } from '../domain/durable/bounds.ts';
+import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../domain/durable/bounds.ts';
 import { firstCharacters } from '../lib/cut-text.ts';
 import { asSent } from '../sdk/standard-schema.ts';
 import { untyped, versionFieldsOf } from '../sdk/task-type.ts';
@@ -10,6 +10,7 @@ import type { StepEffect } from './effects.ts';
 import { ChildReference } from './references.ts';
 import type { StoredActor } from './stored.ts';
 import { advice, unsupported } from './unsupported.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 
 /** XState keeps a spawned actor that has ended until it is stopped, which would let a long-lived instance grow without limit. */
 const ENDED_KEPT = 100;
@@ -43,6 +44,12 @@ export class StepChildren {
     return this.#actors.filter((actor) => !forgotten.has(actor));
   }
 
+  /** Call after a transition. Throws `TOO_LARGE` if the leader would refuse the children. */
+  checkOpen(): void {
+    if (this.#actors.length > OPEN_CHILDREN_MAX)
+      checkCount(this.#actors.filter(({ end }) => end === undefined).length);
+  }
+
   /** Call when XState has created the actor. */
   adopt(actor: AnyActor): void {
     const { id, src, sessionId } = actor;
@@ -65,10 +72,7 @@ export class StepChildren {
     // The runtime validates the task or proposal.
     this.#effects.push({ kind: work.kind, child } as StepEffect);
     const isInvoked = this.#chart.invokes.get(id)?.has(src) === true;
-    const others = this.#actors.flatMap((each): StoredActor | [] => {
-      if (each.id !== id) return each;
-      return each.end === undefined ? { ...each, isReplaced: true } : [];
-    });
+    const others = this.#actors.some((each) => each.id === id) ? replaced(this.#actors, id) : this.#actors;
     this.#actors = [...others, { id, src, key, ...(isInvoked ? { isInvoked } : {}) }];
     return key;
   }
@@ -112,4 +116,20 @@ export class StepChildren {
   #keyOf(reference: unknown): string | null | undefined {
     return reference instanceof ChildReference ? reference.key : this.#created?.get(reference);
   }
+}
+
+/** Throws `TOO_LARGE` for more actors than a task may have. XState copies its children for each new one, so check before it goes on. */
+export function checkCount(actors: number): void {
+  if (actors <= OPEN_CHILDREN_MAX) return;
+  throw new ConclaveError(
+    'TOO_LARGE',
+    `an instance has at most ${OPEN_CHILDREN_MAX} open children and votes; spawn more as earlier ones end`,
+  );
+}
+
+function replaced(actors: readonly StoredActor[], id: string): StoredActor[] {
+  return actors.flatMap((each): StoredActor | [] => {
+    if (each.id !== id) return each;
+    return each.end === undefined ? { ...each, isReplaced: true } : [];
+  });
 }

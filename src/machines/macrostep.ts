@@ -14,7 +14,7 @@ import {
 import { asSent, received } from '../sdk/standard-schema.ts';
 import { isAddress } from './actors.ts';
 import type { DurableChart } from './chart.ts';
-import { StepChildren } from './children.ts';
+import { checkCount, StepChildren } from './children.ts';
 import type { MachineStep, StepEffect } from './effects.ts';
 import { ChildReference, revived, SelfReference, type Router } from './references.ts';
 import { statePaths, type StoredMachine, type PersistedState, type StoredTimer } from './stored.ts';
@@ -78,7 +78,7 @@ export class Macrostep implements Router {
       ...emptySystem,
       _relay: (_: unknown, target: unknown, event: AnyEventObject) => this.deliver(target, event),
       _sendInspectionEvent: (event: { type: string; actorRef: AnyActor; snapshot: AnyMachineSnapshot }) => {
-        if (event.type === '@xstate.actor') this.#created.push(event.actorRef);
+        if (event.type === '@xstate.actor') checkCount(this.#created.push(event.actorRef));
         else if (event.type === '@xstate.microstep') this.#count(event.snapshot);
       },
     };
@@ -190,6 +190,7 @@ export class Macrostep implements Router {
       // The loop also reaches what these functions add.
       for (const run of this.#deferred) run();
       this.#deferred.length = 0;
+      this.children.checkOpen();
     } catch (error) {
       const isToParent = error instanceof Error && error.message.includes("actor '#_parent'");
       throw isToParent ? unsupported(advice.sendParent) : error;

@@ -3,6 +3,8 @@ import type { AnyEventObject } from 'xstate';
 import { asSent } from '../sdk/standard-schema.ts';
 import type { DurableChart } from './chart.ts';
 import type { StoredTimer } from './stored.ts';
+import { SAVED_VALUE_BYTES_MAX } from '../domain/durable/bounds.ts';
+import { ConclaveError } from '../domain/model/errors.ts';
 
 type Timers = readonly StoredTimer[];
 
@@ -15,9 +17,16 @@ export interface DelayedRaise {
 
 /** The last time that a `Date` can hold. An infinite delay ends here. */
 const TIME_MAX = 8.64e15;
+/** A stored timer takes at least 40 bytes, so more would never fit into the stored state. */
+const TIMERS_MAX = Math.floor(SAVED_VALUE_BYTES_MAX / 40);
 
 /** Like `setTimeout`, a timer waits at least a millisecond, so it comes after every message that was stored before it was set. */
 export function withTimer(chart: DurableChart, timers: Timers, raise: DelayedRaise, now: number): Timers {
+  if (timers.length >= TIMERS_MAX)
+    throw new ConclaveError(
+      'TOO_LARGE',
+      `the instance has more timers than fit into its stored state of ${SAVED_VALUE_BYTES_MAX} bytes; keep the times in context, and set one timer for the earliest`,
+    );
   const { id = '', event, delay } = raise;
   const at = Math.min(Math.ceil(now + (delay >= 1 ? delay : 1)), TIME_MAX);
   const after = chart.delays.get(id);
@@ -54,7 +63,7 @@ export function earliest(timers: Timers): StoredTimer | undefined {
 }
 
 function replaced(timers: Timers, id: string): Timers {
-  return id === ''
+  return id === '' || !timers.some((timer) => timer.id === id)
     ? timers
     : timers.map((timer) => (timer.id === id ? { ...timer, isReplaced: true } : timer));
 }

@@ -75,6 +75,9 @@ export interface Answer<Value = unknown> {
 const TRY_MS = 2_000;
 /** Number of tries after which a call with `isRefusedSoon` accepts a refusal. */
 const REFUSALS_MAX = 3;
+/** Each open call beyond this number spreads the retries of refused ones over more time. The leader would ignore a flood of them. */
+const CROWD = 500;
+const CROWD_MS = 1;
 /** Do not retry with less time left than this: the reply would arrive too late and leave the outcome unknown. */
 const LAST_TRY_MS = 100;
 /** Stop retrying this long before the request key may expire, to allow for delivery and queueing delays. */
@@ -235,10 +238,12 @@ export class Caller {
         return;
       }
       if (outcome.kind !== 'timeout' && outcome.kind !== 'unusable') call.triesInDoubt -= 1;
-      const delay = backoffMs({ failures, baseMs: 50, maxMs: 500, chance: random.next() });
+      const spreadMs = outcome.kind === 'refused' ? Math.max(0, this.#calls.size - CROWD) * CROWD_MS : 0;
+      const chance = random.next();
+      const delay = backoffMs({ failures, baseMs: 50, maxMs: 500, chance }) + chance * spreadMs;
       const isOver = clock.now() + delay + LAST_TRY_MS >= call.deadline;
       const mayEnd = call.isRefusedSoon && call.triesInDoubt === 0 && failures >= REFUSALS_MAX;
-      const isFinal = outcome.kind === 'refused' && (mayEnd || !errorKinds[outcome.problem.code].isRetryable);
+      const isFinal = outcome.kind === 'refused' && (mayEnd || !mayPass(outcome.problem));
       if (isFinal) this.#fail(call, outcome);
       else if (isOver) this.#giveUp(call, outcome, failures);
       else clock.setTimeout(() => this.#try(call, failures + 1), delay);
@@ -334,6 +339,10 @@ export class Caller {
   }
 }
 
+function mayPass({ code, isLasting }: Problem): boolean {
+  return errorKinds[code].isRetryable && isLasting !== true;
+}
+
 function messageIn(outcome: Unanswered): string | null {
   return outcome.kind === 'refused' ? outcome.problem.message : null;
 }
@@ -359,7 +368,7 @@ function failure(outcome: Unanswered, call: Call, fleet: string, trouble: string
       if (code === 'FORBIDDEN' && call.triesInDoubt > 0)
         return errorOf({ ...outcome.problem, message: message + fateOf(call) });
       // A retryable refusal does not reveal whether an earlier try took effect, so a write in doubt reports `TIMEOUT`.
-      if (call.triesInDoubt === 0 || isRead(operation) || !errorKinds[code].isRetryable)
+      if (call.triesInDoubt === 0 || isRead(operation) || !mayPass(outcome.problem))
         return errorOf(outcome.problem);
       return new ConclaveError('TIMEOUT', message + fateOf(call));
     }

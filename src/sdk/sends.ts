@@ -16,7 +16,11 @@ export class Sends {
 
   constructor(options: SubmitsOptions) {
     this.#options = options;
-    this.#batcher = new Batcher(options.clock, (messages, asking) => this.#send(messages, asking));
+    this.#batcher = new Batcher(
+      options.clock,
+      (messages, asking) => this.#send(messages, asking),
+      recipientOf,
+    );
   }
 
   /** Resolves when the message is stored. */
@@ -42,4 +46,8 @@ export class Sends {
       `the leader returned ${receipts.length} receipts for ${messages.length} messages`,
     );
   }
+}
+
+function recipientOf({ id, type, name }: Outbound): string {
+  return id ?? `${type ?? ''} ${name ?? ''}`;
 }

@@ -18,7 +18,7 @@ export class Submits {
 
   constructor(options: SubmitsOptions) {
     this.#options = options;
-    this.#batcher = new Batcher(options.clock, (tasks, asking) => this.#send(tasks, asking));
+    this.#batcher = new Batcher(options.clock, (tasks, asking) => this.#send(tasks, asking), lineOf);
   }
 
   /** Resolves to the task's id once it is stored. Throws what `many` would throw for this task alone. */
@@ -53,4 +53,10 @@ export class Submits {
     if (ids.length === tasks.length) return ids;
     throw new ConclaveError('INTERNAL', `the leader returned ${ids.length} ids for ${tasks.length} tasks`);
   }
+}
+
+/** A task with a key or a name may exist already, and one with an approval has a limit of its own. */
+function lineOf({ idempotencyKey, name, approval }: TaskInput): string | null {
+  if (idempotencyKey !== undefined || name !== undefined) return null;
+  return approval === undefined ? 'plain' : 'approval';
 }

@@ -9,6 +9,8 @@ export const ProblemSchema = Type.Object({
   code: Type.Enum(Object.keys(errorKinds) as ErrorCode[]),
   message: Type.String(),
   fields: Type.Optional(Type.Array(Type.Object({ field: Type.String(), message: Type.String() }))),
+  /** Although the code is retryable, waiting does not help. */
+  isLasting: Type.Optional(Type.Boolean()),
 });
 
 export const JoinReplySchema = Type.Object({

@@ -3,6 +3,7 @@
 /** One saved value, as stored. */
 export const SAVED_VALUE_BYTES_MAX = 262_144;
 export const SAVED_VALUES_MAX = 1_000;
+export const TOO_MANY_VALUES = `a task keeps at most ${SAVED_VALUES_MAX} saved values; move some of its work into child tasks`;
 /** A task's saved values together with the unread results of its children. */
 export const SAVED_BYTES_MAX = 2_097_152;
 

@@ -15,6 +15,7 @@ import {
   OPEN_CHILDREN_MAX,
   SAVED_BYTES_MAX,
   SAVED_VALUES_MAX,
+  TOO_MANY_VALUES,
   UNREAD_STARTS_MAX,
 } from './bounds.ts';
 import { shortfallOf, shortfallText } from '../capacity/capacity.ts';
@@ -167,11 +168,7 @@ function savedGrowthOf(
 function refusalOfValues(task: Task, changes: TaskChanges, removals: Removals): Refusal | null {
   const { saved, savedBytes } = task.durable ?? empty;
   const count = saved.size + changes.values.filter(({ name }) => !saved.has(name)).length;
-  if (count > SAVED_VALUES_MAX)
-    return refused(
-      'TOO_LARGE',
-      `a task keeps at most ${SAVED_VALUES_MAX} saved values; move some of its work into child tasks`,
-    );
+  if (count > SAVED_VALUES_MAX) return refused('TOO_LARGE', TOO_MANY_VALUES);
   const growth = savedGrowthOf(task, changes, removals);
   if (growth <= 0 || savedBytes + growth <= SAVED_BYTES_MAX) return null;
   return refused(

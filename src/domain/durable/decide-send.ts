@@ -3,7 +3,14 @@ import { inheritedVersion, refusalOfVersions } from '../versions/decide-versions
 import { askedVersion, FIRST_VERSION, VERSIONS_FORMAT, type VersionFields } from '../versions/versions.ts';
 import { requireFormat } from '../formats/format.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
-import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
+import {
+  accepted,
+  refused,
+  refusedLastingly,
+  type DecisionContext,
+  type Refusal,
+  type Verdict,
+} from '../model/decision.ts';
 import { given } from '../model/fields.ts';
 import type { TaskId } from '../model/ids.ts';
 import type { MessageReceipt } from '../model/request-fields.ts';
@@ -17,6 +24,7 @@ import { wakesFor } from './durable.ts';
 import { failedHolderText, holderOf, lacksItsName, latestNamed, nameKeyOf, noNamedTask } from './names.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { latestOf } from '../lifetime/chains.ts';
+import { hasChildTasks } from '../capacity/reserve.ts';
 
 export type Address = { readonly id: TaskId } | { readonly type: string; readonly name: string };
 
@@ -49,6 +57,8 @@ export function decideSend(
   }
   const found = deliveriesOf(context.state, letters);
   if (found.kind === 'refused') return found;
+  const full = mailboxLimitOf(found.value.filter((delivery) => !mayDrainSoon(context, delivery)));
+  if (full !== null) return refusedLastingly(full);
   const starts = found.value.filter(({ task }) => task === null).length;
   const limit =
     (starts === 0 ? context.refusalOfNew?.() : newWorkLimitOf(context)) ??
@@ -123,6 +133,17 @@ function taskAt(state: FleetState, { to, once }: AddressedLetter): Task | undefi
 function noRecipient(state: FleetState, to: Address): Refusal {
   if ('id' in to) return refused('NOT_FOUND', noTask(to.id, state));
   return refused('NOT_FOUND', `${noNamedTask(to.type, to.name)} and open; send with orStart to start one`);
+}
+
+/** Longer than a call waits by default. */
+const SOON_MS = 30_000;
+
+/** Whether the delivery could fit into the mailbox soon, without another request that wakes or starts the task. */
+function mayDrainSoon({ state, at }: DecisionContext, { task, count, bytes }: Delivery): boolean {
+  if (task === null || count > UNREAD_MAX || bytes > UNREAD_BYTES_MAX) return false;
+  if (task.status !== 'suspended' && task.status !== 'scheduled') return true;
+  const isWoken = state.waking.has(task.spec.id) || hasChildTasks(task) || lacksItsName(state, task);
+  return isWoken || (task.dueAt ?? Infinity) <= at + SOON_MS;
 }
 
 /** Why a full fleet cannot take a delivery, or null. A task awaits it if it has read all others, or if it wakes the task. */

@@ -1,6 +1,13 @@
 /** Decisions about limits: setting and removing one, and failing a task that no window could ever admit. */
 import { requireFormat } from '../formats/format.ts';
-import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
+import {
+  accepted,
+  refused,
+  refusedLastingly,
+  type DecisionContext,
+  type Refusal,
+  type Verdict,
+} from '../model/decision.ts';
 import type { Task } from '../model/state.ts';
 import { ruleText, type LimitRule } from './limits-model.ts';
 import { exceededLimitOf } from './limits.ts';
@@ -35,7 +42,7 @@ export function decideLimit(context: DecisionContext, name: string, spec: LimitS
   if (known !== undefined && isSameRule(known, rule)) return accepted(null);
   if (known === undefined && limits.size >= LIMITS_MAX) {
     const remedy = 'remove one, or use one limit for a whole kind of groups, such as tenant:*';
-    return refused('LIMIT_REACHED', `the fleet has ${LIMITS_MAX} limits; ${remedy}`);
+    return refusedLastingly(`the fleet has ${LIMITS_MAX} limits; ${remedy}`);
   }
   const refusal = requireFormat(context, 3, 'a limit');
   if (refusal !== null) return refusal;

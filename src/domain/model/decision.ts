@@ -72,6 +72,11 @@ export function refused(code: ErrorCode, message: string, fields?: readonly Fiel
   return { kind: 'refused', problem: problem(code, message, fields) };
 }
 
+/** `LIMIT_REACHED` where waiting does not help, so that the caller does not retry. */
+export function refusedLastingly(message: string): Refusal {
+  return { kind: 'refused', problem: { code: 'LIMIT_REACHED', message, isLasting: true } };
+}
+
 /** Reason for rejecting new work because `keptBytesMax` is reached, or null. */
 export function bytesLimitOf({ state, settings }: DecisionContext): string | null {
   const { keptBytesMax } = settings;

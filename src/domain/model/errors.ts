@@ -92,6 +92,8 @@ export interface Problem {
   readonly code: ErrorCode;
   readonly message: string;
   readonly fields?: readonly FieldProblem[];
+  /** Although the code is retryable, a retry within the time of one call cannot succeed. */
+  readonly isLasting?: boolean;
 }
 
 export function problem(code: ErrorCode, message: string, fields?: readonly FieldProblem[]): Problem {

@@ -3,7 +3,13 @@
  * `type:scan`, `capability:gpu`, `tenant:acme`, `tenant:*`, or `*` for all tasks. `schedule:nightly` stops a
  * schedule's ticks. Any other name is an agent id.
  */
-import { accepted, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
+import {
+  accepted,
+  refused,
+  refusedLastingly,
+  type DecisionContext,
+  type Verdict,
+} from '../model/decision.ts';
 import { decideDrain, decideResume } from '../members/decide-members.ts';
 import type { AgentId } from '../model/ids.ts';
 import type { FleetState, Pause } from '../model/state.ts';
@@ -50,7 +56,7 @@ export function decidePause(context: DecisionContext, name: string): Verdict<nul
   const current = pauses.get(name);
   // A timed pause is replaced, so that the work stays paused beyond its time.
   if (current !== undefined && current.until === undefined) return accepted(null);
-  if (isFullOf(pauses, 'indefinite')) return refused('LIMIT_REACHED', `the fleet has ${PAUSES_MAX} pauses`);
+  if (isFullOf(pauses, 'indefinite')) return refusedLastingly(`the fleet has ${PAUSES_MAX} pauses`);
   const unprepared = prepareScheduleFor(context, 'pause', name);
   if (unprepared !== null) return unprepared;
   const tooOld = isGroupScopeName(name) ? requireFormat(context, 3, 'pausing a group') : null;

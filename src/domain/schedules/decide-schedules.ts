@@ -5,7 +5,14 @@ import { abbreviationProblem } from '../../lib/parse/zone-abbreviations.ts';
 import { refusalOfVersions } from '../versions/decide-versions.ts';
 import { requireFormat } from '../formats/format.ts';
 import { requireFormatOfVoters } from '../formats/wide-input.ts';
-import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
+import {
+  accepted,
+  refused,
+  refusedLastingly,
+  type DecisionContext,
+  type Refusal,
+  type Verdict,
+} from '../model/decision.ts';
 import { invalid } from '../model/errors.ts';
 import type { TaskId } from '../model/ids.ts';
 import { refusalOfTask } from '../tasks/decide-tasks.ts';
@@ -162,16 +169,12 @@ function limitOf(
   name: string,
   { bytes }: ScheduleDefinition,
 ): Refusal | null {
-  const others = [...state.schedules.values()].filter((each) => each.name !== name);
-  if (others.length >= SCHEDULES_MAX)
-    return refused(
-      'LIMIT_REACHED',
-      `the fleet has reached its limit of ${SCHEDULES_MAX} schedules: remove one`,
-    );
+  if (state.schedules.size >= SCHEDULES_MAX && !state.schedules.has(name))
+    return refusedLastingly(`the fleet has reached its limit of ${SCHEDULES_MAX} schedules: remove one`);
   const bytesMax = Math.floor(settings.keptBytesMax * BYTES_SHARE);
+  const others = [...state.schedules.values()].filter((each) => each.name !== name);
   if (others.reduce((sum, each) => sum + each.bytes, bytes) <= bytesMax) return null;
-  return refused(
-    'LIMIT_REACHED',
+  return refusedLastingly(
     `the tasks of all schedules may have ${bytesMax} bytes: use smaller payloads, or raise keptBytesMax`,
   );
 }

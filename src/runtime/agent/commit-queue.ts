@@ -3,13 +3,14 @@
  * that queue up meanwhile and only save values share the next report. Results of steps that are refused for the time being are kept
  * for `held-results.ts`.
  */
-import { errorKinds, errorOf, type Problem } from '../../domain/model/errors.ts';
+import { ConclaveError, errorKinds, errorOf, type Problem } from '../../domain/model/errors.ts';
 import type { ReportedOutput } from '../../domain/output/record-output.ts';
 import type { Changes } from '../../wire/messages/durable.ts';
 import { changesBytesOf } from './packed-changes.ts';
 import { RetryLater } from './retry-later.ts';
 import type { Shortage } from './shortage.ts';
 import type { HeldCommit, Unstored } from './held-results.ts';
+import { SAVED_VALUES_MAX, TOO_MANY_VALUES } from '../../domain/durable/bounds.ts';
 
 interface Commit {
   /** Already packed. */
@@ -28,6 +29,8 @@ export interface CommitQueueOptions {
   readonly retry: (again: () => void) => void;
   readonly shortage: Shortage;
   readonly bytesMax: number;
+  /** The values that the task had at its assignment, by name. */
+  readonly saved: ReadonlyMap<string, unknown>;
   readonly onEmpty: () => void;
 }
 
@@ -38,6 +41,8 @@ export class CommitQueue {
   readonly #options: CommitQueueOptions;
   readonly #waiting: Commit[] = [];
   #inFlight: readonly Commit[] = [];
+  /** Names of the values that its commits have added. */
+  readonly #added = new Set<string>();
   #number = 0;
   #refusals = 0;
   #closedBy: Error | null = null;
@@ -81,7 +86,7 @@ export class CommitQueue {
       this.#options.retry(() => this.#send());
       return;
     }
-    if (refusal === null) for (const { resolve } of sent) resolve();
+    if (refusal === null) for (const commit of sent) this.#stored(commit);
     else if (isTemporary) this.#postpone(sent, retryLaterFor(refusal, shortage.postpone()));
     else if (sent.length === 1) sent[0]?.reject(errorOf(refusal));
     else this.#waiting.unshift(...sent.map((each) => ({ ...each, mayShare: false })));
@@ -93,6 +98,23 @@ export class CommitQueue {
     this.#closedBy ??= reason;
     for (const { reject } of [...this.#inFlight, ...this.#waiting.splice(0)]) reject(reason);
     this.#sendNext();
+  }
+
+  #stored({ changes, resolve }: Commit): void {
+    for (const { name } of changes.values ?? []) if (!this.#options.saved.has(name)) this.#added.add(name);
+    resolve();
+  }
+
+  /** Refuses the commits that would add a value to a task that has the most. The leader would take a round trip for each. */
+  #refuseAdditions(): void {
+    const { saved } = this.#options;
+    if (saved.size + this.#added.size < SAVED_VALUES_MAX || this.#waiting.length <= 1) return;
+    const error = new ConclaveError('TOO_LARGE', TOO_MANY_VALUES);
+    for (const commit of this.#waiting.splice(0)) {
+      if (commit.changes.values?.some(({ name }) => !saved.has(name) && !this.#added.has(name)) === true)
+        commit.reject(error);
+      else this.#waiting.push(commit);
+    }
   }
 
   #postpone(commits: readonly Commit[], error: Error): void {
@@ -107,6 +129,7 @@ export class CommitQueue {
 
   #sendNext(): void {
     if (this.#postponedBy !== null) this.#postpone(this.#waiting.splice(0), this.#postponedBy);
+    this.#refuseAdditions();
     this.#refusals = 0;
     this.#inFlight = this.#waiting.splice(0, this.#sharing());
     if (this.isEmpty) this.#options.onEmpty();

@@ -98,6 +98,7 @@ export class Durable implements DurableAttempt, DurableControl {
     this.#commits = new CommitQueue({
       shortage: host.shortage,
       bytesMax: host.changesBytesMax,
+      saved: this.saved,
       send: (commit, changes, output) =>
         host.report({ kind: 'saved', id, attempt, commit, changes, ...(output && { output }) }),
       retry: (again) => host.clock.setTimeout(again, REFUSAL_RETRY_MS),

@@ -1,0 +1,106 @@
+/** Ten times each fixed limit is refused clearly, with work that grows no faster than the input, in bounded memory. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { root, tableRows, textOf } from '../support/docs.ts';
+import { excesses, titleOf } from './excesses.ts';
+import type { Measured } from './measure.ts';
+
+/** Limits that no input exceeds here, by the start of their row. A new limit belongs in `excesses.ts` if it refuses anything. */
+const unmeasured = {
+  'shed load rather than refuse an input; see floods.test.ts': [
+    'heartbeats processed per agent',
+    'time spent on one agent',
+    'time spent on all clients',
+    'requests waiting for the ledger',
+    'task ids that clients wait for',
+  ],
+  'follow from settings; see full-fleet.test.ts and small-ledger.test.ts': ['ledger size', 'snapshot size'],
+  'need more tasks than a small fleet has': ['a bulk change by'],
+  'count failures, not input': [
+    'losses together with other tasks',
+    'consecutive losses',
+    'attempts lost or taken back',
+    'retries refunded',
+    'wait for a retry',
+  ],
+  'bound what is kept or shown, and refuse nothing': [
+    'attempts retained',
+    'shapes of statecharts',
+    'ballots that `ask` returns',
+    'running steps that are shown',
+    'messages whose idempotency key lives',
+    'successors',
+    'retained when it suspends',
+    'finished children and votes',
+    'kept by the agent',
+    'kept by one agent',
+    'published by one agent',
+    'waiting for a slow reader',
+    'withheld during a replay',
+    'unsaved steps whose pieces',
+    'log stored with a failed attempt',
+    'attempts whose piece counts',
+    'tasks that one page scans',
+    'payloads and errors that one request searches',
+    'rows of [history]',
+    'causes that `failures` counts',
+    'failed tasks that `failures` scans',
+    'task types with rates',
+    'invalid fields in an error',
+    'reasons in a status',
+    'agents in an explanation',
+    'ended spawned actors',
+    'active leaf states',
+    'progress note',
+    "a handler's error",
+  ],
+};
+
+const HEAP_MIB = 384;
+/** Five times the input may take this many times the work. Quadratic work would take 25 times as much. */
+const GROWTH_MAX = 7;
+/** Well below the 15 s for which a call is retried. */
+const AT_ONCE_MS = 10_000;
+
+test('every fixed limit has a row, and every row a limit', () => {
+  const page = textOf('docs/reference/limits.md');
+  const limits = tableRows(page.slice(page.indexOf('\n## Fixed limits\n'))).map(([name = '']) => name);
+  const starts = [...new Set(excesses.map(({ limit }) => limit)), ...Object.values(unmeasured).flat()];
+  const rowOf = (start: string): string =>
+    limits.includes(start) ? start : (limits.find((limit) => limit.startsWith(start)) ?? start);
+  expect(starts.map(rowOf).toSorted()).toEqual(limits.toSorted());
+});
+
+describe('ten times the limit is refused', () => {
+  const measured = new Map<string, Measured>();
+
+  beforeAll(async () => {
+    const loader = join(root, 'test/support/typescript.mjs');
+    const args = [
+      `--max-old-space-size=${HEAP_MIB}`,
+      '--import',
+      loader,
+      join(import.meta.dirname, 'measure.ts'),
+    ];
+    // Cached code has no counters.
+    const env = { ...process.env, NODE_OPTIONS: '' };
+    const { stdout } = await promisify(execFile)(process.execPath, args, { env });
+    for (const line of stdout.trim().split('\n')) {
+      const each = JSON.parse(line) as Measured;
+      measured.set(each.title, each);
+    }
+  }, 1_200_000);
+
+  test.each(excesses.map((each) => [titleOf(each), each] as const))(
+    '%s',
+    (title, { code, names, mayWait }) => {
+      const { twice, tenTimes } = measured.get(title)!;
+      for (const run of [twice, tenTimes])
+        expect(run).toMatchObject({ code, message: expect.stringMatching(names), term: 1, problems: [] });
+      expect(tenTimes.calls).toBeLessThan(GROWTH_MAX * twice.calls);
+      expect(tenTimes.tookMs).toBeLessThan(mayWait === true ? 3 * AT_ONCE_MS : AT_ONCE_MS);
+    },
+  );
+});
