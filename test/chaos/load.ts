@@ -170,8 +170,8 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
     try {
       const isSaga = random.next() < SAGA_SHARE;
       const handle = await askOne('workflow', { sleepMs: 500, isSaga });
-      if (isSaga) return await mayCancel(handle);
-      for (const number of NOTES)
+      if (isSaga) await mayCancel(handle);
+      for (const number of isSaga ? [] : NOTES)
         await persistently(() => handle.send({ type: 'note', number }, { idempotencyKey: `note-${number}` }));
     } finally {
       outstanding -= 1;

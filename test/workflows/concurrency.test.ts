@@ -109,7 +109,7 @@ describe('receive', () => {
     const chat = defineTask('chat', { messages: z.object({ type: z.literal('say'), at: z.coerce.date() }) });
     const { fleet } = await stage([
       chat.handle(async (_, { receive, sleep }) => {
-        const first = await receive('first').catch((error: Error) => error.message);
+        const first = await receive('first').catch((error: unknown) => (error as Error).message);
         const { at } = await receive('second', { type: 'say' });
         await sleep('later', 1_000);
         return [first, at.getTime()];
@@ -215,10 +215,10 @@ test('a suspension aborts the signal, and a wrapper that throws at that does not
       Promise.race([
         sleep('nap', HOUR, { signal }).then(() => 'slept'),
         new Promise((_, reject) =>
-          signal.addEventListener(
-            'abort',
-            () => (reasons.push((signal.reason as Error).name), reject(signal.reason as Error)),
-          ),
+          signal.addEventListener('abort', () => {
+            reasons.push((signal.reason as Error).name);
+            reject(signal.reason as Error);
+          }),
         ),
       ]),
   });

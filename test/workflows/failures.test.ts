@@ -53,7 +53,7 @@ describe('a failure that the handler goes on from', () => {
     [
       'catch',
       (_, { step }) =>
-        step('ship', () => fail()).catch((error) =>
+        step('ship', () => fail()).catch((error: unknown) =>
           step('refund', () => 1).then(() => Promise.reject(error as Error)),
         ),
     ],
@@ -198,7 +198,7 @@ describe('the tries of a step', () => {
         step('a', ({ signal }) => new Promise(() => signals.push(signal)), {
           timeoutMs: 5_000,
           retries: 1,
-        }).catch((error: Error) => error.message),
+        }).catch((error: unknown) => (error as Error).message),
     });
     expect((await outcome('work')).result).toBe('step a took longer than 5 s');
     expect(signals.map(({ aborted }) => aborted)).toEqual([true, true]);
@@ -250,7 +250,7 @@ describe('a stored error', () => {
     const { outcome } = await stage({
       work: async (_, { step, sleep }) => {
         const thrown = await step('a', () => Promise.reject(declined()), { errors: [Declined] }).catch(
-          (error: Declined) => error,
+          (error: unknown) => error as Declined,
         );
         const returned = await step('b', () => ({ error: declined() }), { errors: [Declined] });
         await sleep('later', 1_000);

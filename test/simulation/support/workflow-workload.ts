@@ -12,6 +12,7 @@ import type {
   TaskHandle,
   TaskOutcome,
 } from '../../../src/index.ts';
+import { Cancelled } from '../../../src/sdk/steps/cancelled.ts';
 import { define } from '../../../src/sdk/steps/definition.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { SeededRandom } from '../../../src/simulation/index.ts';
@@ -110,8 +111,7 @@ export class Workflows {
         for (const [i, move] of script.moves.entries())
           await this.#play(move, `${move}-${i}`, { task, context, step, pause, seen });
       } catch (error) {
-        if ((error as Error).name === 'Cancelled')
-          await context.step('release', () => null, { cancellable: false });
+        if (error instanceof Cancelled) await context.step('release', () => null, { cancellable: false });
         throw error;
       }
       return seen;
@@ -156,7 +156,7 @@ export class Workflows {
           name,
           await risky.then(
             () => 'tried',
-            (error: Error) => (error.name === 'Cancelled' ? Promise.reject(error) : 'caught'),
+            (error: unknown) => (error instanceof Cancelled ? Promise.reject(error) : 'caught'),
           ),
         );
       }

@@ -101,7 +101,9 @@ export async function reference(program: Program, order?: readonly string[]): Pr
     (value) => (outcome = { value }),
     (error: unknown) => (outcome = { value: nameOf(error) }),
   );
-  for (await letPromisesRun(); outcome === undefined; await letPromisesRun()) {
+  for (;;) {
+    await letPromisesRun();
+    if (outcome !== undefined) break;
     const choices = [...open]
       .flatMap(([id, each]) => choicesOf(id, each))
       .sort((a, b) => a.ending.at - b.ending.at || 0);
