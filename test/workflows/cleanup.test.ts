@@ -1,4 +1,4 @@
-/** A graceful cancellation that meets a crash. */
+/** Cancellations that meet a crash, inner steps and open waits. */
 import { expect, test } from 'vitest';
 import { Cancelled, defineTask } from '../../src/index.ts';
 import { DAY, HOUR, stage } from '../simulation/support/workflow-stage.ts';
@@ -25,4 +25,45 @@ test('waits for a step that a crash has cut off, and then cleans up after it', a
   await simulation.worker('bob');
   expect((await task.outcome()).status).toBe('cancelled');
   expect(seen).toEqual([true, true, false, 'vm-1']);
+});
+
+test('ends the tries of an inner step, unless that is not cancellable', async () => {
+  const seen: unknown[] = [];
+  const simulation = await stage([
+    defineTask('rent', { cleanupMs: HOUR }).handle(async (_, { step }) => {
+      const tries = { retries: 9, backoff: { firstMs: 10_000 } };
+      const poll = () => Promise.reject(new Error(String(seen.push('poll'))));
+      await step('outer', () =>
+        Promise.all([
+          step('poll', poll, tries),
+          step('pay', ({ signal }) => simulation.sleep(2_000).then(() => seen.push(signal.aborted)), {
+            cancellable: false,
+          }),
+        ]),
+      ).catch((error: unknown) => seen.push(error instanceof Cancelled));
+    }),
+  ]);
+  const task = await simulation.fleet.submit({ type: 'rent' });
+  await simulation.pass(1_000);
+  await task.cancel();
+  expect((await task.outcome()).status).toBe('cancelled');
+  expect(seen).toEqual(['poll', false, true]);
+});
+
+test('a type without cleanupMs runs its whole finally block, also while it watches for a message', async () => {
+  const seen: unknown[] = [];
+  const simulation = await stage({
+    work: async (_, { step, receive }) => {
+      try {
+        await Promise.all([step('work', () => simulation.sleep(5_000)), receive('stop')]);
+      } finally {
+        seen.push(await step('undo', () => 'ran').catch((error: Error) => error.message));
+      }
+    },
+  });
+  const task = await simulation.fleet.submit({ type: 'work' });
+  await simulation.pass(1_000);
+  await task.cancel();
+  await simulation.pass(5_000);
+  expect(seen).toEqual(['cancelled']);
 });

@@ -1,7 +1,9 @@
 /** Steps and waits side by side: races, losers, work that is not awaited, plain I/O between steps, and changed code. */
+import { getEventListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineTask, type WorkflowHandler } from '../../src/index.ts';
+import { durableOf } from '../../src/runtime/agent/durable-attempt.ts';
 import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 
 describe('a race', () => {
@@ -132,6 +134,55 @@ test('two waits at once are refused below ledger format 4, where parallel steps 
   expect((await outcome('waits', { maxRetries: 0 })).error?.code).toBe('CONFLICT');
   expect((await fleet.tasks({ type: 'child' })).total).toBe(0);
   expect((await outcome('steps')).result).toEqual([1, 2, null]);
+});
+
+test('waits that share a signal add one listener to it, and are all withdrawn', async () => {
+  const listeners: number[] = [];
+  const { outcome } = await stage({
+    work: async (_, { sleep }) => {
+      const all = new AbortController();
+      const naps = Array.from({ length: 20 }, (_, i) => sleep(`nap-${i}`, DAY, { signal: all.signal }));
+      listeners.push(getEventListeners(all.signal, 'abort').length);
+      await sleep('limit', HOUR);
+      all.abort();
+      return (await Promise.allSettled(naps)).filter(({ status }) => status === 'rejected').length;
+    },
+  });
+  expect({ result: (await outcome('work')).result, listeners }).toEqual({ result: 20, listeners: [1, 1] });
+});
+
+describe('beside a call that has nearly all children open that a task may have', () => {
+  const tasks = (length: number, type: string) => Array.from({ length }, () => ({ type }));
+
+  test('another call does not use a saved value for each of its short rounds', async () => {
+    const { outcome } = await stage({
+      quick: () => 1,
+      work: async (_, context) => {
+        const { call, sleep } = context;
+        const quick = sleep('first', 1).then(() => call('quick', tasks(5, 'quick')));
+        await Promise.race([call('slow', tasks(999, 'unserved')), quick]);
+        await sleep('again', 1);
+        return [...durableOf(context).saved.keys()].sort();
+      },
+    });
+    expect((await outcome('work')).result).toEqual(['again', 'first', 'quick', 'slow']);
+  });
+
+  test('a vote waits for room', async () => {
+    const { outcome } = await stage({
+      work: async (_, { call, ask, step, sleep }) => {
+        const room = new AbortController();
+        call('all', tasks(1_000, 'unserved'), { signal: room.signal }).catch(() => undefined);
+        await step('later', () => 1);
+        const [vote] = await Promise.all([
+          ask('vote', { type: 'go' }),
+          sleep('limit', 1_000).then(() => room.abort()),
+        ]);
+        return vote.status;
+      },
+    });
+    expect((await outcome('work', { maxRetries: 0 })).result).toBe('rejected');
+  });
 });
 
 describe('work that is not awaited', () => {

@@ -142,7 +142,9 @@ export class Durable implements DurableAttempt, DurableControl {
           for (const message of messages) news.messages.push(unpackedMessage(message));
           news.at = now ?? news.at;
         },
-        onDone: (isComplete) => (isComplete ? resolve(news) : void this.handBack()),
+        // After a cancellation or a time limit, the handler still runs its `finally` blocks.
+        onDone: (isComplete) =>
+          isComplete || this.interruption?.isVisible === true ? resolve(news) : void this.handBack(),
         onError: (error) => void this.fail(error),
       });
     });

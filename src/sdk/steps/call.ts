@@ -40,6 +40,8 @@ interface Call extends ChildOptions {
 
 /** What the leader adds to each child in the ledger. */
 const CHILD_BYTES = 300;
+/** Beside other calls a round can be very short. Fewer ends than this stay unread, so that parts do not use up the saved values. */
+const ROUND_STORED_MIN = 100;
 /** The smallest outcome that can be saved: an id, a status and a result of one digit. */
 const OUTCOME_BYTES_MIN = bytesOf({ id: '0'.repeat(26), status: 'completed', result: 0 }) + 1;
 /** The last round needs no room, since its ends may stay unread. */
@@ -109,9 +111,9 @@ async function run(call: Call, operation: Operation): Promise<End> {
     if (record.outcomes.length + ends.length === record.count) return finished(call, operation, record, ends);
     // A failure stays unread, so that a retry of its child can still replace it.
     const failure = call.settled === true ? -1 : ends.findIndex(({ status }) => status !== 'completed');
-    await record
-      .store(operation, failure === -1 ? ends : ends.slice(0, failure))
-      .catch((error: unknown) => journal.fail(error, operation));
+    const storable = failure === -1 ? ends : ends.slice(0, failure);
+    if (storable.length >= ROUND_STORED_MIN)
+      await record.store(operation, storable).catch((error: unknown) => journal.fail(error, operation));
   }
 }
 

@@ -95,6 +95,7 @@ async function stored(journal: Journal, operation: Operation, changes: Changes):
     await journal.commit({ ...changes, values: [journal.recorder.open(operation, null)] });
     return null;
   } catch (error) {
+    journal.recorder.refused(operation);
     return failedEnd(error);
   }
 }

@@ -14,6 +14,7 @@ import { misuse } from './names.ts';
 import { forever, type Operation, type StepTry, type OpenWait } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';
 import type { Recorder } from './recorder.ts';
+import { releaseScopes } from './step-scope.ts';
 import type { Finished, Delivery } from './delivery.ts';
 import { noteOf, wakeOf } from './wake.ts';
 
@@ -69,7 +70,7 @@ export class Ending implements Supervisor {
     // A step that is still running may need its inner steps to finish.
     const isClosed = scope === null ? attempt.isEnding || this.hasReturned : scope.state === 'abandoned';
     if (isClosed || this.#isOver) {
-      if (scope === null && typeof step === 'string' && !this.hasReturned) late.arrived({ step: step });
+      if (scope === null && typeof step === 'string' && !this.hasReturned) late.arrived({ step });
       return forever();
     }
     if (interruption === null) return null;
@@ -153,6 +154,7 @@ export class Ending implements Supervisor {
     this.#isOver = true;
     delivery.stop();
     late.stop();
+    releaseScopes(this.#journal);
     for (const { running, release } of open) {
       running?.abandon(reason);
       release?.();
@@ -165,6 +167,9 @@ export class Ending implements Supervisor {
     if (this.#returned === null) return !journal.attempt.isEnding;
     if (!this.#hasDroppedLosers) this.#dropLosers();
     if (journal.attempt.isEnding) return false;
+    // What an outer step has left behind when it returned, such as the loser of its race.
+    for (const each of journal.open)
+      if (each.scope?.state === 'ended' && isLoser(each)) journal.drop(each, lost);
     if (journal.open.size + journal.saving > 0) return true;
     if (journal.outbox.inFlight === 0) this.#complete(this.#returned);
     return false;

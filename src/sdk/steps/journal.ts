@@ -30,6 +30,7 @@ import { Recorder, type Place } from './recorder.ts';
 import { Delivery, type Finished, type PlacedEnd, type DeliveryHost } from './delivery.ts';
 import { Replay, sinceIn } from './replay.ts';
 import { enclosingScope } from './step-scope.ts';
+import { WaitSignals } from './wait-signals.ts';
 
 export class Journal implements DeliveryHost {
   readonly attempt: DurableAttempt;
@@ -58,6 +59,7 @@ export class Journal implements DeliveryHost {
   #gated: (() => void)[] = [];
   /** The places of failures that are not stored yet. */
   readonly #places = new WeakMap<End, Place>();
+  readonly #signals = new WaitSignals((operation) => this.#withdrawIfAborted(operation));
   readonly #definition: () => Definition;
   #delivered = 0;
   #openWaits = 0;
@@ -324,12 +326,7 @@ export class Journal implements DeliveryHost {
       return;
     }
     if (kind === 'step' && scope === null) this.#steps.add(operation);
-    const { signal } = behaviour;
-    if (signal !== undefined) {
-      const withdraw = (): void => this.#withdrawIfAborted(operation);
-      signal.addEventListener('abort', withdraw);
-      operation.release = () => signal.removeEventListener('abort', withdraw);
-    }
+    if (behaviour.signal !== undefined) operation.release = this.#signals.listen(behaviour.signal, operation);
     if (saved !== undefined || !this.isAstray) this.#work(operation);
     else void new Promise<void>((resolve) => this.#gated.push(resolve)).then(() => this.#work(operation));
   }
@@ -382,6 +379,7 @@ export class Journal implements DeliveryHost {
 
   #giveUp({ keys }: OpenWait): void {
     const cancel = keys?.() ?? [];
+    for (const key of cancel) this.mailbox.open.delete(key);
     if (cancel.length > 0) this.outbox.add({ cancel }, 'soon');
   }
 

@@ -3,6 +3,7 @@ import type { JournalEntry } from '../../domain/durable/durable-model.ts';
 import type { StepKind } from '../../domain/durable/step-kinds.ts';
 import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
 import type { Changes } from '../../wire/messages/durable.ts';
+import { Cancelled } from './cancelled.ts';
 import type { StepScope } from './step-scope.ts';
 import type { ErrorClass } from './steps.ts';
 
@@ -142,6 +143,10 @@ export class Operation {
   /** Unique within a task, and the same in every attempt. */
   get id(): string {
     return idOf(this.name, this.use);
+  }
+
+  ignores(reason: unknown): boolean {
+    return this.behaviour.cancellable === false && reason instanceof Cancelled;
   }
 
   settle(outcome: Settlement): void {

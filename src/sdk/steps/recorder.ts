@@ -65,6 +65,11 @@ export class Recorder {
     return this.#inner.get(name) ?? this.#attempt.saved.get(name);
   }
 
+  /** Call when the leader has refused the record of an operation's beginning. */
+  refused({ name }: Operation): void {
+    this.#inner.delete(name);
+  }
+
   nextOrder(): number {
     return (this.#lastOrder += 1);
   }

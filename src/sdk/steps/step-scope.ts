@@ -3,10 +3,15 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 
 interface Step {
   readonly running: StepScope<Step> | null;
+  /** Whether an abort of its outer step for this reason leaves it alone. */
+  ignores(reason: unknown): boolean;
 }
 
 const storage = new AsyncLocalStorage<StepScope<Step>>();
+/** Functions that are running, and owners in `retaining`. */
 let open = 0;
+/** Owners with a try that has thrown. Its other branches may still be running, and must not pass for the handler's own. */
+const retaining = new WeakSet<object>();
 
 export class StepScope<Operation extends Step> {
   /** The journal. */
@@ -34,7 +39,7 @@ export class StepScope<Operation extends Step> {
 
   abort(reason: unknown): void {
     (this.#abort ??= new AbortController()).abort(reason);
-    for (const { running } of this.inner) running?.abort(reason);
+    for (const each of this.inner) if (!each.ignores(reason)) each.running?.abort(reason);
   }
 
   abandon(reason: unknown): void {
@@ -42,17 +47,34 @@ export class StepScope<Operation extends Step> {
     this.abort(reason);
   }
 
+  /** After a failure the state stays `running`, and the caller changes it. */
   async run<T>(fn: () => T): Promise<Awaited<T>> {
     open += 1;
     try {
-      return await storage.run(this, fn);
-    } finally {
+      const result = await storage.run(this, fn);
       if (this.state === 'running') this.state = 'ended';
-      open -= 1;
-      // Before Node.js 24, an enabled storage slows down every promise in the process.
-      if (open === 0) storage.disable();
+      return result;
+    } catch (error) {
+      if (this.state === 'running' && !retaining.has(this.owner)) {
+        retaining.add(this.owner);
+        open += 1;
+      }
+      throw error;
+    } finally {
+      leave();
     }
   }
+}
+
+/** Call when the owner's attempt has ended. */
+export function releaseScopes(owner: object): void {
+  if (retaining.delete(owner)) leave();
+}
+
+function leave(): void {
+  open -= 1;
+  // Before Node.js 24, an enabled storage slows down every promise in the process.
+  if (open === 0) storage.disable();
 }
 
 /** The try of the owner's step that the calling code belongs to, or null. */

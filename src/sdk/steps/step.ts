@@ -38,6 +38,8 @@ interface TryRecord {
 }
 
 const ERROR_LENGTH_MAX = 200;
+/** Longest time that a failed try waits for its inner steps, so that their results are not lost. */
+const INNER_MS_MAX = 10_000;
 
 export function step(
   journal: Journal,
@@ -97,6 +99,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     const isCutOff = operation.saved !== undefined && until === undefined;
     if (!isCutOff && journal.cancelledAt(operation) !== null)
       return interruptedEnd(operation, journal.cleanup.error());
+    if (until !== undefined && isOuterAborted(operation)) return failedEnd(operation.scope?.signal.reason);
     const current = new StepScope(journal, operation);
     let error: unknown;
     try {
@@ -107,8 +110,11 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (!journal.open.has(operation)) return forever();
     if (deferralOf(error) !== null) return journal.fail(error, operation);
     if (attempt.interruption !== null) return interrupted(journal, operation, error);
-    const isLast = tries > retries || isFinal(journal, error) || journal.cancelledAt(operation) !== null;
-    await endInner(journal, current);
+    const isCancelled = journal.cancelledAt(operation) !== null || isOuterAborted(operation);
+    const isLast = tries > retries || isFinal(journal, error) || isCancelled;
+    if (isLast && current.inner.length === 0 && current.state === 'running') current.state = 'ended';
+    else await abandon(journal, current, error);
+    if (!journal.open.has(operation)) return forever();
     const said =
       retries === 0 ? {} : { error: firstCharacters(taskErrorOf(error).message, ERROR_LENGTH_MAX) };
     if (isLast || attempt.isEnding) {
@@ -132,7 +138,7 @@ function called({ journal, taskId, fn, timeoutMs }: Step, current: StepTry, trie
   journal.executing.add(operation);
   journal.hasRunStep = true;
   if (journal.cancelledAt(operation) !== null) current.abort(journal.cleanup.error());
-  else if (operation.scope?.isAborted === true) current.abort(operation.scope.signal.reason);
+  else if (isOuterAborted(operation)) current.abort(operation.scope?.signal.reason);
   const key = attempt.generation === 0 ? `${taskId}/${name}` : `${taskId}.${attempt.generation}/${name}`;
   const info: TryInfo = {
     key,
@@ -149,7 +155,7 @@ function called({ journal, taskId, fn, timeoutMs }: Step, current: StepTry, trie
       reject(error);
       current.abandon(error);
     });
-    current.signal.addEventListener('abort', () => current.state === 'abandoned' && stop());
+    operation.release = stop;
     result.finally(stop).then(resolve, reject);
   });
 }
@@ -203,11 +209,28 @@ function isFinal({ failures }: Journal, error: unknown): boolean {
   return error instanceof DoNotRetry || failures.blame(error)?.isStored === true;
 }
 
-/** Lets the next try use the names of the inner steps again. Those that have ended are not run again. */
-async function endInner(journal: Journal, current: StepTry): Promise<void> {
+function isOuterAborted(operation: Operation): boolean {
+  const { scope } = operation;
+  return scope?.isAborted === true && !operation.ignores(scope.signal.reason);
+}
+
+/**
+ * Ends a failed try as a failed attempt ends: it begins nothing more, and its running inner steps get some time to finish. The next try
+ * may use their names again, and does not run those that have ended.
+ */
+async function abandon(journal: Journal, current: StepTry, error: unknown): Promise<void> {
+  const running = current.state === 'abandoned' ? [] : current.inner.filter((each) => journal.open.has(each));
+  current.state = 'abandoned';
+  if (running.length > 0)
+    await new Promise<void>((resolve) => {
+      const stop = (current.operation.release = journal.attempt.setTimer(INNER_MS_MAX, 'local', resolve));
+      void Promise.allSettled(running.map(({ promise }) => promise)).then(() => (stop(), resolve()));
+    });
+  current.abort(error);
   for (const inner of current.inner) {
-    if (current.state === 'abandoned') journal.drop(inner, current.signal.reason);
-    else await inner.promise.catch(() => undefined);
+    // The try has failed anyway, so a failure that it never awaited is not lost.
+    inner.promise.isObserved = true;
+    journal.drop(inner, error);
     releaseNames(journal, inner);
   }
   journal.failures.forget(current);
@@ -234,9 +257,16 @@ function pause(journal: Journal, operation: Operation, until: number): Promise<v
       note: `waits to try step ${operation.name} again`,
     });
   void journal.outbox.flush();
-  return new Promise(
-    (resolve) => (operation.release = attempt.setTimer(until - attempt.now(), 'ledger', resolve)),
-  );
+  if (isOuterAborted(operation)) return Promise.resolve();
+  // An abort of the outer step reaches it as it would reach a try.
+  const resting = (operation.running = new StepScope(journal, operation));
+  return new Promise((resolve) => {
+    operation.release = attempt.setTimer(until - attempt.now(), 'ledger', resolve);
+    resting.signal.addEventListener('abort', () => {
+      operation.release?.();
+      if (resting.state !== 'abandoned') resolve();
+    });
+  });
 }
 
 function pauseMs({ journal, backoff = {} }: Step, failures: number): number {

@@ -1,5 +1,5 @@
 /** `sleep`, `ask` and `receive`. Each saves a record when it begins to wait, and replaces it with its answer. */
-import { NAME_LENGTH_MAX } from '../../domain/durable/bounds.ts';
+import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../../domain/durable/bounds.ts';
 import { isRecord } from '../../domain/model/fields.ts';
 import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
 import { roundVoteTimeout } from '../../wire/durations.ts';
@@ -76,6 +76,7 @@ export function ask(
   options: WaitOptions = {},
 ): Promise<unknown> {
   const { mailbox, outbox, recorder } = journal;
+  const hasRoom = (): boolean => mailbox.open.size < OPEN_CHILDREN_MAX;
   const open = (operation: Operation): void => {
     const proposal = copyOfInput(given, 'proposal');
     roundVoteTimeout(proposal);
@@ -96,6 +97,12 @@ export function ask(
     replay: ({ value }) => ({ value: { ballots: [], ...(value as AskResult) } }),
     run: async (operation) => {
       const isMissing = !mailbox.votes.has(name) && !mailbox.open.has(name);
+      while (isMissing && !hasRoom())
+        await journal.park(operation, {
+          note: `waits for room to open the vote ${name}`,
+          keys: () => [],
+          arrivedAt: () => (hasRoom() ? 0 : null),
+        });
       if (isMissing && journal.cancelledAt(operation) === null) open(operation);
       const arrivedAt = (): number | null => mailbox.votes.get(name)?.at ?? null;
       await journal.park(operation, { note: `waits for the vote ${name}`, keys: () => [name], arrivedAt });

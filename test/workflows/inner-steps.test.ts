@@ -1,0 +1,76 @@
+/** Steps, `start` and `send` inside the function of a step. */
+import { expect, test } from 'vitest';
+import { MINUTE, stage } from '../simulation/support/workflow-stage.ts';
+
+const fail = (): never => {
+  throw new Error('503');
+};
+const endless = (signals: AbortSignal[]) => (step: { signal: AbortSignal }) =>
+  new Promise(() => signals.push(step.signal));
+const limits = { maxRetries: 0, runTimeoutMs: MINUTE };
+
+test('a send that was refused is tried again with its outer step', async () => {
+  const { outcome } = await stage({
+    work: (_, { step, send }) =>
+      step('outer', () => send('tell', { type: 'inbox', name: 'absent' }, 1), { retries: 1 }),
+  });
+  expect((await outcome('work', limits)).error?.code).toBe('NOT_FOUND');
+});
+
+test('the loser of a race inside a step does not keep the task from completing', async () => {
+  const signals: AbortSignal[] = [];
+  const { outcome } = await stage({
+    work: (_, { step }) =>
+      step('outer', () => Promise.race([step('slow', endless(signals)), step('fast', () => 'fast')])),
+  });
+  expect((await outcome('work', limits)).result).toBe('fast');
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+});
+
+test.each(['an inner step', 'plain I/O'])(
+  'a branch of a failed try that is busy with %s leaves its next step to the next try',
+  async (busy) => {
+    const ran: string[] = [];
+    const simulation = await stage({
+      work: (_, { step }) => {
+        const io = () => simulation.sleep(100);
+        const branch = async () => {
+          await (busy === 'plain I/O' ? io() : step('first', () => io().then(() => ran.push('first'))));
+          await step('second', () => ran.push('second'));
+        };
+        return step(
+          'outer',
+          ({ attempt }) => Promise.all([step('flaky', () => attempt > 1 || fail()), branch()]),
+          { retries: 1 },
+        );
+      },
+    });
+    expect((await simulation.outcome('work', limits)).status).toBe('completed');
+    expect(ran).toEqual(busy === 'plain I/O' ? ['second'] : ['first', 'second']);
+  },
+);
+
+test('a failed step throws although an inner step never ends', async () => {
+  const signals: AbortSignal[] = [];
+  const { outcome } = await stage({
+    work: (_, { step }) =>
+      step('outer', () => Promise.all([step('a', fail), step('b', endless(signals))])).catch(() => 'caught'),
+  });
+  expect((await outcome('work', limits)).result).toBe('caught');
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+});
+
+test('a failure that a failed try did not get to await does not fail the attempt', async () => {
+  const { outcome } = await stage({
+    work: (_, { step }) =>
+      step(
+        'outer',
+        async ({ attempt }) => {
+          const [a, b] = ['a', 'b'].map((name) => step(name, () => (attempt > 1 ? name : fail())));
+          return [await a, await b];
+        },
+        { retries: 1 },
+      ),
+  });
+  expect((await outcome('work', limits)).result).toEqual(['a', 'b']);
+});
