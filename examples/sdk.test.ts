@@ -278,6 +278,12 @@ test('fleet.resume', async () => {
   expect((await fleet.agent('ada')).state).toBe('alive');
 });
 
+test('fleet.lowerVersion', async () => {
+  const task = await fleet.submit(scan, { path: '/etc' }, { minVersion: 2 });
+  expect(await fleet.lowerVersion(scan, 1, { reason: 'rolled back' })).toEqual({ count: 1 });
+  await task.result();
+});
+
 test('fleet.remove', async () => {
   const lost = await joinFleet({ id: 'lost' });
   await fleet.remove('lost');

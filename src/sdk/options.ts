@@ -108,7 +108,7 @@ export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
    */
   readonly whileLeading?: WhileLeading | undefined;
   /**
-   * XState's `inspect` option, a function or an observer, positiveNumber, for this agent's own statecharts. Events hold no payloads, results or
+   * XState's `inspect` option, a function or an observer, for this agent's own statecharts. Events hold no payloads, results or
    * credentials. Default none.
    */
   readonly inspect?: Inspect | undefined;

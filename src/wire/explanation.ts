@@ -4,6 +4,7 @@ import { memberStates, taskStatuses } from '../domain/model/statuses.ts';
 import {
   Closed,
   Count,
+  Described,
   described,
   Flag,
   Nullable,
@@ -80,6 +81,12 @@ export const ExplanationViewSchema = Closed({
   until: Nullable(Type.Number(), 'time of its next step, or null'),
   limits: Type.Optional(
     Type.Array(HoldSchema, described('the limits that hold it, longest first; absent if none does')),
+  ),
+  missingVersion: Type.Optional(
+    Described('only if the agents of its type all have a lower version than it needs', {
+      needed: Count('the version that it needs'),
+      highest: Nullable(Type.Integer(), 'the highest version of these agents; null if none announces one'),
+    }),
   ),
   proposal: Nullable(BallotsSchema, 'the vote that it waits for, or null'),
   run: Nullable(RunSchema, 'the current attempt, or null'),

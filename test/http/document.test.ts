@@ -100,6 +100,7 @@ test('it is OpenAPI 3.1 and has every route, with an id, a tag and a summary', a
     'POST /coordination/session',
     'POST /coordination/tasks',
     'POST /coordination/tasks/cancel',
+    'POST /coordination/tasks/lower-version',
     'POST /coordination/tasks/messages',
     'POST /coordination/tasks/retry',
     'POST /coordination/tasks/{task_id}/messages',

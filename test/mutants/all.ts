@@ -25,6 +25,7 @@ import { topology } from './topology.ts';
 import { tasks } from './tasks.ts';
 import { writing } from './writing.ts';
 import { taskOptions } from './task-options.ts';
+import { versions } from './versions.ts';
 import { waiting } from './waiting.ts';
 
 export const mutants: readonly Mutant[] = [
@@ -49,6 +50,7 @@ export const mutants: readonly Mutant[] = [
   ...repairs,
   ...lifetime,
   ...machines,
+  ...versions,
   ...steps,
   ...output,
 ];

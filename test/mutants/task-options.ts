@@ -32,7 +32,7 @@ export const taskOptions: readonly Mutant[] = [
     rule: 'tasks, expiry',
     breaks: 'an expired task is assigned before its timer is handled',
     file: 'src/domain/placement/decide-placement.ts',
-    find: 'if (expireIfDue(context, context.state.tasks.get(id))) return;',
+    find: 'if (expireIfDue(context, task)) return;',
     replace: '',
     tests: of('unit/task-options', 'placement does not assign an expired task, and goes on with the others'),
   },

@@ -1,7 +1,8 @@
 /** Placement by the version of a task type, `startVersion`, and rollbacks. */
 import { describe, expect, test } from 'vitest';
-import { defineTask, DoNotRetry, type AssignedTask, type HandlerContext } from '../../src/index.ts';
-import { durableOf } from '../../src/runtime/agent/durable-attempt.ts';
+import { defineTask, DoNotRetry, type AssignedTask } from '../../src/index.ts';
+import { simulateFleet } from '../../src/simulation/index.ts';
+import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { deployedFleet } from './support/deployed-fleet.ts';
 import { foreignAgent } from './support/foreign-agent.ts';
 
@@ -170,7 +171,7 @@ describe('startVersion', () => {
     expect(await task.result()).toEqual({ version: 3, startVersion });
   });
 
-  test('is right if a new leader assigns the task before it has heard the agent', async () => {
+  test('is right under a new leader', async () => {
     const { fleet, deploy, agentOf, join, pass } = await deployedFleet({
       heartbeatIntervalMs: 10_000,
     });
@@ -180,6 +181,18 @@ describe('startVersion', () => {
     await pass(2_000);
     await join('leader');
     expect(await task.result()).toEqual({ version: 2, startVersion: 2 });
+  });
+
+  test('is right if the heartbeats of the agent were lost before its first assignment', async () => {
+    const { fleet, deploy, world, events, pass } = await deployedFleet();
+    const heartbeats = 'conclave.default.agent.heartbeat.new';
+    const task = await fleet.submit({ type: 'work' });
+    world.broker.mute('leader', heartbeats, 'lost');
+    await deploy('new', plain(v2));
+    await pass(500);
+    world.broker.mute('leader', heartbeats, null);
+    expect(await task.result()).toEqual({ version: 2, startVersion: 2 });
+    expect(events('task.attemptReturned')).toMatchObject([{ needsVersion: 2 }]);
   });
 
   test('is 1 for a task that was open at the upgrade', async () => {
@@ -223,11 +236,10 @@ describe('startVersion', () => {
   test('is new for a successor, which needs the version that wrote its payload', async () => {
     const { fleet, deploy, pass } = await deployedFleet();
     const looping = (type: Type) => [
-      type.handle(async (task, context: HandlerContext) => {
+      type.handle(async (task, { receive, continueAsNew }) => {
         if (task.payload === 'again') return resultOf(type, task);
-        await context.receive('go');
-        durableOf(context).completeWith({ successor: { payload: 'again' } });
-        return null;
+        await receive('go');
+        return continueAsNew('again');
       }),
     ];
     await deploy('old', looping(v1), { slots: 100 });
@@ -268,7 +280,7 @@ describe('after a rollback', () => {
     const { health, reasons } = await fleet.status();
     expect(health).toBe('degraded');
     expect(reasons[0]).toBe(
-      '1 pending task of type `work` needs version 2, and no agent of that type has more than version 1. ' +
+      '2 pending tasks of type `work` need version 2, and no agent of that type has more than version 1. ' +
         'To fix: deploy version 2 or, after a rollback, run `conclave lower-version work 1`',
     );
     const { text, agents } = await fleet.explain(begun.id);
@@ -315,6 +327,35 @@ describe('after a rollback', () => {
     });
   });
 });
+
+test.each([1, 2, 3])(
+  'under crashes and elections, versions never fall and startVersion never changes (seed %i)',
+  async (seed) => {
+    const { joinFleet, connectFleet, report } = simulateFleet({ seed, crashes: 0.1 });
+    const runs = new Map<string, { version: number; startVersion: number }[]>();
+    for (const [i, type] of [v1, v1, v2, v3].entries()) {
+      const handler = type.handle(async ({ id, startVersion }, { step, sleep }) => {
+        runs.set(id, [...(runs.get(id) ?? []), { version: type.version ?? 1, startVersion }]);
+        for (const name of ['a', 'b']) {
+          await step(name, () => name);
+          await sleep(`after ${name}`, 500);
+        }
+      });
+      await joinFleet({ id: `agent${i}`, slots: 2, log: silentLog, tasks: [handler] });
+    }
+    const fleet = await connectFleet({ log: silentLog, timeoutMs: 120_000 });
+    const types = [v1, v2, v1, v3, v1, v2, v1, v1];
+    const tasks = await fleet.submitMany(types.map((type) => type.task(null, { maxRetries: 100 })));
+    for (const [i, task] of tasks.entries()) {
+      await task.result();
+      const seen = runs.get(task.id) ?? [];
+      const versions = [types[i]?.version ?? 1, ...seen.map(({ version }) => version)];
+      expect(versions).toEqual([...versions].sort());
+      expect(new Set(seen.map(({ startVersion }) => startVersion)).size).toBe(1);
+    }
+    expect(report().problems).toEqual([]);
+  },
+);
 
 test('a task of version 1 stores nothing about versions', async () => {
   const { fleet, deploy, entries } = await deployedFleet({ formatDelayMs: 1 });

@@ -104,11 +104,12 @@ describe.each(storedOptionNames)('%s', (name) => {
     );
   });
 
-  test(isAdvisory ? 'may differ under one key' : 'may not differ under one key', () => {
+  const mayDiffer = isAdvisory || 'mayDiffer' in taskOptions[name];
+  test(mayDiffer ? 'may differ under one key' : 'may not differ under one key', () => {
     const fleet = fleetAt(format);
     const first = submit(fleet, { ...options, idempotencyKey: 'k' });
     expect(submit(fleet, { ...options, idempotencyKey: 'k' })).toEqual(first);
-    expect(submit(fleet, { idempotencyKey: 'k' }).kind).toBe(isAdvisory ? 'accepted' : 'refused');
+    expect(submit(fleet, { idempotencyKey: 'k' }).kind).toBe(mayDiffer ? 'accepted' : 'refused');
   });
 });
 

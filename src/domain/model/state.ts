@@ -5,7 +5,7 @@
  * I4  A task is in `held` of the member that its current attempt is assigned to, and of no other.
  * I5  `counts` equals a recount of the records, and its lifetime counters never decrease.
  */
-import type { TaskVersions } from '../versions/task-versions.ts';
+import type { TaskVersions } from '../versions/versions.ts';
 import type {
   AttemptEnd,
   Blame,

@@ -247,19 +247,19 @@ export function featureText(features: readonly AgentFeature[]): Obstacle {
   };
 }
 
-/** Reported as a missing capability, for the same reason. */
+/** Reported as a missing handler, for the same reason. */
 export function versionText(requirement: Requirement, versions: AnnouncedVersions | undefined): Obstacle {
   const { type, version = FIRST_VERSION } = requirement;
   const own = versions === 'none' ? null : versionIn(versions, type);
   return {
-    kind: 'capability',
+    kind: 'handler',
     text: `${own === null ? 'announces no version' : `has version ${own}`} of \`${type}\`, and the task needs version ${version}`,
     remedy: versionRemedy(type, version, own),
   };
 }
 
 export const otherCodeText: Obstacle = {
-  kind: 'capability',
+  kind: 'handler',
   text: 'runs code that does not know the stored state',
   remedy: 'wait for an agent with other code; the task fails with MACHINE_CHANGED once there is none',
 };

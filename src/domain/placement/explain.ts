@@ -4,6 +4,7 @@
  * The rules must match `placement.ts`, which a test checks: in a fleet with one agent and one task, the task is assigned if and
  * only if the agent has no obstacle.
  */
+import { lackOf } from '../health/health.ts';
 import { codesToAvoid } from './other-code.ts';
 import { codeIn } from '../versions/versions.ts';
 import {
@@ -89,6 +90,7 @@ export function explain(state: FleetState, task: Task, sight: LiveFacts): Explan
           sight.pending.filter((other) => goesFirst(other, task)),
         )
       : [];
+  const lack = task.status === 'pending' ? lackOf(requirementOf(task), presentAbilities(state, sight)) : null;
   const facts = {
     id: task.spec.id,
     status: task.status,
@@ -98,6 +100,7 @@ export function explain(state: FleetState, task: Task, sight: LiveFacts): Explan
         ? task.dueAt
         : (limits[0]?.roomAt ?? null)),
     ...(limits.length === 0 ? {} : { limits }),
+    ...(lack?.kind === 'version' && { missingVersion: { needed: lack.needed, highest: lack.highest } }),
     proposal: ballots,
     run: isWaiting || isEnded(task) || task.status === 'suspended' ? null : runOf(task, sight),
     ahead: task.status === 'pending' ? aheadOf(state, task, sight) : null,
@@ -146,7 +149,9 @@ function chancesOf(fleet: FleetState, task: Task, sight: LiveFacts): Chance[] {
     const announced = announcedBy(member, sight);
     const obstacles = obstaclesOf(member, state, task, announced);
     if (avoided.has(codeIn(announced.versions, task.spec.type))) obstacles.unshift(otherCodeText);
-    const farness = obstacles.reduce((sum, { kind }) => sum + farnessOf[kind], 0);
+    // A handler with other code is closer than none.
+    const base = canHandle(abilityOf(member.profile), task.spec.type) ? 0 : 0.5;
+    const farness = obstacles.reduce((sum, { kind }) => sum + farnessOf[kind], base);
     return { chance: { id: member.id, state, canTake: obstacles.length === 0, obstacles }, farness };
   });
   chances.sort((a, b) => a.farness - b.farness || (a.chance.id < b.chance.id ? -1 : 1));

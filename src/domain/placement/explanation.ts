@@ -72,6 +72,8 @@ export interface Explanation {
   readonly until: number | null;
   /** The limits that hold a pending task; absent if none does. They are not obstacles, since 0.2.0 rejects unknown kinds of those. */
   readonly limits?: readonly Hold[];
+  /** Only for a pending task whose agents all have a lower version than it needs. */
+  readonly missingVersion?: { readonly needed: number; readonly highest: number | null };
   readonly proposal: BallotCounts | null;
   readonly run: Run | null;
   readonly ahead: Ahead | null;

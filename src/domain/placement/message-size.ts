@@ -28,6 +28,7 @@ export function maxPayloadFor({
   if (typeof payload !== 'string') return 0;
   const otherBytes =
     ENVELOPE_BYTES +
+    (options?.group?.length ?? 0) +
     ESCAPED_BYTES_MAX *
       ((target?.length ?? 0) + (options?.tracestate?.length ?? 0) + (options?.name?.length ?? 0));
   if (UTF8_BYTES_MAX * payload.length + otherBytes <= RECEIVABLE_BYTES) return 0;

@@ -195,7 +195,7 @@ export const taskOptions = {
   },
   minVersion: {
     value: { kind: 'integer', min: 1, max: VERSION_MAX },
-    label: 'Minimum version',
+    label: 'Version of submitter',
     help: 'an agent that announces a lower version of the type does not get the task (default: 1)',
     format: 4,
     mayDiffer: true,
@@ -203,7 +203,7 @@ export const taskOptions = {
   machineVersion: {
     value: { kind: 'integer', min: 1, max: VERSION_MAX },
     label: 'Machine version',
-    help: 'like the minimum version, but a fleet below ledger format 4 drops it instead of refusing the task',
+    help: 'like minVersion, but a fleet below ledger format 4 drops it instead of refusing the task',
     hiddenFrom: ['command', 'mcp', 'console'],
     format: 4,
     isAdvisory: true,

@@ -6,8 +6,7 @@ import { taskBytes } from '../model/bytes.ts';
 import type { EventOf } from '../model/events.ts';
 import type { FleetState, Task } from '../model/state.ts';
 import { addGrowth } from '../retention/ended-tasks.ts';
-import type { TaskVersions } from './task-versions.ts';
-import { FIRST_VERSION } from './versions.ts';
+import { FIRST_VERSION, type TaskVersions } from './versions.ts';
 
 function versionsOf({ versions, attempt }: Task): TaskVersions {
   const start = attempt === 0 ? null : FIRST_VERSION;

@@ -3,19 +3,7 @@ import { present } from '../../lib/assert.ts';
 import type { DurableData } from '../durable/durable.ts';
 import type { ErrorCause, TaskSpec } from '../model/events.ts';
 import type { Attempt, Task } from '../model/state.ts';
-import { askedVersion, FIRST_VERSION } from './versions.ts';
-
-/** Replaced, never changed in place. Format 4. */
-export interface TaskVersions {
-  /** The version that first ran the task, or null if the next attempt begins it. */
-  readonly start: number | null;
-  /** The highest version that has run it. */
-  readonly ran: number;
-  /** `ran` before the latest attempt. It applies again if that attempt did not know the stored state. */
-  readonly ranBefore: number;
-  /** The version to which an operator has lowered it, or null. */
-  readonly loweredTo: number | null;
-}
+import { askedVersion, FIRST_VERSION, type TaskVersions } from './versions.ts';
 
 /** What these rules read of a task. */
 export interface Versioned {

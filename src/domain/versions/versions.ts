@@ -1,5 +1,5 @@
-/** Versions of the code of task types: what agents announce, and what clients ask for. */
-import type { Member } from '../model/state.ts';
+/** Versions of the code of task types: what agents announce, what tasks store, and what clients ask for. */
+import type { AgentId, Incarnation } from '../model/ids.ts';
 
 /** The version of a type that names none. */
 export const FIRST_VERSION = 1;
@@ -21,7 +21,10 @@ export type TypeVersions = readonly TypeVersion[];
 export type AnnouncedVersions = TypeVersions | 'none';
 
 /** The versions that a member announced, or null before the first heartbeat of its process. */
-export type VersionsOf = (member: Member) => AnnouncedVersions | null;
+export type VersionsOf = (member: {
+  readonly id: AgentId;
+  readonly incarnation: Incarnation;
+}) => AnnouncedVersions | null;
 
 export function versionIn(versions: AnnouncedVersions | null | undefined, type: string): number {
   if (versions === 'none') return FIRST_VERSION;
@@ -38,6 +41,18 @@ export function codeIn(versions: AnnouncedVersions | undefined, type: string): s
 export function versionsKeyOf(versions: AnnouncedVersions | undefined): string {
   if (versions === undefined || versions === 'none') return versions ?? '*';
   return versions.map(({ type, version, digest = '' }) => `${type}:${version}:${digest}`).join(' ');
+}
+
+/** What a task stores. Replaced, never changed in place. Format 4. */
+export interface TaskVersions {
+  /** The version that first ran the task, or null if the next attempt begins it. */
+  readonly start: number | null;
+  /** The highest version that has run it. */
+  readonly ran: number;
+  /** `ran` before the latest attempt. It applies again if that attempt did not know the stored state. */
+  readonly ranBefore: number;
+  /** The version to which an operator has lowered it, or null. */
+  readonly loweredTo: number | null;
 }
 
 /** The fields with which the options of a task, or a message, ask for a version. See `TaskOptionValues`. */

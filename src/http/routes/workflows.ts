@@ -1,7 +1,7 @@
 /** Routes for tasks that wait: sending one a message, and reading what it keeps. */
 import type { FastifyInstance } from 'fastify';
 import { ConclaveError } from '../../domain/model/errors.ts';
-import { fieldPath, type JsonSchema } from '../../wire/naming.ts';
+import { fieldPath } from '../../wire/naming.ts';
 import {
   SendSchema,
   type ReceiptView,
@@ -42,7 +42,7 @@ export function addSend(app: FastifyInstance, { writes, reads, freshKey }: Backe
         params,
         headers: inputHeaders,
         body: {
-          ...exactly({ message, min_version: SendSchema.properties.minVersion as JsonSchema }),
+          ...exactly({ message, min_version: SendSchema.properties.minVersion }),
           required: ['message'],
           examples: [{ message: { type: 'alarm' } }],
         },

@@ -40,7 +40,7 @@ export interface RunningTask<Payload = unknown> {
   readonly parent?: string;
   /** The task's group, if it has one. */
   readonly group?: string;
-  /** See `AssignedTask`. A task that is built by hand may omit it. */
+  /** The version of the type that first ran this task, for guarding a new step. Only a task that is built by hand lacks it. */
   readonly startVersion?: number;
 }
 

@@ -99,17 +99,22 @@ export class Statistics {
 
   /** Number of distinct pending requirements that no present member could ever meet. */
   get unmetKinds(): number {
-    this.#judge();
-    return this.#unmet.size;
+    return this.#distinctUnmet().size;
   }
 
-  /** The first `UNMET_MAX` of those requirements. */
+  /** The first `UNMET_MAX` of those requirements. Those that lack the same version count as one. */
   unmet(): Unmet[] {
+    return [...this.#distinctUnmet().values()].slice(0, UNMET_MAX);
+  }
+
+  #distinctUnmet(): Map<unknown, Unmet> {
     this.#judge();
-    const found: Unmet[] = [];
+    const found = new Map<unknown, Unmet>();
     for (const { requirement, tasks, lack } of this.#unmet) {
-      if (found.length >= UNMET_MAX) break;
-      if (lack !== null) found.push({ requirement, tasks, lack });
+      if (lack === null) continue;
+      const key =
+        lack.kind === 'version' ? `${requirement.type} ${lack.needed} ${lack.highest}` : requirement;
+      found.set(key, { requirement, tasks: tasks + (found.get(key)?.tasks ?? 0), lack });
     }
     return found;
   }

@@ -3,17 +3,26 @@
  * remedies if some agent will be able to take it.
  */
 import { useState } from 'preact/hooks';
-import type { Explanation } from '../../api/shapes.ts';
+import type { Explanation, Task } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
 import { count, plural } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
+import { LowerVersion } from './lower-version.tsx';
 import { chanceOf } from './standing.ts';
 
 /** Number of agents listed initially. */
 const FIRST = 8;
 
-export function Chances({ why, isPending }: { readonly why: Explanation; readonly isPending: boolean }) {
+export function Chances({
+  task,
+  why,
+  isPending,
+}: {
+  readonly task: Task;
+  readonly why: Explanation;
+  readonly isPending: boolean;
+}) {
   const [isWhole, setWhole] = useState(false);
   const { agents, agents_left_out: leftOut } = why;
   const [, more] = clausesOf(why);
@@ -69,6 +78,7 @@ export function Chances({ why, isPending }: { readonly why: Explanation; readonl
         </button>
       )}
       {isWhole && leftOut > 0 && <p class="dim">and {plural(leftOut, 'more agent')}</p>}
+      <LowerVersion task={task} why={why} />
     </section>
   );
 }

@@ -52,7 +52,7 @@ export function TaskPanel({ id }: { readonly id: string }) {
       {task.waiting === undefined && <Failure error={task.error} task={task} />}
       <Output key={id} task={task} />
       {why !== null && (
-        <Chances why={why} isPending={task.status === 'pending' && why.limits === undefined} />
+        <Chances task={task} why={why} isPending={task.status === 'pending' && why.limits === undefined} />
       )}
       {task.result !== undefined && task.successor === undefined && (
         <section class="region">
