@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { AskBallot } from '../../src/wire/messages/durable.ts';
 import { waitingFleet } from './support/waiting-fleet.ts';
+import { stage } from './support/workflow-stage.ts';
 
 /** The people approve in order. The task reads the decision a day later, after the proposal has been dropped. */
 async function ballotsOf(reasons: Readonly<Record<string, string | undefined>>): Promise<AskBallot[]> {
@@ -45,4 +46,21 @@ test('take at most 16 KiB, because the last reasons are shortened', async () => 
   expect(ballots).toHaveLength(30);
   expect([ballots[0]?.reason, ballots[29]?.reason]).toEqual([reason, `${'x'.repeat(79)}…`]);
   expect(JSON.stringify(ballots).length).toBeLessThan(17_000);
+});
+
+test('are returned by ask, also in a replay and in a fleet that has just started', async () => {
+  const { fleet, pass } = await stage({
+    job: async (_, { ask, sleep }) => {
+      const { ballots } = await ask('may', { type: 'go', people: ['alice'] });
+      await sleep('rest', 1_000);
+      return ballots;
+    },
+  });
+  const task = await fleet.submit({ type: 'job' });
+  await pass(1_000);
+  const proposal = (await fleet.workflow(task.id)).children[0]!.id;
+  await fleet.vote({ proposal, person: 'alice', decision: 'reject', reason: 'too dear' });
+  expect(await task.result()).toEqual([
+    { voter: 'alice', decision: 'reject', reason: 'too dear', isPerson: true },
+  ]);
 });

@@ -1,5 +1,5 @@
 /** Output across steps and suspensions: replay is silent, and a restart withdraws exactly what is written again. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Handler, OutputPiece } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { sample } from '../support/sample.ts';
@@ -140,5 +140,109 @@ test.each(range(sample({ usual: 5, small: 3 })))(
       expect(values.map((value, i) => (value === 'missing' ? i : value))).toEqual(range(40));
     }
     expect(simulation.report().problems).toEqual([]);
+  },
+);
+
+describe('a step that runs again beside a saved one', () => {
+  const cases = {
+    'in the same attempt': { retries: 1, backoff: { firstMs: 10 } },
+    'after a long pause': { retries: 1, backoff: { firstMs: 600_000 } },
+    'after its time limit': { retries: 1, timeoutMs: 1_000 },
+    'after a failed attempt': {},
+    'after a crash': {},
+  };
+
+  test.each(Object.entries(cases))('is shown once %s', async (name, options) => {
+    let tries = 0;
+    const { fleet, simulation, join } = await fleetWith(async (_task, { write, step }) => {
+      const text = async (): Promise<void> => {
+        const isFirst = (tries += 1) === 1;
+        write('a');
+        await simulation.sleep(200);
+        write('b');
+        if (isFirst && /limit|crash/.test(name)) await simulation.sleep(5_000);
+        else if (isFirst) throw new Error('the stream broke');
+        write('c');
+      };
+      write('<');
+      await Promise.all([step('text', text, options), step('title', () => write('T'))]);
+      await step('rest', () => simulation.sleep(10_000));
+      write('>');
+    });
+    const task = await fleet.submit({ type: 'work' });
+    const live = read(task);
+    if (name === 'after a crash') {
+      await simulation.pass(2_000);
+      simulation.hostOf('ada').crash();
+      await join('bob');
+    }
+    expect(shown(await live).join('')).toBe('<Tabc>');
+    expect(tries).toBe(2);
+  });
+});
+
+test('an outer step that is tried again leaves the output of its saved inner step', async () => {
+  const { fleet } = await fleetWith(async (_task, { write, step }) => {
+    const outer = async ({ attempt }: { readonly attempt: number }): Promise<void> => {
+      write(`outer ${attempt}`);
+      await step('inner', () => write('inner'));
+      if (attempt === 1) throw new Error('broken');
+    };
+    await step('outer', outer, { retries: 1 });
+  });
+  expect(shown(await read(await fleet.submit({ type: 'work' })))).toEqual(['inner', 'outer 2']);
+});
+
+test('removing a wait does not silence later output', async () => {
+  const workWith =
+    (hasWait: boolean): Handler =>
+    async (_task, { write, step, sleep }) => {
+      write('start');
+      await step('plan', () => write('plan'));
+      if (hasWait) await sleep('rest', 10_000);
+      write('after');
+      await step('finish', () => write('finish'));
+      write('end');
+    };
+  const { fleet, simulation } = await fleetWith(workWith(true));
+  const task = await fleet.submit({ type: 'work' });
+  const live = read(task);
+  await simulation.pass(2_000);
+  await simulation.agentOf('ada').leave();
+  await simulation.joinFleet({ id: 'bob', electable: false, tasks: { work: workWith(false) } });
+  expect(shown(await live)).toEqual(['start', 'plan', 'after', 'finish', 'end']);
+});
+
+test('a task names the steps that are running', async () => {
+  const { fleet, simulation } = await fleetWith(async (_task, { step }) => {
+    await step('load', () => 1);
+    await Promise.all(['left', 'right'].map((name) => step(name, () => simulation.sleep(10_000))));
+  });
+  const { id } = await fleet.submit({ type: 'work' });
+  await simulation.pass(5_000);
+  expect((await fleet.task(id)).runningSteps).toEqual({ names: ['left', 'right'], total: 2 });
+});
+
+test.each(range(sample({ usual: 6, small: 2 })))(
+  'steps that stream side by side, fail and crash are each shown once (seed %i)',
+  async (seed) => {
+    const simulation = simulateFleet({ seed, crashes: 0.3 });
+    const random = simulation.world.random('steps');
+    const names = ['a', 'b', 'c', 'd'];
+    const work: Handler = async (_task, { write, step }) => {
+      const stream = (name: string) => async (): Promise<void> => {
+        for (const i of range(3)) {
+          await simulation.sleep(random.below(100));
+          write(`${name}${i}`);
+        }
+        if (random.below(2) === 0) throw new Error('the stream broke');
+      };
+      await Promise.all(names.map((name, i) => step(name, stream(name), { retries: i % 2 })));
+    };
+    for (const id of ['ada', 'bob']) await simulation.joinFleet({ id, tasks: { work } });
+    const task = await (await simulation.connectFleet()).submit({ type: 'work', maxRetries: 50 });
+    const pieces = await read(task);
+    expect(await task.outcome()).toMatchObject({ status: 'completed' });
+    expect(shown(pieces).sort()).toEqual(names.flatMap((name) => range(3).map((i) => `${name}${i}`)));
   },
 );
