@@ -51,6 +51,23 @@ describe.skipIf(hasNoBrowser)('the task panel of a workflow', () => {
     expect(await past.getByRole('button', { name: 'Send the message' }).count()).toBe(0);
   });
 
+  test('names the step that is running', async () => {
+    let finish = (): void => undefined;
+    const stuck: Handler = async (_task, { step }) => {
+      await step('load-invoices', () => 41);
+      await step('transfer-money', () => new Promise<void>((resolve) => (finish = resolve)));
+    };
+    await join({ id: 'bank', capabilities: ['bank'], tasks: { stuck } });
+    const task = { task_type: 'stuck', required_capabilities: ['bank'] };
+    const { task_id: id } = await call<{ readonly task_id: string }>('tasks', task);
+    const page = await open(`#/tasks/${id}`);
+    const panel = page.getByRole('complementary');
+    await panel.getByText('in step transfer-money').waitFor();
+    expect(await faultsOn(page)).toEqual([]);
+    finish();
+    await panel.getByText('in step transfer-money').waitFor({ state: 'detached' });
+  });
+
   test('links a task to its successor, and forces the end of a cleanup', async () => {
     await join({ id: 'keeper', capabilities: ['keep'], tasks: lifetimeHandlers });
     const submit = async (task: object): Promise<string> =>

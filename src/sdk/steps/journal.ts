@@ -405,7 +405,6 @@ export class Journal implements DeliveryHost {
 
   #record(operation: Operation, end: End, place: Place): void {
     const { record, changes, bytes, stored, writer } = end;
-    if (writer !== undefined) this.attempt.tryEnded(writer, 'saved');
     if (record === null) return;
     for (const key of changes?.cancel ?? []) this.mailbox.open.delete(key);
     const isLazy =
@@ -414,6 +413,7 @@ export class Journal implements DeliveryHost {
     const values = [this.recorder.ended(operation, record, place)];
     const urgency = isLazy || !this.isOrdered ? 'lazily' : 'beforeEffects';
     this.outbox.add(changes === undefined ? { values } : { values, ...changes }, urgency, bytes);
+    if (writer !== undefined) this.outbox.keepOutputOf(writer);
   }
 
   /** Returns whether the failure is stored. */

@@ -13,7 +13,7 @@ import type { Changes } from '../../wire/messages/durable.ts';
 type Urgency = 'lazily' | 'soon' | 'beforeEffects';
 
 export interface PendingChangesOptions {
-  readonly attempt: Pick<DurableAttempt, 'commit' | 'changesBytesMax'>;
+  readonly attempt: Pick<DurableAttempt, 'commit' | 'tryEnded' | 'changesBytesMax'>;
   /** Number of the latest message that the attempt has fetched while it ran, if any. */
   readonly shown: () => number | undefined;
   readonly onStored: () => void;
@@ -32,6 +32,8 @@ export class PendingChanges {
   inFlight = 0;
   readonly #options: PendingChangesOptions;
   #items: Changes[] = [];
+  /** The tries whose ends are among the items. */
+  readonly #tries: object[] = [];
   #bytes = 0;
   #blocksEffects = false;
   #isBroken = false;
@@ -55,14 +57,24 @@ export class PendingChanges {
     this.#blocksEffects ||= urgency === 'beforeEffects';
   }
 
+  /** Call after adding the end of a step. The try's output counts as saved only with the commit that stores that end. */
+  keepOutputOf(writer: object): void {
+    this.#tries.push(writer);
+  }
+
   /** Resolves when what it holds is stored. After a refusal it never settles, because the attempt ends. */
   flush(step?: string): Promise<void> {
     if (this.#items.length === 0 || this.#isBroken) return this.#barrier ?? Promise.resolve();
     const { attempt, onStored, onRefused } = this.#options;
     const isBarrier = step === undefined || this.#items.length > 1;
+    const tries = this.#tries.splice(0);
     const changes = this.take();
+    const commit = (): Promise<void> => {
+      for (const each of tries) attempt.tryEnded(each, 'saved');
+      return attempt.commit(changes);
+    };
     // If the earlier commit is refused, this one must not be stored without the ends that led to it.
-    const committed = this.#barrier?.then(() => attempt.commit(changes)) ?? attempt.commit(changes);
+    const committed = this.#barrier?.then(commit) ?? commit();
     this.inFlight += 1;
     const stored = new Promise<void>((resolve) => {
       committed.then(
@@ -91,6 +103,7 @@ export class PendingChanges {
 
   /** The caller takes over what it holds. */
   take(): Changes {
+    for (const each of this.#tries.splice(0)) this.#options.attempt.tryEnded(each, 'saved');
     const changes = merged(this.#items);
     this.#items = [];
     this.#bytes = 0;
