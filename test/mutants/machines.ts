@@ -24,7 +24,7 @@ export const machines: readonly Mutant[] = [
     file: 'src/machines/versions.ts',
     find: 'event === undefined && !chart.delays.has(id)',
     replace: "event === undefined && id === ''",
-    tests: of('machines/driver'),
+    tests: of('machines/changed-code'),
   },
   {
     rule: 'machines, errors',
