@@ -63,3 +63,15 @@ test('a full snapshot stream degrades the fleet until it has room again', async 
   await expect.poll(() => reasonsOf(site)).not.toEqual(failing);
   await nc.close();
 });
+
+test('a nearly full fleet shows in the status and the metrics of a server', async () => {
+  const settings = { tasksMax: 10, endedTasksMax: 2, heartbeatIntervalMs: 200, leaveGraceMs: 200 };
+  const site = await open({ agents: [{ id: 'a', settings }] });
+  await site.agents[0]?.fleet.pause('*');
+  for (let i = 0; i < 9; i += 1) await site.call(`${root}/tasks`, { json: { task_type: 'x' } });
+  await expect.poll(() => reasonsOf(site)).toContainEqual(expect.stringContaining('90 % of tasksMax'));
+  const { text } = await site.call('/metrics');
+  expect(text).toContain('conclave_capacity_used_ratio{setting="tasksMax"} 0.9');
+  expect(text).toContain('conclave_capacity_waiting_tasks 0');
+  expect(text).toContain('conclave_work_problems{cause="fleet_full"} 1');
+});

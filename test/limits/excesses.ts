@@ -37,8 +37,7 @@ const words = (length: number): string[] => many(length, (i) => `w${i}`);
 async function failureOf({ fleet, join }: Scene, tasks: JoinOptions['tasks']): Promise<void> {
   await join({ tasks });
   const { error } = await (await fleet.submit({ type: 'run', maxRetries: 0 })).outcome();
-  if (error !== null && error !== undefined)
-    throw Object.assign(new Error(error.message), { code: error.code });
+  if (error !== undefined) throw Object.assign(new Error(error.message), { code: error.code });
 }
 
 const handler =
@@ -210,6 +209,17 @@ const ofWorkflows: readonly Excess[] = [
     ...large,
     names: /1000/,
     exceed: handler(({ sleep }, times) => Promise.all(words(times * 1_000).map((name) => sleep(name, 1)))),
+  },
+  {
+    limit: 'tasks in one `call`',
+    ...large,
+    names: /call all/,
+    exceed: handler(({ call }, times) =>
+      call(
+        'all',
+        many(times * 30_000, () => ({ type: 'leaf' })),
+      ),
+    ),
   },
   {
     limit: 'started tasks',

@@ -32,6 +32,7 @@ const unmeasured = {
     'running steps that are shown',
     'messages whose idempotency key lives',
     'successors',
+    'stored error',
     'retained when it suspends',
     'finished children and votes',
     'kept by the agent',

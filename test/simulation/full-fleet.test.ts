@@ -333,4 +333,13 @@ describe('before anything is refused', () => {
     const { capacity } = await (await connectFleet()).status();
     expect(capacity?.limits[0]).toMatchObject({ setting: 'keptBytesMax', max: 201_326_592 });
   });
+
+  test('a state that outgrows a snapshot is named as the cause', async () => {
+    const { fleet, pass } = await stage({}, { snapshotBytesMax: 50_000, settings: { snapshotEntries: 3 } });
+    for (let i = 0; i < 6; i += 1) await fleet.submit({ type: 'job', payload: large, delayMs: DAY });
+    await pass(MINUTE);
+    expect((await fleet.status()).reasons).toEqual([
+      expect.stringMatching(/To fix: let open tasks end.*too large for a snapshot.*the limit is 50000/),
+    ]);
+  });
 });
