@@ -7,6 +7,8 @@ import { play, type Played } from './support/on-conclave.ts';
 import { reference } from './support/reference.ts';
 
 const FIXED_SEEDS = 40;
+/** A crash after a step's last try, and waits that are due just before a cancellation. */
+const RARE_SEEDS = [102, 125, 338, 390, 418, 423];
 /** Ends that are closer than this may come in either order: a running attempt learns of a message within half a second. */
 const CERTAIN_MS = 2_000;
 
@@ -16,7 +18,7 @@ const seeds = SEED
   ? [Number(SEED)]
   : FURTHER_SEEDS
     ? range(FIXED_SEEDS + 1, Number(FURTHER_SEEDS))
-    : range(1, FIXED_SEEDS);
+    : [...range(1, FIXED_SEEDS), ...RARE_SEEDS];
 
 async function compare(played: Played, hasFaults: boolean): Promise<void> {
   const { program, status, effects } = played;

@@ -188,7 +188,7 @@ describe('the tries of a step', () => {
       'failed',
       'failed',
     ]);
-    expect(tries).toEqual([1, 2, 3, 4, 'once']);
+    expect(tries).toEqual([1, 2, 3, 3, 'once']);
   });
 
   test('end at timeoutMs, which aborts the signal', async () => {

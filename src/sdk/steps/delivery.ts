@@ -163,6 +163,10 @@ export class Delivery {
     }
     if (this.#turn !== null) return;
     const waits = Array.from(this.#waiting.keys(), ({ wait }) => wait as OpenWait);
+    if (waits.length > 0 && (host.attempt.cancellation?.at ?? 0) > host.mailbox.horizon) {
+      this.#fetch();
+      return;
+    }
     const isBusy = host.open.size + host.saving > waits.length || waits.some((wait) => this.#holdsSlot(wait));
     const needsMessages = host.isOrdered && waits.some(({ arrivedAt }) => arrivedAt !== undefined);
     const horizon = host.isOrdered && isBusy && !needsMessages ? host.attempt.now() : host.mailbox.horizon;
@@ -285,6 +289,8 @@ export class Delivery {
   }
 
   #fetch(): void {
-    void this.#host.mailbox.fetch().then(() => this.poke());
+    const { mailbox } = this.#host;
+    if (mailbox.isFetching) return;
+    void mailbox.fetch().then(() => this.poke());
   }
 }

@@ -201,7 +201,12 @@ export class Journal implements DeliveryHost {
   }
 
   cancel(operation: Operation): void {
-    this.#finish(operation, interruptedEnd(operation, this.cleanup.error()), 0);
+    // Waits that were due before the cancellation end first, and as they would have.
+    this.#finish(
+      operation,
+      interruptedEnd(operation, this.cleanup.error()),
+      this.cancelledAt(operation) ?? 0,
+    );
   }
 
   place({ operation, end, at }: Finished): PlacedEnd {

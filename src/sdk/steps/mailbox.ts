@@ -56,7 +56,7 @@ export class Mailbox {
 
   async #fetch(): Promise<void> {
     const attempt = this.#attempt;
-    const askedAt = attempt.now();
+    const askedAt = Math.max(attempt.now(), attempt.cancellation?.at ?? 0);
     const { messages, at } = await attempt.fetchMessages(this.shown ?? attempt.shown);
     for (const message of messages) this.#add(message);
     this.shown = messages.at(-1)?.number ?? this.shown;

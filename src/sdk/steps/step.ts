@@ -115,17 +115,17 @@ async function run(step: Step, operation: Operation): Promise<End> {
     if (isLast && current.inner.length === 0 && current.state === 'running') current.state = 'ended';
     else await abandon(journal, current, error);
     if (!journal.open.has(operation)) return forever();
-    const said =
-      retries === 0 ? {} : { error: firstCharacters(taskErrorOf(error).message, ERROR_LENGTH_MAX) };
     if (isLast || attempt.isEnding) {
-      // The task's own retries then continue the count, instead of multiplying it.
-      if (retries > 0 && !attempt.isEnding) noteTries(journal, operation, tries, said);
+      // The count stays, so a later attempt repeats only this try.
       const end = { ...failedEnd(error, tries), writer: current };
       return attempt.cancellation === null ? end : asCancelled(end);
     }
     attempt.tryEnded(current, 'withdrawn');
     until = attempt.now() + pauseMs(step, tries);
-    noteTries(journal, operation, tries, { until, ...said });
+    noteTries(journal, operation, tries, {
+      until,
+      error: firstCharacters(taskErrorOf(error).message, ERROR_LENGTH_MAX),
+    });
   }
 }
 
@@ -244,7 +244,6 @@ function releaseNames(journal: Journal, { name, running }: Operation): void {
 function noteTries(journal: Journal, operation: Operation, tries: number, more: Partial<TryRecord>): void {
   const value: TryRecord = { use: operation.use, generation: journal.attempt.generation, ...more };
   journal.outbox.add({ values: [journal.recorder.open(operation, value, { tries })] }, 'beforeEffects');
-  if (more.error !== undefined && more.until === undefined) void journal.outbox.flush();
 }
 
 /** An inner step cannot suspend, because its outer one is running. */
