@@ -151,6 +151,25 @@ test('waits that share a signal add one listener to it, and are all withdrawn', 
   expect({ result: (await outcome('work')).result, listeners }).toEqual({ result: 20, listeners: [1, 1] });
 });
 
+test('a call saves the outcomes of a round before it submits the next', async () => {
+  const unread: number[] = [];
+  const { outcome } = await stage(
+    {
+      child: () => 1,
+      work: async (_, context) => {
+        unread.push(durableOf(context).messages.length);
+        const tasks = Array.from({ length: 1_001 }, () => ({ type: 'child' }));
+        return (await context.call('all', tasks)).length;
+      },
+    },
+    { slots: 100 },
+  );
+  expect({ result: (await outcome('work')).result, unread }).toEqual({
+    result: 1_001,
+    unread: [0, 1_000, 1],
+  });
+});
+
 describe('beside a call that has nearly all children open that a task may have', () => {
   const tasks = (length: number, type: string) => Array.from({ length }, () => ({ type }));
 

@@ -100,6 +100,7 @@ async function run(call: Call, operation: Operation): Promise<End> {
   const all = saved === undefined ? await childrenOf(call, indexes(0, record.count)) : null;
   if (all !== null && journal.isOrdered) record.digests = digestsOf(tasks);
   for (;;) {
+    if (record.submitted > 0 && record.submitted < record.count) await storeRound(call, operation, record);
     const due = journal.cancelledAt(operation) === null ? dueOf(call, record) : [];
     const children = all === null ? await childrenOf(call, due) : due.map((i) => all[i] as Child);
     // Another call may have taken the room while the schemas were awaited.
@@ -109,12 +110,17 @@ async function run(call: Call, operation: Operation): Promise<End> {
     await journal.park(operation, waitOf(call, operation, record));
     const ends = endsOf(call, record);
     if (record.outcomes.length + ends.length === record.count) return finished(call, operation, record, ends);
-    // A failure stays unread, so that a retry of its child can still replace it.
-    const failure = call.settled === true ? -1 : ends.findIndex(({ status }) => status !== 'completed');
-    const storable = failure === -1 ? ends : ends.slice(0, failure);
-    if (storable.length >= ROUND_STORED_MIN)
-      await record.store(operation, storable).catch((error: unknown) => journal.fail(error, operation));
   }
+}
+
+/** Saves the outcomes so far, so that the leader does not keep the ends of every round as messages. */
+async function storeRound(call: Call, operation: Operation, record: CallRecord): Promise<void> {
+  const ends = endsOf(call, record);
+  // A failure stays unread, so that a retry of its child can still replace it.
+  const failure = call.settled === true ? -1 : ends.findIndex(({ status }) => status !== 'completed');
+  const storable = failure === -1 ? ends : ends.slice(0, failure);
+  if (storable.length >= ROUND_STORED_MIN)
+    await record.store(operation, storable).catch((error: unknown) => call.journal.fail(error, operation));
 }
 
 function excessOf({ name, tasks }: Call): Error | null {
