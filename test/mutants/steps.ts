@@ -1,7 +1,7 @@
 /** Steps, and the agent's side of tasks that wait. */
 import { of, type Mutant } from './mutant.ts';
 
-const differential = of('workflows/differential', 'gives what plain async code can give');
+const differential = of('workflows/differential', 'seed %i gives what plain async code can give');
 
 export const steps: readonly Mutant[] = [
   {
@@ -53,7 +53,7 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/journal.ts',
     find: 'saved !== undefined || !this.isAstray',
     replace: 'true',
-    tests: of('workflows/failures', 'fails a replay that takes another way'),
+    tests: of('workflows/failures', 'of a class that is not listed fails a replay that takes another way %s'),
   },
   {
     rule: 'workflows, order',
@@ -77,7 +77,10 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/history.ts',
     find: 'return previous === null || previous.order <= after;',
     replace: 'return true;',
-    tests: of('workflows/concurrency', 'has the same winner on replay'),
+    tests: of(
+      'workflows/concurrency',
+      'of steps has the same winner on replay, also if the winner is asked for late',
+    ),
   },
   {
     rule: 'workflows, cleanup',
@@ -85,6 +88,14 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/step.ts',
     find: 'journal.definition.cleanupMs !== undefined && operation.scope === null',
     replace: 'false',
-    tests: of('workflows/cleanup', 'waits for a step that a crash has cut off'),
+    tests: of('workflows/cleanup', 'waits for a step that a crash has cut off, and then cleans up after it'),
+  },
+  {
+    rule: 'workflows, failures',
+    breaks: 'a refused send counts as sent at the next try of its outer step',
+    file: 'src/sdk/steps/effects.ts',
+    find: 'journal.recorder.refused(operation);',
+    replace: '',
+    tests: of('workflows/inner-steps', 'a send that was refused is tried again with its outer step'),
   },
 ];

@@ -57,7 +57,7 @@ test('a type without cleanupMs runs its whole finally block, also while it watch
       try {
         await Promise.all([step('work', () => simulation.sleep(5_000)), receive('stop')]);
       } finally {
-        seen.push(await step('undo', () => 'ran').catch((error: Error) => error.message));
+        seen.push(await step('undo', () => 'ran').catch((error: unknown) => (error as Error).message));
       }
     },
   });

@@ -3,7 +3,7 @@ import type { DurableAttempt } from '../../runtime/agent/durable-attempt.ts';
 import { Cancelled } from './cancelled.ts';
 import type { Operation } from './operation.ts';
 
-export class Cleanup {
+export class GracefulCancel {
   readonly #attempt: DurableAttempt;
   /** The order of the first end that threw `Cancelled`. What the handler began after that is its cleanup. */
   #thrownOrder: number | null;

@@ -3,6 +3,7 @@ export class Continuation {
   /** @internal */
   readonly payload: unknown;
   /** Keeps other objects from passing for one. */
+  // oxlint-disable-next-line no-unused-private-class-members -- It exists only in the type.
   declare private readonly brand: never;
 
   /** @internal */

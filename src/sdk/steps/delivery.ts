@@ -47,7 +47,7 @@ export interface DeliveryHost {
   storeBeginnings(): void;
   /** Called when nothing runs and nothing is due. */
   onIdle(waits: readonly OpenWait[]): void;
-  fail(error: Error): void;
+  fail(error: Error): unknown;
 }
 
 /** How long a replay waits for work that ran beside other work, before that counts as removed. */
@@ -133,7 +133,7 @@ export class Delivery {
   isPatient(): boolean {
     const host = this.#host;
     if (host.late.isAwaiting) {
-      host.late.await((error) => (error === null ? this.poke() : host.fail(error)));
+      host.late.await((error) => (error === null ? this.poke() : void host.fail(error)));
       return true;
     }
     if (this.#grace === 'unused')

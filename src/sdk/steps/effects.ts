@@ -101,10 +101,11 @@ async function stored(journal: Journal, operation: Operation, changes: Changes):
 }
 
 /** Throws `INVALID`. */
-async function letterOf(to: Recipient, given: unknown): Promise<Send> {
-  const message = asSent(given, 'message');
+async function letterOf(to: Recipient, content: unknown): Promise<Send> {
+  const message = asSent(content, 'message');
+  const given: unknown = to;
   if (typeof to === 'string') return { to: { id: to }, message };
-  if (!isRecord(to as unknown)) throw invalidField('to', "must be a task's id, or like { type, name }");
+  if (!isRecord(given)) throw invalidField('to', "must be a task's id, or like { type, name }");
   if ('id' in to) return { to: { id: to.id }, message };
   checkNames<NamedRecipient>(to, {
     type: true,
@@ -125,7 +126,7 @@ async function letterOf(to: Recipient, given: unknown): Promise<Send> {
   await checkPayload(task, copy, 'orStart');
   return {
     ...letter,
-    orStart: asStart(copy as TaskInput) as NonNullable<Send['orStart']>,
+    orStart: asStart(copy) as NonNullable<Send['orStart']>,
     ...(once === true && { once }),
   };
 }

@@ -6,7 +6,7 @@ import type { JournalEntry } from '../../domain/durable/durable-model.ts';
 import { failureName, stepKinds } from '../../domain/durable/step-kinds.ts';
 import type { DurableAttempt, SavedValue } from '../../runtime/agent/durable-attempt.ts';
 import type { Changes } from '../../wire/messages/durable.ts';
-import { Cleanup } from './cleanup.ts';
+import { GracefulCancel } from './cleanup.ts';
 import type { Definition } from './definition.ts';
 import { Ending } from './ending.ts';
 import { interruptedEnd } from './ends.ts';
@@ -40,7 +40,7 @@ export class Journal implements DeliveryHost {
   readonly recorder: Recorder;
   readonly names: StepNames;
   readonly late: LateBranches;
-  readonly cleanup: Cleanup;
+  readonly cleanup: GracefulCancel;
   readonly delivery: Delivery = new Delivery(this);
   readonly replay: Replay = new Replay(this);
   readonly failures = new Failures();
@@ -72,7 +72,7 @@ export class Journal implements DeliveryHost {
     this.mailbox = new Mailbox(attempt);
     this.names = new StepNames(attempt.saved);
     this.late = new LateBranches(attempt);
-    this.cleanup = new Cleanup(attempt, this.history.cancelledOrder);
+    this.cleanup = new GracefulCancel(attempt, this.history.cancelledOrder);
     this.outbox = new PendingChanges({
       attempt,
       shown: () => this.mailbox.shown,

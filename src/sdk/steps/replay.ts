@@ -79,7 +79,10 @@ export class Replay {
     if (!(outcome instanceof Promise)) known(outcome);
     else
       outcome.then(
-        (found) => (known(found), this.#journal.delivery.poke()),
+        (found) => {
+          known(found);
+          this.#journal.delivery.poke();
+        },
         (error: unknown) => void this.#journal.fail(error, operation),
       );
   }

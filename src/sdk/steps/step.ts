@@ -109,7 +109,7 @@ async function run(step: Step, operation: Operation): Promise<End> {
     }
     if (!journal.open.has(operation)) return forever();
     if (deferralOf(error) !== null) return journal.fail(error, operation);
-    if (attempt.interruption !== null) return interrupted(journal, operation, error);
+    if (journal.attempt.interruption !== null) return interrupted(journal, operation, error);
     const isCancelled = journal.cancelledAt(operation) !== null || isOuterAborted(operation);
     const isLast = tries > retries || isFinal(journal, error) || isCancelled;
     if (isLast && current.inner.length === 0 && current.state === 'running') current.state = 'ended';
@@ -224,7 +224,9 @@ async function abandon(journal: Journal, current: StepTry, error: unknown): Prom
   if (running.length > 0)
     await new Promise<void>((resolve) => {
       const stop = (current.operation.release = journal.attempt.setTimer(INNER_MS_MAX, 'local', resolve));
-      void Promise.allSettled(running.map(({ promise }) => promise)).then(() => (stop(), resolve()));
+      void Promise.allSettled(running.map(({ promise }) => promise))
+        .then(stop)
+        .then(resolve);
     });
   current.abort(error);
   for (const inner of current.inner) {
