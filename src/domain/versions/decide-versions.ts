@@ -83,7 +83,7 @@ export function leaveToOtherCode(context: DecisionContext, task: Task, error: Ta
 /** Tasks that one decision lowers. */
 export const LOWERED_MAX = 1_000;
 
-export interface Lowering {
+interface Lowering {
   readonly type: string;
   readonly version: number;
   /** Default: every task of the type. */
