@@ -59,7 +59,7 @@ describe('the shipped roles', () => {
       onTestFinished(() => client.close());
       // The leader refuses the unknown field, which shows that the request arrived, and changes nothing.
       const codeOf = (name: OperationName): Promise<string> =>
-        client.caller.call(name, { unknownField: true } as never).then(
+        client.caller.call(name, { unknownField: true }).then(
           () => 'accepted',
           (error: unknown) => problemOf(error).code,
         );

@@ -19,6 +19,8 @@ export function checkLeader(diagnostics: Diagnostics): Finding {
   const start = isOff ? 'see `JetStream`: no agent can lead without it' : START_ONE;
   if ('failure' in status) {
     const { failure } = status;
+    if (failure instanceof ConclaveError && failure.code === 'FORBIDDEN')
+      return error('leader', failure.message, 'see `permissions`');
     const isSilent = failure instanceof ConclaveError && failure.code === 'TIMEOUT';
     const advice = isSilent
       ? 'see `permissions`; if they are correct, the leader is frozen or overloaded: check its log'

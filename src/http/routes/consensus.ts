@@ -31,7 +31,7 @@ export function addPropose(app: FastifyInstance, backend: Backend): void {
   app.post<{ Body: object; Querystring: { readonly wait?: boolean } }>(
     `${path}/propose`,
     {
-      config: { scope: 'operate' },
+      config: { scope: 'operate', echoes: ['proposer'] },
       schema: {
         operationId: 'propose',
         tags: ['consensus'],
