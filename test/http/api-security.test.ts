@@ -259,6 +259,7 @@ describe('API5, function level', () => {
     drainAgent: 'admin',
     resumeAgent: 'admin',
     removeAgent: 'admin',
+    lowerVersion: 'admin',
   };
 
   test.each(['read', 'operate', 'admin'] as const)(
