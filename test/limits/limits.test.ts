@@ -17,7 +17,7 @@ const unmeasured = {
     'task ids that clients wait for',
   ],
   'follow from settings; see full-fleet.test.ts and small-ledger.test.ts': ['ledger size', 'snapshot size'],
-  'need more tasks than a small fleet has': ['a bulk change by'],
+  'need more tasks than a small fleet has': ['a bulk change by', 'tasks that one request of `lowerVersion`'],
   'count failures, not input': [
     'losses together with other tasks',
     'consecutive losses',
