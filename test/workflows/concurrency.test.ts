@@ -249,6 +249,17 @@ describe('plain I/O beside a wait', () => {
     expect(await task.result()).toEqual(['yes', 1]);
   });
 
+  test('that aborts a signal for a timeout still withdraws its wait', async () => {
+    const simulation = await stage({
+      work: (_, { receive }) => {
+        const limit = new AbortController();
+        void simulation.sleep(5_000).then(() => limit.abort(new DOMException('too late', 'TimeoutError')));
+        return receive('answer', { signal: limit.signal }).catch((error: unknown) => (error as Error).name);
+      },
+    });
+    expect((await simulation.outcome('work', { maxRetries: 0 })).result).toBe('TimeoutError');
+  });
+
   test("still leads to the handler's end", async () => {
     const simulation = await stage({
       work: async (_, { step, sleep }) => {

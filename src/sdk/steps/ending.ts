@@ -16,6 +16,7 @@ import type { PendingChanges } from './pending-changes.ts';
 import type { Recorder } from './recorder.ts';
 import { releaseScopes } from './step-scope.ts';
 import type { Finished, Delivery } from './delivery.ts';
+import { watchTimeout } from './wait-signals.ts';
 import { noteOf, wakeOf } from './wake.ts';
 
 /** What the ending needs of its journal. */
@@ -209,6 +210,8 @@ export class Ending implements Supervisor {
       } as const),
       note: noteOf(waits),
     };
+    for (const { name, behaviour } of this.#journal.delivery.waiting)
+      if (behaviour.signal !== undefined) watchTimeout(behaviour.signal, () => late.timedOut(name));
     late.suspending();
     void attempt.suspend(changes, wakeOf(waits, mailbox.open));
   }

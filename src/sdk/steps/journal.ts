@@ -302,6 +302,7 @@ export class Journal implements DeliveryHost {
   /** Settles the handler's promise. */
   give(operation: Operation, outcome: Settlement, entry: Partial<JournalEntry>): void {
     if (entry.mark === 'cancelled') this.cleanup.signal();
+    this.late.ended(operation.name);
     if (operation.scope === null) {
       this.#delivered = Math.max(this.#delivered, entry.order ?? 0);
       if (operation.kind !== 'step' || 'value' in outcome) this.lastMessage = entry.message?.number;

@@ -12,6 +12,8 @@ import type { DurableAttempt } from '../../runtime/agent/durable-attempt.ts';
 const RETURN = '(return)';
 /** In place of a step's name: something happened that the suspension itself may have caused, by aborting the signal. */
 const UNSURE = '(abort)';
+/** Before a wait's name: a timer aborted its signal. */
+const SIGNAL = '(signal) ';
 const WAIT_MS = 30_000;
 const UNSURE_WAIT_MS = 5_000;
 const NOTICES_MAX = 10;
@@ -41,15 +43,23 @@ export class LateBranches {
       this.#awaited = null;
       // Otherwise a wrapper that throws at every abort would wake its task for ever.
       this.#mayBeUnsure = false;
-      onOver(
-        name === UNSURE ? null : missed(name === RETURN ? 'the end of the handler' : `step ${name ?? ''}`),
-      );
+      onOver(name === UNSURE ? null : missed(name ?? ''));
     });
   }
 
   /** Call when the handler begins something. `isUnprompted`: it is new, and no end has led to it. */
   begun(name: string, isUnprompted: boolean): void {
     if (name === this.#awaited || isUnprompted) this.stop();
+  }
+
+  /** Call when the handler is given an end. */
+  ended(name: string): void {
+    if (this.#awaited !== null && this.#awaited === SIGNAL + name) this.stop();
+  }
+
+  /** Call when a timer aborts the signal of a wait for which the attempt has suspended. */
+  timedOut(wait: string): void {
+    this.arrived({ step: SIGNAL + wait });
   }
 
   stop(): void {
@@ -75,7 +85,13 @@ export class LateBranches {
   }
 }
 
-function missed(what: string): Error {
+function missed(name: string): Error {
+  if (name.startsWith(SIGNAL))
+    return new ConclaveError(
+      'CONFLICT',
+      `the signal of ${name.slice(SIGNAL.length)} timed out after the task had suspended, and its timer starts again in each attempt; use timeoutMs, or race it with a sleep`,
+    );
+  const what = name === RETURN ? 'the end of the handler' : `step ${name}`;
   return new ConclaveError(
     'CONFLICT',
     `an earlier attempt reached ${what} after the task had suspended, and this one has not reached it within ${duration(WAIT_MS)}; ` +

@@ -107,7 +107,9 @@ export class Replay {
       const { error, next } = saved.value as FailureRecord;
       // Other code may rightly ask for other steps.
       const isSameCode =
-        this.#journal.attempt.version === this.#journal.attempt.startVersion && operation.scope === null;
+        this.#journal.attempt.version === this.#journal.attempt.startVersion &&
+        !this.#journal.attempt.isLowered &&
+        operation.scope === null;
       this.#journal.failures.expect({
         step: name,
         next,

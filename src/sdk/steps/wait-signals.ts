@@ -22,3 +22,15 @@ export class WaitSignals {
     };
   }
 }
+
+/** The latest suspended attempt for each signal. One entry each, so a signal that lives as long as the process retains one attempt. */
+const suspended = new WeakMap<AbortSignal, () => void>();
+
+/** Calls `onTimeout` if a timer aborts the signal after its task has suspended, as that of `AbortSignal.timeout` does. */
+export function watchTimeout(signal: AbortSignal, onTimeout: () => void): void {
+  const listener = (): void => {
+    if ((signal.reason as Partial<Error> | null)?.name === 'TimeoutError') suspended.get(signal)?.();
+  };
+  if (!suspended.has(signal)) signal.addEventListener('abort', listener, { once: true });
+  suspended.set(signal, onTimeout);
+}
