@@ -47,7 +47,6 @@ function workloads(grow: ReturnType<typeof stepCounter>['grow']) {
     parallel: async (_, context) => {
       await grow(context, 'plan');
       await context.sleep('pause', MINUTE);
-      await grow(context, 'outline');
       await Promise.all(['a', 'b', 'c', 'd'].map((name) => grow(context, name)));
       await context.sleep('rest', MINUTE);
     },

@@ -17,6 +17,7 @@ interface Commit {
   readonly changes: Changes;
   /** What it keeps of the attempt's output, including what earlier commits keep. */
   readonly output: ReportedOutput | undefined;
+  readonly isBarrier: boolean;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
   /** False after a shared report was refused: the refusal may concern only one of its commits. */
@@ -59,15 +60,17 @@ export class CommitQueue {
   }
 
   get unstored(): Unstored {
-    return { commits: this.#unstored, number: this.#number };
+    const last = this.#unstored.findLastIndex(({ changes }) => hasResult(changes));
+    return { commits: this.#unstored.slice(0, last + 1), number: this.#number };
   }
 
-  add(changes: Changes, output?: ReportedOutput): Promise<void> {
+  add(changes: Changes, output: ReportedOutput | undefined, isBarrier: boolean): Promise<void> {
     if (this.#closedBy !== null) return Promise.reject(this.#closedBy);
     return new Promise((resolve, reject) => {
       this.#waiting.push({
         changes,
         output,
+        isBarrier,
         resolve,
         reject,
         mayShare: Object.keys(changes).join() === 'values',
@@ -118,8 +121,8 @@ export class CommitQueue {
   }
 
   #postpone(commits: readonly Commit[], error: Error): void {
-    for (const { changes, output, reject } of commits) {
-      if (changes.values?.some(({ kind }) => kind === 'step') === true) {
+    for (const { changes, output, isBarrier, reject } of commits) {
+      if (isBarrier || hasResult(changes)) {
         this.#unstored.push({ changes, output });
         this.#postponedBy = error;
       }
@@ -157,6 +160,10 @@ export class CommitQueue {
     });
     return end === -1 ? this.#waiting.length : Math.max(1, end);
   }
+}
+
+function hasResult({ values = [] }: Changes): boolean {
+  return values.some(({ kind }) => kind === 'step');
 }
 
 function retryLaterFor({ code, message }: Problem, afterMs: number): RetryLater {

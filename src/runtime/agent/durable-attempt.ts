@@ -72,9 +72,10 @@ export interface DurableAttempt {
   readonly charts: readonly string[];
   /**
    * Resolves when the ledger has the changes. Rejects with `INVALID`, `TOO_LARGE` or another refusal, with `CONFLICT` if the attempt
-   * is stale, and with `RetryLater` if a temporary refusal persists.
+   * is stale, and with `RetryLater` if a temporary refusal persists. `isBarrier`: later commits must not be stored without this one.
+   * After its `RetryLater` they get the same, and results of steps are held together with it.
    */
-  commit(changes: Changes): Promise<void>;
+  commit(changes: Changes, isBarrier?: boolean): Promise<void>;
   /** Ends the attempt and frees its slot. Never settles. A refusal fails the attempt with its error. */
   suspend(changes: Changes, wake: Wake): Promise<never>;
   /** Sets the changes that are stored with the result when the handler returns. */

@@ -161,10 +161,10 @@ export class Durable implements DurableAttempt, DurableControl {
     return Math.ceil(Math.max(this.at, estimate, this.#host.ledgerNow() ?? 0));
   }
 
-  async commit(changes: Changes): Promise<void> {
+  async commit(changes: Changes, isBarrier = false): Promise<void> {
     const checkpoint = this.#host.output.checkpoint(this.#running);
     try {
-      await this.#commits.add(packedChanges(changes), checkpoint?.output);
+      await this.#commits.add(packedChanges(changes), checkpoint?.output, isBarrier);
     } catch (error) {
       checkpoint?.undo();
       throw error;

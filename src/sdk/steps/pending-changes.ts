@@ -4,6 +4,7 @@
  */
 import type { DurableAttempt } from '../../runtime/agent/durable-attempt.ts';
 import type { Changes } from '../../wire/messages/durable.ts';
+import { RetryLater } from '../../runtime/agent/retry-later.ts';
 
 /**
  * - `lazily`: with the next write.
@@ -39,6 +40,8 @@ export class PendingChanges {
   #isBroken = false;
   /** The latest unanswered commit with more than a step's result. Effects and further commits wait for it. */
   #barrier: Promise<void> | null = null;
+  /** Like `#barrier`, but it also resolves if that is refused for the time being: the runtime then holds what follows, in order. */
+  #gate: Promise<void> | null = null;
 
   constructor(options: PendingChangesOptions) {
     this.#options = options;
@@ -71,23 +74,28 @@ export class PendingChanges {
     const changes = this.take();
     const commit = (): Promise<void> => {
       for (const each of tries) attempt.tryEnded(each, 'saved');
-      return attempt.commit(changes);
+      return attempt.commit(changes, isBarrier);
     };
     // If the earlier commit is refused, this one must not be stored without the ends that led to it.
-    const committed = this.#barrier?.then(commit) ?? commit();
+    const committed = this.#gate?.then(commit) ?? commit();
+    let pass = (): void => undefined;
+    if (isBarrier) this.#gate = new Promise((resolve) => (pass = resolve));
     this.inFlight += 1;
     const stored = new Promise<void>((resolve) => {
       committed.then(
         () => {
           this.inFlight -= 1;
-          if (this.#barrier === stored) this.#barrier = null;
+          if (this.#barrier === stored) this.#barrier = this.#gate = null;
+          pass();
           resolve();
           onStored();
         },
         (error: unknown) => {
-          // The commits that wait behind a barrier are never sent.
-          this.inFlight = isBarrier ? 0 : Math.max(0, this.inFlight - 1);
-          this.#isBroken ||= isBarrier;
+          // The commits that wait behind a barrier that is refused for good are never sent.
+          const breaks = isBarrier && !(error instanceof RetryLater);
+          this.inFlight = breaks ? 0 : Math.max(0, this.inFlight - 1);
+          this.#isBroken ||= breaks;
+          if (!breaks) pass();
           onRefused(error, step);
         },
       );
