@@ -38,7 +38,7 @@ export const waiting: readonly Mutant[] = [
     rule: 'waiting, messages',
     breaks: 'an attempt reads a message that it was not shown',
     file: 'src/domain/durable/changes.ts',
-    find: 'number <= durable.shown',
+    find: 'number <= shown',
     replace: 'number <= durable.numbered',
     tests: of('unit/durable-decisions', 'only a message that the attempt was not shown wakes it'),
   },

@@ -49,7 +49,7 @@ describe('start and send', () => {
         const to = { type: 'inbox', name: 'n', orStart: null, once: true };
         await send('first', to, 1);
         await sleep('pause', MINUTE);
-        const code = await send('second', to, 2).catch((error: { code: string }) => error.code);
+        const code = await send('second', to, 2).catch((error: unknown) => (error as { code: string }).code);
         await sleep('replay', MINUTE);
         return code;
       },

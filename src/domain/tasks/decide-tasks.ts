@@ -1,6 +1,13 @@
 /** Decisions on clients' requests about tasks: submit and cancel. */
 import { refusalOfVersions } from '../versions/decide-versions.ts';
-import { accepted, refused, refusedLastingly, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
+import {
+  accepted,
+  refused,
+  refusedLastingly,
+  type DecisionContext,
+  type Refusal,
+  type Verdict,
+} from '../model/decision.ts';
 import { refusalOf } from '../votes/decide-proposals.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import { idsIn, runsOf } from '../model/id-runs.ts';
@@ -36,7 +43,9 @@ export function decideSubmit(context: DecisionContext, request: SubmitRequest): 
     return accepted(request.tasks.map((task) => submitOne(context, task)));
   const { tasksMax } = context.settings;
   if (created.length > tasksMax)
-    return refusedLastingly(`the fleet keeps at most ${tasksMax} tasks (tasksMax), and these are ${created.length}`);
+    return refusedLastingly(
+      `the fleet keeps at most ${tasksMax} tasks (tasksMax), and these are ${created.length}`,
+    );
   // The keys of namesakes are stored too: by the time of a retry, the holder may have ended.
   const limit =
     (created.length === 0 ? null : (newWorkLimitOf(context) ?? tasksLimitOf(context, created.length))) ??
