@@ -127,3 +127,4 @@ export type {
   WorkflowFunctions,
 } from './sdk/steps/steps.ts';
 export type { Stored } from './sdk/steps/stored.ts';
+export type { AskBallot } from './wire/messages/durable.ts';

@@ -20,7 +20,7 @@ interface Limits {
   readonly items: number;
 }
 
-export function isWithinBudget(answer: unknown): boolean {
+function isWithinBudget(answer: unknown): boolean {
   return Buffer.byteLength(JSON.stringify(answer)) <= ANSWER_BYTES_MAX;
 }
 
