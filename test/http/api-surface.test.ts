@@ -221,7 +221,8 @@ describe('what goes into headers, paths and subjects', () => {
     );
   test.each(odd)('the id %s names nothing', async (id) => {
     for (const operation of site().document.operations.filter(({ path }) => path.includes('{'))) {
-      // `*` is the name of a limit, and removing one that does not exist succeeds.
+      // `*` is the name of a limit and `a.b` that of a schedule, and removing one that does not exist succeeds.
+      if (operation.id === 'removeSchedule' && id === 'a.b') continue;
       if (operation.id === 'removeLimit' && ['*', '%2A'].includes(id)) continue;
       const line = `${operation.method} ${operation.path.replaceAll(/\{\w+\}/g, id)} HTTP/1.1`;
       const json = operation.body === null ? '' : '{"voter":"grace","decision":"approve"}';
