@@ -87,9 +87,9 @@ const saga = defineTask('workflow', { cleanupMs: 3_600_000 }).handle(async ({ pa
       quote('right'),
       sleep('limit', 15).then(() => 'limit'),
     ]);
-    await step('noted', () => ({ by, winner }));
+    await step('noted', () => ({ mark: payload.mark, by, winner }));
     await sleep('hold', payload.sleepMs);
-    return { by, winner };
+    return { mark: payload.mark, by, winner };
   } finally {
     await step('release', () => null, { cancellable: false });
   }
