@@ -24,6 +24,20 @@ export const waiting: Behaviours = {
     await stage.becomes(id, 'completed');
   }),
 
+  'a suspended task is retried from a step': play({}, async (stage) => {
+    const once: AttemptHandler = (_, context) => {
+      const attempt = durableOf(context);
+      const values = [{ name: 'first', kind: 'step', value: 1, journal: { after: 0, order: 1 } }];
+      return attempt.generation > 0 ? 'again' : attempt.suspend({ values }, {});
+    };
+    stage.join({ a: { handlers: { once } } });
+    await stage.led('a');
+    const { id } = await stage.ask(stage.client.submit({ type: 'once' }));
+    await stage.becomes(id, 'suspended');
+    await stage.ask(stage.client.retry(id, { from: 'first' }));
+    await stage.becomes(id, 'completed');
+  }),
+
   'a suspended task expires': play({}, async (stage) => {
     await stage.becomes(await suspended(stage, { expiresMs: 1_000 }), 'failed');
   }),
