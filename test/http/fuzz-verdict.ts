@@ -123,8 +123,9 @@ function ofBody(document: ApiDocument, { operation, body, contentType }: FuzzReq
   if (operation.id === 'setLimit' || operation.id === 'setSchedule') return 'open';
   if (breaksDescription(value)) return 'refused';
   if (operation.id === 'createTask' && relatedOptions.test(body.toString('utf8'))) return 'open';
-  if (operation.id === 'sendMessageByName' && /"(run_at|backoff)"\s*:/.test(body.toString('utf8')))
+  if (operation.id === 'sendMessageByName' && /"(run_at|backoff|once)"\s*:/.test(body.toString('utf8')))
     return 'open';
+  if (operation.id === 'retryTask' && /"from"\s*:/.test(body.toString('utf8'))) return 'open';
   return body.length <= SMALL_BODY_BYTES && isSendable(value, DEPTH_SOUND) ? 'valid' : 'open';
 }
 

@@ -38,7 +38,8 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
       // A new step is progress, so steps do not share one count of retries.
       if (state.format >= 4 && value.kind === 'step' && durable.saved.get(value.name)?.kind !== 'step')
         task.failures = 0;
-      setValue(durable, { ...value, at: state.at });
+      // On Node 20, a spread with an added field gives each value a hidden class of its own.
+      setValue(durable, Object.assign({ at: state.at }, value));
     }
     durable.shown = event.shown ?? durable.shown;
     if (event.late !== undefined) {

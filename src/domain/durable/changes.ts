@@ -95,9 +95,11 @@ export interface Removals {
   readonly cancelled: readonly Child[];
 }
 
+const noRemovals: Removals = { read: [], cancelled: [] };
 const empty: Readonly<DurableData> = emptyDurable();
 
 export function removalsOf({ durable = empty }: Task, changes: TaskChanges): Removals {
+  if (changes.read.length + changes.cancel.length === 0) return noRemovals;
   const shown = Math.max(durable.shown, changes.shown ?? 0);
   const numbers = new Set(changes.read.filter((number) => number <= shown));
   const named = [...new Set(changes.cancel)].flatMap((key) => durable.children.get(key) ?? []);

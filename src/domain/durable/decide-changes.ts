@@ -40,7 +40,7 @@ export function emitChanges(
     shown: shownOf(task, changes),
   });
   if (Object.keys(fields).length > 0)
-    context.emit({ type: 'task.saved', id, attempt: task.attempt, ...fields });
+    context.emit(Object.assign({ type: 'task.saved', id, attempt: task.attempt } as const, fields));
   for (const child of cancelled) if (context.state.orphans.has(child.id)) cancelOrphan(context, child.id);
   for (const child of changes.children) createReplacing(context, childRequestOf(task, child));
   if (changes.starts !== undefined) {

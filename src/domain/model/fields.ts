@@ -115,5 +115,14 @@ type Given<T> = { [K in keyof T]?: Exclude<T[K], undefined> };
 
 /** Returns a copy without the fields that are undefined. */
 export function given<T extends object>(fields: T): Given<T> {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Given<T>;
+  const copy: Record<string, unknown> = {};
+  for (const name of Object.keys(fields)) {
+    const value = (fields as Readonly<Record<string, unknown>>)[name];
+    if (value === undefined) continue;
+    // Assigning to `__proto__` would change the copy's prototype.
+    if (name === '__proto__')
+      Object.defineProperty(copy, name, { value, enumerable: true, writable: true, configurable: true });
+    else copy[name] = value;
+  }
+  return copy as Given<T>;
 }

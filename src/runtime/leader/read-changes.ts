@@ -67,7 +67,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
   const stored = values.map((each) => {
     const value = storedFrom(each.value, format);
     checkSize(`the value ${each.name}`, storedBytes(value), SAVED_VALUE_BYTES_MAX);
-    return [each.name, { ...each, value }] as const;
+    return { ...each, value };
   });
   const proposer = `task:${id}`;
   const tasksOf = (list: typeof children, field: string): ChildRequest[] =>
@@ -80,7 +80,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
   if (payload !== undefined)
     checkSize("the successor's payload", storedBytes(payload), source.settings.payloadBytesMax);
   return {
-    values: [...new Map(stored).values()],
+    values: stored.length > 1 ? [...new Map(stored.map((each) => [each.name, each])).values()] : stored,
     read,
     cancel,
     children: tasksOf(children, 'children'),
@@ -94,8 +94,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
     })),
     ...(starts.length > 0 && { starts: tasksOf(starts, 'starts') }),
     ...(payload !== undefined && { successor: { payload } }),
-    ...given({ cleanupMs, isCancelSeen }),
-    ...given({ note, states, chart: changes.chart, shown: changes.shown }),
+    ...given({ cleanupMs, isCancelSeen, note, states, chart: changes.chart, shown: changes.shown }),
   };
 }
 

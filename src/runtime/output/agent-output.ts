@@ -40,6 +40,10 @@ const validator = validatorFor(BacklogSchema);
 const headers = { 'Content-Type': contentTypes.json };
 const utf8 = new TextEncoder();
 
+/** How a try has ended, for what it writes later. It is kept on the token, because a `WeakMap` entry for each step slows the collector. */
+const endKey = Symbol('end');
+type EndedTry = { [endKey]?: TryEnd };
+
 export class AgentOutput {
   readonly #options: AgentDependencies;
   readonly #running = new Map<string, AttemptBuffer>();
@@ -49,8 +53,6 @@ export class AgentOutput {
   readonly #counts = new Map<string, number>();
   readonly #unpublished = new Set<AttemptBuffer>();
   readonly #withheld = new Withheld();
-  /** A try that has ended may have left code behind that still writes. */
-  readonly #endedTries = new WeakMap<object, TryEnd>();
   readonly #flush: Timeout;
   readonly #expiry: Timeout;
   #subscription: Subscription | null = null;
@@ -71,7 +73,7 @@ export class AgentOutput {
       return;
     }
     this.addToLogTail(attempt, piece);
-    const end = writer === 'handler' ? 'saved' : this.#endedTries.get(writer);
+    const end = writer === 'handler' ? 'saved' : (writer as EndedTry)[endKey];
     if (end === 'withdrawn') return;
     const buffer = this.#bufferOf(attempt);
     const token = writer === 'handler' || end === 'saved' ? null : writer;
@@ -96,7 +98,7 @@ export class AgentOutput {
   }
 
   tryEnded(attempt: AttemptId, token: object, end: TryEnd): void {
-    this.#endedTries.set(token, end);
+    (token as EndedTry)[endKey] = end;
     const buffer = this.#runningBuffer(attempt);
     if (buffer === undefined) return;
     if (end === 'saved') buffer.tries.save(token);

@@ -20,6 +20,8 @@ export interface Finished {
 /** An end that has its place. */
 export interface PlacedEnd extends Finished {
   readonly order: number;
+  /** The oldest step that was still running. */
+  readonly beside: string | undefined;
   isReady: boolean;
 }
 
@@ -105,6 +107,12 @@ export class Delivery {
 
   /** `at`: when it ended, unless it is a wait that was due. */
   finish(operation: Operation, end: End, at: number): void {
+    // Nothing can come before the result of a step that is alone, so its commit need not wait for a turn.
+    const { open, history } = this.#host;
+    if (end.stored === 'first' && open.size === 1 && history.isAtEnd(0) && this.#finished.length === 0) {
+      this.#placed.push(this.#host.place({ operation, end, at }));
+      return;
+    }
     const hasTurn = this.#turn === operation;
     this.forget(operation);
     if (hasTurn) this.#placed.push(this.#host.place({ operation, end, at: this.#turnAt }));
@@ -162,8 +170,13 @@ export class Delivery {
       return;
     }
     if (this.#turn !== null) return;
+    if (this.#waiting.size === 0) {
+      this.#placeFinished(Infinity, Infinity);
+      this.isQuiet = !this.#deliverNext();
+      return;
+    }
     const waits = Array.from(this.#waiting.keys(), ({ wait }) => wait as OpenWait);
-    if (waits.length > 0 && (host.attempt.cancellation?.at ?? 0) > host.mailbox.horizon) {
+    if ((host.attempt.cancellation?.at ?? 0) > host.mailbox.horizon) {
       this.#fetch();
       return;
     }
@@ -172,15 +185,21 @@ export class Delivery {
     const horizon = host.isOrdered && isBusy && !needsMessages ? host.attempt.now() : host.mailbox.horizon;
     const due = this.#earliestDue(horizon);
     this.#placeFinished(due?.at ?? Infinity, needsMessages ? horizon : Infinity);
-    const [next] = this.#placed;
-    if (next?.isReady === true) {
-      this.#placed.shift();
-      host.deliver(next);
-      this.poke();
-    } else if (next === undefined && due !== null && !history.hasAsked && !this.#isHeld(due.operation, true))
+    if (this.#deliverNext()) return;
+    if (this.#placed.length === 0 && due !== null && !history.hasAsked && !this.#isHeld(due.operation, true))
       this.#resume(due.operation, due.at);
     else if (isBusy) this.#watch(waits, needsMessages, horizon);
     else if (due === null) this.#rest(waits, horizon);
+  }
+
+  /** Returns false if the next end is not stored yet, or there is none. */
+  #deliverNext(): boolean {
+    const [next] = this.#placed;
+    if (next?.isReady !== true) return false;
+    this.#placed.shift();
+    this.#host.deliver(next);
+    this.poke();
+    return true;
   }
 
   #holdsSlot({ isPause, until = Infinity }: OpenWait): boolean {
@@ -207,10 +226,13 @@ export class Delivery {
   /** Places the ends that came before `dueAt`, as far as no message up to their time can be missing. */
   #placeFinished(dueAt: number, horizon: number): void {
     const host = this.#host;
-    const count = this.#finished.findIndex(
-      ({ operation, at }) =>
-        host.open.has(operation) && (at >= dueAt || at > horizon || this.#isHeld(operation, false)),
-    );
+    const count =
+      this.#finished.length === 0
+        ? 0
+        : this.#finished.findIndex(
+            ({ operation, at }) =>
+              host.open.has(operation) && (at >= dueAt || at > horizon || this.#isHeld(operation, false)),
+          );
     for (const each of this.#finished.splice(0, count === -1 ? Infinity : count))
       if (host.open.has(each.operation)) this.#placed.push(host.place(each));
     while (this.#placed[0] !== undefined && !host.open.has(this.#placed[0].operation)) this.#placed.shift();
@@ -250,8 +272,7 @@ export class Delivery {
     const { history } = host;
     const isIncomplete = ({ saved, after }: Operation): boolean =>
       saved?.journal !== undefined && (history.pendingOrder > after || history.unaskedWaits.size > 0);
-    const expectsMore =
-      waits.length > 0 && (host.late.isAwaiting || [...this.#waiting.keys()].some(isIncomplete));
+    const expectsMore = host.late.isAwaiting || [...this.#waiting.keys()].some(isIncomplete);
     this.isQuiet = true;
     if (expectsMore && this.isPatient()) this.#watch(waits, true, horizon);
     else host.onIdle(waits);
@@ -262,7 +283,6 @@ export class Delivery {
     const host = this.#host;
     const { attempt, mailbox } = host;
     this.isQuiet = true;
-    if (waits.length === 0) return;
     host.storeBeginnings();
     if (!host.isOrdered || mailbox.isFetching) return;
     const now = attempt.now();

@@ -179,7 +179,6 @@ export class Ending implements Supervisor {
   /** Suspends if every branch still waits after the input that is pending now. */
   idle(waits: readonly OpenWait[], recordBeginnings: () => void): void {
     const { attempt, delivery, outbox } = this.#journal;
-    if (waits.length === 0) return;
     this.#isSuspending = true;
     const turn = delivery.turns;
     attempt.setTimer(0, 'local', () => {

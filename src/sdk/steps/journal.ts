@@ -2,7 +2,6 @@
  * The steps and waits of one attempt. It makes a handler behave as in one process that never crashes: work that has a record is not
  * done again, and ends reach the handler in the same order in every attempt. docs/internals/design.md#the-journal has the rules.
  */
-import type { JournalEntry } from '../../domain/durable/durable-model.ts';
 import { failureName, stepKinds } from '../../domain/durable/step-kinds.ts';
 import type { DurableAttempt, SavedValue } from '../../runtime/agent/durable-attempt.ts';
 import type { Changes } from '../../wire/messages/durable.ts';
@@ -28,14 +27,13 @@ import {
 import { PendingChanges } from './pending-changes.ts';
 import { Recorder, type Place } from './recorder.ts';
 import { Delivery, type Finished, type PlacedEnd, type DeliveryHost } from './delivery.ts';
-import { Replay, sinceIn } from './replay.ts';
+import { Replay, sinceIn, type GivenEnd } from './replay.ts';
 import { enclosingScope } from './step-scope.ts';
 import { WaitSignals } from './wait-signals.ts';
 
 export class Journal implements DeliveryHost {
   readonly attempt: DurableAttempt;
   readonly history: History;
-  readonly mailbox: Mailbox;
   readonly outbox: PendingChanges;
   readonly recorder: Recorder;
   readonly names: StepNames;
@@ -57,10 +55,9 @@ export class Journal implements DeliveryHost {
   readonly #steps = new Set<Operation>();
   /** Work that may not begin while the replay is astray. */
   #gated: (() => void)[] = [];
-  /** The places of failures that are not stored yet. */
-  readonly #places = new WeakMap<End, Place>();
-  readonly #signals = new WaitSignals((operation) => this.#withdrawIfAborted(operation));
+  #signals: WaitSignals | undefined;
   readonly #definition: () => Definition;
+  #mailbox: Mailbox | undefined;
   #delivered = 0;
   #openWaits = 0;
   #hasBegun = false;
@@ -69,13 +66,12 @@ export class Journal implements DeliveryHost {
     this.#definition = definition;
     this.attempt = attempt;
     this.history = new History(attempt.saved);
-    this.mailbox = new Mailbox(attempt);
     this.names = new StepNames(attempt.saved);
     this.late = new LateBranches(attempt);
     this.cleanup = new GracefulCancel(attempt, this.history.cancelledOrder);
     this.outbox = new PendingChanges({
       attempt,
-      shown: () => this.mailbox.shown,
+      shown: () => this.#mailbox?.shown,
       onStored: () => this.ending.stored(),
       onRefused: (error, step) => this.ending.refused(error, step),
     });
@@ -84,6 +80,11 @@ export class Journal implements DeliveryHost {
     attempt.writer = () => this.#scope();
     attempt.runningSteps = () => Array.from(this.executing, ({ name }) => name);
     attempt.onCancellation = () => this.#cancelRunning();
+  }
+
+  /** Created lazily, since an attempt that only runs steps needs none. */
+  get mailbox(): Mailbox {
+    return (this.#mailbox ??= new Mailbox(this.attempt));
   }
 
   get definition(): Definition {
@@ -102,7 +103,7 @@ export class Journal implements DeliveryHost {
     let operation: Operation;
     try {
       checkName(name, kind);
-      operation = new Operation(name, { ...describe(), kind }, scope);
+      operation = new Operation(name, Object.assign(describe(), { kind }), scope);
     } catch (error) {
       const failed = new Operation(`of ${kind}`, { kind } as Behaviour, scope);
       this.#reject(failed, error);
@@ -211,13 +212,12 @@ export class Journal implements DeliveryHost {
 
   place({ operation, end, at }: Finished): PlacedEnd {
     const order = this.recorder.nextOrder();
-    const placed = { operation, end, at, order, isReady: end.stored !== 'first' };
     this.#steps.delete(operation);
     operation.hasRecordedEnd = end.stored === 'first';
-    const place = { order, at, beside: this.#steps.values().next().value?.name };
+    const beside = this.#steps.size === 0 ? undefined : this.#steps.values().next().value?.name;
+    const placed = { operation, end, at, order, beside, isReady: end.stored !== 'first' };
     if (end.record?.mark === 'cancelled') this.cleanup.thrownAt(order);
-    if (end.stored === 'ifHandled') this.#places.set(end, place);
-    else this.#record(operation, end, place);
+    if (end.stored !== 'ifHandled') this.#record(operation, end, placed);
     if (placed.isReady) return placed;
     this.#recordBeginnings();
     void this.outbox.flush(operation.name).then(() => {
@@ -228,15 +228,15 @@ export class Journal implements DeliveryHost {
     return placed;
   }
 
-  deliver({ operation, end, order }: PlacedEnd): void {
+  deliver(place: PlacedEnd): void {
+    const { operation, end, order } = place;
     if (!this.open.has(operation)) return;
-    const place = this.#places.get(end);
-    if (place !== undefined && 'error' in end.outcome) {
+    if (end.stored === 'ifHandled' && 'error' in end.outcome) {
       const store = (next: Next | null): boolean => this.#storeFailure(operation, end, place, next);
       this.failures.add({ operation, error: end.outcome.error, store });
     }
     if (operation.scope === null) this.replay.goLive();
-    this.give(operation, end.outcome, { order, ...end.record });
+    this.give(operation, end.outcome, { order, mark: end.record?.mark, message: end.record?.message });
   }
 
   storeBeginnings(): void {
@@ -300,7 +300,7 @@ export class Journal implements DeliveryHost {
   }
 
   /** Settles the handler's promise. */
-  give(operation: Operation, outcome: Settlement, entry: Partial<JournalEntry>): void {
+  give(operation: Operation, outcome: Settlement, entry: GivenEnd): void {
     if (entry.mark === 'cancelled') this.cleanup.signal();
     this.late.ended(operation.name);
     if (operation.scope === null) {
@@ -332,7 +332,10 @@ export class Journal implements DeliveryHost {
       return;
     }
     if (kind === 'step' && scope === null) this.#steps.add(operation);
-    if (behaviour.signal !== undefined) operation.release = this.#signals.listen(behaviour.signal, operation);
+    if (behaviour.signal !== undefined) {
+      this.#signals ??= new WaitSignals((each) => this.#withdrawIfAborted(each));
+      operation.release = this.#signals.listen(behaviour.signal, operation);
+    }
     if (saved !== undefined || !this.isAstray) this.#work(operation);
     else void new Promise<void>((resolve) => this.#gated.push(resolve)).then(() => this.#work(operation));
   }

@@ -5,6 +5,7 @@
 import type { JournalEntry } from '../../domain/durable/durable-model.ts';
 import { failureName, recordKinds } from '../../domain/durable/step-kinds.ts';
 import { ConclaveError } from '../../domain/model/errors.ts';
+import { given } from '../../domain/model/fields.ts';
 import type { DurableAttempt, SavedValue } from '../../runtime/agent/durable-attempt.ts';
 import type { History } from './history.ts';
 import type { EndRecord, Operation, Value } from './operation.ts';
@@ -29,7 +30,7 @@ export class Recorder {
   readonly #history: History;
   readonly #outbox: PendingChanges;
   /** What inner steps have saved in this attempt, for the next try of their outer step. */
-  readonly #inner = new Map<string, SavedValue>();
+  #inner: Map<string, SavedValue> | undefined;
   #lastOrder: number;
 
   constructor(attempt: DurableAttempt, history: History, outbox: PendingChanges) {
@@ -62,12 +63,12 @@ export class Recorder {
   }
 
   savedUnder(name: string): SavedValue | undefined {
-    return this.#inner.get(name) ?? this.#attempt.saved.get(name);
+    return this.#inner?.get(name) ?? this.#attempt.saved.get(name);
   }
 
   /** Call when the leader has refused the record of an operation's beginning. */
   refused({ name }: Operation): void {
-    this.#inner.delete(name);
+    this.#inner?.delete(name);
   }
 
   nextOrder(): number {
@@ -86,14 +87,16 @@ export class Recorder {
 
   ended(
     operation: Operation,
-    { value, isFailure, isEarlier, ...more }: EndRecord,
+    { value, isFailure, isEarlier, message, tries, mark, hasErrors }: EndRecord,
     { order, at, beside }: Place,
   ): Value {
     const { name, kind, use, startedAt } = operation;
     const tookMs = Math.max(0, at - startedAt);
     if (!this.isOrdered || isEarlier === true) return this.#noted(operation, { name, kind, value, tookMs });
-    const journal = Object.assign(this.#entry(operation), more, { order });
-    if (beside !== undefined) Object.assign(journal, { beside });
+    const journal = Object.assign(
+      this.#entry(operation),
+      given({ order, beside, message, tries, mark, hasErrors }),
+    );
     if (isFailure !== true) return this.#noted(operation, { name, kind, value, tookMs, journal });
     const failure = { name: failureName(name, use), kind: recordKinds.failure, value, tookMs };
     return this.#noted(operation, { ...failure, journal: { ...journal, of: name } });
@@ -112,7 +115,11 @@ export class Recorder {
 
   #noted({ scope }: Operation, record: Value): Value {
     if (scope !== null)
-      this.#inner.set(record.name, { ...record, value: structuredClone(record.value), stored: null });
+      (this.#inner ??= new Map<string, SavedValue>()).set(record.name, {
+        ...record,
+        value: structuredClone(record.value),
+        stored: null,
+      });
     return record;
   }
 }

@@ -13,6 +13,9 @@ import type { Operation, Settlement } from './operation.ts';
 import type { Recorder } from './recorder.ts';
 import { lostClassOf } from './stored-error.ts';
 
+/** What the journal notes of an end that the handler is given. */
+export type GivenEnd = { readonly [Field in 'order' | 'mark' | 'message']?: JournalEntry[Field] | undefined };
+
 /** What the replay needs of its journal. */
 interface ReplayHost {
   readonly attempt: DurableAttempt;
@@ -22,7 +25,7 @@ interface ReplayHost {
   readonly failures: Failures;
   readonly open: ReadonlySet<Operation>;
   readonly delivered: number;
-  give(operation: Operation, outcome: Settlement, entry: Partial<JournalEntry>): void;
+  give(operation: Operation, outcome: Settlement, entry: GivenEnd): void;
   fail(error: unknown, operation: Operation): Promise<never>;
 }
 

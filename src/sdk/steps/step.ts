@@ -52,7 +52,7 @@ export function step(
     if (typeof fn !== 'function')
       throw invalidField('fn', "must be a function, as in step('plan', () => plan())");
     const options = given === undefined ? {} : checkedStepOptions(given);
-    const described = { ...options, journal, taskId, fn };
+    const described = Object.assign({ journal, taskId, fn }, options);
     return {
       errors: options.errors,
       cancellable: options.cancellable,
@@ -129,6 +129,29 @@ async function run(step: Step, operation: Operation): Promise<End> {
   }
 }
 
+const scopeKey = Symbol('scope');
+
+/** A class, because an object literal with a getter takes four times as long to create. `signal` is an own property, so a spread copies it. */
+class Info {
+  readonly key: string;
+  readonly attempt: number;
+  readonly [scopeKey]: StepTry;
+
+  constructor(key: string, attempt: number, scope: StepTry) {
+    this.key = key;
+    this.attempt = attempt;
+    this[scopeKey] = scope;
+    Object.defineProperty(this, 'signal', Info.#signal);
+  }
+
+  static readonly #signal = {
+    get(this: Info): AbortSignal {
+      return this[scopeKey].signal;
+    },
+    enumerable: true,
+  };
+}
+
 /** Calls the function once, within its time limit. */
 function called({ journal, taskId, fn, timeoutMs }: Step, current: StepTry, tries: number): Promise<unknown> {
   const { attempt } = journal;
@@ -140,13 +163,7 @@ function called({ journal, taskId, fn, timeoutMs }: Step, current: StepTry, trie
   if (journal.cancelledAt(operation) !== null) current.abort(journal.cleanup.error());
   else if (isOuterAborted(operation)) current.abort(operation.scope?.signal.reason);
   const key = attempt.generation === 0 ? `${taskId}/${name}` : `${taskId}.${attempt.generation}/${name}`;
-  const info: TryInfo = {
-    key,
-    attempt: tries,
-    get signal() {
-      return current.signal;
-    },
-  };
+  const info = new Info(key, tries, current) as Info & TryInfo;
   const result = current.run(() => fn(info));
   if (timeoutMs === undefined) return result;
   return new Promise((resolve, reject) => {
