@@ -87,7 +87,7 @@ const SavedViewSchema = Closed({
   at: Time('when it was saved'),
   tookMs: Nullable(Type.Number(), 'how long it took to compute; null if unknown'),
   startedAt: Type.Optional(
-    Time('when the step or wait began; absent, like the next fields, before ledger format 4'),
+    Time('when the step or wait began; absent, like the next fields, for a wait before ledger format 4'),
   ),
   endedAt: Type.Optional(Nullable(Type.Number(), 'when it ended; null while it is open')),
   tries: Type.Optional(Count('tries of a step that have ended')),

@@ -127,6 +127,8 @@ function savedView(
   preview: number | undefined,
 ): SavedView {
   const view = { name, kind: kind ?? null, at, tookMs: tookMs ?? null, ...shownValue(value, preview) };
+  if (journal === undefined && kind === 'step' && tookMs !== undefined)
+    return { ...view, startedAt: at - tookMs, endedAt: at, tries: 1 };
   if (journal?.startedAt === undefined) return view;
   const { startedAt, order, of: step, mark } = journal;
   const tries = journal.tries ?? (kind === 'step' || kind === recordKinds.failure ? 1 : undefined);

@@ -22,6 +22,8 @@ export interface PlacedEnd extends Finished {
   readonly order: number;
   /** The oldest step that was still running. */
   readonly beside: string | undefined;
+  /** No other work was open. */
+  readonly isAlone: boolean;
   isReady: boolean;
 }
 

@@ -29,6 +29,8 @@ const EARLIER_SLEEP_ORDER = -0.5;
 export class History {
   /** The highest order that is recorded. */
   readonly lastOrder: number = 0;
+  /** Whether any value has a journal entry. */
+  readonly hasEntries: boolean = false;
   /** The order of the first end that threw `Cancelled`, if any. */
   readonly cancelledOrder: number | null = null;
   /** Recorded waits without an end that the handler has not asked for. */
@@ -47,6 +49,7 @@ export class History {
     for (const [name, each] of saved) {
       const { kind, journal } = each;
       position += 1;
+      this.hasEntries ||= journal !== undefined;
       if (!isStepKind(kind) && kind !== recordKinds.failure) continue;
       if (journal === undefined) {
         const order = kind === 'sleep' ? EARLIER_SLEEP_ORDER : position;

@@ -215,7 +215,15 @@ export class Journal implements DeliveryHost {
     this.#steps.delete(operation);
     operation.hasRecordedEnd = end.stored === 'first';
     const beside = this.#steps.size === 0 ? undefined : this.#steps.values().next().value?.name;
-    const placed = { operation, end, at, order, beside, isReady: end.stored !== 'first' };
+    const placed = {
+      operation,
+      end,
+      at,
+      order,
+      beside,
+      isAlone: this.open.size === 1 && operation.scope === null,
+      isReady: end.stored !== 'first',
+    };
     if (end.record?.mark === 'cancelled') this.cleanup.thrownAt(order);
     if (end.stored !== 'ifHandled') this.#record(operation, end, placed);
     if (placed.isReady) return placed;

@@ -19,6 +19,8 @@ export interface Place {
   /** Ledger time. */
   readonly at: number;
   readonly beside: string | undefined;
+  /** No other work was open. */
+  readonly isAlone: boolean;
 }
 
 export class Recorder {
@@ -32,6 +34,8 @@ export class Recorder {
   /** What inner steps have saved in this attempt, for the next try of their outer step. */
   #inner: Map<string, SavedValue> | undefined;
   #lastOrder: number;
+  /** The order of the last step while the task has saved nothing but steps in a row, and otherwise null. */
+  #rowOrder: number | null;
 
   constructor(attempt: DurableAttempt, history: History, outbox: PendingChanges) {
     const { format, reachableFormat } = attempt;
@@ -39,6 +43,8 @@ export class Recorder {
     this.#history = history;
     this.#outbox = outbox;
     this.#lastOrder = history.lastOrder;
+    // Only a journal entry raises the format, and keeps the task from agents that do not know its generation.
+    this.#rowOrder = format >= FORMAT && attempt.generation === 0 && !history.hasEntries ? 0 : null;
     // The first save raises a new fleet anyway. One in format 3 may be in a rolling upgrade, and is raised only on demand.
     this.isOrdered = format >= FORMAT || (format < 3 && reachableFormat >= FORMAT);
   }
@@ -71,6 +77,12 @@ export class Recorder {
     this.#inner?.delete(name);
   }
 
+  /** What a `save` adds to its value. */
+  checkpoint(after: number): Pick<Value, 'journal'> {
+    this.#rowOrder = null;
+    return this.isOrdered ? { journal: { after } } : {};
+  }
+
   nextOrder(): number {
     return (this.#lastOrder += 1);
   }
@@ -88,11 +100,17 @@ export class Recorder {
   ended(
     operation: Operation,
     { value, isFailure, isEarlier, message, tries, mark, hasErrors }: EndRecord,
-    { order, at, beside }: Place,
+    { order, at, beside, isAlone }: Place,
   ): Value {
     const { name, kind, use, startedAt } = operation;
     const tookMs = Math.max(0, at - startedAt);
     if (!this.isOrdered || isEarlier === true) return this.#noted(operation, { name, kind, value, tookMs });
+    // Values without an entry come first, in the order of their saves, so a plain step at the start needs none.
+    const isPlain = kind === 'step' && (isFailure ?? tries ?? hasErrors) === undefined;
+    if (isPlain && isAlone && order - 1 === this.#rowOrder) {
+      this.#rowOrder = order;
+      return { name, kind, value, tookMs };
+    }
     const journal = Object.assign(
       this.#entry(operation),
       given({ order, beside, message, tries, mark, hasErrors }),
@@ -104,6 +122,7 @@ export class Recorder {
 
   #entry(operation: Operation): JournalEntry {
     const { scope, startedAt } = operation;
+    this.#rowOrder = null;
     // New work that comes before recorded work was added by a deployment, and did not run beside it.
     if (operation.saved === undefined)
       operation.after = Math.max(operation.after, this.#history.pendingOrder);

@@ -15,6 +15,6 @@ export async function save(journal: Journal, name: string, given: unknown): Prom
   // A handler that runs again from the top would otherwise write everything again.
   if (!names.has(name) && packed(value) === journal.attempt.saved.get(name)?.stored) return undefined;
   overwritten.set(journal, names.add(name));
-  const entry = journal.isOrdered ? { journal: { after: journal.delivered } } : {};
+  const entry = journal.recorder.checkpoint(journal.delivered);
   return journal.commit({ values: [{ name, value, ...entry }] });
 }
