@@ -51,6 +51,26 @@ describe.skipIf(hasNoBrowser)('the task panel of a workflow', () => {
     expect(await past.getByRole('button', { name: 'Send the message' }).count()).toBe(0);
   });
 
+  test('shows a stored failure, the tries of a step, and waits side by side', async () => {
+    const saga: Handler = async (_task, { step, sleep, receive }) => {
+      await step('charge', () => 'paid');
+      const ship = () => Promise.reject(new Error('503 from the "carrier"'));
+      await step('ship', ship, { retries: 2, backoff: { firstMs: 50 } }).catch(() =>
+        step('refund', () => 'refunded'),
+      );
+      await Promise.race([receive('answer'), sleep('limit', 3_600_000)]);
+    };
+    await join({ id: 'shop', capabilities: ['shop'], tasks: { saga } });
+    const task = { task_type: 'saga', required_capabilities: ['shop'] };
+    const { task_id: id } = await call<{ readonly task_id: string }>('tasks', task);
+    const page = await open(`#/tasks/${id}`);
+    const steps = page.getByRole('region', { name: 'Steps' });
+    await steps.getByText('limit', { exact: true }).waitFor();
+    const names = await steps.locator('.what b').allTextContents();
+    expect(names).toEqual(['charge', 'ship (failure 1)', 'refund', 'answer', 'limit']);
+    await steps.getByText('3 tries: 503 from the "carrier"').waitFor();
+  });
+
   test('names the step that is running', async () => {
     let finish = (): void => undefined;
     const stuck: Handler = async (_task, { step }) => {

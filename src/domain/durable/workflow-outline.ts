@@ -151,7 +151,8 @@ function summaryOf(saved: Saved, kind: string, isOpen: boolean): string {
 
 /** A stored error's message comes early in its record, so a preview has its beginning. */
 function failureLine(line: string): string {
-  return /"message":"((?:[^"\\]|\\.)*)/.exec(line)?.[1] ?? line;
+  const text = /"message":"((?:[^"\\\p{Cc}]|\\u[\da-f]{4}|\\["\\/bfnrt])*)/u.exec(line)?.[1];
+  return text === undefined ? line : (JSON.parse(`"${text}"`) as string);
 }
 
 /** A value as JSON, or its preview. Empty for null. */
