@@ -7,8 +7,8 @@ import { play, type Played } from './support/on-conclave.ts';
 import { reference } from './support/reference.ts';
 
 const FIXED_SEEDS = 40;
-/** A crash after a step's last try, and waits that are due just before a cancellation. */
-const RARE_SEEDS = [102, 125, 338, 390, 418, 423];
+/** A crash after a step's last try, waits that are due just before a cancellation, and a wait that is withdrawn after a failure. */
+const RARE_SEEDS = [102, 125, 338, 390, 418, 423, 705, 833];
 /** Ends that are closer than this may come in either order: a running attempt learns of a message within half a second. */
 const CERTAIN_MS = 2_000;
 

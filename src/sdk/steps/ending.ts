@@ -237,6 +237,8 @@ export class Ending implements Supervisor {
     history.removeUnasked();
     const losers = [...journal.open].filter((each) => each.scope === null && isLoser(each));
     const maySuspend = [...journal.open].some((each) => each.scope === null && !isLoser(each));
+    // What is stored from here on follows from the return, and so from the failures that led to it.
+    if (maySuspend) failures.goOn(null, null);
     for (const loser of losers) {
       // A later attempt must not run it, nor let it end before the handler has returned again.
       if (maySuspend && recorder.isOrdered && !loser.hasRecordedEnd) {

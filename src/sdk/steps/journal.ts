@@ -225,6 +225,8 @@ export class Journal implements DeliveryHost {
       isReady: end.stored !== 'first',
     };
     if (end.record?.mark === 'cancelled') this.cleanup.thrownAt(order);
+    // The handler may have withdrawn the wait because of a failure, which a replay must then meet too.
+    if (end.record?.mark === 'withdrawn') this.failures.goOn(null, null);
     if (end.stored !== 'ifHandled') this.#record(operation, end, placed);
     if (placed.isReady) return placed;
     this.#recordBeginnings();
