@@ -1,5 +1,6 @@
 /** A full fleet always makes progress, stays bounded, computes each step once, and says that it is full. */
 import { describe, expect, test } from 'vitest';
+import { BEGUN_SHARE } from '../../src/domain/capacity/capacity.ts';
 import type { Handler } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { DAY, HOUR, MINUTE, stage, type StageOptions } from './support/workflow-stage.ts';
@@ -181,12 +182,14 @@ describe('a full fleet drains', { timeout: 240_000 }, () => {
 
 describe('a turn at the reserve', { timeout: 120_000 }, () => {
   test('is passed on when its task waits for an answer that never comes', async () => {
-    const { fleet, pass, count } = await fullStage({
+    const { fleet, pass, count, used } = await fullStage({
       review: async ({ payload }, { save, receive }) => {
         await save('draft', large);
         await receive('verdict');
         await save('final', large);
-        if (payload === 'stuck') await receive('appeal');
+        if (payload !== 'stuck') return;
+        for (let i = 0; i < 14; i += 1) await save(`annex-${i}`, large);
+        await receive('appeal');
       },
     });
     const [stuck, other] = await fleet.submitMany([
@@ -195,7 +198,8 @@ describe('a turn at the reserve', { timeout: 120_000 }, () => {
     ]);
     await pass(HOUR);
     await stuck!.send('yes');
-    await pass(100);
+    await pass(10_000);
+    expect(await used()).toBeGreaterThan(BEGUN_SHARE * keptBytesMax);
     await other!.send('yes');
     await pass(MINUTE);
     expect(await count('review', 'completed')).toBe(1);
