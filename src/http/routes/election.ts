@@ -10,6 +10,9 @@ import { addView } from '../requests/read-route.ts';
 import { asOf, exactly, shapes } from '../schemas/schemas.ts';
 
 const path = '/coordination/election';
+/** How often, and after which pause, a trigger is repeated if its answer names a term that had already ended. */
+const STALE_REPEATS_MAX = 40;
+const STALE_PAUSE_MS = 50;
 const { properties: status = {} } = shapes.status.schema;
 const { properties: election = {} } = shapes.election.schema;
 
@@ -63,7 +66,15 @@ export function addTrigger(app: FastifyInstance, { reads, writes, queries, until
       },
     },
     async (request, reply) => {
-      const { term } = await writes.write({ request, reply }, 'trigger', {});
+      const trigger = async (): Promise<number> =>
+        (await writes.write({ request, reply }, 'trigger', {})).term;
+      const knownTerm = queries.status().term;
+      let term = await trigger();
+      // This server can read the start of a term before its winner does, who then still answers as a candidate of the old one.
+      for (let repeats = 0; term < knownTerm && repeats < STALE_REPEATS_MAX; repeats += 1) {
+        await until(request, STALE_PAUSE_MS, () => undefined);
+        term = await trigger();
+      }
       const won = await until(request, ELECTION_WAIT_MS, () => {
         const seen = queries.status();
         return seen.term > term && seen.hasLeader ? true : undefined;
