@@ -7,7 +7,7 @@
  * compiles the child, and the leader steps each task through that table.
  */
 import { assign, setup } from 'xstate';
-import type { Candidate, ElectionCause, HandoverReason } from '../src/domain/model/events.ts';
+import type { Candidate, ElectionCause, HandoverReason } from '../src/domain/base/events.ts';
 import { coordinatorLabels } from './labels.ts';
 import { taskMachine } from './task.ts';
 

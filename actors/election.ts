@@ -6,7 +6,7 @@
  * rank, announces itself, and gives higher-ranked candidates time to answer. A candidate that answers also campaigns.
  */
 import { assign, setup } from 'xstate';
-import type { ElectionCause } from '../src/domain/model/events.ts';
+import type { ElectionCause } from '../src/domain/base/events.ts';
 import { electionLabels } from './labels.ts';
 
 export type ElectionEvent =

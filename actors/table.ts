@@ -3,7 +3,7 @@
  * then those of its parents, as in SCXML. About a thousand times faster than running the chart.
  */
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
-import type { Chart, Charts, Edge } from '../src/domain/model/transitions.ts';
+import type { Chart, Charts, Edge } from '../src/domain/base/transitions.ts';
 import { present } from '../src/lib/assert.ts';
 import { coordinatorMachine } from './coordinator.ts';
 import { memberMachine } from './member.ts';

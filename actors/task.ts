@@ -3,7 +3,7 @@
  * table compiled from it.
  */
 import { setup } from 'xstate';
-import { taskGuards, type TaskEvent } from '../src/domain/tasks/apply-task.ts';
+import { taskGuards, type TaskEvent } from '../src/domain/fleet/apply-task.ts';
 import { taskLabels } from './labels.ts';
 
 export const taskMachine = setup({

@@ -3,13 +3,13 @@
  * end, others start in their place, as many are submitted, and the oldest are dropped.
  */
 import { charts } from '../actors/table.ts';
-import { applyEntry } from '../src/domain/apply.ts';
-import type { Entry, LedgerEvent, Profile, TaskSpec } from '../src/domain/model/events.ts';
-import { timeOrderedId, type AgentId, type Incarnation, type TaskId } from '../src/domain/model/ids.ts';
-import { snapshotOf } from '../src/domain/snapshot/snapshot.ts';
-import { emptyState, type FleetState } from '../src/domain/model/state.ts';
-import { encode } from '../src/wire/codec.ts';
-import { encodeEntry, hashOf } from '../src/wire/entry.ts';
+import { applyEntry } from '../src/domain/fleet/apply.ts';
+import type { Entry, LedgerEvent, Profile, TaskSpec } from '../src/domain/base/events.ts';
+import { timeOrderedId, type AgentId, type Incarnation, type TaskId } from '../src/domain/base/ids.ts';
+import { snapshotOf } from '../src/domain/fleet/snapshot.ts';
+import { emptyState, type FleetState } from '../src/domain/base/state.ts';
+import { encode } from '../src/wire/encoding/codec.ts';
+import { encodeEntry, hashOf } from '../src/wire/encoding/entry.ts';
 
 export interface FleetShape {
   readonly agents: number;

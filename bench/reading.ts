@@ -3,10 +3,10 @@
  * an HTTP server answer them, without the wire. Nothing else is needed: no server, no agents.
  */
 import { charts } from '../actors/table.ts';
-import { apply, beginEntry, type Author } from '../src/domain/apply.ts';
-import type { LedgerEvent } from '../src/domain/model/events.ts';
-import type { AgentId, Incarnation, TaskId } from '../src/domain/model/ids.ts';
-import { emptyState } from '../src/domain/model/state.ts';
+import { apply, beginEntry, type Author } from '../src/domain/fleet/apply.ts';
+import type { LedgerEvent } from '../src/domain/base/events.ts';
+import type { AgentId, Incarnation, TaskId } from '../src/domain/base/ids.ts';
+import { emptyState } from '../src/domain/base/state.ts';
 import type { Queries } from '../src/runtime/reads/queries.ts';
 import { pastStateQueries } from '../src/runtime/reads/past-state-queries.ts';
 import type { TasksQuery } from '../src/wire/messages/tasks.ts';

@@ -2,16 +2,16 @@
  * An invented fleet on a real NATS server: its ledger, its snapshots and its heartbeats come from this process. Whoever follows
  * it notices no difference; nobody could work for it.
  */
-import { FORMAT_LATEST } from '../src/domain/formats/format-numbers.ts';
-import type { AgentId } from '../src/domain/model/ids.ts';
-import { intervalFor } from '../src/domain/members/pace.ts';
+import { FORMAT_LATEST } from '../src/domain/base/format-numbers.ts';
+import type { AgentId } from '../src/domain/base/ids.ts';
+import { intervalFor } from '../src/domain/settings/pace.ts';
 import { settingsFrom } from '../src/domain/settings/settings.ts';
-import type { FleetState } from '../src/domain/model/state.ts';
+import type { FleetState } from '../src/domain/base/state.ts';
 import { openNatsPorts, type NatsPorts } from '../src/nats/ports.ts';
 import type { LedgerConnection } from '../src/ports.ts';
 import { silentLog } from '../src/runtime/messaging/log.ts';
 import { answer } from '../src/runtime/messaging/respond.ts';
-import { encode } from '../src/wire/codec.ts';
+import { encode } from '../src/wire/encoding/codec.ts';
 import type { Heartbeat } from '../src/wire/messages/heartbeats.ts';
 import type { InboxReply } from '../src/wire/messages/work.ts';
 import { subjectsOf } from '../src/wire/subjects.ts';

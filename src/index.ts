@@ -1,6 +1,6 @@
 /** The package's main entry point. The others are `conclave/machines` and `conclave/testing`. */
-export { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from './domain/model/errors.ts';
-export type { Decision, Entry, Profile, Weighting } from './domain/model/events.ts';
+export { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from './domain/base/errors.ts';
+export type { Decision, Entry, Profile, Weighting } from './domain/base/events.ts';
 export type { FsyncPolicy } from './domain/health/durability.ts';
 export {
   publicDefaults as defaultSettings,
@@ -10,7 +10,7 @@ export {
 export { DoNotRetry, type RunningTask } from './runtime/agent/attempts.ts';
 export type { LowerVersionOptions } from './sdk/fleet/lower-version.ts';
 export type { AssignedTask } from './runtime/agent/running-task.ts';
-export type { Handler, HandlerContext, WorkflowContext, WorkflowHandler } from './sdk/handler.ts';
+export type { Handler, HandlerContext, WorkflowContext, WorkflowHandler } from './sdk/tasks/handler.ts';
 export {
   agentMachine,
   coordinatorMachine,
@@ -18,7 +18,7 @@ export {
   memberMachine,
   proposalMachine,
   taskMachine,
-} from './sdk/own-machines.ts';
+} from './sdk/protocol-charts.ts';
 export type { Inspect, InspectedEvent } from './runtime/messaging/inspect-option.ts';
 export type { Log } from './runtime/messaging/log.ts';
 export type {
@@ -28,14 +28,14 @@ export type {
   ProposalView,
   StatusView,
   TaskView,
-} from './wire/views.ts';
+} from './wire/views/views.ts';
 export type { LimitSpec } from './domain/limits/decide-limits.ts';
-export type { LimitView } from './wire/limits.ts';
-export type { ExplanationView } from './wire/explanation.ts';
-export type { TermView } from './wire/history.ts';
+export type { LimitView } from './wire/messages/limits.ts';
+export type { ExplanationView } from './wire/views/explanation.ts';
+export type { TermView } from './wire/views/history.ts';
 export type { JudgedProposal, ReasonedDecision, VoteHandler } from './runtime/agent/ballots.ts';
-export { Agent, type AgentChanges } from './sdk/agent.ts';
-export type { LeaderContext, WhileLeading } from './sdk/while-leading.ts';
+export { Agent, type AgentChanges } from './sdk/agent/agent.ts';
+export type { LeaderContext, WhileLeading } from './sdk/agent/while-leading.ts';
 export { joinFleet } from './sdk/join.ts';
 export {
   startPrivateServer,
@@ -43,20 +43,20 @@ export {
   type PrivateServerOptions,
 } from './nats/server/private-server.ts';
 export { connectFleet } from './sdk/connect.ts';
-export { replayLedger, type Replayed, type ReplayOptions } from './sdk/replay.ts';
-export { verifyLedger, type VerifyOptions } from './sdk/verify.ts';
+export { replayLedger, type Replayed, type ReplayOptions } from './sdk/archive/replay.ts';
+export { verifyLedger, type VerifyOptions } from './sdk/archive/verify.ts';
 export type { HistoryReport, TermRecord } from './domain/checks/history.ts';
 export { Fleet } from './sdk/fleet.ts';
 export type { Tick } from './domain/schedules/schedule.ts';
 export type { ScheduleFilter, ScheduleSpec } from './sdk/fleet/schedules.ts';
 export type { StatechartFilter } from './sdk/fleet/statecharts.ts';
-export type { StatechartView } from './wire/statecharts.ts';
-export type { ScheduleView } from './wire/schedules.ts';
-export type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './sdk/calls.ts';
+export type { StatechartView } from './wire/views/statecharts.ts';
+export type { ScheduleView } from './wire/messages/schedules.ts';
+export type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './sdk/options/calls.ts';
 export type { FailureFilter, TypeFilter } from './sdk/fleet/failures.ts';
-export type { FailureGroup, FailuresView } from './wire/failures.ts';
-export type { TypesView, TypeView } from './wire/task-types.ts';
-export type { FleetMetrics } from './sdk/metrics.ts';
+export type { FailureGroup, FailuresView } from './wire/views/failures.ts';
+export type { TypesView, TypeView } from './wire/views/task-types.ts';
+export type { FleetMetrics } from './sdk/fleet/metrics.ts';
 export type {
   BallotInput,
   PeopleInput,
@@ -64,7 +64,7 @@ export type {
   ProposalInput,
   ProposalPage,
   ProposalResult,
-} from './sdk/proposal.ts';
+} from './sdk/fleet/proposal.ts';
 export type {
   GapPiece,
   LogPiece,
@@ -73,7 +73,7 @@ export type {
   RestartPiece,
   ValuePiece,
 } from './runtime/output/pieces.ts';
-export type { BulkOptions, BulkResult, TaskSelection } from './sdk/bulk.ts';
+export type { BulkOptions, BulkResult, TaskSelection } from './sdk/fleet/bulk.ts';
 export type {
   CancelOptions,
   CompletedTask,
@@ -89,21 +89,21 @@ export type {
   TaskOutcome,
   TaskPage,
   UnfinishedTask,
-} from './sdk/task.ts';
+} from './sdk/tasks/task.ts';
 export {
   defineTask,
   type TaskHandler,
   type TaskType,
   type TaskTypeOptions,
   type TypedTask,
-} from './sdk/task-type.ts';
-export type { NamedHandle, NamedSendOptions, Workflow, WorkflowOptions } from './sdk/named.ts';
-export type { StandardSchema } from './sdk/standard-schema.ts';
-export type { EventKind, EventPattern } from './wire/event-kinds.ts';
-export type { EventPlace } from './sdk/events.ts';
-export type { PageFilter } from './sdk/page.ts';
-export type { ConnectOptions, JoinOptions } from './sdk/options.ts';
-export type { OpenTelemetryApi } from './sdk/tracing.ts';
+} from './sdk/tasks/task-type.ts';
+export type { NamedHandle, NamedSendOptions, Workflow, WorkflowOptions } from './sdk/tasks/named.ts';
+export type { StandardSchema } from './sdk/tasks/standard-schema.ts';
+export type { EventKind, EventPattern } from './wire/views/event-kinds.ts';
+export type { EventPlace } from './sdk/requests/event-subscription.ts';
+export type { PageFilter } from './sdk/options/page.ts';
+export type { ConnectOptions, JoinOptions } from './sdk/options/options.ts';
+export type { OpenTelemetryApi } from './sdk/tasks/tracing.ts';
 export { VERSION } from './sdk/version.ts';
 export { startHttpServer } from './http/start.ts';
 export type { HttpOptions, HttpServer } from './http/options.ts';
@@ -127,4 +127,4 @@ export type {
   WorkflowFunctions,
 } from './sdk/steps/steps.ts';
 export type { Stored } from './sdk/steps/stored.ts';
-export type { AskBallot } from './wire/messages/durable.ts';
+export type { AskBallot } from './wire/messages/workflows.ts';

@@ -5,7 +5,7 @@
  * virtual time is deterministic without draining microtasks. Each `done` is called at most once, and never synchronously.
  */
 import type { Broker } from './domain/health/durability.ts';
-import type { Problem } from './domain/model/errors.ts';
+import type { Problem } from './domain/base/errors.ts';
 
 export type TimerHandle = object | number;
 

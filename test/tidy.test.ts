@@ -147,9 +147,9 @@ describe('each rule notices a planted violation', () => {
         'src/cli/main.ts': `import { a } from './a.ts';`,
         'src/cli/a.ts': `import type { B } from './b.ts';\nimport { words } from '../wire/views.ts';`,
         'src/cli/b.ts': `import { c } from 'xstate';`,
-        'src/wire/views.ts': `import Type from 'typebox';`,
+        'src/wire/views/views.ts': `import Type from 'typebox';`,
       },
-      'src/wire/views.ts: imports npm:typebox',
+      'src/wire/views/views.ts: imports npm:typebox',
     ],
     [
       'an exported type has one meaning',

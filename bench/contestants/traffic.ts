@@ -1,7 +1,7 @@
 /** What travels through the broker for one task of a fleet: heard by somebody who listens to all but events, which nobody would send else. */
 import { connect, type Msg } from 'nats';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 
 /** Bytes for each task, and who else reads the ledger. */
 export interface Traffic {

@@ -2,13 +2,13 @@
  * What it costs a leader to submit, place and complete a task in memory: its rules and its index alone, without the wire, for fleets
  * of any size whose agents could all take the task.
  */
-import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import { charts } from '../../actors/table.ts';
-import { apply, beginEntry, type Author } from '../../src/domain/apply.ts';
-import type { LedgerEvent, TaskSpec } from '../../src/domain/model/events.ts';
-import type { AgentId, Incarnation, TaskId } from '../../src/domain/model/ids.ts';
+import { apply, beginEntry, type Author } from '../../src/domain/fleet/apply.ts';
+import type { LedgerEvent, TaskSpec } from '../../src/domain/base/events.ts';
+import type { AgentId, Incarnation, TaskId } from '../../src/domain/base/ids.ts';
 import { Placement } from '../../src/domain/placement/placement.ts';
-import { emptyState } from '../../src/domain/model/state.ts';
+import { emptyState } from '../../src/domain/base/state.ts';
 
 const AT = 1_750_000_000_000;
 const incarnation = 'life' as Incarnation;

@@ -1,5 +1,5 @@
 /** The exit codes, their meanings, and the mapping from error codes. */
-import type { ErrorCode } from '../domain/model/errors.ts';
+import type { ErrorCode } from '../domain/base/errors.ts';
 
 export const exitCodes = { ok: 0, failed: 1, badInput: 2, unavailable: 3, warned: 4 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];

@@ -2,12 +2,12 @@
 import type { Command } from 'commander';
 import type { ConnectOptions, Fleet } from '../index.ts';
 import { withPlace } from './config/source.ts';
-import { ConclaveError } from '../domain/model/errors.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import type { Printable } from './output/styled.ts';
 import { printAnswer, printWarnings } from './output/terminal.ts';
 import { sharedOptionsOf, type SharedOptions } from './input/shared-options.ts';
-import { unmatchedNames, type NamedChoice, type NameSource } from '../wire/unmatched-names.ts';
+import { unmatchedNames, type NamedChoice, type NameSource } from '../wire/validation/unmatched-names.ts';
 
 /** The context of a connected command. */
 export interface Connected {

@@ -2,7 +2,7 @@
  * Signal handling for long-running commands. The first signal requests a graceful shutdown. The second exits at once, which
  * also ends handler programs and a private server.
  */
-import { endingSignals, exitCodeOfSignal, isSamePress } from '../sdk/signals.ts';
+import { endingSignals, exitCodeOfSignal, isSamePress } from '../sdk/agent/signals.ts';
 
 export class Interrupt {
   readonly happened: Promise<void>;

@@ -2,7 +2,7 @@
  * Which subject a ballot travels on when it is cast under the voter's own name. 0.1.0 had only `api.vote`, and its permission files
  * allow no other. 0.2.0 added `person.ballot.<name>`, the only one that its role `person` may use. An outside voter may use either.
  */
-import { ConclaveError } from '../domain/model/errors.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
 import { normalizePerson } from '../lib/parse/name.ts';
 
 export interface OwnBallot {

@@ -2,9 +2,9 @@
  * Shows a suspended task as `scheduled` to clients of release 0.2.0. Their MCP server rejects a status that it does not know, and their
  * programs may add up the open statuses that they know.
  */
-import { isRecord } from '../domain/model/fields.ts';
+import { isRecord } from '../domain/base/fields.ts';
 import type { Headers } from '../ports.ts';
-import { contentTypes } from '../wire/codec.ts';
+import { contentTypes } from '../wire/encoding/codec.ts';
 import { MAX_PAYLOAD_HEADER } from '../wire/messages/headers.ts';
 
 /** Only our own clients send columns, and those of later releases always send this header. */

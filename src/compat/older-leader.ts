@@ -1,6 +1,6 @@
 /** Works with a leader of release 0.2.0, which rejects every field that it does not know before it stores anything. */
-import { ConclaveError } from '../domain/model/errors.ts';
-import { given, isRecord } from '../domain/model/fields.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
+import { given, isRecord } from '../domain/base/fields.ts';
 import { isStoredOption, storedOptionsIn } from '../domain/tasks/stored-options.ts';
 import { parseTime } from '../domain/tasks/run-at.ts';
 

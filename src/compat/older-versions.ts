@@ -1,6 +1,6 @@
 /** Works with a leader of release 0.3.0 or earlier, which rejects the fields that ask for a version before it stores anything. */
-import { ConclaveError } from '../domain/model/errors.ts';
-import { isRecord } from '../domain/model/fields.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
 
 /** If `error` is such a rejection, returns the request without `machineVersion`, and otherwise null. Throws `CONFLICT` for `minVersion`. */
 export function withoutVersions(request: object, error: unknown): object | null {

@@ -2,7 +2,7 @@
  * The public settings: those that the runtime reads, plus those of 0.1.0 that are accepted and have no effect. The latter tuned
  * elections and retransmission, which now have fixed or derived timings.
  */
-import { invalidFields } from '../domain/model/errors.ts';
+import { invalidFields } from '../domain/base/errors.ts';
 import { defaultSettings, settingsFrom, type Settings } from '../domain/settings/settings.ts';
 import { warnOnce, type WarningLog } from './deprecation.ts';
 

@@ -1,5 +1,5 @@
 /** In 0.1.0, one options object could serve every function that connects to a fleet: each ignored the names of the others. */
-import { isRecord } from '../domain/model/fields.ts';
+import { isRecord } from '../domain/base/fields.ts';
 import { warnOnce, type WarningLog } from './deprecation.ts';
 
 /** A program without types may mean these for the connection (`host`, `port`, `tokens`), so ignoring them is logged. */

@@ -1,5 +1,5 @@
 /** Types that are as wide as they were in 0.1.0, so that its programs compile. */
-import type { EventPattern } from '../wire/event-kinds.ts';
+import type { EventPattern } from '../wire/views/event-kinds.ts';
 
 /** Parsed JSON, which may be read without narrowing. */
 export type UncheckedJson = ReturnType<typeof JSON.parse>;

@@ -1,6 +1,6 @@
 /** Reads the files that users name. Reading stops at a size limit, so that no file or pipe can exhaust memory. */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { ConclaveError, invalidField } from '../domain/model/errors.ts';
+import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { exactByteSize } from '../lib/parse/byte-size.ts';
 import { decodeText, EncodingError } from './decode-text.ts';
 

@@ -1,6 +1,6 @@
 /** Options of the HTTP server, their validation, and the handle to a running server. */
 import type { GivenPublicSettings } from '../compat/settings.ts';
-import { invalidField } from '../domain/model/errors.ts';
+import { invalidField } from '../domain/base/errors.ts';
 import {
   connectNames,
   checkConnect,
@@ -10,7 +10,7 @@ import {
   texts,
   type ConnectOptions,
 } from '../sdk/client.ts';
-import type { NamesOf } from '../wire/unknown-name.ts';
+import type { NamesOf } from '../wire/validation/unknown-name.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { isLoopback, isOrigin } from './access/origin.ts';
 import { publicUrlOf } from './access/public-url.ts';

@@ -1,6 +1,6 @@
 /** Starts and stops one HTTP server: its NATS connection, read replica, client for writes, and the Fastify application. */
 import type { FastifyInstance } from 'fastify';
-import { ConclaveError, invalidField, problem } from '../domain/model/errors.ts';
+import { ConclaveError, invalidField, problem } from '../domain/base/errors.ts';
 import type { Clock } from '../ports.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import { LedgerSource, type ReadReplica } from '../runtime/reads/index.ts';

@@ -1,6 +1,6 @@
 /** Graceful shutdown: readiness fails, new requests are refused, and requests in flight get their answer. */
 import type { FastifyInstance } from 'fastify';
-import { ConclaveError } from '../domain/model/errors.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
 import type { Clock, Subscription } from '../ports.ts';
 import { SHUTDOWN_FLUSH_MS, SHUTDOWN_GRACE_MS } from './requests/limits.ts';
 

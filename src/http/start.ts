@@ -1,6 +1,6 @@
 /** Starts the HTTP server. Its dependencies are loaded lazily, so that agents which import this package do not pay for them. */
 import { existsSync } from 'node:fs';
-import { ConclaveError } from '../domain/model/errors.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
 import type { HttpOptions, HttpServer } from './options.ts';
 
 /**

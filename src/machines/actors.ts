@@ -8,14 +8,14 @@ import type {
   NonReducibleUnknown,
   Snapshot,
 } from 'xstate';
-import { ConclaveError, invalidField } from '../domain/model/errors.ts';
-import { isRecord } from '../domain/model/fields.ts';
+import { ConclaveError, invalidField } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
 import { isTypeName, nameProblem } from '../lib/parse/name.ts';
-import type { ProposalInput } from '../sdk/proposal.ts';
-import { asStart, defineTask, isTaskType, versionFieldsOf, type TaskType } from '../sdk/task-type.ts';
-import type { TaskOptions } from '../sdk/task.ts';
-import { checkNames } from '../wire/unknown-name.ts';
-import { ADDRESS_KEY } from '../wire/workflows.ts';
+import type { ProposalInput } from '../sdk/fleet/proposal.ts';
+import { asStart, defineTask, isTaskType, versionFieldsOf, type TaskType } from '../sdk/tasks/task-type.ts';
+import type { TaskOptions } from '../sdk/tasks/task.ts';
+import { checkNames } from '../wire/validation/unknown-name.ts';
+import { ADDRESS_KEY } from '../wire/messages/send.ts';
 
 /** The same symbol in every copy of this package. */
 const workKey = Symbol.for('conclave.actor');

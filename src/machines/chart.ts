@@ -1,9 +1,9 @@
 /** A machine with the lookup tables that the driver needs, built once by `defineMachine`. */
 import type { AnyEventObject, AnyStateMachine, AnyStateNode } from 'xstate';
-import { invalidFields, PROBLEMS_MAX } from '../domain/model/errors.ts';
+import { invalidFields, PROBLEMS_MAX } from '../domain/base/errors.ts';
 import { fullDuration } from '../lib/duration.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
-import type { StandardSchema } from '../sdk/standard-schema.ts';
+import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import type { StoredActor, PersistedState, StoredTimer } from './stored.ts';
 import { unsupportedActors } from './unsupported.ts';
 

@@ -1,16 +1,16 @@
 /** An instance's actors during one step: which it starts and stops, and where its messages go. */
 import type { AnyActor, AnyEventObject } from 'xstate';
-import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../domain/durable/bounds.ts';
+import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../domain/base/workflow-bounds.ts';
 import { firstCharacters } from '../lib/cut-text.ts';
-import { asSent } from '../sdk/standard-schema.ts';
-import { untyped, versionFieldsOf } from '../sdk/task-type.ts';
+import { asSent } from '../sdk/tasks/standard-schema.ts';
+import { untyped, versionFieldsOf } from '../sdk/tasks/task-type.ts';
 import { isAddress, versionFieldsAt, workOf } from './actors.ts';
 import type { DurableChart } from './chart.ts';
 import type { StepEffect } from './effects.ts';
 import { ChildReference } from './references.ts';
 import type { StoredActor } from './stored.ts';
 import { advice, unsupported } from './unsupported.ts';
-import { ConclaveError } from '../domain/model/errors.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
 
 /** XState keeps a spawned actor that has ended until it is stopped, which would let a long-lived instance grow without limit. */
 const ENDED_KEPT = 100;

@@ -4,16 +4,16 @@
  */
 import type { AnyEventObject } from 'xstate';
 import { assert } from '../lib/assert.ts';
-import { ConclaveError } from '../domain/model/errors.ts';
-import { given } from '../domain/model/fields.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
+import { given } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
-import type { DurableAttempt } from '../runtime/agent/durable-attempt.ts';
+import type { DurableAttempt } from '../runtime/agent/workflow-attempt.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { HAND_BACK_MS, NeedsVersion } from '../runtime/agent/versions.ts';
 import { RetryLater } from '../runtime/agent/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/running-task.ts';
-import { received } from '../sdk/standard-schema.ts';
-import type { Message } from '../wire/messages/durable.ts';
+import { received } from '../sdk/tasks/standard-schema.ts';
+import type { Message } from '../wire/messages/workflows.ts';
 import type { DurableChart } from './chart.ts';
 import { changesOf, type MachineStep } from './effects.ts';
 import { ActorError, checkedEvent, endEvent, unhandled, type ActorEnd } from './events.ts';

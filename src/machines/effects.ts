@@ -1,8 +1,8 @@
 /** What steps ask of the fleet, and how several steps become one set of changes. */
 import type { AnyEventObject } from 'xstate';
-import { NAME_LENGTH_MAX, NOTE_LENGTH_MAX, STATES_MAX } from '../domain/durable/bounds.ts';
+import { NAME_LENGTH_MAX, NOTE_LENGTH_MAX, STATES_MAX } from '../domain/base/workflow-bounds.ts';
 import { truncated } from '../lib/cut-text.ts';
-import type { Changes } from '../wire/messages/durable.ts';
+import type { Changes } from '../wire/messages/workflows.ts';
 import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
 
 type ItemOf<Field extends keyof Changes> =

@@ -1,9 +1,9 @@
 /** Turns an instance's messages into XState events. */
 import type { AnyEventObject } from 'xstate';
-import { ConclaveError, invalidField } from '../domain/model/errors.ts';
-import { isRecord } from '../domain/model/fields.ts';
-import { received } from '../sdk/standard-schema.ts';
-import type { Message } from '../wire/messages/durable.ts';
+import { ConclaveError, invalidField } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
+import { received } from '../sdk/tasks/standard-schema.ts';
+import type { Message } from '../wire/messages/workflows.ts';
 import { workOf } from './actors.ts';
 import type { DurableChart } from './chart.ts';
 import type { StoredActor } from './stored.ts';

@@ -7,15 +7,15 @@ import type {
   SnapshotFrom,
   StateValue,
 } from 'xstate';
-import { invalidField } from '../domain/model/errors.ts';
-import { isRecord } from '../domain/model/fields.ts';
+import { invalidField } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
-import type { NamedHandle, NamedSendOptions } from '../sdk/named.ts';
-import { duration } from '../sdk/option-values.ts';
-import { asSent } from '../sdk/standard-schema.ts';
-import type { Receipt } from '../sdk/task.ts';
-import { checkNames, unknownText } from '../wire/unknown-name.ts';
-import type { TaskView } from '../wire/views.ts';
+import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
+import { duration } from '../sdk/options/option-values.ts';
+import { asSent } from '../sdk/tasks/standard-schema.ts';
+import type { Receipt } from '../sdk/tasks/task.ts';
+import { checkNames, unknownText } from '../wire/validation/unknown-name.ts';
+import type { TaskView } from '../wire/views/views.ts';
 import type { DurableChart } from './chart.ts';
 import { checkedEvent, checkType } from './events.ts';
 import { storedIn, untilInState } from './state-watch.ts';

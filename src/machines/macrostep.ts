@@ -11,7 +11,7 @@ import {
   type AnyMachineSnapshot,
   type ExecutableActionObject,
 } from 'xstate';
-import { asSent, received } from '../sdk/standard-schema.ts';
+import { asSent, received } from '../sdk/tasks/standard-schema.ts';
 import { isAddress } from './actors.ts';
 import type { DurableChart } from './chart.ts';
 import { checkCount, StepChildren } from './children.ts';

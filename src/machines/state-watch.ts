@@ -2,17 +2,17 @@
  * Waits until an instance is in a state. It listens to the events of stored states and reads the instance once. Since events can be
  * lost, it also reads it again at growing intervals.
  */
-import { errorText } from '../domain/model/error-text.ts';
-import { ConclaveError, errorOf } from '../domain/model/errors.ts';
-import { endStatuses, isOneOf } from '../domain/model/statuses.ts';
+import { errorText } from '../domain/base/error-text.ts';
+import { ConclaveError, errorOf } from '../domain/base/errors.ts';
+import { endStatuses, isOneOf } from '../domain/base/statuses.ts';
 import { fullDuration } from '../lib/duration.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import type { Clock, Subscription, TimerHandle } from '../ports.ts';
-import type { Item } from '../sdk/events.ts';
+import type { Item } from '../sdk/requests/event-subscription.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
-import { isFinal } from '../sdk/pending-results.ts';
-import { simplyWait } from '../sdk/wait.ts';
-import type { WorkflowView } from '../wire/workflows.ts';
+import { isFinal } from '../sdk/requests/pending-results.ts';
+import { simplyWait } from '../sdk/requests/awaiter.ts';
+import type { WorkflowView } from '../wire/messages/send.ts';
 import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
 
 export interface StateWait {

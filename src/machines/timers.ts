@@ -1,10 +1,10 @@
 /** An instance's list of timers. The functions never change the list that they are given. */
 import type { AnyEventObject } from 'xstate';
-import { asSent } from '../sdk/standard-schema.ts';
+import { asSent } from '../sdk/tasks/standard-schema.ts';
 import type { DurableChart } from './chart.ts';
 import type { StoredTimer } from './stored.ts';
-import { SAVED_VALUE_BYTES_MAX } from '../domain/durable/bounds.ts';
-import { ConclaveError } from '../domain/model/errors.ts';
+import { SAVED_VALUE_BYTES_MAX } from '../domain/base/workflow-bounds.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
 
 type Timers = readonly StoredTimer[];
 

@@ -1,7 +1,7 @@
 /** What a durable machine cannot do, and what to write instead. Some of it shows in the definition, the rest only at run time. */
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
-import { ConclaveError, type FieldProblem } from '../domain/model/errors.ts';
-import { isRecord } from '../domain/model/fields.ts';
+import { ConclaveError, type FieldProblem } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
 import { workOf } from './actors.ts';
 
 const AS_TASK = 'move its code into a task handler and use fromTask(type)';

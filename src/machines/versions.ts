@@ -1,9 +1,9 @@
 /** Compares a stored instance with the current code, and migrates one that an earlier version stored. */
 import { MACHINE_CHANGED } from '../domain/versions/task-versions.ts';
 import type { AnyStateNode, StateValue } from 'xstate';
-import { invalidField } from '../domain/model/errors.ts';
-import { given, isRecord } from '../domain/model/fields.ts';
-import { asSent } from '../sdk/standard-schema.ts';
+import { invalidField } from '../domain/base/errors.ts';
+import { given, isRecord } from '../domain/base/fields.ts';
+import { asSent } from '../sdk/tasks/standard-schema.ts';
 import type { DurableChart, OldInstance } from './chart.ts';
 import type { MachineStep } from './effects.ts';
 import { Macrostep, type StepSite } from './macrostep.ts';

@@ -1,6 +1,6 @@
 /** Keeps every answer within a size that a model's context can afford. `read_value` returns what is cut. */
-import { isRecord } from '../domain/model/fields.ts';
-import type { Shape } from '../wire/naming.ts';
+import { isRecord } from '../domain/base/fields.ts';
+import type { Shape } from '../wire/validation/naming.ts';
 import { shortened, UNTRUSTED_BYTES_MAX, type Untrusted } from './untrusted.ts';
 
 /** Limit on an answer's JSON. */

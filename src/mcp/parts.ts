@@ -1,5 +1,5 @@
 /** Splits a value that is too long for one answer. */
-import { invalidField } from '../domain/model/errors.ts';
+import { invalidField } from '../domain/base/errors.ts';
 import { ANSWER_BYTES_MAX } from './budget.ts';
 import { prefixOf, textOf, UNTRUSTED_BYTES_MAX } from './untrusted.ts';
 

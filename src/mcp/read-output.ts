@@ -1,9 +1,9 @@
 /** The tool that reads a task's output and log. */
 import { CURSOR_PATTERN, type OutputPiece } from '../runtime/reads/index.ts';
 import { ByIdSchema } from '../wire/messages/fields.ts';
-import { shapeOf } from '../wire/naming.ts';
-import { Type, type Static } from '../wire/schema.ts';
-import { Closed, Count, Flag, Text, words } from '../wire/views.ts';
+import { shapeOf } from '../wire/validation/naming.ts';
+import { Type, type Static } from '../wire/validation/schema.ts';
+import { Closed, Count, Flag, Text, words } from '../wire/views/views.ts';
 import { partOf } from './parts.ts';
 import { toolOf } from './tool.ts';
 import { isUntrusted, UNTRUSTED_BYTES_MAX } from './untrusted.ts';

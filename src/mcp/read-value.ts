@@ -1,11 +1,11 @@
 /** The tool that reads a long value in parts. */
-import { NAME_LENGTH_MAX } from '../domain/durable/bounds.ts';
-import { invalidField } from '../domain/model/errors.ts';
+import { NAME_LENGTH_MAX } from '../domain/base/workflow-bounds.ts';
+import { invalidField } from '../domain/base/errors.ts';
 import { camelCase, snakeCase } from '../lib/snake-case.ts';
 import { ByIdSchema } from '../wire/messages/fields.ts';
-import { shapeOf } from '../wire/naming.ts';
-import { Type } from '../wire/schema.ts';
-import { closed, Count, Nullable } from '../wire/views.ts';
+import { shapeOf } from '../wire/validation/naming.ts';
+import { Type } from '../wire/validation/schema.ts';
+import { closed, Count, Nullable } from '../wire/views/views.ts';
 import { partOf } from './parts.ts';
 import { toolOf, type Ask } from './tool.ts';
 import { isUntrusted } from './untrusted.ts';

@@ -1,17 +1,17 @@
 /** The read-only tools. */
 import { mapTaskFilters, taskFilterNames } from '../domain/tasks/filters.ts';
 import { missingTaskText } from '../domain/tasks/missing-task.ts';
-import { ConclaveError } from '../domain/model/errors.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
 import { AgentsSchema } from '../wire/messages/members.ts';
 import { ByIdSchema, NothingSchema } from '../wire/messages/fields.ts';
 import { ProposalsSchema } from '../wire/messages/votes.ts';
 import { TasksSchema } from '../wire/messages/tasks.ts';
-import { unpacked } from '../wire/packed.ts';
-import { Type } from '../wire/schema.ts';
-import { closed, type OutcomeView } from '../wire/views.ts';
+import { unpacked } from '../wire/encoding/packed.ts';
+import { Type } from '../wire/validation/schema.ts';
+import { closed, type OutcomeView } from '../wire/views/views.ts';
 import { pick, toolOf, type Ask, type ToolContext } from './tool.ts';
 import { shapes } from './views.ts';
-import { unmatchedNames, warningsField, type NamedChoice } from '../wire/unmatched-names.ts';
+import { unmatchedNames, warningsField, type NamedChoice } from '../wire/validation/unmatched-names.ts';
 import { pageWithinBudget } from './budget.ts';
 import { latestTask, outlineOf } from './workflows.ts';
 

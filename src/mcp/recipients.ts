@@ -1,7 +1,7 @@
 /** Checks that a model reaches only the tasks that its grant to send allows. */
-import { ConclaveError } from '../domain/model/errors.ts';
-import { isRecord } from '../domain/model/fields.ts';
-import { ADDRESS_KEY } from '../wire/workflows.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
+import { ADDRESS_KEY } from '../wire/messages/send.ts';
 import type { Grants } from './grants.ts';
 import type { Ask } from './tool.ts';
 

@@ -13,7 +13,7 @@ import {
   type InputRequiredResult,
   type ServerContext,
 } from '@modelcontextprotocol/server';
-import { problemOf } from '../domain/model/errors.ts';
+import { problemOf } from '../domain/base/errors.ts';
 import { VERSION } from '../sdk/version.ts';
 import type { Grants } from './grants.ts';
 import { fleetStatus } from './reading.ts';

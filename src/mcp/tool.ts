@@ -1,7 +1,7 @@
 /** The definition of a tool: its description, input and output schemas, and implementation. */
 import type { ToolAnnotations } from '@modelcontextprotocol/server';
-import { shapeOf, type JsonSchema, type Shape } from '../wire/naming.ts';
-import type { Static, TSchema } from '../wire/schema.ts';
+import { shapeOf, type JsonSchema, type Shape } from '../wire/validation/naming.ts';
+import type { Static, TSchema } from '../wire/validation/schema.ts';
 import type { AnswerTo, OperationName, RequestBody } from '../wire/operations.ts';
 import { truncatedField, withinBudget } from './budget.ts';
 import type { OutputOptions, OutputPiece } from '../runtime/reads/index.ts';

@@ -2,7 +2,7 @@
  * Labels and truncates text written by agents and users before a model sees it. Anyone who can submit a task could put a
  * prompt injection in it.
  */
-import type { Difference } from '../wire/naming.ts';
+import type { Difference } from '../wire/validation/naming.ts';
 
 /** Limit on the size of one untrusted value. */
 export const UNTRUSTED_BYTES_MAX = 16_384;

@@ -1,7 +1,7 @@
 /** The views shown to a model: subsets of the wire's views, without fields that would only waste its context. */
-import { shapeOf, type Difference, type Differences, type Shape } from '../wire/naming.ts';
-import { ExplanationViewSchema } from '../wire/explanation.ts';
-import { Type } from '../wire/schema.ts';
+import { shapeOf, type Difference, type Differences, type Shape } from '../wire/validation/naming.ts';
+import { ExplanationViewSchema } from '../wire/views/explanation.ts';
+import { Type } from '../wire/validation/schema.ts';
 import {
   AgentViewSchema,
   AttemptViewSchema,
@@ -14,14 +14,14 @@ import {
   StatusViewSchema,
   TasksPageSchema,
   TaskViewSchema,
-} from '../wire/views.ts';
+} from '../wire/views/views.ts';
 import { pick } from './tool.ts';
 import { isUntrusted } from './untrusted.ts';
 import { mapTaskOptions, optionNamesFor } from '../domain/tasks/option-fields.ts';
 import { isStoredOption, viewNameOf } from '../domain/tasks/stored-options.ts';
-import { WarningsSchema } from '../wire/warnings.ts';
-import { WorkflowViewSchema } from '../wire/workflows.ts';
-import { stepStates } from '../domain/durable/workflow-outline.ts';
+import { WarningsSchema } from '../wire/views/warnings.ts';
+import { WorkflowViewSchema } from '../wire/messages/send.ts';
+import { stepStates } from '../domain/workflows/workflow-outline.ts';
 
 const status = StatusViewSchema.properties;
 const task = TaskViewSchema.properties;

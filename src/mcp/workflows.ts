@@ -5,12 +5,12 @@ import {
   OUTLINE_PREVIEW_LENGTH,
   stepsOf,
   valueLine,
-} from '../domain/durable/workflow-outline.ts';
-import { ConclaveError } from '../domain/model/errors.ts';
-import { shapeOf } from '../wire/naming.ts';
-import { Type } from '../wire/schema.ts';
-import { closed, type TaskView } from '../wire/views.ts';
-import { ReceiptSchema, SendSchema, type WorkflowView } from '../wire/workflows.ts';
+} from '../domain/workflows/workflow-outline.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
+import { shapeOf } from '../wire/validation/naming.ts';
+import { Type } from '../wire/validation/schema.ts';
+import { closed, type TaskView } from '../wire/views/views.ts';
+import { ReceiptSchema, SendSchema, type WorkflowView } from '../wire/messages/send.ts';
 import type { Grants } from './grants.ts';
 import { checkRecipient, checkReplyAddresses } from './recipients.ts';
 import { pick, toolOf, type Ask, type Tool } from './tool.ts';

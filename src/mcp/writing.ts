@@ -1,19 +1,19 @@
 /** The tools that change the fleet. A model gets only those that its grants allow. */
 import { randomUUID } from 'node:crypto';
 import { truncated } from '../lib/cut-text.ts';
-import { given } from '../domain/model/fields.ts';
+import { given } from '../domain/base/fields.ts';
 import { ByIdSchema } from '../wire/messages/fields.ts';
 import { ProposeSchema, VoteSchema } from '../wire/messages/votes.ts';
 import { SubmitManySchema, TaskSchema } from '../wire/messages/submit.ts';
-import { Type } from '../wire/schema.ts';
-import { closed, TaskViewSchema, type ProposalView } from '../wire/views.ts';
-import { shapeOf } from '../wire/naming.ts';
+import { Type } from '../wire/validation/schema.ts';
+import { closed, TaskViewSchema, type ProposalView } from '../wire/views/views.ts';
+import { shapeOf } from '../wire/validation/naming.ts';
 import type { Grants } from './grants.ts';
 import { checkReplyAddresses } from './recipients.ts';
 import { pick, toolOf, type Tool } from './tool.ts';
 import { optionNamesFor } from '../domain/tasks/option-fields.ts';
 import { visibleLine } from '../lib/visible-text.ts';
-import { gatedTaskOf } from '../wire/approval.ts';
+import { gatedTaskOf } from '../wire/views/approval.ts';
 import { CancelSchema } from '../wire/messages/tasks.ts';
 import { latestTask } from './workflows.ts';
 

@@ -3,7 +3,7 @@
  * server/errors.json). Errors are matched by code wherever one exists.
  */
 import { ErrorCode, NatsError } from 'nats';
-import { ConclaveError, invalidField } from '../domain/model/errors.ts';
+import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { CONNECTIONS_REMEDY } from './connection/connection-limits.ts';
 
 /** The kinds of JetStream API error that Conclave distinguishes. */

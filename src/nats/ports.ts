@@ -1,7 +1,7 @@
 /** Assembles all four ports on one NATS server or cluster. */
 import type { Fsync } from '../domain/health/durability.ts';
-import type { ConclaveError } from '../domain/model/errors.ts';
-import { given } from '../domain/model/fields.ts';
+import type { ConclaveError } from '../domain/base/errors.ts';
+import { given } from '../domain/base/fields.ts';
 import type { Ports } from '../ports.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { NatsBus } from './bus/bus.ts';

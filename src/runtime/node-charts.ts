@@ -4,7 +4,7 @@ import { coordinatorMachine } from '../../actors/coordinator.ts';
 import { electionMachine } from '../../actors/election.ts';
 import { memberMachine } from '../../actors/member.ts';
 import { charts as compiledCharts } from '../../actors/table.ts';
-import type { Charts } from '../domain/model/transitions.ts';
+import type { Charts } from '../domain/base/transitions.ts';
 import type { Machines } from './election/coordinator.ts';
 
 /** Injectable so that a test can remove a transition. */

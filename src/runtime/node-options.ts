@@ -1,8 +1,8 @@
 /** The options of one process of a fleet. */
 import type { TypeVersions } from '../domain/versions/versions.ts';
-import type { Problem } from '../domain/model/errors.ts';
-import type { Candidate, Profile } from '../domain/model/events.ts';
-import type { AgentId } from '../domain/model/ids.ts';
+import type { Problem } from '../domain/base/errors.ts';
+import type { Candidate, Profile } from '../domain/base/events.ts';
+import type { AgentId } from '../domain/base/ids.ts';
 import type { Settings } from '../domain/settings/settings.ts';
 import type { Ports } from '../ports.ts';
 import type { Subjects } from '../wire/subjects.ts';

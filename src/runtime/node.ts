@@ -1,8 +1,8 @@
 /** Wires up one process of a fleet: an agent and, if it is electable, an elector. */
 import { removalOf } from '../domain/members/decide-members.ts';
-import { problem as problemWith, problemOf, type Problem } from '../domain/model/errors.ts';
-import type { Profile } from '../domain/model/events.ts';
-import type { AgentId, Incarnation } from '../domain/model/ids.ts';
+import { problem as problemWith, problemOf, type Problem } from '../domain/base/errors.ts';
+import type { Profile } from '../domain/base/events.ts';
+import type { AgentId, Incarnation } from '../domain/base/ids.ts';
 import { scoreOf } from '../domain/leadership/score.ts';
 import { goodbyeMs } from '../domain/settings/settings.ts';
 import type { Ports, Subscription, TimerHandle } from '../ports.ts';

@@ -10,21 +10,27 @@ import { Rejections } from '../runtime/messaging/rejections.ts';
 import type { OutputOptions, OutputPiece } from '../runtime/output/pieces.ts';
 import { ReadReplica } from '../runtime/reads/read-replica.ts';
 import { subjectsOf, type Subjects } from '../wire/subjects.ts';
-import { Caller } from './caller.ts';
+import { Caller } from './requests/caller.ts';
 import { addressOf } from './connect.ts';
-import { DEFAULT_FLEET } from './defaults.ts';
+import { DEFAULT_FLEET } from './options/defaults.ts';
 import { readOutput } from './fleet/output.ts';
-import type { ConnectOptions } from './options.ts';
-import { simplyWait } from './wait.ts';
+import type { ConnectOptions } from './options/options.ts';
+import { simplyWait } from './requests/awaiter.ts';
 
 export { lowerInSteps } from './fleet/lower-version.ts';
 export { answered } from '../runtime/messaging/answered.ts';
-export { inSteps, type BulkOptions, type TaskSelection } from './bulk.ts';
-export type { Answer, Caller } from './caller.ts';
-export { defaultLog } from './log.ts';
-export { flag, texts } from './option-values.ts';
-export { checkConnect, checkLedgerWay, connectNames, settingsOf, type ConnectOptions } from './options.ts';
-export type { TaskInput } from './task.ts';
+export { inSteps, type BulkOptions, type TaskSelection } from './fleet/bulk.ts';
+export type { Answer, Caller } from './requests/caller.ts';
+export { defaultLog } from './options/log.ts';
+export { flag, texts } from './options/option-values.ts';
+export {
+  checkConnect,
+  checkLedgerWay,
+  connectNames,
+  settingsOf,
+  type ConnectOptions,
+} from './options/options.ts';
+export type { TaskInput } from './tasks/task.ts';
 
 type ClientOptions = ConnectOptions & { readonly log: Log };
 

@@ -1,14 +1,20 @@
 /** Connects a client to a fleet on NATS. */
-import { DEFAULT_FLEET, DEFAULT_SERVERS } from './defaults.ts';
+import { DEFAULT_FLEET, DEFAULT_SERVERS } from './options/defaults.ts';
 import { realClock } from '../nats/clock.ts';
 import { openNatsPorts, type NatsPortsOptions } from '../nats/ports.ts';
 import { realRandom } from '../nats/random.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import { Fleet } from './fleet.ts';
-import { defaultLog } from './log.ts';
-import { connectNames, checkConnect, fleetOptionsOf, settingsOf, type ConnectOptions } from './options.ts';
-import { untraced } from './tracing.ts';
-import { given } from '../domain/model/fields.ts';
+import { defaultLog } from './options/log.ts';
+import {
+  connectNames,
+  checkConnect,
+  fleetOptionsOf,
+  settingsOf,
+  type ConnectOptions,
+} from './options/options.ts';
+import { untraced } from './tasks/tracing.ts';
+import { given } from '../domain/base/fields.ts';
 
 /**
  * Connects to a fleet without joining it. Throws `INVALID` or `NO_NATS`. It does not check that the fleet has a leader:

@@ -4,25 +4,31 @@
  */
 import { lowerVersion, type LowerVersionOptions } from './fleet/lower-version.ts';
 import type { CheckedPattern } from '../compat/types.ts';
-import { invalidField, problem } from '../domain/model/errors.ts';
+import { invalidField, problem } from '../domain/base/errors.ts';
 import type { Ports, Subscription } from '../ports.ts';
-import { eventPatternOf, type EventKind } from '../wire/event-kinds.ts';
-import type { ExplanationView } from '../wire/explanation.ts';
-import { checkNames } from '../wire/unknown-name.ts';
+import { eventPatternOf, type EventKind } from '../wire/views/event-kinds.ts';
+import type { ExplanationView } from '../wire/views/explanation.ts';
+import { checkNames } from '../wire/validation/unknown-name.ts';
 import type { OperationName } from '../wire/operations.ts';
-import type { AgentView, ProposalView, StatusView, TaskView } from '../wire/views.ts';
-import type { BulkOptions, BulkResult, TaskSelection } from './bulk.ts';
-import type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './calls.ts';
-import type { EventPlace, Item } from './events.ts';
+import type { AgentView, ProposalView, StatusView, TaskView } from '../wire/views/views.ts';
+import type { BulkOptions, BulkResult, TaskSelection } from './fleet/bulk.ts';
+import type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './options/calls.ts';
+import type { EventPlace, Item } from './requests/event-subscription.ts';
 import { listAgents, sendAdminCommand, triggerElection } from './fleet/admin.ts';
 import { FleetSession, type FleetOptions } from './fleet/session.ts';
 import { submitMany, submitOne, submitToEach } from './fleet/submit.ts';
 import { cancelTask, changeTasks, listTasks, retryTask, sendToTask, taskHandle } from './fleet/tasks.ts';
 import { awaitDecision, castBallot, listProposals, openProposal } from './fleet/votes.ts';
-import { metricsFrom, summaryOf, type FleetMetrics } from './metrics.ts';
-import { duration } from './option-values.ts';
-import type { BallotInput, ProposalFilter, ProposalInput, ProposalPage, ProposalResult } from './proposal.ts';
-import type { PayloadOf, TaskType, TypedTask } from './task-type.ts';
+import { metricsFrom, summaryOf, type FleetMetrics } from './fleet/metrics.ts';
+import { duration } from './options/option-values.ts';
+import type {
+  BallotInput,
+  ProposalFilter,
+  ProposalInput,
+  ProposalPage,
+  ProposalResult,
+} from './fleet/proposal.ts';
+import type { PayloadOf, TaskType, TypedTask } from './tasks/task-type.ts';
 import type {
   CancelOptions,
   Receipt,
@@ -33,14 +39,14 @@ import type {
   TaskInput,
   TaskOptions,
   TaskPage,
-} from './task.ts';
+} from './tasks/task.ts';
 import type { LimitSpec } from '../domain/limits/decide-limits.ts';
-import type { LimitView } from '../wire/limits.ts';
-import type { FailuresView } from '../wire/failures.ts';
-import type { TypesView } from '../wire/task-types.ts';
+import type { LimitView } from '../wire/messages/limits.ts';
+import type { FailuresView } from '../wire/views/failures.ts';
+import type { TypesView } from '../wire/views/task-types.ts';
 import { listFailures, listTypes, type FailureFilter, type TypeFilter } from './fleet/failures.ts';
 import { setLimit } from './fleet/limits.ts';
-import type { ScheduleView } from '../wire/schedules.ts';
+import type { ScheduleView } from '../wire/messages/schedules.ts';
 import {
   listSchedules,
   runSchedule,
@@ -49,9 +55,9 @@ import {
   type ScheduleSpec,
 } from './fleet/schedules.ts';
 import { namedHandle, readWorkflow } from './fleet/named.ts';
-import type { NamedHandle, NamingType, Workflow, WorkflowOptions } from './named.ts';
+import type { NamedHandle, NamingType, Workflow, WorkflowOptions } from './tasks/named.ts';
 import { listStatecharts, type StatechartFilter } from './fleet/statecharts.ts';
-import type { StatechartView } from '../wire/statecharts.ts';
+import type { StatechartView } from '../wire/views/statecharts.ts';
 
 /** Operations that have no `Fleet` method of their own name. */
 type WithoutMethod =

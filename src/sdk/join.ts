@@ -1,21 +1,21 @@
 /** Joins a fleet on NATS. */
-import { DEFAULT_FLEET } from './defaults.ts';
-import { invalidField } from '../domain/model/errors.ts';
-import { given } from '../domain/model/fields.ts';
+import { DEFAULT_FLEET } from './options/defaults.ts';
+import { invalidField } from '../domain/base/errors.ts';
+import { given } from '../domain/base/fields.ts';
 import type { Settings } from '../domain/settings/settings.ts';
-import type { AgentId } from '../domain/model/ids.ts';
+import type { AgentId } from '../domain/base/ids.ts';
 import { openNatsPorts, type NatsPorts } from '../nats/ports.ts';
 import { isSound } from '../nats/ledger/broker.ts';
 import { durableVersions } from '../nats/server/server-version.ts';
 import type { Log } from '../runtime/messaging/log.ts';
 import { subjectsOf } from '../wire/subjects.ts';
-import { startAgent, type Agent } from './agent.ts';
+import { startAgent, type Agent } from './agent/agent.ts';
 import { addressOf } from './connect.ts';
-import { defaultLog } from './log.ts';
-import { checkJoin, checkLedgerWay, profileFrom, settingsOf, type JoinOptions } from './options.ts';
-import { endOfProcess, isEnding, leaveOnSignals } from './signals.ts';
-import { untraced } from './tracing.ts';
-import { Takeover } from './takeover.ts';
+import { defaultLog } from './options/log.ts';
+import { checkJoin, checkLedgerWay, profileFrom, settingsOf, type JoinOptions } from './options/options.ts';
+import { endOfProcess, isEnding, leaveOnSignals } from './agent/signals.ts';
+import { untraced } from './tasks/tracing.ts';
+import { Takeover } from './agent/takeover.ts';
 
 /**
  * Joins a fleet as an agent, and resolves once the agent is a member. The first agent creates the fleet. While there is no leader,

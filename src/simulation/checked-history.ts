@@ -1,8 +1,8 @@
 /** Checks every entry of a fleet's ledger as the broker stores it, including entries that are later purged. */
 import { charts } from '../../actors/table.ts';
 import { HistoryChecker, type HistoryReport } from '../domain/checks/history.ts';
-import type { Entry } from '../domain/model/events.ts';
-import { recordOf } from '../wire/entry.ts';
+import type { Entry } from '../domain/base/events.ts';
+import { recordOf } from '../wire/encoding/entry.ts';
 import type { SimulatedLedger } from './broker/ledger.ts';
 
 export class CheckedHistory {

@@ -1,9 +1,9 @@
 /** Crashes agents while a user's tasks make progress, and restarts them. The seed chooses the moments and the victims. */
-import type { LedgerEvent } from '../domain/model/events.ts';
-import { isEnded, type Task } from '../domain/model/state.ts';
-import type { JoinOptions } from '../sdk/options.ts';
+import type { LedgerEvent } from '../domain/base/events.ts';
+import { isEnded, type Task } from '../domain/base/state.ts';
+import type { JoinOptions } from '../sdk/options/options.ts';
 import type { SeededRandom } from './engine/random.ts';
-import type { Machine, SimulatedMachines } from './machines.ts';
+import type { Machine, SimulatedMachines } from './hosts.ts';
 import type { SimulatedWorld } from './world.ts';
 
 export interface CrashesOptions {

@@ -1,15 +1,15 @@
 /** A handler's arguments, and a task's handle, for unit tests without a fleet. Later releases add their new members here. */
-import { ConclaveError } from '../domain/model/errors.ts';
-import { given } from '../domain/model/fields.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
+import { given } from '../domain/base/fields.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import type { AttemptContext } from '../runtime/agent/handler-context.ts';
 import type { AssignedTask } from '../runtime/agent/running-task.ts';
-import type { WorkflowContext } from '../sdk/handler.ts';
-import { asSent, received } from '../sdk/standard-schema.ts';
+import type { WorkflowContext } from '../sdk/tasks/handler.ts';
+import { asSent, received } from '../sdk/tasks/standard-schema.ts';
 import { Continuation } from '../sdk/steps/continuation.ts';
 import type { WorkflowFunctions } from '../sdk/steps/steps.ts';
-import type { TaskHandle } from '../sdk/task.ts';
-import { checkNames } from '../wire/unknown-name.ts';
+import type { TaskHandle } from '../sdk/tasks/task.ts';
+import { checkNames } from '../wire/validation/unknown-name.ts';
 
 const ID = '00000000000000000000000000';
 

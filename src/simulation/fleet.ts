@@ -1,15 +1,15 @@
 /** A fleet in a simulated world, with direct access to its nodes and clients. */
-import { versionsOfHandlers } from '../sdk/handler-version.ts';
-import { DEFAULT_FLEET } from '../sdk/defaults.ts';
-import type { Profile } from '../domain/model/events.ts';
-import { given } from '../domain/model/fields.ts';
-import type { AgentId } from '../domain/model/ids.ts';
+import { versionsOfHandlers } from '../sdk/tasks/handler-version.ts';
+import { DEFAULT_FLEET } from '../sdk/options/defaults.ts';
+import type { Profile } from '../domain/base/events.ts';
+import { given } from '../domain/base/fields.ts';
+import type { AgentId } from '../domain/base/ids.ts';
 import { effectiveSettings, ignoredSettings, type PublicSettings } from '../compat/settings.ts';
 import { silentLog, type Log } from '../runtime/messaging/log.ts';
 import { FleetNode, type NodeCharts, type NodeOptions } from '../runtime/node.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
 import { Fleet } from '../sdk/fleet.ts';
-import type { WorkflowHandler } from '../sdk/handler.ts';
+import type { WorkflowHandler } from '../sdk/tasks/handler.ts';
 import { withSteps } from '../sdk/steps/with-steps.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import type { Victims } from './nemesis.ts';

@@ -6,10 +6,10 @@
  * ledger time therefore fires when it should, but retries and failure detection, which use monotonic time, must have finished first.
  */
 import { supportedFormat } from '../domain/formats/format.ts';
-import { isEnded, isPresent, type Task } from '../domain/model/state.ts';
+import { isEnded, isPresent, type Task } from '../domain/base/state.ts';
 import { counted } from '../lib/counted.ts';
 import type { Leader } from '../runtime/leader/leader.ts';
-import type { Machine, SimulatedMachines } from './machines.ts';
+import type { Machine, SimulatedMachines } from './hosts.ts';
 import type { IdlePolicy, SimulatedWorld } from './world.ts';
 
 /** How long nothing but heartbeats and probes must have happened before a skip, in a healthy fleet. Clients poll every second. */

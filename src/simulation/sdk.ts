@@ -5,15 +5,15 @@
  *
  * Handlers must not wait for real I/O, since virtual hours may pass meanwhile. Use `sleep` to wait in virtual time.
  */
-import { DEFAULT_FLEET } from '../sdk/defaults.ts';
+import { DEFAULT_FLEET } from '../sdk/options/defaults.ts';
 import type { HistoryReport } from '../domain/checks/history.ts';
-import { invalidField } from '../domain/model/errors.ts';
-import type { LedgerEvent } from '../domain/model/events.ts';
-import type { AgentId } from '../domain/model/ids.ts';
+import { invalidField } from '../domain/base/errors.ts';
+import type { LedgerEvent } from '../domain/base/events.ts';
+import type { AgentId } from '../domain/base/ids.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import type { FleetNode } from '../runtime/node.ts';
 import { silentLog } from '../runtime/messaging/log.ts';
-import { startAgent, type Agent } from '../sdk/agent.ts';
+import { startAgent, type Agent } from '../sdk/agent/agent.ts';
 import { Fleet } from '../sdk/fleet.ts';
 import {
   connectNames,
@@ -25,16 +25,16 @@ import {
   settingsOf,
   type ConnectOptions,
   type JoinOptions,
-} from '../sdk/options.ts';
-import { simplyWait, type Wait } from '../sdk/wait.ts';
+} from '../sdk/options/options.ts';
+import { simplyWait, type Wait } from '../sdk/requests/awaiter.ts';
 import { subjectsOf } from '../wire/subjects.ts';
-import { checkNames, type NamesOf } from '../wire/unknown-name.ts';
+import { checkNames, type NamesOf } from '../wire/validation/unknown-name.ts';
 import { CheckedHistory } from './checked-history.ts';
 import { Crashes } from './crashes.ts';
 import { FleetIdlePolicy } from './idle.ts';
 import type { SimulatedHost } from './host.ts';
 import { defaultConstants } from './engine/laws.ts';
-import { SimulatedMachines } from './machines.ts';
+import { SimulatedMachines } from './hosts.ts';
 import type { StrikeKind } from './nemesis.ts';
 import { trackedHandlers, trackedVote, trackedWhileLeading } from './tracked.ts';
 import { trouble, type TroubleOptions } from './trouble.ts';

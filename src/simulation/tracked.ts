@@ -1,8 +1,8 @@
 /** Registers the promises of user handlers with the world, so that their continuations run between simulation steps. */
-import { codeOf, withCode } from '../sdk/handler-version.ts';
+import { codeOf, withCode } from '../sdk/tasks/handler-version.ts';
 import type { VoteHandler } from '../runtime/agent/ballots.ts';
-import type { WorkflowHandler } from '../sdk/handler.ts';
-import type { WhileLeading } from '../sdk/while-leading.ts';
+import type { WorkflowHandler } from '../sdk/tasks/handler.ts';
+import type { WhileLeading } from '../sdk/agent/while-leading.ts';
 import type { SimulatedHost } from './host.ts';
 import type { SimulatedWorld } from './world.ts';
 

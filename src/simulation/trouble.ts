@@ -1,13 +1,13 @@
 /** Runs a nemesis on a user's simulated fleet, then heals the world. */
-import { DEFAULT_FLEET } from '../sdk/defaults.ts';
-import { given } from '../domain/model/fields.ts';
-import type { Agent } from '../sdk/agent.ts';
-import type { JoinOptions } from '../sdk/options.ts';
-import { simplyWait, type Wait } from '../sdk/wait.ts';
-import { checkNames } from '../wire/unknown-name.ts';
+import { DEFAULT_FLEET } from '../sdk/options/defaults.ts';
+import { given } from '../domain/base/fields.ts';
+import type { Agent } from '../sdk/agent/agent.ts';
+import type { JoinOptions } from '../sdk/options/options.ts';
+import { simplyWait, type Wait } from '../sdk/requests/awaiter.ts';
+import { checkNames } from '../wire/validation/unknown-name.ts';
 import type { FaultRates } from './engine/faults.ts';
 import type { SeededRandom } from './engine/random.ts';
-import type { SimulatedMachines } from './machines.ts';
+import type { SimulatedMachines } from './hosts.ts';
 import { unleash, type Pace, type StrikeKind, type Victims } from './nemesis.ts';
 import type { SimulatedWorld } from './world.ts';
 

@@ -6,7 +6,7 @@
  * The same seed and calls give the same trace. No real time, randomness or network is used.
  */
 import { MessageChannel } from 'node:worker_threads';
-import { given } from '../domain/model/fields.ts';
+import { given } from '../domain/base/fields.ts';
 import { Heap } from '../lib/heap.ts';
 import { SimulatedBroker } from './broker/broker.ts';
 import { Faults, type FaultRates } from './engine/faults.ts';

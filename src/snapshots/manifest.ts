@@ -1,7 +1,7 @@
 /** A snapshot's manifest: its size, chunk size and hash, as JSON. It is the last part to be stored. */
 import { createHash } from 'node:crypto';
 import type { Clock } from '../ports.ts';
-import type { Steps } from '../steps.ts';
+import type { Steps } from '../coroutine.ts';
 
 /** Largest snapshot. */
 export const snapshotBytesMax = 256 * 1024 ** 2;

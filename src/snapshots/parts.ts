@@ -3,7 +3,7 @@
  * its chunks and its manifest.
  */
 import type { Unavailable } from '../ports.ts';
-import type { Steps } from '../steps.ts';
+import type { Steps } from '../coroutine.ts';
 
 export interface SnapshotPart {
   readonly name: string;

@@ -16,7 +16,7 @@ import type {
   SaveOutcome,
   Snapshots,
 } from '../ports.ts';
-import { attempt, GivenUp, inLanes, type Steps } from '../steps.ts';
+import { attempt, GivenUp, inLanes, type Steps } from '../coroutine.ts';
 import { chunkCount, contentHash, encodeManifest, type Manifest } from './manifest.ts';
 import { LANES, sequenceOf, type PartStore } from './parts.ts';
 import { byName, isWhole, leftoversOf, readManifest, surveySnapshots } from './survey.ts';

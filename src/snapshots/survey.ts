@@ -6,7 +6,7 @@
  * - An incomplete snapshot is removed only if no writer can still be working on it, or two newer complete ones exist.
  */
 import type { LoadOutcome, StoredSnapshot } from '../ports.ts';
-import { attempt, inLanes, type Steps } from '../steps.ts';
+import { attempt, inLanes, type Steps } from '../coroutine.ts';
 import { chunkCount, decodeManifest, type Manifest } from './manifest.ts';
 import { LANES, sequenceOf, type PartStore, type SnapshotPart } from './parts.ts';
 

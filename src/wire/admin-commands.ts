@@ -3,8 +3,8 @@
  * command. Repeating a command succeeds and changes nothing.
  */
 import { decideDrain, decideRemove } from '../domain/members/decide-members.ts';
-import type { DecisionContext, Verdict } from '../domain/model/decision.ts';
-import type { AgentId } from '../domain/model/ids.ts';
+import type { DecisionContext, Verdict } from '../domain/base/decision.ts';
+import type { AgentId } from '../domain/base/ids.ts';
 import { decidePause, decideUnpause } from '../domain/pauses/pauses.ts';
 
 export interface AdminCommand {

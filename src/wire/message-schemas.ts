@@ -1,14 +1,14 @@
 /** The JSON Schema of every message, by the name that `conclave schema` uses. The fleet validates with the same schemas. */
-import { BallotReplySchema, JoinReplySchema, ProblemSchema, ReportReplySchema } from './answers.ts';
-import { ChartsSchema, StepSchema } from './machines.ts';
+import { BallotReplySchema, JoinReplySchema, ProblemSchema, ReportReplySchema } from './messages/answers.ts';
+import { ChartsSchema, StepSchema } from './views/protocol-charts.ts';
 import { AwakeSchema, ElectionMessageSchema } from './messages/elections.ts';
 import { BallotSchema } from './messages/votes.ts';
 import { EventMessageSchema, WatchSchema } from './messages/events.ts';
 import { HeartbeatSchema, DirectivesSchema } from './messages/heartbeats.ts';
 import { InboxReplySchema, InboxSchema, ReportSchema } from './messages/work.ts';
-import { FetchReplySchema, FetchSchema } from './messages/durable.ts';
+import { FetchReplySchema, FetchSchema } from './messages/workflows.ts';
 import { JoinSchema } from './messages/members.ts';
-import { Type, type TSchema } from './schema.ts';
+import { Type, type TSchema } from './validation/schema.ts';
 import { operationNames, operations, type OperationName, type OperationSpec } from './operations.ts';
 import { BacklogReplySchema, BacklogSchema, OutputSchema } from './messages/output.ts';
 

@@ -5,11 +5,16 @@
  */
 import { getOrMake } from '../lib/get-or-make.ts';
 import { adminCommandNames, type AdminCommandName } from './admin-commands.ts';
-import { validatorFor, replyValidatorFor, validatorForEither, type MessageValidator } from './validator.ts';
-import { ExplanationViewSchema } from './explanation.ts';
-import { FailuresSchema, FailuresViewSchema } from './failures.ts';
-import { TypesSchema, TypesViewSchema } from './task-types.ts';
-import { TermViewSchema } from './history.ts';
+import {
+  validatorFor,
+  replyValidatorFor,
+  validatorForEither,
+  type MessageValidator,
+} from './validation/validator.ts';
+import { ExplanationViewSchema } from './views/explanation.ts';
+import { FailuresSchema, FailuresViewSchema } from './views/failures.ts';
+import { TypesSchema, TypesViewSchema } from './views/task-types.ts';
+import { TermViewSchema } from './views/history.ts';
 import { AgentsSchema } from './messages/members.ts';
 import {
   BulkSchema,
@@ -23,7 +28,7 @@ import { ByIdSchema, Count, Id, NothingSchema } from './messages/fields.ts';
 import { AdminSchema, LoweredSchema, LowerSchema, StatusSchema } from './messages/admin.ts';
 import { ProposalsSchema, ProposeSchema, VoteSchema, type BallotMessage } from './messages/votes.ts';
 import { SubmitManySchema, TaskSchema } from './messages/submit.ts';
-import { Type, type Static, type TSchema } from './schema.ts';
+import { Type, type Static, type TSchema } from './validation/schema.ts';
 import {
   AgentsPageSchema,
   AgentViewSchema,
@@ -34,23 +39,23 @@ import {
   TasksPageSchema,
   TaskViewSchema,
   type Shown,
-} from './views.ts';
-import { StatechartsSchema, StatechartsViewSchema } from './statecharts.ts';
-import { LimitSchema, LimitsViewSchema } from './limits.ts';
+} from './views/views.ts';
+import { StatechartsSchema, StatechartsViewSchema } from './views/statecharts.ts';
+import { LimitSchema, LimitsViewSchema } from './messages/limits.ts';
 import {
   RunScheduleSchema,
   ScheduleAnswerSchema,
   ScheduleSchema,
   SchedulesPageSchema,
   SchedulesSchema,
-} from './schedules.ts';
+} from './messages/schedules.ts';
 import {
   ReceiptSchema,
   SendManySchema,
   SendSchema,
   WorkflowSchema,
   WorkflowViewSchema,
-} from './workflows.ts';
+} from './messages/send.ts';
 
 export interface OperationSpec {
   readonly asks: TSchema;

@@ -2,8 +2,8 @@
  * Builds and parses every subject. A message's sender is read from its subject, which the broker's permissions enforce, and never
  * from its body.
  */
-import { invalidField } from '../domain/model/errors.ts';
-import { type AgentId } from '../domain/model/ids.ts';
+import { invalidField } from '../domain/base/errors.ts';
+import { type AgentId } from '../domain/base/ids.ts';
 import type { Incoming } from '../ports.ts';
 import type { OperationName } from './operations.ts';
 import { isPersonName, isIdName, nameProblem } from '../lib/parse/name.ts';

@@ -6,11 +6,11 @@
  * twice shows by it, and so does a result that is another task's.
  */
 import { Bitmap } from '../../src/lib/bitmap.ts';
-import type { Entry, EventOf, LedgerEvent } from '../../src/domain/model/events.ts';
-import type { EndStatus } from '../../src/domain/model/state.ts';
+import type { Entry, EventOf, LedgerEvent } from '../../src/domain/base/events.ts';
+import type { EndStatus } from '../../src/domain/base/state.ts';
 import type { Start } from '../support/agent-process.ts';
 import { Executions } from './executions.ts';
-import { unpacked } from '../../src/wire/packed.ts';
+import { unpacked } from '../../src/wire/encoding/packed.ts';
 import { Workflows } from './workflows.ts';
 import { Finding, type Check } from './finding.ts';
 

@@ -6,9 +6,9 @@
  * A task is forgotten when it has ended and each of its attempts was started. Whoever starts one of them after that is
  * never found to have had an entry for it, which is as good.
  */
-import type { Entry, LedgerEvent } from '../../src/domain/model/events.ts';
-import { attemptKey } from '../../src/domain/model/state.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import type { Entry, LedgerEvent } from '../../src/domain/base/events.ts';
+import { attemptKey } from '../../src/domain/base/state.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import type { Start } from '../support/agent-process.ts';
 import { Finding, type Check } from './finding.ts';
 

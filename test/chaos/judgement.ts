@@ -1,5 +1,5 @@
 /** What of the figures of a run must not be: nothing ends, is refused or stays away but for a reason that its faults give. */
-import type { ErrorCode } from '../../src/domain/model/errors.ts';
+import type { ErrorCode } from '../../src/domain/base/errors.ts';
 import { Finding, type Check } from './finding.ts';
 import type { LoadFigures } from './load.ts';
 

@@ -3,7 +3,7 @@
  * some of which the fleet must approve and some of which are workflows, and proposals. Everything that they are told goes to the audit.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { ConclaveError } from '../../src/domain/model/errors.ts';
+import { ConclaveError } from '../../src/domain/base/errors.ts';
 import type { SeededRandom } from '../../src/simulation/engine/random.ts';
 import type { Fleet, TaskHandle, TaskInput } from '../../src/index.ts';
 import type { PublicEvent } from './audit.ts';

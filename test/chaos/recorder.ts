@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { charts } from '../../actors/table.ts';
 import { HistoryChecker } from '../../src/domain/checks/history.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
-import { decodeEntry, hashOf } from '../../src/wire/entry.ts';
+import { decodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 import { watchLedger } from '../support/ledger-record.ts';
 import type { Audit } from './audit.ts';
 import { Finding, type Check } from './finding.ts';

@@ -3,7 +3,7 @@
  * server is made its leader in turn; that it led all the while is asked before and after.
  */
 import { connect, JSONCodec, type NatsConnection } from 'nats';
-import { hashOf } from '../../src/wire/entry.ts';
+import { hashOf } from '../../src/wire/encoding/entry.ts';
 import { serverNames, type ServerName } from '../support/cluster-servers.ts';
 
 export interface ReplicaCopy {

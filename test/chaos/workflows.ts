@@ -1,6 +1,6 @@
 /** Checks the ledger's record of the workflows that `test/support/agent-process.mjs` runs. A workflow is forgotten when it ends. */
-import type { EventOf, LedgerEvent } from '../../src/domain/model/events.ts';
-import { unpacked } from '../../src/wire/packed.ts';
+import type { EventOf, LedgerEvent } from '../../src/domain/base/events.ts';
+import { unpacked } from '../../src/wire/encoding/packed.ts';
 import { Finding, type Check } from './finding.ts';
 
 /** What a client sends to each workflow, in this order. */

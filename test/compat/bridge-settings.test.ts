@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { effectiveSettings, ignoredSettings } from '../../src/compat/settings.ts';
 import { defaultSettings, type Entry, type GivenSettings } from '../../src/index.ts';
 import { simulateFleet, type SimulatedWorld } from '../../src/simulation/index.ts';
-import { decodeEntry } from '../../src/wire/entry.ts';
+import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import { conclave } from '../support/command.ts';
 
 const DAY_MS = 86_400_000;

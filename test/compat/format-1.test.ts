@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
 import { connectFleet, joinFleet, startHttpServer, verifyLedger } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { decodeShown } from '../../src/wire/codec.ts';
+import { decodeShown } from '../../src/wire/encoding/codec.ts';
 import { startConclave } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 import { oldRelease } from '../support/old-release.ts';

@@ -1,13 +1,13 @@
 /** A ledger that a later release has raised and purged: only its snapshots show that this process is too old. */
 import { connect } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
-import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import { joinFleet, replayLedger, verifyLedger } from '../../src/index.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { connectLedger } from '../../src/runtime/reads/past/ledger-source.ts';
-import { decodeTrusted, encode } from '../../src/wire/codec.ts';
-import { hashOf } from '../../src/wire/entry.ts';
+import { decodeTrusted, encode } from '../../src/wire/encoding/codec.ts';
+import { hashOf } from '../../src/wire/encoding/entry.ts';
 import { conclave } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 

@@ -1,10 +1,10 @@
 /** Negotiation of the ledger format, in the simulation. */
 import { expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import { rendered } from '../../src/cli/output/styled.ts';
 import { statusText } from '../../src/cli/commands/status.ts';
 import { requireFormat } from '../../src/domain/formats/format.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { SimulatedFleet } from '../../src/simulation/fleet.ts';
 import { simulateFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { foreignAgent } from '../simulation/support/foreign-agent.ts';

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
 import { lineWarning, variableWarning } from '../../src/cli/agent/earlier-readings.ts';
 import { programs } from '../../src/cli/config/shapes.ts';
-import { parsedOrThrow } from '../../src/domain/model/parsed.ts';
+import { parsedOrThrow } from '../../src/domain/base/parsed.ts';
 import { parseCommandLine } from '../../src/lib/parse/command-line.ts';
 import { startConclave } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';

@@ -10,8 +10,8 @@ import {
   type NatsSnapshotsOptions,
 } from '../../src/nats/ledger/snapshot-parts.ts';
 import { leftoversOf, surveySnapshots } from '../../src/snapshots/survey.ts';
-import { attempt, run, type Steps } from '../../src/steps.ts';
-import { hashOf } from '../../src/wire/entry.ts';
+import { attempt, run, type Steps } from '../../src/coroutine.ts';
+import { hashOf } from '../../src/wire/encoding/entry.ts';
 import { binary, withServer } from '../support/nats-server.ts';
 import { startRawServer } from '../support/raw-server.ts';
 import { makeNatsWorld, type NatsWorld } from './nats-world.ts';

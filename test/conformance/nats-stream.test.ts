@@ -1,7 +1,7 @@
 /** Opening the ledger on a broker that is not as it should be: each time an error that says what to change. */
 import { connect, type StreamConfig } from 'nats';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { ConclaveError } from '../../src/domain/model/errors.ts';
+import { ConclaveError } from '../../src/domain/base/errors.ts';
 import type { SendRequest } from '../../src/nats/streams/jetstream-api.ts';
 import { NatsLedgerConnection } from '../../src/nats/ledger/ledger-connection.ts';
 import { purgeUpTo } from '../../src/nats/streams/stream-bounds.ts';

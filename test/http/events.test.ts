@@ -2,8 +2,8 @@
 import { connect } from 'nats';
 import { afterEach, expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import { applyEntry } from '../../src/domain/apply.ts';
-import { emptyState } from '../../src/domain/model/state.ts';
+import { applyEntry } from '../../src/domain/fleet/apply.ts';
+import { emptyState } from '../../src/domain/base/state.ts';
 import { committedJson } from '../../src/http/events/event-json.ts';
 import { joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src/index.ts';
 import { PublicEvents } from '../../src/runtime/reads/public-events.ts';

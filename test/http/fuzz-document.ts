@@ -4,7 +4,7 @@
  */
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import addFormats from 'ajv-formats';
-import type { JsonSchema } from '../../src/wire/naming.ts';
+import type { JsonSchema } from '../../src/wire/validation/naming.ts';
 
 export interface Parameter {
   readonly in: 'path' | 'query' | 'header';

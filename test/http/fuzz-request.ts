@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import type { Operation, Parameter } from './fuzz-document.ts';
-import type { JsonSchema } from '../../src/wire/naming.ts';
+import type { JsonSchema } from '../../src/wire/validation/naming.ts';
 import { valueOf, worse, wrong } from './fuzz-values.ts';
 
 /** `known`: the n-th thing of its kind that exists by then, from the latest on. */

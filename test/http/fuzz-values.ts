@@ -3,7 +3,7 @@
  * send. Whether a value fits is not decided here: a judge asks the document.
  */
 import fc from 'fast-check';
-import type { JsonSchema } from '../../src/wire/naming.ts';
+import type { JsonSchema } from '../../src/wire/validation/naming.ts';
 
 type Value = fc.Arbitrary<unknown>;
 

@@ -2,9 +2,9 @@
 import { connect } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeToken, scopes } from '../../src/http/access/tokens.ts';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { connectFleet } from '../../src/index.ts';
-import { decodeAnswer, decodeTrusted, encode, type Format } from '../../src/wire/codec.ts';
+import { decodeAnswer, decodeTrusted, encode, type Format } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { root, withSites, type CallOptions, type Site } from './site.ts';

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import Type from 'typebox';
 import { describe, expect, test } from 'vitest';
 import { snakeCase } from '../../src/lib/snake-case.ts';
-import { fieldPath, shapeOf } from '../../src/wire/naming.ts';
+import { fieldPath, shapeOf } from '../../src/wire/validation/naming.ts';
 import { shapes } from '../../src/http/schemas/schemas.ts';
 
 const Inner = Type.Object({ startedAt: Type.Number(), id: Type.String() });

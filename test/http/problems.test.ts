@@ -2,7 +2,7 @@
 import { connect as dial } from 'node:net';
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
-import { ConclaveError, errorKinds, type ErrorCode } from '../../src/domain/model/errors.ts';
+import { ConclaveError, errorKinds, type ErrorCode } from '../../src/domain/base/errors.ts';
 import { BODY_BYTES_MAX, HEADER_BYTES_MAX, URL_LENGTH_MAX } from '../../src/http/requests/limits.ts';
 import { documentOf, HttpError, httpKinds, type HttpCode } from '../../src/http/requests/problem.ts';
 import { problemLike, root, withSites, type Site } from './site.ts';

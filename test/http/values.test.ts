@@ -1,7 +1,7 @@
 /** What other clients send arrives, or is refused with its field: docs/reference/values.md, over HTTP and over NATS. */
 import { connect, type NatsConnection } from 'nats';
 import { afterEach, expect, test } from 'vitest';
-import { contentTypes, decodeAnswer } from '../../src/wire/codec.ts';
+import { contentTypes, decodeAnswer } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { refusalIn, valueRows } from '../support/value-rows.ts';
 import { root, withSites, type Site } from './site.ts';

@@ -4,7 +4,7 @@
  */
 import { afterEach, expect, test } from 'vitest';
 import { openLedgerGauge, type LedgerGauge } from '../../bench/gauge.ts';
-import { slackOf } from '../../src/domain/retention/retention.ts';
+import { slackOf } from '../../src/domain/settings/retention.ts';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
 import { withServer } from '../support/nats-server.ts';
 

@@ -6,7 +6,7 @@ import { connect, headers, StringCodec, type MsgHdrs, type NatsConnection } from
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { decode } from '../../src/wire/codec.ts';
+import { decode } from '../../src/wire/encoding/codec.ts';
 import { startPermittedServer, type PermittedServer } from '../support/permitted-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { AnyStateNode } from 'xstate';
 import { charts } from '../../src/cli/charts/charts.ts';
-import { encode } from '../../src/wire/codec.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
 import { conclave } from '../support/command.ts';
 
 describe('decode', () => {

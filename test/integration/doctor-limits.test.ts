@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { examine, type ExamineOptions } from '../../src/cli/doctor/examine.ts';
 import type { Finding } from '../../src/cli/doctor/finding.ts';
-import { MIB } from '../../src/domain/retention/ledger-size.ts';
+import { MIB } from '../../src/domain/capacity/ledger-size.ts';
 import { joinFleet, type JoinOptions } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { limitedAccount, managed, serverWith, type Access } from '../support/limited-account.ts';

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { connectFleet, type Fleet } from '../../src/index.ts';
 import { startPrivateServer, type PrivateServer } from '../../src/nats/server/private-server.ts';
-import { SAME_PRESS_MS } from '../../src/sdk/signals.ts';
+import { SAME_PRESS_MS } from '../../src/sdk/agent/signals.ts';
 import { answerOf, isRunning, startConclave, startUp } from '../support/command.ts';
 import { binary, withServer } from '../support/nats-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';

@@ -1,7 +1,7 @@
 /** What happens to real processes on a real nats-server when they die, freeze, or lose their broker. */
 import { connect } from 'nats';
 import { afterEach, expect, test } from 'vitest';
-import type { EventType, LedgerEvent } from '../../src/domain/model/events.ts';
+import type { EventType, LedgerEvent } from '../../src/domain/base/events.ts';
 import { connectFleet, verifyLedger, type Fleet, type TaskHandle } from '../../src/index.ts';
 import {
   endAgents,

@@ -1,6 +1,6 @@
 /** A fleet's streams fit the JetStream limits of its account and its server, or the first agent is refused with a remedy. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { MIB } from '../../src/domain/retention/ledger-size.ts';
+import { MIB } from '../../src/domain/capacity/ledger-size.ts';
 import { joinFleet, startPrivateServer, type Agent, type JoinOptions } from '../../src/index.ts';
 import { planStreams } from '../../src/nats/streams/stream-plan.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

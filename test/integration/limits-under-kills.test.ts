@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import type { LedgerEvent, TaskSpec } from '../../src/domain/model/events.ts';
+import type { LedgerEvent, TaskSpec } from '../../src/domain/base/events.ts';
 import { connectFleet, verifyLedger, type Fleet, type TaskInput } from '../../src/index.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';
 import { withServer } from '../support/nats-server.ts';

@@ -10,7 +10,7 @@ import { adminCommandNames } from '../../src/wire/admin-commands.ts';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
 import type { AttemptHandler } from '../../src/runtime/agent/handler-context.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
-import { decode } from '../../src/wire/codec.ts';
+import { decode } from '../../src/wire/encoding/codec.ts';
 import { operationNames, type OperationName } from '../../src/wire/operations.ts';
 import { startPermittedServer, type PermittedServer } from '../support/permitted-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';

@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { problemOf } from '../../src/domain/model/errors.ts';
+import { problemOf } from '../../src/domain/base/errors.ts';
 import { joinFleet, type Agent, type JoinOptions } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { openClient } from '../../src/sdk/client.ts';

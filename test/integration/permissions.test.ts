@@ -10,7 +10,7 @@ import { basename, join } from 'node:path';
 import { connect, type NatsConnection } from 'nats';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { adminCommandNames } from '../../src/wire/admin-commands.ts';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { snapshotSubjectsOf } from '../../src/nats/ledger/snapshot-subjects.ts';
 import { subjectsOf, type AgentOperation } from '../../src/wire/subjects.ts';
 import { operationNames } from '../../src/wire/operations.ts';

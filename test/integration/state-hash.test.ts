@@ -6,10 +6,10 @@
 import { createHash } from 'node:crypto';
 import { afterEach, expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import { applyEntry } from '../../src/domain/apply.ts';
-import type { Entry } from '../../src/domain/model/events.ts';
+import { applyEntry } from '../../src/domain/fleet/apply.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
-import { emptyState, type FleetState } from '../../src/domain/model/state.ts';
+import { emptyState, type FleetState } from '../../src/domain/base/state.ts';
 import { connectFleet, type Fleet, type TaskInput } from '../../src/index.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { endAgents, startAgent, type AgentProcess } from '../support/agent-process.ts';

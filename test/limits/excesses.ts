@@ -1,9 +1,9 @@
 /** For each fixed limit that refuses input: how to exceed it by a factor, and the refusal that must follow. */
 import { enqueueActions, setup } from 'xstate';
-import type { ErrorCode } from '../../src/domain/model/errors.ts';
+import type { ErrorCode } from '../../src/domain/base/errors.ts';
 import type { Fleet, Handler, JoinOptions } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
-import { durableOf, type DurableAttempt } from '../../src/runtime/agent/durable-attempt.ts';
+import { durableOf, type DurableAttempt } from '../../src/runtime/agent/workflow-attempt.ts';
 
 export interface Scene {
   readonly fleet: Fleet;

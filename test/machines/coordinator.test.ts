@@ -1,7 +1,7 @@
 /** The leader's life: only what the ledger says moves it. */
 import { expect, it } from 'vitest';
 import { coordinatorMachine, type Claim } from '../../actors/coordinator.ts';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { at, start, step, walk } from './chart.ts';
 import { expectAllReached, matrixOf, plain, untaken, type Matrix } from './matrix.ts';
 

@@ -7,9 +7,9 @@ import { proposalMachine } from '../../actors/proposal.ts';
 import { charts, compile } from '../../actors/table.ts';
 import { taskMachine } from '../../actors/task.ts';
 import { proposalGuards } from '../../src/domain/votes/apply-proposal.ts';
-import { taskGuards } from '../../src/domain/tasks/apply-task.ts';
-import { emptyState } from '../../src/domain/model/state.ts';
-import { follow, type Chart, type EventGuards } from '../../src/domain/model/transitions.ts';
+import { taskGuards } from '../../src/domain/fleet/apply-task.ts';
+import { emptyState } from '../../src/domain/base/state.ts';
+import { follow, type Chart, type EventGuards } from '../../src/domain/base/transitions.ts';
 import { at, leafOf, leavesOf, start, step } from './chart.ts';
 import { expectAllReached, matrixOf, plain, untaken, type Events, type Matrix } from './matrix.ts';
 

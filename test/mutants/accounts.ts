@@ -13,7 +13,7 @@ export const accounts: readonly Mutant[] = [
   {
     rule: '3, the stream',
     breaks: 'a small ledger takes a backlog that its snapshots cannot hold',
-    file: 'src/domain/retention/ledger-size.ts',
+    file: 'src/domain/capacity/ledger-size.ts',
     find: 'if (share >= 1) return settings;',
     replace: 'if (share >= 0) return settings;',
     tests: of('simulation/small-ledger', 'a backlog that three snapshots could not hold is refused'),

@@ -35,7 +35,7 @@ export const answers: readonly Mutant[] = [
     rule: '3, answers',
     breaksAlso: [6],
     breaks: 'a read is answered before what it shows is in the ledger',
-    file: 'src/runtime/leader/request-queue.ts',
+    file: 'src/runtime/leader/requests/request-queue.ts',
     find: `this.#wait(message.data.length + encoded.data.length, isConsistent, () => {
       this.#send(message, encoded);
     });`,
@@ -50,7 +50,7 @@ export const answers: readonly Mutant[] = [
     rule: '3, answers',
     breaksAlso: [18],
     breaks: 'a consistent read is answered without an append that proves the leader still leads',
-    file: 'src/runtime/leader/request-queue.ts',
+    file: 'src/runtime/leader/requests/request-queue.ts',
     find: 'this.#wait(message.data.length + encoded.data.length, isConsistent, () => {',
     replace: 'this.#wait(message.data.length + encoded.data.length, false, () => {',
     tests: of(
@@ -74,7 +74,7 @@ export const answers: readonly Mutant[] = [
     rule: '3, answers',
     breaksAlso: [8],
     breaks: 'anybody may report an attempt',
-    file: 'src/domain/tasks/decide-reports.ts',
+    file: 'src/domain/reports/decide-reports.ts',
     find: "if (attempt.agent !== from.agent || attempt.incarnation !== from.incarnation) return 'stale';",
     replace: '',
     tests: of('unit/decide-reports', '%s: stale'),

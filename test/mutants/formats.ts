@@ -16,7 +16,7 @@ export const formats: readonly Mutant[] = [
   {
     rule,
     breaks: 'the format is raised without the delay',
-    file: 'src/runtime/leader/format-watch.ts',
+    file: 'src/runtime/leader/watches/format-watch.ts',
     find: '< settings.formatDelayMs',
     replace: '< 0',
     tests,
@@ -32,7 +32,7 @@ export const formats: readonly Mutant[] = [
   {
     rule,
     breaks: 'a snapshot in format 2 gets the version of format 3',
-    file: 'src/domain/snapshot/snapshot.ts',
+    file: 'src/domain/fleet/snapshot.ts',
     find: 'Math.max(state.format, FORMAT_BASE)',
     replace: 'FORMAT_LATEST',
     tests,

@@ -7,7 +7,7 @@ export const lifetime: readonly Mutant[] = [
   {
     rule: 'successors',
     breaks: "a parent is told of the first task's end",
-    file: 'src/domain/tasks/apply-task.ts',
+    file: 'src/domain/fleet/apply-task.ts',
     find: 'if (isContinued) abandonChildren(state, task);\n  else if',
     replace: 'if',
     tests: of(file, "a parent gets only the last one's end, and cancels the latest"),
@@ -15,7 +15,7 @@ export const lifetime: readonly Mutant[] = [
   {
     rule: 'successors',
     breaks: 'each successor restarts the expiry',
-    file: 'src/domain/lifetime/apply-successor.ts',
+    file: 'src/domain/fleet/apply-successor.ts',
     find: 'previous.retriedAt ?? previous.submittedAt',
     replace: 'state.at',
     tests: of(file, 'the expiry counts from the first submission'),
@@ -23,7 +23,7 @@ export const lifetime: readonly Mutant[] = [
   {
     rule: 'cleanup',
     breaks: 'a new leader does not tell a running attempt',
-    file: 'src/runtime/leader/dispatch.ts',
+    file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: "'cancelled');\n      this.#tellCleanup(id);",
     replace: "'cancelled');",
     tests: of('simulation/dispatch', 'a running attempt is told of a cleanup after a new leader'),
@@ -31,7 +31,7 @@ export const lifetime: readonly Mutant[] = [
   {
     rule: 'cleanup',
     breaks: 'an assignment shows a cleanup that is not committed',
-    file: 'src/runtime/leader/work-message.ts',
+    file: 'src/runtime/leader/dispatch/work-message.ts',
     find: '(needsNotice(state.tasks.get(task)) && !box.cleanup.has(task)) ||',
     replace: '',
     tests: of('simulation/dispatch', 'an assignment waits until the start of a cleanup is committed'),
@@ -39,7 +39,7 @@ export const lifetime: readonly Mutant[] = [
   {
     rule: 'cleanup',
     breaks: 'an attempt that was not told sleeps through its cleanup',
-    file: 'src/domain/tasks/decide-reports.ts',
+    file: 'src/domain/reports/decide-reports.ts',
     find: 'changes.isCancelSeen !== true',
     replace: 'false',
     tests: of(
@@ -50,7 +50,7 @@ export const lifetime: readonly Mutant[] = [
   {
     rule: 'message keys',
     breaks: "the window does not restart at the recipient's end",
-    file: 'src/domain/tasks/apply-task.ts',
+    file: 'src/domain/fleet/apply-task.ts',
     find: 'if (task.durable !== undefined) restartMessageWindowsOf(state, event.id);',
     replace: '',
     tests: of(file, 'a key lives while its recipient or a successor is open, and for the window afterwards'),

@@ -142,7 +142,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '7, limits',
     breaks: 'ended tasks are kept for ever',
-    file: 'src/domain/retention/retention.ts',
+    file: 'src/domain/settings/retention.ts',
     find: 'const mustGo = excess > 0 || isTooLarge || endedAt(id) + ms <= at;',
     replace: 'const mustGo = found.length < excess && endedAt(id) + ms < 0;',
     tests: of('unit/retention'),

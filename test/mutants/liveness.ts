@@ -83,7 +83,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, replaced',
     breaks: 'an old leader that has nothing to append never learns that it is one',
-    file: 'src/runtime/leader/member-watch.ts',
+    file: 'src/runtime/leader/watches/member-watch.ts',
     find: 'if (heartbeat.term > options.author.term) this.#leader.verify();',
     replace: '',
     tests: fleet('a leader with nothing to append learns from others that it was replaced'),
@@ -142,7 +142,7 @@ export const liveness: readonly Mutant[] = [
     rule: '6, late',
     breaksAlso: [9],
     breaks: 'the silence of an agent is measured by the wall clock: one that goes back hides who is dead',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: `this.#options = options;
     this.#lastCheckAt = options.`,
     replace: `this.#options = ${onTheWallClock};
@@ -165,7 +165,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, unreachable',
     breaks: 'who has just joined is dead when its process is too busy to read so for two seconds',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (watched === undefined || watched.isArriving) return;',
     replace: 'if (watched === undefined) return;',
     tests: of(
@@ -176,7 +176,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, unreachable',
     breaks: 'who has just joined is dead when the answer takes longer than the timeout to reach it',
-    file: 'src/runtime/leader/agent-endpoints.ts',
+    file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);',
     replace: '',
     tests: of('simulation/late', 'who asks again to be let in, as the answer has not reached it, lives'),
@@ -184,7 +184,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, full timeout',
     breaks: 'a leader whose own event loop stood still blames the others',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (gap > settings.heartbeatIntervalMs || !isReceiving()) this.graceForAll();',
     replace: 'if (!isReceiving()) this.graceForAll();',
     tests: of('simulation/grace', 'a leader that stood still gives everybody a full timeout'),
@@ -192,7 +192,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, full timeout',
     breaks: 'a leader that could hear nobody blames the others',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (gap > settings.heartbeatIntervalMs || !isReceiving()) this.graceForAll();',
     replace: 'if (gap > settings.heartbeatIntervalMs) this.graceForAll();',
     tests: of('simulation/grace', 'a leader that could hear nobody gives everybody a full timeout'),
@@ -200,7 +200,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, full timeout',
     breaks: 'a leader that comes back after an outage blames those who are still on their way',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (this.#isReturning) this.graceForAll();',
     replace: '',
     tests: of(
@@ -211,7 +211,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, full timeout',
     breaks: 'a new leader counts the silence from before its term',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: 'now: clock.now(),',
     replace: 'now: clock.now() - 3_600_000,',
     tests: of('simulation/grace', 'a new leader gives everybody a full timeout'),
@@ -219,7 +219,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, mass loss',
     breaks: 'a leader that loses most of its members at once declares them dead',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (this.#isMassDeath(now)) {',
     replace: 'if (this.#isMassDeath(now) && now < 0) {',
     tests: massDeath,
@@ -227,7 +227,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, mass loss',
     breaks: 'leaders that lose most of their members hand over for ever',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (watched.isHeard || !this.#options.isAfterCutOff) {',
     replace: 'if (now >= 0) {',
     tests: massDeath,
@@ -235,7 +235,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, suspects',
     breaks: 'who is late is suspected, and not asked whether it is there',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: "if (verdict === 'late' || this.#isToBeAsked(id, watched)) this.#send(id, watched, 'missed');",
     replace: "if (this.#isToBeAsked(id, watched)) this.#send(id, watched, 'missed');",
     tests: fleet('a suspect is asked again and again, not once'),
@@ -243,7 +243,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, suspects',
     breaks: 'who is no member and beats is told nothing',
-    file: 'src/runtime/leader/reconcile.ts',
+    file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: 'leader.dispatch.tellUnknown(heartbeat.id, heartbeat.incarnation);',
     replace: '',
     tests: fleet('an agent that was declared dead joins again when it wakes'),
@@ -251,7 +251,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, an inbox',
     breaks: 'an agent that beats is well, though nothing reaches it',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: "if (watched.unansweredSince === null) this.#send(heartbeat.id, watched, 'answered');",
     replace: "this.#send(heartbeat.id, watched, 'answered');",
     tests: fleet('an agent that beats and does not answer its inbox is suspect until it does'),
@@ -259,7 +259,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, an inbox',
     breaks: 'what a deaf agent was not given waits for it',
-    file: 'src/runtime/leader/liveness.ts',
+    file: 'src/runtime/leader/watches/liveness.ts',
     find: "if (this.#isUnresponsive(watched) && this.stateOf(id) !== 'alive') this.#options.onUnresponsive(member);",
     replace: '',
     tests: fleet('what a deaf agent was not given goes to another and does not count'),
@@ -267,7 +267,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, an inbox',
     breaks: 'what a deaf agent has confirmed is taken from it, too',
-    file: 'src/runtime/leader/reconcile.ts',
+    file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: "if (task?.status !== 'assigned' || !leader.dispatch.isUndelivered(member.id, id) || !isMeant(task))",
     replace: 'if (task === undefined || !isMeant(task))',
     tests: fleet('what an agent has confirmed goes on while its inbox is silent'),
@@ -275,7 +275,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaks: 'effects are sent once, not until answered',
-    file: 'src/runtime/leader/dispatch.ts',
+    file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: `      clock.setTimeout(() => {
         this.#send(id);
       }, RESEND_MS / 4);
@@ -286,7 +286,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaks: 'a new leader does not send again what the one before may not have sent',
-    file: 'src/runtime/leader/dispatch.ts',
+    file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: 'for (const member of options.state.members.values()) this.#derive(member);',
     replace: '',
     tests: of('simulation/late', 'work that another process answered for is not delivered'),
@@ -294,7 +294,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaks: 'what was cancelled under the leader before goes on',
-    file: 'src/runtime/leader/dispatch.ts',
+    file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: "if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');",
     replace: '',
     tests: of(
@@ -305,7 +305,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaks: 'a new leader asks nobody for a vote',
-    file: 'src/runtime/leader/dispatch.ts',
+    file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: "if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);",
     replace: '',
     tests: of(
@@ -316,7 +316,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaks: 'the stop of an attempt that ran too long strikes the attempt after it',
-    file: 'src/runtime/leader/dispatch.ts',
+    file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: 'if (event.lingers) this.#abortEnded(event.id, event.end);',
     replace: "if (event.lingers) this.#abortCurrent(event.id, 'ran too long');",
     tests: fleet(
@@ -345,7 +345,7 @@ export const liveness: readonly Mutant[] = [
     rule: '6, effects',
     breaksAlso: [8],
     breaks: 'an assignment that is sent again has the fencing token of whoever sends it',
-    file: 'src/runtime/leader/work-message.ts',
+    file: 'src/runtime/leader/dispatch/work-message.ts',
     find: 'assignmentOf(task, attempt, draft)',
     replace: 'assignmentOf(task, { ...attempt, fencingToken: draft.state.fencingToken }, draft)',
     tests: of(
@@ -356,7 +356,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, reconciliation',
     breaks: 'a handler that should not run is not stopped',
-    file: 'src/runtime/leader/reconcile.ts',
+    file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: '  stopUnknown(leader, member, heartbeat);\n',
     replace: '',
     tests: of('simulation/late', 'an agent that says it runs what is not its is told to stop'),
@@ -364,7 +364,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, reconciliation',
     breaks: 'what an agent does not know of any more is waited for',
-    file: 'src/runtime/leader/reconcile.ts',
+    file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: '  loseMissing(leader, member, heartbeat, missed);\n',
     replace: '',
     tests: of(
@@ -375,7 +375,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, reconciliation',
     breaks: 'one beat without an attempt is enough to lose it',
-    file: 'src/runtime/leader/reconcile.ts',
+    file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: 'const MISSING_MAX = 2;',
     replace: 'const MISSING_MAX = 1;',
     tests: of(
@@ -386,7 +386,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, reconciliation',
     breaks: 'an attempt is lost while its report is on its way',
-    file: 'src/runtime/leader/reconcile.ts',
+    file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: 'if (heartbeat.reportsPending > 0) return;',
     replace: '',
     tests: of(
@@ -405,7 +405,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, reports',
     breaks: 'a refusal that makes a handler stop leaves at once: a thawed old leader kills current work',
-    file: 'src/runtime/leader/report-endpoint.ts',
+    file: 'src/runtime/leader/endpoints/report-endpoint.ts',
     find: "isRefusal: (answers) => answers.some((each) => each !== 'recorded'),",
     replace: '',
     tests: of(

@@ -22,7 +22,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, roots',
     breaks: 'a client relies on being told that nobody is there: with a watcher around it gives up',
-    file: 'src/sdk/caller.ts',
+    file: 'src/sdk/requests/caller.ts',
     find: 'else if (isOver) this.#giveUp',
     replace: "else if (outcome.kind === 'timeout' || isOver) this.#giveUp",
     tests: of(
@@ -98,7 +98,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, names',
     breaks: 'who leads is found under the service name of another protocol',
-    file: 'src/runtime/leader/service.ts',
+    file: 'src/runtime/leader/endpoints/service.ts',
     find: 'name: subjects.services.api,',
     replace: "name: 'agents',",
     tests: of('simulation/late', 'who leads is the service `conclave-api-<fleet>`, and no other'),
@@ -137,7 +137,7 @@ export const messages: readonly Mutant[] = [
     rule: '4, terms',
     breaksAlso: [7],
     breaks: 'a client believes a leader of the past',
-    file: 'src/sdk/caller.ts',
+    file: 'src/sdk/requests/caller.ts',
     find: 'if (term < this.#term && now - this.#termAt < TERM_REMEMBERED_MS) return true;',
     replace: '',
     tests: of('simulation/caller', 'after an answer of a newer term, one of an older term counts as none'),
@@ -185,7 +185,7 @@ export const messages: readonly Mutant[] = [
     rule: '4, incarnation',
     breaksAlso: [7],
     breaks: 'an agent is alive if anybody answers its inbox',
-    file: 'src/runtime/leader/member-watch.ts',
+    file: 'src/runtime/leader/watches/member-watch.ts',
     find: 'if (reply.incarnation === state.members.get(id)?.incarnation) this.liveness.answered(id);',
     replace: 'this.liveness.answered(id);',
     tests: of('simulation/late', 'an agent whose inbox another process answers is dead by its silence'),
@@ -194,7 +194,7 @@ export const messages: readonly Mutant[] = [
     rule: '4, incarnation',
     breaksAlso: [8],
     breaks: 'an assignment counts as delivered when another process has answered it',
-    file: 'src/runtime/leader/dispatch.ts',
+    file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: 'if (reply.incarnation !== message.to) return false;',
     replace: '',
     tests: of('simulation/late', 'work that another process answered for is not delivered'),
@@ -211,7 +211,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, content',
     breaks: 'bytes without a content type are taken for MessagePack',
-    file: 'src/wire/codec.ts',
+    file: 'src/wire/encoding/codec.ts',
     find: "return (data[0] ?? 0) < 0x80 ? 'json' : 'msgpack';",
     replace: "return 'msgpack';",
     tests: of('unit/wire/codec', 'without one, is told by the first byte'),
@@ -228,7 +228,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, encoding',
     breaks: 'MessagePack holds records, which no other decoder reads',
-    file: 'src/wire/msgpack.ts',
+    file: 'src/wire/encoding/msgpack.ts',
     find: 'new Packr({ ...decoding,',
     replace: 'new Packr({ ...decoding, useRecords: true,',
     tests: of(
@@ -239,7 +239,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, encoding',
     breaks: 'an integer of 64 bits arrives as another one',
-    file: 'src/wire/plain.ts',
+    file: 'src/wire/encoding/plain.ts',
     find: 'if (Number.isSafeInteger(number) || String(number) === String(value)) return number;',
     replace: 'if (typeof number === "number") return number;',
     tests: of('unit/wire/values'),
@@ -247,7 +247,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, encoding',
     breaks: 'an integer in JSON arrives as another one',
-    file: 'src/wire/json.ts',
+    file: 'src/wire/encoding/json.ts',
     find: 'if (!longInteger.test(text)) return value;',
     replace: 'if (text !== null) return value;',
     tests: of('unit/wire/values'),
@@ -255,7 +255,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, encoding',
     breaks: 'a list of floats is sent as its bytes',
-    file: 'src/wire/plain.ts',
+    file: 'src/wire/encoding/plain.ts',
     find: 'if (numbers !== null) return this.#list(numbers);',
     replace: 'if (numbers !== null) return given;',
     tests: of('unit/wire/values'),
@@ -271,7 +271,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, watchable',
     breaks: 'events are MessagePack',
-    file: 'src/runtime/leader/feed.ts',
+    file: 'src/runtime/leader/dispatch/feed.ts',
     find: 'const data = Buffer.from(json);',
     replace: "const data = encode(body, 'msgpack');",
     tests: watched,
@@ -279,7 +279,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaks: 'an assignment counts as delivered although the agent lacked its omitted payload',
-    file: 'src/runtime/leader/dispatch.ts',
+    file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: 'reply.hasPayloads !== false ||',
     replace: 'true ||',
     tests: of(
@@ -290,7 +290,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaks: "payloads are omitted for a process because its predecessor's replica had them",
-    file: 'src/runtime/leader/work-message.ts',
+    file: 'src/runtime/leader/dispatch/work-message.ts',
     find: 'box.payloadHolder === member.incarnation',
     replace: "typeof box.payloadHolder === 'string'",
     tests: of('simulation/replicated-payloads', 'a new process under the same id gets its payloads in full'),
@@ -322,7 +322,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, invalid messages',
     breaks: 'an invalid message is refused, and its sender not told which field is wrong',
-    file: 'src/domain/model/errors.ts',
+    file: 'src/domain/base/errors.ts',
     find: ".join('; '), fields);",
     replace: ".join('; '));",
     tests: spoken,
@@ -330,7 +330,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, invalid messages',
     breaks: 'an invalid request is not answered',
-    file: 'src/runtime/leader/client-endpoints.ts',
+    file: 'src/runtime/leader/endpoints/client-endpoints.ts',
     find: 'else leader.requestQueue.reject(message, admitted.problem);',
     replace: 'else leader.options.rejections.count(message.subject, admitted.problem);',
     tests: spoken,
@@ -338,7 +338,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, invalid messages',
     breaks: 'an invalid message of an agent is not answered',
-    file: 'src/runtime/leader/agent-endpoints.ts',
+    file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'else leader.requestQueue.reject(message,',
     replace: 'else leader.options.rejections.count(message.subject,',
     tests: of('simulation/late', 'a message of an agent that no entry could hold is refused'),
@@ -354,7 +354,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, validation',
     breaks: 'whatever can be decoded is let in',
-    file: 'src/wire/validator.ts',
+    file: 'src/wire/validation/validator.ts',
     find: 'if (validator.Check(value)) return',
     replace: 'if (validator.Check(value) || value !== undefined) return',
     tests: of('unit/wire/door'),
@@ -362,7 +362,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, validation',
     breaks: 'messages may nest as deep as they like',
-    file: 'src/wire/plain.ts',
+    file: 'src/wire/encoding/plain.ts',
     find: 'if (this.#holders.length === this.#depthMax)',
     replace: 'if (this.#holders.length === Infinity)',
     tests: of('unit/wire/codec', 'may nest as deep as the limit, and no deeper'),
@@ -370,7 +370,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, validation',
     breaks: 'a key named __proto__ sets the prototype of a decoded value',
-    file: 'src/wire/plain.ts',
+    file: 'src/wire/encoding/plain.ts',
     find: 'if (!reservedKeys.has(key)) copy[key] = this.#value(value);',
     replace: 'if (key !== null) copy[key] = this.#value(value);',
     tests: of('unit/wire/codec', 'may hold the key %s, however deep'),
@@ -386,7 +386,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, validation',
     breaks: 'an agent may send messages that no entry can hold',
-    file: 'src/runtime/leader/agent-endpoints.ts',
+    file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'if (data.length <= bytesMax) return validator.admit(data, headers);',
     replace: 'if (data.length <= 100 * bytesMax) return validator.admit(data, headers);',
     tests: of('simulation/late', 'a message of an agent that no entry could hold is refused'),
@@ -413,7 +413,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, brought connections',
     breaks: 'who brings a connection need not say how the ledger gets one',
-    file: 'src/sdk/options.ts',
+    file: 'src/sdk/options/options.ts',
     find: 'if (connection === undefined || connect !== undefined) return;',
     replace: 'if (connection === undefined || connection !== null) return;',
     tests: of(

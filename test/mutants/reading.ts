@@ -45,7 +45,7 @@ export const reading: readonly Mutant[] = [
     rule: '3.6',
     breaksAlso: [11],
     breaks: 'an entry of a version that nobody knows is taken for one of today',
-    file: 'src/wire/entry.ts',
+    file: 'src/wire/encoding/entry.ts',
     find: 'v === 1 &&',
     replace: 'v !== undefined &&',
     tests: of('unit/wire/entry'),
@@ -268,7 +268,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.7',
     breaks: 'a ledger that is nearly full takes more',
-    file: 'src/runtime/leader/ledger-watch.ts',
+    file: 'src/runtime/leader/watches/ledger-watch.ts',
     find: 'if (share <= settings.ledgerFullShare) return null;',
     replace: 'if (share <= 2) return null;',
     tests: snapshots(
@@ -297,7 +297,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3, apply',
     breaks: 'a status changes along edges that its chart does not have',
-    file: 'src/domain/model/transitions.ts',
+    file: 'src/domain/base/transitions.ts',
     find: 'for (const edge of edges ?? [])',
     replace: 'if (edges === undefined) return from.status;\n  for (const edge of edges)',
     tests: of('unit/apply'),
@@ -329,7 +329,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3, apply',
     breaks: 'a restored state lacks what a replay has',
-    file: 'src/domain/snapshot/snapshot.ts',
+    file: 'src/domain/fleet/snapshot.ts',
     find: 'keys: Array.from(state.keys, rememberedRow),',
     replace: 'keys: [],',
     tests: of(
@@ -361,7 +361,7 @@ export const reading: readonly Mutant[] = [
     rule: '3, ledger time',
     breaksAlso: [9],
     breaks: 'the time of an entry may go back',
-    file: 'src/domain/apply.ts',
+    file: 'src/domain/fleet/apply.ts',
     find: 'if (!(context.at >= state.at))',
     replace: 'if (false)',
     tests: of('unit/apply', 'is never earlier than the one before'),
@@ -379,7 +379,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3, ledger time',
     breaks: 'timers that are due are found by the clock of the process, not by ledger time',
-    file: 'src/runtime/leader/alarm.ts',
+    file: 'src/runtime/leader/watches/alarm.ts',
     find: 'Math.max(1, at - ledgerNow()),',
     replace: 'Math.max(1, at - this.#options.clock.wallNow()),',
     tests: of('simulation/clocks'),

@@ -7,7 +7,7 @@ export const repairs: readonly Mutant[] = [
   {
     rule: 'waiting, repairs',
     breaks: 'a parent never gets the result of its retried child',
-    file: 'src/domain/durable/apply-retry.ts',
+    file: 'src/domain/workflows/apply-retry.ts',
     find: 'if (isEnded(retried)) tellParent(state, retried);',
     replace: '',
     tests: decisions('does not change what its running parent was shown until that attempt has ended'),
@@ -15,7 +15,7 @@ export const repairs: readonly Mutant[] = [
   {
     rule: 'waiting, repairs',
     breaks: 'a retry changes the messages of a running attempt',
-    file: 'src/domain/durable/apply-retry.ts',
+    file: 'src/domain/workflows/apply-retry.ts',
     find: ' && !mayBeRunning(owner))',
     replace: ')',
     tests: decisions('does not change what its running parent was shown until that attempt has ended'),
@@ -39,7 +39,7 @@ export const repairs: readonly Mutant[] = [
   {
     rule: 'waiting, repairs',
     breaks: 'a task is retried after a stored failure has ended its handler',
-    file: 'src/domain/tasks/decide-reports.ts',
+    file: 'src/domain/reports/decide-reports.ts',
     find: 'report.isFinal || blame?.isStored === true',
     replace: 'report.isFinal',
     tests: decisions('is final, and only a retry with from or fresh is accepted'),

@@ -42,7 +42,7 @@ export const schedules: readonly Mutant[] = [
   {
     rule,
     breaks: 'lateMs ends a task that has started',
-    file: 'src/domain/schedules/late-starts.ts',
+    file: 'src/domain/tasks/late-starts.ts',
     find: "return startedAt === null && (end === 'lost' || end === 'returned');",
     replace: 'return end !== null;',
     tests: guards('does not limit a delay, a retry, a manual run or a manual retry'),

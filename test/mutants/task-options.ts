@@ -7,7 +7,7 @@ export const taskOptions: readonly Mutant[] = [
   {
     rule: 'tasks, RetryLater',
     breaks: 'a deferred attempt is failed like any other',
-    file: 'src/domain/tasks/decide-reports.ts',
+    file: 'src/domain/reports/decide-reports.ts',
     find: 'retryLater === undefined || isFinal',
     replace: 'retryLater === undefined || !isFinal',
     tests: of(file, 'runs the task again at its time and uses no retry'),
@@ -23,7 +23,7 @@ export const taskOptions: readonly Mutant[] = [
   {
     rule: 'tasks, RetryLater',
     breaks: 'a handler can pause any work',
-    file: 'src/domain/tasks/retry-later.ts',
+    file: 'src/domain/reports/retry-later.ts',
     find: '!names.includes(pause)',
     replace: 'names.length === 0',
     tests: of(file, 'may not pause type:other'),
@@ -47,7 +47,7 @@ export const taskOptions: readonly Mutant[] = [
   {
     rule: 'tasks, one agent',
     breaks: 'a task for one agent shares the queue of other tasks',
-    file: 'src/domain/placement/waiting.ts',
+    file: 'src/domain/placement/pending-task.ts',
     find: 'agent === undefined ? featured : `${featured}=${agent}`',
     replace: 'featured',
     tests: of(file, 'waits while that agent is away, and blocks no other task'),

@@ -24,7 +24,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, late results',
     breaks: 'the result of a handler that was told to stop is recorded',
-    file: 'src/domain/tasks/late-results.ts',
+    file: 'src/domain/reports/late-results.ts',
     find: 'return (latest.endedAt ?? 0) > member.joinedAt;',
     replace: 'return true;',
     tests: of('unit/interruptions', 'is refused if its handler was told to stop, because it may be partial'),
@@ -32,7 +32,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, tokens',
     breaks: 'two attempts under one leader have the same attemptToken',
-    file: 'src/domain/tasks/apply-task.ts',
+    file: 'src/domain/fleet/apply-task.ts',
     find: 'state.format >= 3 ? state.sequence : state.fencingToken',
     replace: 'state.fencingToken',
     tests: of(
@@ -43,7 +43,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, retention',
     breaks: 'a result is dropped while its client waits',
-    file: 'src/domain/retention/retention.ts',
+    file: 'src/domain/settings/retention.ts',
     find: '    if (isAwaited?.(id) === true) continue;\n',
     replace: '',
     tests: of(
@@ -54,7 +54,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, retention',
     breaks: 'results evict failed tasks',
-    file: 'src/domain/retention/ended-tasks.ts',
+    file: 'src/domain/base/ended-tasks.ts',
     find: "status === 'failed' && format >= 3",
     replace: 'false',
     tests: of('unit/failed-retention'),

@@ -21,7 +21,7 @@ export const versions: readonly Mutant[] = [
   {
     rule: 'versions, messages',
     breaks: 'a running attempt fetches a message of a higher version',
-    file: 'src/runtime/leader/durable-input.ts',
+    file: 'src/runtime/leader/dispatch/workflow-pages.ts',
     find: '(message.version ?? 0) > version',
     replace: '(message.version ?? 0) < -version',
     tests: of('simulation/versions'),
@@ -37,7 +37,7 @@ export const versions: readonly Mutant[] = [
   {
     rule: 'versions, unknown states',
     breaks: 'an attempt that did not know the state counts as a run of its version',
-    file: 'src/domain/tasks/apply-task.ts',
+    file: 'src/domain/fleet/apply-task.ts',
     find: 'if (isUnknownState(attempt.error)) noteDeclined(task);',
     replace: '',
     tests: of('machines/deployment'),

@@ -5,7 +5,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, saving',
     breaks: 'a repeated commit is applied again',
-    file: 'src/domain/tasks/decide-reports.ts',
+    file: 'src/domain/reports/decide-reports.ts',
     find: 'report.commit <= (task.durable?.commit ?? 0)',
     replace: 'report.commit < 0',
     tests: of('unit/durable-decisions', 'a repeated commit is applied once'),
@@ -13,7 +13,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, saving',
     breaks: 'a stale attempt saves',
-    file: 'src/domain/tasks/decide-reports.ts',
+    file: 'src/domain/reports/decide-reports.ts',
     find: "if (!isOwned && !holdsResults(task, attempt)) return 'stale';",
     replace: "if (!isOwned && report.commit < 0) return 'stale';",
     tests: of('unit/durable-decisions', "a stale attempt's save is refused, and does not free its slot"),
@@ -21,7 +21,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, suspending',
     breaks: 'failures add up over suspensions',
-    file: 'src/domain/durable/apply-durable.ts',
+    file: 'src/domain/workflows/apply-workflow.ts',
     find: 'task.failures = task.interruptions',
     replace: 'task.interruptions',
     tests: of('unit/durable-decisions', 'forgets failures and losses, and keeps ten attempts'),
@@ -29,7 +29,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, suspending',
     breaks: 'a message that arrives while the handler runs does not wake the task',
-    file: 'src/domain/durable/apply-durable.ts',
+    file: 'src/domain/workflows/apply-workflow.ts',
     find: ' || wakingMessage(durable) !== undefined',
     replace: '',
     tests: of('unit/durable-decisions', 'only a message that the attempt was not shown wakes it'),
@@ -37,7 +37,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, messages',
     breaks: 'an attempt reads a message that it was not shown',
-    file: 'src/domain/durable/changes.ts',
+    file: 'src/domain/reports/changes.ts',
     find: 'number <= shown',
     replace: 'number <= durable.numbered',
     tests: of('unit/durable-decisions', 'only a message that the attempt was not shown wakes it'),
@@ -45,7 +45,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, messages',
     breaks: 'a mailbox has no limit',
-    file: 'src/domain/durable/decide-send.ts',
+    file: 'src/domain/tasks/decide-send.ts',
     find: 'sent + count <= UNREAD_MAX &&',
     replace: '',
     tests: of('unit/durable-decisions', 'a mailbox takes 1,000 messages or 1 MiB'),
@@ -53,7 +53,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, children',
     breaks: 'children outlive a parent that has ended',
-    file: 'src/domain/durable/apply-relations.ts',
+    file: 'src/domain/workflows/apply-relations.ts',
     find: "if (task.status !== 'failed') abandonChildren(state, task);",
     replace: '',
     tests: of('unit/durable-decisions', 'are cancelled, and votes withdrawn, when the parent is %s'),
@@ -61,7 +61,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, children',
     breaks: 'the end of a cancelled child is taken for that of its successor',
-    file: 'src/domain/durable/apply-relations.ts',
+    file: 'src/domain/workflows/apply-relations.ts',
     find: 'child?.id !== id',
     replace: 'child === undefined',
     tests: of(
@@ -91,7 +91,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, capacity',
     breaks: 'a timer runs a task again whose results are held',
-    file: 'src/domain/timers.ts',
+    file: 'src/domain/fleet/timers.ts',
     find: 'roomWaitOf(task) === null ?',
     replace: "roomWaitOf(task) !== 'bytes' ?",
     tests: of(
@@ -102,7 +102,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, names',
     breaks: 'a replacement does not wait for the holder',
-    file: 'src/domain/durable/decide-follow-ups.ts',
+    file: 'src/domain/tasks/decide-follow-ups.ts',
     find: ' || lacksItsName(context.state, task)',
     replace: '',
     tests: of('unit/durable-names', 'waits for a holder that has begun, and cancels one that has not'),
@@ -118,7 +118,7 @@ export const waiting: readonly Mutant[] = [
   {
     rule: 'waiting, names',
     breaks: 'a message starts tasks for ever',
-    file: 'src/domain/durable/apply-relations.ts',
+    file: 'src/domain/workflows/apply-relations.ts',
     find: 'isRestart && i === 0',
     replace: 'isRestart && i < 0',
     tests: of(

@@ -72,7 +72,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.1',
     breaks: 'the fencing token is the number of the term, and not the sequence of its start',
-    file: 'src/domain/apply.ts',
+    file: 'src/domain/fleet/apply.ts',
     find: 'state.fencingToken = state.sequence;',
     replace: 'state.fencingToken = state.term;',
     tests: of('unit/apply', 'names its leader, its token, and how the one before ended'),
@@ -357,7 +357,7 @@ export const writing: readonly Mutant[] = [
     rule: '3.8',
     breaksAlso: [16],
     breaks: 'a leader that has nothing to append, and no connection to append on, leads on',
-    file: 'src/runtime/leader/member-watch.ts',
+    file: 'src/runtime/leader/watches/member-watch.ts',
     find: "if (this.#leader.phase !== 'over' && appender.disconnectedMs() > appender.patienceMs)\n      onOver('unresolved');",
     replace: "if (appender.disconnectedMs() < 0) onOver('unresolved');",
     tests: unfit,

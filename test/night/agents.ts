@@ -1,6 +1,6 @@
 /** Who is in the fleet `perimeter`, and what each says of itself: in the ledger, in its heartbeats, and when its statecharts are asked for. */
-import type { Profile } from '../../src/domain/model/events.ts';
-import type { ChartsMessage } from '../../src/wire/machines.ts';
+import type { Profile } from '../../src/domain/base/events.ts';
+import type { ChartsMessage } from '../../src/wire/views/protocol-charts.ts';
 
 /** `03:12:08.051` of that night, or of another day of its month: `16 19:40:15`. Universal time. */
 export function at(text: string): number {

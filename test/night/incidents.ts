@@ -1,12 +1,12 @@
 /** 45 minutes of a simulated fleet that follows incidents with a statechart, for the picture that opens the README. */
 import { setup } from 'xstate';
 import { charts } from '../../actors/table.ts';
-import { applyEntry } from '../../src/domain/apply.ts';
-import type { Entry } from '../../src/domain/model/events.ts';
-import { emptyState } from '../../src/domain/model/state.ts';
+import { applyEntry } from '../../src/domain/fleet/apply.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
+import { emptyState } from '../../src/domain/base/state.ts';
 import { defineMachine, fromTask, fromVote } from '../../src/machines/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
-import { decodeEntry } from '../../src/wire/entry.ts';
+import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import type { StagedStory } from './stage.ts';
 
 const MINUTE_MS = 60_000;

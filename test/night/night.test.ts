@@ -1,6 +1,6 @@
 /** The night that tests and pictures look at: it is the same each time, and a real server shows what the story says. */
 import { expect, test } from 'vitest';
-import { hashOf } from '../../src/wire/entry.ts';
+import { hashOf } from '../../src/wire/encoding/entry.ts';
 import { perimeter } from './perimeter.ts';
 import { stage, type Stage } from './stage.ts';
 

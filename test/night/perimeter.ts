@@ -4,7 +4,7 @@
  * whether to cut a host off. Tests look at this night, and the pictures in the documents show it.
  */
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
-import type { ChartsMessage } from '../../src/wire/machines.ts';
+import type { ChartsMessage } from '../../src/wire/views/protocol-charts.ts';
 import { at, leadersCharts, profiles, voices, type ReplyPosition } from './agents.ts';
 import { Scribe, type Work } from './scribe.ts';
 

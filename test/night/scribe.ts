@@ -5,10 +5,10 @@
  *
  * What needs a fleet to find out, the story says: how long an attempt takes and how it ends, when a dead agent is found.
  */
-import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import { charts } from '../../actors/table.ts';
 import { abilityOf, canTake } from '../../src/domain/placement/ability.ts';
-import { apply, beginEntry, type Author } from '../../src/domain/apply.ts';
+import { apply, beginEntry, type Author } from '../../src/domain/fleet/apply.ts';
 import {
   decideDeath,
   decideDrain,
@@ -21,9 +21,9 @@ import {
   type ProposalRequest,
 } from '../../src/domain/votes/decide-proposals.ts';
 import { decideCancel, decideSubmit, type TaskRequest } from '../../src/domain/tasks/decide-tasks.ts';
-import { decideReport } from '../../src/domain/tasks/decide-reports.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { DecisionContext, Verdict } from '../../src/domain/model/decision.ts';
+import { decideReport } from '../../src/domain/reports/decide-reports.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import type { DecisionContext, Verdict } from '../../src/domain/base/decision.ts';
 import type {
   Decision,
   ElectionCause,
@@ -31,24 +31,24 @@ import type {
   HandoverReason,
   LedgerEvent,
   Profile,
-} from '../../src/domain/model/events.ts';
+} from '../../src/domain/base/events.ts';
 import { Heap } from '../../src/lib/heap.ts';
-import type { AgentId, Incarnation, ProposalId, TaskId } from '../../src/domain/model/ids.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from '../../src/domain/base/ids.ts';
 import { scoreOf } from '../../src/domain/leadership/score.ts';
 import { settingsFrom } from '../../src/domain/settings/settings.ts';
-import { emptyState, usedSlots, type Member, type Task } from '../../src/domain/model/state.ts';
-import { Timers } from '../../src/domain/timers.ts';
-import { goesFirst, requirementOf } from '../../src/domain/placement/waiting.ts';
+import { emptyState, usedSlots, type Member, type Task } from '../../src/domain/base/state.ts';
+import { Timers } from '../../src/domain/fleet/timers.ts';
+import { goesFirst, requirementOf } from '../../src/domain/placement/pending-task.ts';
 import { decideLimit, type LimitSpec } from '../../src/domain/limits/decide-limits.ts';
-import { holdsOf } from '../../src/domain/limits/holds.ts';
+import { holdsOf } from '../../src/domain/pauses/holds.ts';
 import { decidePause, pauseOfTask } from '../../src/domain/pauses/pauses.ts';
-import { valueBytes } from '../../src/domain/model/value-bytes.ts';
+import { valueBytes } from '../../src/domain/base/value-bytes.ts';
 import { decideClock } from '../../src/domain/schedules/decide-clock.ts';
 import { decideSchedule } from '../../src/domain/schedules/decide-schedules.ts';
 import type { Timing } from '../../src/domain/schedules/schedule.ts';
 import { cronCalendar } from '../../src/runtime/reads/cron-calendar.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
-import { encodeEntry, hashOf } from '../../src/wire/entry.ts';
+import { encodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 
 /** A task, and what becomes of it. */
 export interface Work {

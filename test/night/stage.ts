@@ -4,17 +4,17 @@
  * statecharts stand. Nobody leads in truth, so what somebody asks the fleet to do is not done.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
-import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
-import { isPresent, usedSlots, type Member } from '../../src/domain/model/state.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import type { AgentId, TaskId } from '../../src/domain/base/ids.ts';
+import { isPresent, usedSlots, type Member } from '../../src/domain/base/state.ts';
 import type { makeToken } from '../../src/http/access/tokens.ts';
 import { startHttpServer, type HttpServer } from '../../src/index.ts';
 import { openNatsPorts, type NatsPorts } from '../../src/nats/ports.ts';
 import { startPrivateServer } from '../../src/nats/server/private-server.ts';
 import type { LedgerConnection } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { contentTypes, encode } from '../../src/wire/codec.ts';
-import type { ChartsMessage } from '../../src/wire/machines.ts';
+import { contentTypes, encode } from '../../src/wire/encoding/codec.ts';
+import type { ChartsMessage } from '../../src/wire/views/protocol-charts.ts';
 import type { Heartbeat } from '../../src/wire/messages/heartbeats.ts';
 import { subjectsOf, type Subjects } from '../../src/wire/subjects.ts';
 import { binary } from '../support/nats-server.ts';

@@ -4,7 +4,7 @@ import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { parseAst } from 'rolldown/parseAst';
 import { expect, test } from 'vitest';
-import { isRecord } from '../../src/domain/model/fields.ts';
+import { isRecord } from '../../src/domain/base/fields.ts';
 
 const lib = join(import.meta.dirname, '../../dist/lib');
 

@@ -2,13 +2,13 @@
  * Plays what a scenario says is done, on a simulated fleet, and hears everything that comes of it. Tasks and proposals
  * have names of the scenario's own; these stand in the trace in place of their ids.
  */
-import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
-import type { AgentId, ProposalId, TaskId } from '../../src/domain/model/ids.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
+import type { AgentId, ProposalId, TaskId } from '../../src/domain/base/ids.ts';
 import type { Bus, Incoming } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
-import { ConclaveError } from '../../src/domain/model/errors.ts';
+import { ConclaveError } from '../../src/domain/base/errors.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { Stage } from '../simulation/behaviours/stage.ts';
 import { eventsIn, logsTo, transitionIn } from '../simulation/support/narration.ts';

@@ -5,8 +5,8 @@
  * fails the test when a process throws.
  */
 import { expect, test } from 'vitest';
-import { snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import { snapshotOf } from '../../src/domain/fleet/snapshot.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { decodeManifest, encodeManifest } from '../../src/snapshots/manifest.ts';
 import type { Bus, Headers, Incoming } from '../../src/ports.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
@@ -18,11 +18,11 @@ import {
   JoinReplySchema,
   ProblemSchema,
   ReportReplySchema,
-} from '../../src/wire/answers.ts';
+} from '../../src/wire/messages/answers.ts';
 import { replyValidator } from '../../src/wire/operations.ts';
-import { DEPTH_FORWARDED_MAX, encode } from '../../src/wire/codec.ts';
-import { validatorFor, type MessageValidator } from '../../src/wire/validator.ts';
-import { decodeEntry } from '../../src/wire/entry.ts';
+import { DEPTH_FORWARDED_MAX, encode } from '../../src/wire/encoding/codec.ts';
+import { validatorFor, type MessageValidator } from '../../src/wire/validation/validator.ts';
+import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import { EventMessageSchema } from '../../src/wire/messages/events.ts';
 import { InboxReplySchema } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';

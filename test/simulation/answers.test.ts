@@ -3,7 +3,7 @@
  * next that is sound. The simulated world fails a test whose process throws.
  */
 import { expect, test } from 'vitest';
-import type { AgentId, Incarnation, TaskId } from '../../src/domain/model/ids.ts';
+import type { AgentId, Incarnation, TaskId } from '../../src/domain/base/ids.ts';
 import type { Headers, Incoming } from '../../src/ports.ts';
 import { agentMachine } from '../../actors/agent.ts';
 import { AgentChart } from '../../src/runtime/agent/agent-chart.ts';
@@ -16,7 +16,7 @@ import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { refuse } from '../../src/runtime/messaging/respond.ts';
 import { Fleet } from '../../src/sdk/fleet.ts';
 import type { SimulatedWorld } from '../../src/simulation/index.ts';
-import { decode, encode } from '../../src/wire/codec.ts';
+import { decode, encode } from '../../src/wire/encoding/codec.ts';
 import type { ReportMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { heartbeatOf } from '../support/beats.ts';

@@ -1,6 +1,6 @@
 /** The ballots in the message that ends a vote. */
 import { expect, test } from 'vitest';
-import type { AskBallot } from '../../src/wire/messages/durable.ts';
+import type { AskBallot } from '../../src/wire/messages/workflows.ts';
 import { waitingFleet } from './support/waiting-fleet.ts';
 import { stage } from './support/workflow-stage.ts';
 

@@ -1,11 +1,11 @@
 /** Which attempts count, what keeps a slot, and what becomes of late ones, in whole simulated fleets. */
 import { expect, test } from 'vitest';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import type { Clock } from '../../src/ports.ts';
 import { Attempts } from '../../src/runtime/agent/attempts.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
-import { unpacked } from '../../src/wire/packed.ts';
+import { unpacked } from '../../src/wire/encoding/packed.ts';
 import { Stage } from './behaviours/stage.ts';
 
 /** One that leads and has no handler, and `w`, which alone works. */

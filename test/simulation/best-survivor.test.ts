@@ -1,6 +1,6 @@
 /** Fifty kills of the leader in a simulated fleet with distinct scores: who leads next? */
 import { expect, test } from 'vitest';
-import type { Candidate } from '../../src/domain/model/events.ts';
+import type { Candidate } from '../../src/domain/base/events.ts';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 
 const KILLS = 50;

@@ -4,9 +4,9 @@ import type { Incoming } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { answer, refuse } from '../../src/runtime/messaging/respond.ts';
-import { Caller } from '../../src/sdk/caller.ts';
+import { Caller } from '../../src/sdk/requests/caller.ts';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
-import { encode } from '../../src/wire/codec.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { heardBy } from './support/talk.ts';
 

@@ -1,9 +1,9 @@
 /** Claims of those who have not read everything: ledger rule 1 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
-import type { Entry } from '../../src/domain/model/events.ts';
-import type { AgentId, Incarnation } from '../../src/domain/model/ids.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
+import type { AgentId, Incarnation } from '../../src/domain/base/ids.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
-import { decodeEntry, encodeEntry } from '../../src/wire/entry.ts';
+import { decodeEntry, encodeEntry } from '../../src/wire/encoding/entry.ts';
 import { Stage } from './behaviours/stage.ts';
 import { connect } from './support/ledger-writer.ts';
 

@@ -1,6 +1,6 @@
 /** How a client waits: for as long as it was told to, and no longer than somebody could still answer. */
 import { expect, test } from 'vitest';
-import { problem, type ErrorCode } from '../../src/domain/model/errors.ts';
+import { problem, type ErrorCode } from '../../src/domain/base/errors.ts';
 import type { Incoming } from '../../src/ports.ts';
 import { answer, refuse } from '../../src/runtime/messaging/respond.ts';
 import { Fleet } from '../../src/sdk/fleet.ts';

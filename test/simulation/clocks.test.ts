@@ -3,7 +3,7 @@
  * when it should, neither early nor never. Each deadline is watched in the virtual time of the world.
  */
 import { describe, expect, test } from 'vitest';
-import type { AgentId, ProposalId, TaskId } from '../../src/domain/model/ids.ts';
+import type { AgentId, ProposalId, TaskId } from '../../src/domain/base/ids.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { Stage } from './behaviours/stage.ts';

@@ -1,10 +1,10 @@
 /** What stands in one entry, and what waits for it: ledger rule 3 in docs/internals/design.md, in a whole fleet. */
 import { expect, test } from 'vitest';
-import type { Entry } from '../../src/domain/model/events.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
 import type { Settings } from '../../src/domain/settings/settings.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
-import { encode } from '../../src/wire/codec.ts';
-import { decodeEntry } from '../../src/wire/entry.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
+import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import type { OperationName } from '../../src/wire/operations.ts';
 import { Stage } from './behaviours/stage.ts';

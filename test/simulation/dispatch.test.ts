@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest';
 import { decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import { Dispatch } from '../../src/runtime/leader/dispatch.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import { Dispatch } from '../../src/runtime/leader/dispatch/dispatch.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
-import { decode } from '../../src/wire/codec.ts';
+import { decode } from '../../src/wire/encoding/codec.ts';
 import type { InboxMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { accept, agent, Harness } from '../unit/harness.ts';

@@ -1,7 +1,7 @@
 /** Who may lead, who is asked, and what everybody can know of it. */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
-import { decode } from '../../src/wire/codec.ts';
+import { decode } from '../../src/wire/encoding/codec.ts';
 import { callerHeader, subjectsOf } from '../../src/wire/subjects.ts';
 import { Stage } from './behaviours/stage.ts';
 

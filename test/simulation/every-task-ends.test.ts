@@ -1,7 +1,7 @@
 /** Whatever a handler or its agent does, the task reaches an end status, and the final error names the cause. */
 import { describe, expect, test } from 'vitest';
 import { INTERRUPTIONS_MAX } from '../../src/domain/tasks/interruptions.ts';
-import { isEnded, type Task } from '../../src/domain/model/state.ts';
+import { isEnded, type Task } from '../../src/domain/base/state.ts';
 import type { AttemptHandler } from '../../src/runtime/agent/handler-context.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { sample } from '../support/sample.ts';

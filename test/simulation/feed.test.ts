@@ -1,8 +1,8 @@
 /** The leader does not encode the events of large entries for nobody. */
 import { expect, test } from 'vitest';
-import type { Entry } from '../../src/domain/model/events.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
 import type { Bus } from '../../src/ports.ts';
-import { Feed } from '../../src/runtime/leader/feed.ts';
+import { Feed } from '../../src/runtime/leader/dispatch/feed.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { Harness } from '../unit/harness.ts';
 import { portsOf, worldOf } from './support/talk.ts';

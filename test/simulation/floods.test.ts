@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { RequestOutcome } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
-import { decode, encode } from '../../src/wire/codec.ts';
+import { decode, encode } from '../../src/wire/encoding/codec.ts';
 import { heartbeatOf } from '../support/beats.ts';
 
 async function led() {

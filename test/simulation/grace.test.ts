@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { memberMachine } from '../../actors/member.ts';
 import { decideLeave } from '../../src/domain/members/decide-members.ts';
 import { Inspector } from '../../src/runtime/messaging/inspector.ts';
-import { Liveness } from '../../src/runtime/leader/liveness.ts';
+import { Liveness } from '../../src/runtime/leader/watches/liveness.ts';
 import { heartbeatOf } from '../support/beats.ts';
 import { agent, Harness, life } from '../unit/harness.ts';
 import { portsOf, worldOf } from './support/talk.ts';

@@ -1,8 +1,8 @@
 /** Live statecharts of a fleet, shown to whoever watches, and to nobody else. */
 import { expect, test } from 'vitest';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
-import { decode, encode } from '../../src/wire/codec.ts';
-import type { SnapshotMessage } from '../../src/wire/machines.ts';
+import { decode, encode } from '../../src/wire/encoding/codec.ts';
+import type { SnapshotMessage } from '../../src/wire/views/protocol-charts.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 
 const subjects = subjectsOf('default');

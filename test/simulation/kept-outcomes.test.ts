@@ -1,7 +1,7 @@
 /** An outcome can be read: failures outlive successes, results wait for their clients, and a dropped task says so. */
 import { describe, expect, test } from 'vitest';
 import type { Settings } from '../../src/domain/settings/settings.ts';
-import { WAITER_GRACE_MS } from '../../src/runtime/leader/awaited-results.ts';
+import { WAITER_GRACE_MS } from '../../src/runtime/leader/dispatch/awaited-results.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
 

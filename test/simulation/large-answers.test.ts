@@ -2,9 +2,9 @@
 import { describe, expect, test } from 'vitest';
 import { rendered } from '../../src/cli/output/styled.ts';
 import { proposalText } from '../../src/cli/output/proposal-text.ts';
-import { fittingProposal } from '../../src/runtime/leader/fitting.ts';
+import { fittingProposal } from '../../src/runtime/leader/requests/fitting.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
-import { contentTypes, decode, encode } from '../../src/wire/codec.ts';
+import { contentTypes, decode, encode } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { foreignAgent } from './support/foreign-agent.ts';
 

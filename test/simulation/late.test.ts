@@ -1,18 +1,18 @@
 /** Messages that are late, of another process, or of nobody: ledger rule 9 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
-import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
+import type { AgentId, TaskId } from '../../src/domain/base/ids.ts';
 import type { Settings } from '../../src/domain/settings/settings.ts';
 import type { RequestOutcome } from '../../src/ports.ts';
 import { ReportOutbox } from '../../src/runtime/agent/report-outbox.ts';
-import { Dispatch } from '../../src/runtime/leader/dispatch.ts';
+import { Dispatch } from '../../src/runtime/leader/dispatch/dispatch.ts';
 import { ElectionMessages } from '../../src/runtime/election/election-messages.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { DirectiveWatch } from '../../src/runtime/heartbeats/directive-watch.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { Roster } from '../../src/runtime/heartbeats/roster.ts';
-import { decode, encode } from '../../src/wire/codec.ts';
+import { decode, encode } from '../../src/wire/encoding/codec.ts';
 import type { Heartbeat } from '../../src/wire/messages/heartbeats.ts';
 import type { InboxMessage, InboxReply, WorkMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';

@@ -5,7 +5,7 @@ import { LeaderWatch } from '../../src/runtime/election/leader-watch.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { SERVER_ID } from '../../src/simulation/broker/broker.ts';
-import { encode } from '../../src/wire/codec.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
 import type { InboxReply } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { agent, Harness } from '../unit/harness.ts';

@@ -1,6 +1,6 @@
 /** Starts, successors and the keys of messages, with handlers that use the primitive under steps directly. */
 import { describe, expect, test } from 'vitest';
-import { KEYED_MESSAGES_KEPT } from '../../src/domain/durable/bounds.ts';
+import { KEYED_MESSAGES_KEPT } from '../../src/domain/base/workflow-bounds.ts';
 import { DoNotRetry } from '../../src/index.ts';
 import { counter, HOUR, idle, MINUTE, parent, SECOND } from './support/waiters.ts';
 import { dataOf, numbersOf, waitingFleet, type Waiter } from './support/waiting-fleet.ts';

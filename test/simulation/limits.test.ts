@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Fleet, JoinOptions, LimitSpec, TaskInput } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/sdk.ts';
-import { recordOf } from '../../src/wire/entry.ts';
+import { recordOf } from '../../src/wire/encoding/entry.ts';
 
 async function scene(agent: Partial<JoinOptions> = {}) {
   const s = simulateFleet({ seed: 1 });

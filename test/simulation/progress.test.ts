@@ -6,8 +6,8 @@ import { defaultCharts } from '../../src/runtime/node.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
 import type { AttemptContext } from '../../src/runtime/agent/handler-context.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import type { AgentId } from '../../src/domain/model/ids.ts';
-import type { TaskView } from '../../src/wire/views.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
+import type { TaskView } from '../../src/wire/views/views.ts';
 import { Stage } from './behaviours/stage.ts';
 
 interface Work {

@@ -1,11 +1,11 @@
 /** A fleet is shown the same by its leader, by a process that looks on, and, while nobody leads, by its standbys. */
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import type { TaskFilter } from '../../src/sdk/task.ts';
+import type { TaskFilter } from '../../src/sdk/tasks/task.ts';
 import { Stage } from './behaviours/stage.ts';
 
 const seed = Number(process.env['SEED'] ?? 1);

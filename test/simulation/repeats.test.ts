@@ -1,7 +1,7 @@
 /** Requests whose first answer is lost: their repeat is answered as the first was, not refused for what it did. */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
-import type { RequestQueue } from '../../src/runtime/leader/request-queue.ts';
+import type { RequestQueue } from '../../src/runtime/leader/requests/request-queue.ts';
 import { Stage } from './behaviours/stage.ts';
 
 async function led(): Promise<{ readonly stage: Stage; readonly requestQueue: RequestQueue }> {

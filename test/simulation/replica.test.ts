@@ -1,16 +1,16 @@
 /** What a replica makes of a ledger that is not what it should be: ledger rules 6 and 7 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import type { Entry } from '../../src/domain/model/events.ts';
-import type { AgentId, Incarnation } from '../../src/domain/model/ids.ts';
-import { snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
-import { emptyState, type FleetState } from '../../src/domain/model/state.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
+import type { AgentId, Incarnation } from '../../src/domain/base/ids.ts';
+import { snapshotOf } from '../../src/domain/fleet/snapshot.ts';
+import { emptyState, type FleetState } from '../../src/domain/base/state.ts';
 import type { LedgerConnection } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Replica } from '../../src/runtime/ledger/replica.ts';
 import { loadNewest, restoredFrom, type Loaded } from '../../src/runtime/ledger/snapshot-loader.ts';
-import { encode } from '../../src/wire/codec.ts';
-import { encodeEntry, hashOf } from '../../src/wire/entry.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
+import { encodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 import { connect } from './support/ledger-writer.ts';
 import { bytes, portsOf, worldOf } from './support/talk.ts';
 

@@ -1,12 +1,12 @@
 /** The leader omits long payloads from assignments to agents whose replica has them. */
 import { expect, test } from 'vitest';
-import type { FleetState } from '../../src/domain/model/state.ts';
+import type { FleetState } from '../../src/domain/base/state.ts';
 import { Inbox } from '../../src/runtime/agent/inbox.ts';
-import { Dispatch } from '../../src/runtime/leader/dispatch.ts';
+import { Dispatch } from '../../src/runtime/leader/dispatch/dispatch.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
-import { decode } from '../../src/wire/codec.ts';
+import { decode } from '../../src/wire/encoding/codec.ts';
 import type { WorkMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { agent, Harness, life } from '../unit/harness.ts';

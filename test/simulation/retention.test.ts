@@ -4,16 +4,16 @@
  */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import type { Entry, LedgerEvent } from '../../src/domain/model/events.ts';
+import type { Entry, LedgerEvent } from '../../src/domain/base/events.ts';
 import { HistoryChecker } from '../../src/domain/checks/history.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
-import { slackOf } from '../../src/domain/retention/retention.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
+import { slackOf } from '../../src/domain/settings/retention.ts';
+import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
-import { isEnded, type FleetState } from '../../src/domain/model/state.ts';
+import { isEnded, type FleetState } from '../../src/domain/base/state.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
-import { decodeEntry, hashOf } from '../../src/wire/entry.ts';
-import { decodeTrusted, encode } from '../../src/wire/codec.ts';
+import { decodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
+import { decodeTrusted, encode } from '../../src/wire/encoding/codec.ts';
 import { Stage } from './behaviours/stage.ts';
 
 const settings = {

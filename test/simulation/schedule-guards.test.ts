@@ -1,7 +1,7 @@
 /** What keeps a schedule from running at the wrong time, or from failing unnoticed. */
 import { describe, expect, test } from 'vitest';
 import { effectiveSettings } from '../../src/compat/settings.ts';
-import type { DecisionContext } from '../../src/domain/model/decision.ts';
+import type { DecisionContext } from '../../src/domain/base/decision.ts';
 import { decideSchedule } from '../../src/domain/schedules/decide-schedules.ts';
 import type { TaskInput } from '../../src/index.ts';
 import { Catalog } from '../../src/runtime/reads/catalog.ts';

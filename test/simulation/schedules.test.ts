@@ -1,7 +1,7 @@
 /** Schedules through the SDK, on simulated fleets. */
 import { describe, expect, test } from 'vitest';
 import { violations } from '../../src/domain/checks/invariants.ts';
-import type { Entry } from '../../src/domain/model/events.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
 import type { ScheduleSpec } from '../../src/index.ts';
 import { schedulesPage } from '../../src/runtime/reads/schedule-views.ts';
 import { DAY, HOUR, MINUTE, minutely, replayed, series, start, task } from './support/schedule-fleet.ts';

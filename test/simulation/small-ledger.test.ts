@@ -1,6 +1,6 @@
 /** Retention and snapshots follow the size of the ledger's stream, with the default settings. */
 import { expect, test } from 'vitest';
-import { LEDGER_BYTES_MIN, MIB, settingsWithin } from '../../src/domain/retention/ledger-size.ts';
+import { LEDGER_BYTES_MIN, MIB, settingsWithin } from '../../src/domain/capacity/ledger-size.ts';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';

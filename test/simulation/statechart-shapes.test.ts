@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { CHART_VERSIONS_MAX, SHAPE_BYTES_MAX } from '../../src/domain/statecharts/statecharts-model.ts';
 import { chartOf } from '../../src/lib/chart-graph.ts';
-import type { Changes } from '../../src/wire/messages/durable.ts';
+import type { Changes } from '../../src/wire/messages/workflows.ts';
 import { orderMachine } from '../support/sample-machines.ts';
 import { waitingFleet, type Waiter } from './support/waiting-fleet.ts';
 

@@ -1,7 +1,7 @@
 /** One stray message with a term that nobody has: what is heard later of the leader counts all the same. */
 import { expect, test } from 'vitest';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
-import { encode } from '../../src/wire/codec.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
 
 const far = Number.MAX_SAFE_INTEGER;
 const strays: Readonly<Record<string, readonly [string, object]>> = {

@@ -1,9 +1,9 @@
 /** An idempotency key names one task, whatever delay a repeat computes and however long the task waits. */
 import { describe, expect, test } from 'vitest';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
-import { decode, encode } from '../../src/wire/codec.ts';
+import { decode, encode } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { Stage } from './behaviours/stage.ts';
 

@@ -1,7 +1,7 @@
 /** What a committer does when the ledger does not say what became of an entry. */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import type { AgentId, Incarnation } from '../../src/domain/model/ids.ts';
+import type { AgentId, Incarnation } from '../../src/domain/base/ids.ts';
 import { defaultSettings as settings } from '../../src/domain/settings/settings.ts';
 import { Committer } from '../../src/runtime/leader/committer.ts';
 import { Appender } from '../../src/runtime/ledger/appender.ts';

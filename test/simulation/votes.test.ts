@@ -1,10 +1,10 @@
 /** Votes of whole fleets, through the calls of the SDK. Each test is named after a guarantee. */
 import { expect, test } from 'vitest';
 import type { Agent, Decision, Fleet, JoinOptions } from '../../src/index.ts';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { simulateFleet, type Simulation } from '../../src/simulation/index.ts';
-import { decode, encode } from '../../src/wire/codec.ts';
+import { decode, encode } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 
 const never = (): Promise<Decision> => new Promise(() => undefined);

@@ -6,12 +6,12 @@
  * from the start or from when it is told. Every handler that begins is told before it does anything.
  */
 import { createHash } from 'node:crypto';
-import { problemOf } from '../../src/domain/model/errors.ts';
+import { problemOf } from '../../src/domain/base/errors.ts';
 import { settingsFrom } from '../../src/domain/settings/settings.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { openNatsPorts } from '../../src/nats/ports.ts';
 import { FleetNode } from '../../src/runtime/node.ts';
-import { defineTask } from '../../src/sdk/task-type.ts';
+import { defineTask } from '../../src/sdk/tasks/task-type.ts';
 import { withSteps } from '../../src/sdk/steps/with-steps.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 

@@ -1,5 +1,5 @@
 /** Heartbeats as a process of its own making would say them. */
-import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import type { Heartbeat } from '../../src/wire/messages/heartbeats.ts';
 
 let number = 0;

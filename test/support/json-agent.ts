@@ -3,7 +3,7 @@
  * has to do. It answers its inbox at once, and then works.
  */
 import { connect, headers, JSONCodec, type Msg, type NatsConnection } from 'nats';
-import { decodeTrusted } from '../../src/wire/codec.ts';
+import { decodeTrusted } from '../../src/wire/encoding/codec.ts';
 import type { InboxMessage } from '../../src/wire/messages/work.ts';
 import { PATIENCE_MS } from './until.ts';
 

@@ -2,13 +2,13 @@
  * Every entry of a fleet's ledger as the broker delivers it, also those that are purged later, and the snapshots that
  * are there now. Begin it before anything can have been purged.
  */
-import type { Entry } from '../../src/domain/model/events.ts';
-import { restore, type Restored } from '../../src/domain/snapshot/snapshot.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
+import { restore, type Restored } from '../../src/domain/fleet/snapshot.ts';
 import { openNatsPorts, type NatsPorts } from '../../src/nats/ports.ts';
 import type { LedgerConnection } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
-import { decodeTrusted } from '../../src/wire/codec.ts';
-import { decodeEntry } from '../../src/wire/entry.ts';
+import { decodeTrusted } from '../../src/wire/encoding/codec.ts';
+import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 
 /** Every entry from the first on, as bytes, in the order in which they come. The stream must be there. */
 export async function watchLedger(

@@ -12,14 +12,14 @@ export type Files = ReadonlyMap<string, string>;
 export type Rule = (files: Files) => string[];
 
 const anything = ['actors/', 'src/', 'node:', 'npm:'];
-const belowAdapters = ['src/steps.ts', 'src/snapshots/'];
+const belowAdapters = ['src/coroutine.ts', 'src/snapshots/'];
 const belowSdk = ['src/domain/', 'actors/', 'src/ports.ts', 'src/compat/', 'src/wire/', 'src/runtime/'];
 
 const belowRuntime = [
   'src/domain/',
   'actors/',
   'src/ports.ts',
-  'src/steps.ts',
+  'src/coroutine.ts',
   'src/compat/',
   'src/wire/',
   'npm:xstate',
@@ -32,7 +32,7 @@ const surface = [
   ...belowSdk.filter((prefix) => prefix !== 'src/runtime/'),
   'src/sdk/client.ts',
   'src/runtime/reads/index.ts',
-  'src/sdk/defaults.ts',
+  'src/sdk/options/defaults.ts',
   'src/sdk/version.ts',
   'src/runtime/messaging/log.ts',
   'node:',
@@ -78,8 +78,8 @@ export const importTable: Readonly<Record<string, readonly string[]>> = {
   'src/files/': ['src/domain/', 'node:'],
   'actors/': ['src/domain/', 'npm:xstate'],
   'src/ports.ts': ['src/domain/', 'actors/'],
-  'src/steps.ts': ['src/ports.ts'],
-  'src/snapshots/': ['src/ports.ts', 'src/steps.ts', 'node:crypto'],
+  'src/coroutine.ts': ['src/ports.ts'],
+  'src/snapshots/': ['src/ports.ts', 'src/coroutine.ts', 'node:crypto'],
   // Beside the wire, not below it: a bridge may use the codec, and the codec may call a bridge.
   'src/compat/': ['src/domain/', 'actors/', 'src/ports.ts', 'src/wire/', 'node:crypto'],
   'src/wire/': [
@@ -147,7 +147,7 @@ export const packageHomes: Readonly<Record<string, readonly string[]>> = {
   nats: ['src/nats/'],
   msgpackr: ['src/wire/'],
   'lossless-json': ['src/wire/'],
-  typebox: ['src/wire/schema.ts'],
+  typebox: ['src/wire/validation/schema.ts'],
   fastify: ['src/http/'],
   '@fastify/cors': ['src/http/'],
   '@fastify/helmet': ['src/http/'],
@@ -159,7 +159,7 @@ export const packageHomes: Readonly<Record<string, readonly string[]>> = {
   '@modelcontextprotocol/server': ['src/mcp/'],
   commander: ['src/cli/'],
   yaml: ['src/cli/'],
-  'fastest-levenshtein': ['src/wire/unknown-name.ts'],
+  'fastest-levenshtein': ['src/wire/validation/unknown-name.ts'],
   'string-width': ['src/cli/'],
   'cli-progress': ['src/cli/'],
   picocolors: ['src/cli/output/styled.ts'],

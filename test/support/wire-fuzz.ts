@@ -3,11 +3,11 @@
  * no message at all. Says of each whether a door must refuse it.
  */
 import Type, { type TSchema } from 'typebox';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import type { Headers } from '../../src/ports.ts';
 import type { SeededRandom } from '../../src/simulation/index.ts';
-import { contentTypes, DEPTH_FORWARDED_MAX, DEPTH_MAX, encode } from '../../src/wire/codec.ts';
-import { validatorFor, type MessageValidator } from '../../src/wire/validator.ts';
+import { contentTypes, DEPTH_FORWARDED_MAX, DEPTH_MAX, encode } from '../../src/wire/encoding/codec.ts';
+import { validatorFor, type MessageValidator } from '../../src/wire/validation/validator.ts';
 import { AwakeSchema, ElectionMessageSchema } from '../../src/wire/messages/elections.ts';
 import { WatchSchema } from '../../src/wire/messages/events.ts';
 import { HeartbeatSchema, DirectivesSchema } from '../../src/wire/messages/heartbeats.ts';

@@ -1,11 +1,11 @@
 /** What only the ledger itself can say: terms, order of entries, ledger time, and events that fit no edge. */
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import { applyEntry, beginEntry } from '../../src/domain/apply.ts';
+import { applyEntry, beginEntry } from '../../src/domain/fleet/apply.ts';
 import { InvariantBroken } from '../../src/lib/assert.ts';
-import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/model/events.ts';
-import { emptyState } from '../../src/domain/model/state.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/base/events.ts';
+import { emptyState } from '../../src/domain/base/state.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { agent, Harness, life, profileOf } from './harness.ts';
 
 const entryOf = (term: number, leader: string, events: LedgerEvent[], at = 1_000): Entry => ({

@@ -1,16 +1,16 @@
 /** How much is kept, in bytes: near what it takes in a snapshot, on every replica alike, and bounded. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { valueBytes } from '../../src/domain/model/bytes.ts';
+import { valueBytes } from '../../src/domain/base/bytes.ts';
 import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';
 import { decidePropose } from '../../src/domain/votes/decide-proposals.ts';
 import { decideCancel, decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
-import { slackBytesOf } from '../../src/domain/retention/retention.ts';
+import { slackBytesOf } from '../../src/domain/settings/retention.ts';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { snapshotBytesMax } from '../../src/snapshots/manifest.ts';
-import { decodeTrusted, encode } from '../../src/wire/codec.ts';
+import { decodeTrusted, encode } from '../../src/wire/encoding/codec.ts';
 import { passed, watched } from './drops.ts';
 import { accept, Harness, proposalOf, refusalOf, taskOf } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';

@@ -6,15 +6,15 @@ import {
   decideLeave,
   decideRemove,
 } from '../../src/domain/members/decide-members.ts';
-import type { HandoverReason } from '../../src/domain/model/events.ts';
-import type { Member } from '../../src/domain/model/state.ts';
+import type { HandoverReason } from '../../src/domain/base/events.ts';
+import type { Member } from '../../src/domain/base/state.ts';
 import { Candidacy, HANDOVER_PATIENCE_MS } from '../../src/runtime/election/candidacy.ts';
 import { LedgerTime } from '../../src/runtime/ledger/ledger-time.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { Roster } from '../../src/runtime/heartbeats/roster.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
-import { encode } from '../../src/wire/codec.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { heartbeatOf } from '../support/beats.ts';
 import { accept, agent, Harness, life } from './harness.ts';

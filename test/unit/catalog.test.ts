@@ -1,11 +1,11 @@
 /** Lists of tasks and proposals, beside a filter that looks at every one. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { TaskId } from '../../src/domain/model/ids.ts';
-import type { FleetState, Task } from '../../src/domain/model/state.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
+import type { FleetState, Task } from '../../src/domain/base/state.ts';
 import { Catalog, ordinalIn, type CatalogFilter } from '../../src/runtime/reads/catalog.ts';
 import type { Slice } from '../../src/runtime/reads/page.ts';
-import { proposalStatuses, taskStatuses } from '../../src/domain/model/statuses.ts';
+import { proposalStatuses, taskStatuses } from '../../src/domain/base/statuses.ts';
 import { Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
 import { tell } from './queries-stage.ts';

@@ -1,6 +1,6 @@
 /** The checks of a chaos run find what is wrong with a history: each is fed one that is, beside one that is not. */
 import { expect, test } from 'vitest';
-import type { Entry, LedgerEvent } from '../../src/domain/model/events.ts';
+import type { Entry, LedgerEvent } from '../../src/domain/base/events.ts';
 import { Audit, type PublicEvent } from '../chaos/audit.ts';
 import { compareHashes, compareReplicas, compareWithRead } from '../chaos/comparison.ts';
 import { Executions } from '../chaos/executions.ts';

@@ -1,8 +1,8 @@
 /** Lists of like objects as columns: the same rows come back, whatever they are, in fewer bytes. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decodeTrusted, encode } from '../../src/wire/codec.ts';
-import { fromColumns, toColumns } from '../../src/wire/columns.ts';
+import { decodeTrusted, encode } from '../../src/wire/encoding/codec.ts';
+import { fromColumns, toColumns } from '../../src/wire/encoding/columns.ts';
 
 const value = fc.jsonValue({ maxDepth: 2 });
 /** Few names and values, so that neighbours are often alike. */

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { configurationOf, type Configuration } from '../../src/cli/config/configuration.ts';
 import { keyAt, keyPaths, variableOf, variablesOf } from '../../src/cli/config/keys.ts';
 import { layersOfFile } from '../../src/cli/config/layers.ts';
-import { ConclaveError } from '../../src/domain/model/errors.ts';
+import { ConclaveError } from '../../src/domain/base/errors.ts';
 import { defaultSettings, settingsFrom } from '../../src/domain/settings/settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-file-'));

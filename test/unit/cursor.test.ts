@@ -1,7 +1,7 @@
 /** Where a page begins, as text. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { ConclaveError } from '../../src/domain/model/errors.ts';
+import { ConclaveError } from '../../src/domain/base/errors.ts';
 import { cursorText, readCursor, type Cursor } from '../../src/runtime/reads/cursor.ts';
 import { ID_PATTERN } from '../../src/lib/parse/name.ts';
 

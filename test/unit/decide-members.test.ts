@@ -12,8 +12,8 @@ import {
 } from '../../src/domain/members/decide-members.ts';
 import { decideBallot } from '../../src/domain/votes/decide-proposals.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { Profile } from '../../src/domain/model/events.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import type { Profile } from '../../src/domain/base/events.ts';
 import { accept, agent, goneHolder, Harness, life, profileOf, refusalOf } from './harness.ts';
 
 const request = (id: string, incarnation: string, profile: Partial<Profile> = {}) => ({

@@ -11,9 +11,9 @@ import {
   decidePropose,
   type ProposalRequest,
 } from '../../src/domain/votes/decide-proposals.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { Decision } from '../../src/domain/model/events.ts';
-import type { ProposalId } from '../../src/domain/model/ids.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import type { Decision } from '../../src/domain/base/events.ts';
+import type { ProposalId } from '../../src/domain/base/ids.ts';
 import type { Settings } from '../../src/domain/settings/settings.ts';
 import { accept, agent, goneHolder, Harness, life, profileOf, proposalOf, refusalOf } from './harness.ts';
 

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
-import { decideReport } from '../../src/domain/tasks/decide-reports.ts';
+import { decideReport } from '../../src/domain/reports/decide-reports.ts';
 import { lose } from '../../src/domain/tasks/decide-attempts.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { agent, Harness, life } from './harness.ts';
 
 function fleetWith(slots = 4, chances?: readonly number[]): Harness {

@@ -4,9 +4,9 @@ import { decideLeave } from '../../src/domain/members/decide-members.ts';
 import { decideBallot } from '../../src/domain/votes/decide-proposals.ts';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { decideCancel, decideSubmit, type TaskRequest } from '../../src/domain/tasks/decide-tasks.ts';
-import type { ProposalId, TaskId } from '../../src/domain/model/ids.ts';
+import type { ProposalId, TaskId } from '../../src/domain/base/ids.ts';
 import type { Settings } from '../../src/domain/settings/settings.ts';
-import type { TaskStatus } from '../../src/domain/model/state.ts';
+import type { TaskStatus } from '../../src/domain/base/state.ts';
 import { accept, Harness, proposalOf, refusalOf, taskOf } from './harness.ts';
 
 const submit = (fleet: Harness, tasks: Partial<TaskRequest>[], key = 'r1', digest = 'd1') =>

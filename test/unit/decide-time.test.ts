@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideLeave } from '../../src/domain/members/decide-members.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
-import type { Timer } from '../../src/domain/timers.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
+import type { Timer } from '../../src/domain/fleet/timers.ts';
 import { agent, Harness } from './harness.ts';
 
 const taskDue = (fleet: Harness, id: TaskId): Timer => ({ kind: 'task.due', at: fleet.at, id });

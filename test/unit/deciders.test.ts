@@ -1,10 +1,10 @@
 /** Who is to decide, as a request says it: what does not go together is named, in words that help. */
 import { expect, it, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
-import { decidersOf, wrongDeciders } from '../../src/runtime/leader/deciders.ts';
-import { readSubmission } from '../../src/runtime/leader/submission.ts';
-import { proposalWith, taskWith } from '../../src/sdk/request-defaults.ts';
-import { validatorFor } from '../../src/wire/validator.ts';
+import { decidersOf, wrongDeciders } from '../../src/runtime/leader/requests/deciders.ts';
+import { readSubmission } from '../../src/runtime/leader/requests/submission.ts';
+import { proposalWith, taskWith } from '../../src/sdk/requests/request-defaults.ts';
+import { validatorFor } from '../../src/wire/validation/validator.ts';
 import { ProposeSchema, type ProposeMessage } from '../../src/wire/messages/votes.ts';
 
 const validator = validatorFor(ProposeSchema);

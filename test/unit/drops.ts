@@ -1,6 +1,6 @@
 /** Ledger time as a leader lets it pass that has followed everything. */
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import { Timers } from '../../src/domain/timers.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import { Timers } from '../../src/domain/fleet/timers.ts';
 import type { Harness } from './harness.ts';
 import { tell } from './queries-stage.ts';
 

@@ -1,17 +1,17 @@
 /** The rules of saving, suspending, children and messages. */
 import { describe, expect, test } from 'vitest';
-import { decideFollowUps } from '../../src/domain/durable/decide-follow-ups.ts';
+import { decideFollowUps } from '../../src/domain/tasks/decide-follow-ups.ts';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
-import type { ProposalId } from '../../src/domain/model/ids.ts';
+import type { ProposalId } from '../../src/domain/base/ids.ts';
 import { decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';
 import { keptFailedTasks } from '../../src/domain/retention/task-retention.ts';
-import { snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { lose } from '../../src/domain/tasks/decide-attempts.ts';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { decideCancel, decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
 import { mustRunAlone } from '../../src/domain/tasks/running-alone.ts';
-import { noChanges } from '../../src/domain/durable/changes.ts';
-import { pageOf } from '../../src/runtime/leader/durable-input.ts';
+import { noChanges } from '../../src/domain/reports/changes.ts';
+import { pageOf } from '../../src/runtime/leader/dispatch/workflow-pages.ts';
 import { accept, Harness, proposalOf, refusalOf, taskOf } from './harness.ts';
 import { child, waitingTask } from './waiting-harness.ts';
 

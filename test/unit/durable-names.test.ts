@@ -1,12 +1,12 @@
 /** The rules of task names: one holder, replacement, and messages that outlive a task. */
 import { describe, expect, test } from 'vitest';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import { latestNamed } from '../../src/domain/durable/names.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import { latestNamed } from '../../src/domain/workflows/names.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { canBeChanged } from '../../src/domain/tasks/decide-bulk.ts';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { decideCancel, decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
-import { Timers } from '../../src/domain/timers.ts';
+import { Timers } from '../../src/domain/fleet/timers.ts';
 import { accept, refusalOf, taskOf } from './harness.ts';
 import { child, named, waitingTask, type WaitingHarness } from './waiting-harness.ts';
 

@@ -1,6 +1,6 @@
 /** What people are told of elections before they are decided. */
 import { describe, expect, it } from 'vitest';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { ElectionWatch, type ElectionNews } from '../../src/runtime/reads/election-watch.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';

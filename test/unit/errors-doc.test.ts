@@ -1,6 +1,6 @@
 /** docs/reference/errors.md says what the table of errors says, of every code and of no other. */
 import { expect, test } from 'vitest';
-import { errorKinds } from '../../src/domain/model/errors.ts';
+import { errorKinds } from '../../src/domain/base/errors.ts';
 import { codeIn, tableRows, textOf } from '../support/docs.ts';
 
 const rows = tableRows(textOf('docs/reference/errors.md'));

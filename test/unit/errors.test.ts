@@ -8,7 +8,7 @@ import {
   problemOf,
   type ErrorCode,
   type Problem,
-} from '../../src/domain/model/errors.ts';
+} from '../../src/domain/base/errors.ts';
 
 const codes = Object.keys(errorKinds) as ErrorCode[];
 

@@ -1,6 +1,6 @@
 /** Which events `conclave events` lets through. */
 import { describe, expect, it } from 'vitest';
-import type { EventKind, EventPattern } from '../../src/wire/event-kinds.ts';
+import type { EventKind, EventPattern } from '../../src/wire/views/event-kinds.ts';
 import { isWanted, subjectOf, type EventFilter } from '../../src/cli/events/event-filter.ts';
 
 const all: EventFilter = { kinds: ['>'], types: [], agents: [] };

@@ -1,6 +1,6 @@
 /** Which kinds of events there are, and how listeners choose them. */
 import { expect, it } from 'vitest';
-import { eventKinds, eventPatternOf, fitsKind } from '../../src/wire/event-kinds.ts';
+import { eventKinds, eventPatternOf, fitsKind } from '../../src/wire/views/event-kinds.ts';
 import { codeIn, tableRows, textOf } from '../support/docs.ts';
 
 it('docs/reference/wire.md lists every kind, and no other', () => {

@@ -8,7 +8,7 @@ import {
   decideRemove,
 } from '../../src/domain/members/decide-members.ts';
 import { decideBallot } from '../../src/domain/votes/decide-proposals.ts';
-import type { LedgerEvent } from '../../src/domain/model/events.ts';
+import type { LedgerEvent } from '../../src/domain/base/events.ts';
 import {
   lineOf,
   namesIn,
@@ -16,7 +16,7 @@ import {
   sentenceOf,
   type Names,
 } from '../../src/runtime/reads/event-lines.ts';
-import type { LineView } from '../../src/wire/history.ts';
+import type { LineView } from '../../src/wire/views/history.ts';
 import { accept, agent, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
 

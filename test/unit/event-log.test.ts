@@ -1,9 +1,9 @@
 /** The event log: bounded, and from every position that it still keeps without a gap or a repeat. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Entry } from '../../src/domain/model/events.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
-import { emptyState } from '../../src/domain/model/state.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
+import { emptyState } from '../../src/domain/base/state.ts';
 import { snakeKeys } from '../../src/http/events/event-json.ts';
 import { EventLog, type EventLogOptions, type Position } from '../../src/http/events/event-log.ts';
 

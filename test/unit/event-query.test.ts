@@ -1,6 +1,6 @@
 /** What a listener may ask for in the URL. */
 import { describe, expect, it } from 'vitest';
-import { ConclaveError } from '../../src/domain/model/errors.ts';
+import { ConclaveError } from '../../src/domain/base/errors.ts';
 import { eventQueryOf, type Filtered } from '../../src/http/events/event-query.ts';
 
 const event = (kind: string, given: Partial<Filtered> = {}): Filtered => ({

@@ -1,14 +1,14 @@
 /** Retention from format 3 on: failed tasks have limits of their own, and young results use free room. */
 import { expect, test } from 'vitest';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
 import { defaultSettings, settingsFrom, type Settings } from '../../src/domain/settings/settings.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { passed, watched } from './drops.ts';
 import { Harness } from './harness.ts';
-import { settingsWithin } from '../../src/domain/retention/ledger-size.ts';
+import { settingsWithin } from '../../src/domain/capacity/ledger-size.ts';
 
 const DAY_MS = 86_400_000;
 

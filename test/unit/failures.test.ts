@@ -1,15 +1,15 @@
 /** Failures by cause, the filters by time, code and text, and the statistics by type, on a fleet without I/O. */
 import { describe, expect, test } from 'vitest';
-import type { TaskError } from '../../src/domain/model/events.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
-import type { Task } from '../../src/domain/model/state.ts';
+import type { TaskError } from '../../src/domain/base/events.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
+import type { Task } from '../../src/domain/base/state.ts';
 import { runMsOf } from '../../src/domain/tasks/durations.ts';
 import { causeIdOf } from '../../src/domain/tasks/root-cause.ts';
 import { DurationHistogram } from '../../src/lib/duration-histogram.ts';
 import { parseTimeBound } from '../../src/lib/parse/time-bound.ts';
 import { withFleetOption } from '../../src/lib/suggestions.ts';
 import { SEARCHED_CHARACTERS_MAX } from '../../src/runtime/reads/page.ts';
-import { packed } from '../../src/wire/packed.ts';
+import { packed } from '../../src/wire/encoding/packed.ts';
 import { QueriesStage } from './queries-stage.ts';
 
 const MINUTE = 60_000;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { column, rowOf } from '../../src/domain/features/rows.ts';
+import { column, rowOf } from '../../src/domain/base/rows.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { decidePause } from '../../src/domain/pauses/pauses.ts';
-import { snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { accept, Harness } from './harness.ts';
 

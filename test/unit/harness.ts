@@ -1,12 +1,12 @@
 /** A fleet on paper: a state, a clock that the test moves, and every decision that a leader can take. */
 import { charts } from '../../actors/table.ts';
-import { apply, applyEntry, beginEntry, type Author } from '../../src/domain/apply.ts';
-import type { DecisionContext, Verdict } from '../../src/domain/model/decision.ts';
+import { apply, applyEntry, beginEntry, type Author } from '../../src/domain/fleet/apply.ts';
+import type { DecisionContext, Verdict } from '../../src/domain/base/decision.ts';
 import { decideJoin, type ProbedHolder } from '../../src/domain/members/decide-members.ts';
 import { decidePropose, type ProposalRequest } from '../../src/domain/votes/decide-proposals.ts';
-import { decideReport, type Report, type ReportAnswer } from '../../src/domain/tasks/decide-reports.ts';
+import { decideReport, type Report, type ReportAnswer } from '../../src/domain/reports/decide-reports.ts';
 import { decideSubmit, type TaskRequest } from '../../src/domain/tasks/decide-tasks.ts';
-import type { ErrorCode } from '../../src/domain/model/errors.ts';
+import type { ErrorCode } from '../../src/domain/base/errors.ts';
 import type {
   ElectionCause,
   Entry,
@@ -14,8 +14,8 @@ import type {
   EventType,
   LedgerEvent,
   Profile,
-} from '../../src/domain/model/events.ts';
-import type { AgentId, Incarnation, ProposalId, TaskId } from '../../src/domain/model/ids.ts';
+} from '../../src/domain/base/events.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from '../../src/domain/base/ids.ts';
 import { defaultSettings, derivedSettings, type Settings } from '../../src/domain/settings/settings.ts';
 import {
   emptyState,
@@ -24,7 +24,7 @@ import {
   type Member,
   type Proposal,
   type Task,
-} from '../../src/domain/model/state.ts';
+} from '../../src/domain/base/state.ts';
 
 export const agent = (name: string): AgentId => name as AgentId;
 export const life = (name: string): Incarnation => name as Incarnation;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { problem } from '../../src/domain/model/errors.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import { problem } from '../../src/domain/base/errors.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { HeldResults } from '../../src/runtime/agent/held-results.ts';
 import type { AgentReport } from '../../src/runtime/agent/reports.ts';
 

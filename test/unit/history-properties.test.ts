@@ -5,15 +5,15 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import type { Entry, LedgerEvent } from '../../src/domain/model/events.ts';
+import type { Entry, LedgerEvent } from '../../src/domain/base/events.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { areAlike, canonical } from '../../src/domain/checks/state-hash.ts';
-import { emptyState, type FleetState } from '../../src/domain/model/state.ts';
-import { apply, applyEntry, beginEntry, leaderOf } from '../../src/domain/apply.ts';
-import type { Chart } from '../../src/domain/model/transitions.ts';
-import { decodeTrusted, encode } from '../../src/wire/codec.ts';
-import { decodeEntry, encodeEntry } from '../../src/wire/entry.ts';
+import { emptyState, type FleetState } from '../../src/domain/base/state.ts';
+import { apply, applyEntry, beginEntry, leaderOf } from '../../src/domain/fleet/apply.ts';
+import type { Chart } from '../../src/domain/base/transitions.ts';
+import { decodeTrusted, encode } from '../../src/wire/encoding/codec.ts';
+import { decodeEntry, encodeEntry } from '../../src/wire/encoding/entry.ts';
 import { agent, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
 

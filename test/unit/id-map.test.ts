@@ -1,11 +1,11 @@
 /** The tables and the runs of ids, held to the built-in `Map` and to plain lists. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { IdMap, IdSet } from '../../src/domain/model/id-map.ts';
-import { idsIn, runsOf, type IdRuns } from '../../src/domain/model/id-runs.ts';
-import { timeOrderedId } from '../../src/domain/model/ids.ts';
-import { contentTypes, decode, encode } from '../../src/wire/codec.ts';
-import { decodeEntry, encodeEntry } from '../../src/wire/entry.ts';
+import { IdMap, IdSet } from '../../src/domain/base/id-map.ts';
+import { idsIn, runsOf, type IdRuns } from '../../src/domain/base/id-runs.ts';
+import { timeOrderedId } from '../../src/domain/base/ids.ts';
+import { contentTypes, decode, encode } from '../../src/wire/encoding/codec.ts';
+import { decodeEntry, encodeEntry } from '../../src/wire/encoding/entry.ts';
 import { Harness } from './harness.ts';
 
 const idOf = (ordinal: number, at = 0): string => timeOrderedId({ kind: 'task', at, genesis: 'g', ordinal });

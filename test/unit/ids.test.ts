@@ -1,7 +1,7 @@
 /** Names, and ids that sort by time and then by order of creation. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { timeOrderedId } from '../../src/domain/model/ids.ts';
+import { timeOrderedId } from '../../src/domain/base/ids.ts';
 import { isIdName } from '../../src/lib/parse/name.ts';
 
 const kind = 'task';

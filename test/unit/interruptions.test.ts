@@ -8,14 +8,14 @@ import {
 } from '../../src/domain/members/decide-members.ts';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { interrupt, lose } from '../../src/domain/tasks/decide-attempts.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import { HUNG_RETRY_WAIT_MS } from '../../src/domain/tasks/hung-retries.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import { HUNG_RETRY_WAIT_MS } from '../../src/domain/placement/hung-retries.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { INTERRUPTIONS_MAX, REFUNDS_MAX } from '../../src/domain/tasks/interruptions.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
-import { Timers } from '../../src/domain/timers.ts';
+import { Timers } from '../../src/domain/fleet/timers.ts';
 import { agent, Harness } from './harness.ts';
 
 function fleetIn(format: number): Harness {

@@ -1,7 +1,7 @@
 /** A fleet on paper in format 3, with a placement that observes its events as a leader's does. */
 import { decideLimit, type LimitSpec } from '../../src/domain/limits/decide-limits.ts';
-import type { LedgerEvent } from '../../src/domain/model/events.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import type { LedgerEvent } from '../../src/domain/base/events.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { decidePlacement } from '../../src/domain/placement/decide-placement.ts';
 import { Placement } from '../../src/domain/placement/placement.ts';
 import type { TaskRequest } from '../../src/domain/tasks/decide-tasks.ts';

@@ -3,8 +3,8 @@
  * It has no queues, parks nothing and needs no wake-up. All agents are assumed alive, and no task runs alone.
  */
 import { roomAtIn } from '../../src/domain/limits/limits.ts';
-import type { LedgerEvent } from '../../src/domain/model/events.ts';
-import { partsOfKey, type FleetState, type Member, type Task } from '../../src/domain/model/state.ts';
+import type { LedgerEvent } from '../../src/domain/base/events.ts';
+import { partsOfKey, type FleetState, type Member, type Task } from '../../src/domain/base/state.ts';
 
 const groupOf = ({ spec }: Task) => spec.options?.group;
 const costOf = ({ spec }: Task) => spec.options?.cost ?? 1;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { mermaidOf } from '../../src/cli/charts/mermaid.ts';
 import { chartOf, statesIn } from '../../src/lib/chart-graph.ts';
-import { parseShape } from '../../src/wire/chart-shape.ts';
+import { parseShape } from '../../src/wire/views/chart-shape.ts';
 import { oddMachine, orderMachine } from '../support/sample-machines.ts';
 
 test.each([oddMachine, orderMachine])(

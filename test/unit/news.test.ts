@@ -1,9 +1,9 @@
 /** What mattered lately: what belongs together is one story, and what happens all the time is none. */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import { applyEntry } from '../../src/domain/apply.ts';
+import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
-import { emptyState } from '../../src/domain/model/state.ts';
+import { emptyState } from '../../src/domain/base/state.ts';
 import { News, type StoryView } from '../../src/runtime/reads/overview/news.ts';
 import { Harness } from './harness.ts';
 

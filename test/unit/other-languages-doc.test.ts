@@ -1,15 +1,15 @@
 /** docs/guides/other-languages.md: an agent that is written from it is told what is true. */
 import { expect, test } from 'vitest';
 import { checks } from '../../src/cli/try-agent/run-checks.ts';
-import { errorKinds } from '../../src/domain/model/errors.ts';
-import { JoinReplySchema, ProblemSchema, ReportReplySchema } from '../../src/wire/answers.ts';
-import { validatorFor } from '../../src/wire/validator.ts';
+import { errorKinds } from '../../src/domain/base/errors.ts';
+import { JoinReplySchema, ProblemSchema, ReportReplySchema } from '../../src/wire/messages/answers.ts';
+import { validatorFor } from '../../src/wire/validation/validator.ts';
 import { BallotSchema } from '../../src/wire/messages/votes.ts';
 import { HeartbeatSchema, DirectivesSchema } from '../../src/wire/messages/heartbeats.ts';
 import { InboxReplySchema, InboxSchema, ReportSchema } from '../../src/wire/messages/work.ts';
-import { DurableInputSchema, FetchReplySchema, FetchSchema } from '../../src/wire/messages/durable.ts';
+import { DurableInputSchema, FetchReplySchema, FetchSchema } from '../../src/wire/messages/workflows.ts';
 import { JoinSchema } from '../../src/wire/messages/members.ts';
-import type { TSchema } from '../../src/wire/schema.ts';
+import type { TSchema } from '../../src/wire/validation/schema.ts';
 import { blocksByHeading, tableRows, textOf } from '../support/docs.ts';
 
 const page = textOf('docs/guides/other-languages.md');

@@ -1,7 +1,7 @@
 /** The interval that a leader orders. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { bearable, intervalFor } from '../../src/domain/members/pace.ts';
+import { bearable, intervalFor } from '../../src/domain/settings/pace.ts';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
 
 const settings = { heartbeatIntervalMs: 1_000, heartbeatsPerSecondMax: 500 };

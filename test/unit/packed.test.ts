@@ -1,6 +1,6 @@
 /** Payloads and results as they are stored, and what somebody could store in their place. */
 import { expect, test } from 'vitest';
-import { packed, encodedFor, storedFrom, unpacked } from '../../src/wire/packed.ts';
+import { packed, encodedFor, storedFrom, unpacked } from '../../src/wire/encoding/packed.ts';
 
 test.each([
   null,

@@ -1,12 +1,12 @@
 /** A ledger on paper, to make the past from: entries of a history, where they begin, and snapshots after some of them. */
 import { charts } from '../../actors/table.ts';
-import { applyEntry } from '../../src/domain/apply.ts';
-import type { Entry } from '../../src/domain/model/events.ts';
-import { snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
-import { emptyState, type FleetState } from '../../src/domain/model/state.ts';
+import { applyEntry } from '../../src/domain/fleet/apply.ts';
+import type { Entry } from '../../src/domain/base/events.ts';
+import { snapshotOf } from '../../src/domain/fleet/snapshot.ts';
+import { emptyState, type FleetState } from '../../src/domain/base/state.ts';
 import type { PastSource } from '../../src/runtime/reads/past/source.ts';
-import { encode } from '../../src/wire/codec.ts';
-import { encodeEntry } from '../../src/wire/entry.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
+import { encodeEntry } from '../../src/wire/encoding/entry.ts';
 
 /** Entries that are given at once. */
 const PIECE = 3;

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { timeOrderedId } from '../../src/domain/model/ids.ts';
-import { parsedOrThrow } from '../../src/domain/model/parsed.ts';
+import { timeOrderedId } from '../../src/domain/base/ids.ts';
+import { parsedOrThrow } from '../../src/domain/base/parsed.ts';
 import { parseBoolean } from '../../src/lib/parse/boolean.ts';
 import { exactByteSize, parseByteSize } from '../../src/lib/parse/byte-size.ts';
 import { parseCommandLine } from '../../src/lib/parse/command-line.ts';

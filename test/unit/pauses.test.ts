@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { decidePause, decideUnpause } from '../../src/domain/pauses/pauses.ts';
 import { pauseUntil } from '../../src/domain/pauses/timed-pauses.ts';
 import { Placement } from '../../src/domain/placement/placement.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { accept, Harness, refusalOf } from './harness.ts';
 import { PAUSES_MAX } from '../../src/domain/pauses/pauses-model.ts';
 

@@ -3,9 +3,9 @@ import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
 import { decideBallot, decidePropose } from '../../src/domain/votes/decide-proposals.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { Decision } from '../../src/domain/model/events.ts';
-import type { ProposalId } from '../../src/domain/model/ids.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import type { Decision } from '../../src/domain/base/events.ts';
+import type { ProposalId } from '../../src/domain/base/ids.ts';
 import { countPeople, settledByPeople } from '../../src/domain/votes/people.ts';
 import { accept, agent, Harness, proposalOf, refusalOf } from './harness.ts';
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { snapshotSubjectsOf } from '../../src/nats/ledger/snapshot-subjects.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { adminCommandNames } from '../../src/wire/admin-commands.ts';

@@ -6,9 +6,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDrain, decideResume } from '../../src/domain/members/decide-members.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { Placement, type Placed } from '../../src/domain/placement/placement.ts';
-import { usedSlots, type Member, type Task } from '../../src/domain/model/state.ts';
+import { usedSlots, type Member, type Task } from '../../src/domain/base/state.ts';
 import { agent, Harness } from './harness.ts';
 
 const names = ['a', 'b', 'c', 'd'] as const;

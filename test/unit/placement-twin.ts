@@ -3,9 +3,9 @@
  * Knows nothing of classes, queues or heaps.
  */
 import type { PlacementOptions, Placed } from '../../src/domain/placement/placement.ts';
-import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
+import type { AgentId, TaskId } from '../../src/domain/base/ids.ts';
 import { mustRunAlone, patienceOf } from '../../src/domain/tasks/running-alone.ts';
-import type { FleetState, Member, Task } from '../../src/domain/model/state.ts';
+import type { FleetState, Member, Task } from '../../src/domain/base/state.ts';
 
 export class PlacementTwin {
   readonly #state: FleetState;

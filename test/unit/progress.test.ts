@@ -1,10 +1,10 @@
 /** Progress of running attempts: what of it a beat carries, and whose word is shown. */
 import { describe, expect, it } from 'vitest';
-import type { TaskId } from '../../src/domain/model/ids.ts';
-import { encode } from '../../src/wire/codec.ts';
-import { validatorFor } from '../../src/wire/validator.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
+import { validatorFor } from '../../src/wire/validation/validator.ts';
 import { HeartbeatSchema, NOTE_LENGTH_MAX } from '../../src/wire/messages/heartbeats.ts';
-import { TasksPageSchema } from '../../src/wire/views.ts';
+import { TasksPageSchema } from '../../src/wire/views/views.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../../src/runtime/heartbeats/progress.ts';
 import type { ReceivedHeartbeat } from '../../src/runtime/heartbeats/roster.ts';
 import { type Harness, life } from './harness.ts';

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import { applyEntry } from '../../src/domain/apply.ts';
+import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import {
   decideDeath,
   decideJoin,
@@ -13,8 +13,8 @@ import { decideBallot, decidePropose } from '../../src/domain/votes/decide-propo
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { lose } from '../../src/domain/tasks/decide-attempts.ts';
-import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/model/events.ts';
-import { emptyState } from '../../src/domain/model/state.ts';
+import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/base/events.ts';
+import { emptyState } from '../../src/domain/base/state.ts';
 import { PublicEvents, type PublicEvent } from '../../src/runtime/reads/public-events.ts';
 import { accept, agent, goneHolder, Harness, life, profileOf, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';

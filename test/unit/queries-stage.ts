@@ -1,9 +1,9 @@
 /** A reader of a fleet on paper, fed with every event; beats, suspicion and leadership are what the test says. */
 import type { Broker } from '../../src/domain/health/durability.ts';
-import type { LedgerEvent } from '../../src/domain/model/events.ts';
+import type { LedgerEvent } from '../../src/domain/base/events.ts';
 import type { ReceivedHeartbeat } from '../../src/runtime/heartbeats/roster.ts';
 import { Queries } from '../../src/runtime/reads/queries.ts';
-import type { Suspicion } from '../../src/wire/views.ts';
+import type { Suspicion } from '../../src/wire/views/views.ts';
 import { heartbeatOf } from '../support/beats.ts';
 import { agent, Harness, life } from './harness.ts';
 

@@ -2,8 +2,8 @@
 import type { TSchema } from 'typebox';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideDrain, decideLeave } from '../../src/domain/members/decide-members.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
-import { validatorFor } from '../../src/wire/validator.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
+import { validatorFor } from '../../src/wire/validation/validator.ts';
 import {
   AgentsPageSchema,
   OutcomeViewSchema,
@@ -12,7 +12,7 @@ import {
   ProposalsPageSchema,
   StatusViewSchema,
   TasksPageSchema,
-} from '../../src/wire/views.ts';
+} from '../../src/wire/views/views.ts';
 import { outcomeView } from '../../src/runtime/reads/views.ts';
 import { agent } from './harness.ts';
 import { QueriesStage } from './queries-stage.ts';

@@ -1,7 +1,7 @@
 /** The arithmetic of votes; early closing is compared with every way in which a vote can go on. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Decision, ProposalOutcome, Voter } from '../../src/domain/model/events.ts';
+import type { Decision, ProposalOutcome, Voter } from '../../src/domain/base/events.ts';
 import { outcomeOf, settledOutcome, tally, weightOf, type Tally } from '../../src/domain/votes/quorum.ts';
 
 const electorate = (...weights: number[]): Voter[] => weights.map((weight, i) => ({ id: `v${i}`, weight }));

@@ -1,6 +1,6 @@
 /** Whatever can happen to a fleet, at random: steps for fast-check, and what each does where it makes sense. */
 import fc from 'fast-check';
-import { FORMAT_LATEST } from '../../src/domain/formats/format-numbers.ts';
+import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import {
   decideDeath,
   decideDrain,
@@ -12,15 +12,15 @@ import {
 import { decideBallot, decidePropose } from '../../src/domain/votes/decide-proposals.ts';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { decideCancel, decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
-import { decideReport } from '../../src/domain/tasks/decide-reports.ts';
+import { decideReport } from '../../src/domain/reports/decide-reports.ts';
 import { decidePlacement } from '../../src/domain/placement/decide-placement.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { DecisionContext } from '../../src/domain/model/decision.ts';
-import type { LedgerEvent } from '../../src/domain/model/events.ts';
-import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
-import { isPresent, type Member } from '../../src/domain/model/state.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import type { DecisionContext } from '../../src/domain/base/decision.ts';
+import type { LedgerEvent } from '../../src/domain/base/events.ts';
+import type { AgentId, TaskId } from '../../src/domain/base/ids.ts';
+import { isPresent, type Member } from '../../src/domain/base/state.ts';
 import { Placement, type PlacementOptions } from '../../src/domain/placement/placement.ts';
-import { Timers } from '../../src/domain/timers.ts';
+import { Timers } from '../../src/domain/fleet/timers.ts';
 import type { Harness } from './harness.ts';
 import { agent, goneHolder, life, profileOf, proposalOf, taskOf } from './harness.ts';
 

@@ -1,7 +1,7 @@
 /** What is told of the latest events, in words: each of them while little happens, exact counts when it is much. */
 import { expect, it } from 'vitest';
 import { RecentLines } from '../../src/runtime/reads/recent-lines.ts';
-import type { RecentView } from '../../src/wire/history.ts';
+import type { RecentView } from '../../src/wire/views/history.ts';
 import { Harness } from './harness.ts';
 
 /** Shows a fleet's entries as they are written; `add` gives those that are new. */

@@ -1,8 +1,8 @@
 /** Manual retries of tasks that wait: from a step, without a message, and together with children. */
 import { describe, expect, test } from 'vitest';
-import type { JournalEntry, NamedValue } from '../../src/domain/durable/durable-model.ts';
-import type { Blame, TaskError } from '../../src/domain/model/events.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import type { JournalEntry, NamedValue } from '../../src/domain/workflows/workflows-model.ts';
+import type { Blame, TaskError } from '../../src/domain/base/events.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { canBeChanged } from '../../src/domain/tasks/decide-bulk.ts';
 import { decideRetry, retryAdviceOf, type RetryRequest } from '../../src/domain/tasks/decide-retry.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';

@@ -1,11 +1,11 @@
 /** Whose beats are remembered. */
 import { expect, it, vi } from 'vitest';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { Roster } from '../../src/runtime/heartbeats/roster.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
-import { encode } from '../../src/wire/codec.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { heartbeatOf } from '../support/beats.ts';
 

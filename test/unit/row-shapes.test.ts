@@ -1,8 +1,8 @@
 /** A literal that no longer matches its rows would silently stop applying. */
 import { expect, test } from 'vitest';
 import { simulateFleet } from '../../src/simulation/index.ts';
-import { decodeShown } from '../../src/wire/codec.ts';
-import { rowShapes } from '../../src/wire/row-shapes.ts';
+import { decodeShown } from '../../src/wire/encoding/codec.ts';
+import { rowShapes } from '../../src/wire/encoding/row-shapes.ts';
 
 function addShapes(value: unknown, shapes: Set<string>): void {
   if (typeof value !== 'object' || value === null) return;

@@ -4,12 +4,12 @@ import { describe, expect, it } from 'vitest';
 import { decideDeath, decideJoin, decideRemove } from '../../src/domain/members/decide-members.ts';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { AgentId, TaskId } from '../../src/domain/model/ids.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import type { AgentId, TaskId } from '../../src/domain/base/ids.ts';
 import { explain } from '../../src/domain/placement/explain.ts';
 import { Placement } from '../../src/domain/placement/placement.ts';
 import { mustRunAlone, waitingAloneOn } from '../../src/domain/tasks/running-alone.ts';
-import { isEnded, type Task } from '../../src/domain/model/state.ts';
+import { isEnded, type Task } from '../../src/domain/base/state.ts';
 import { accept, agent, Harness, life } from './harness.ts';
 import { placeSome } from './random-history.ts';
 

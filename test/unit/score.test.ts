@@ -1,8 +1,8 @@
 /** The leadership score: priority + health − load; equal scores: the smallest id. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Candidate } from '../../src/domain/model/events.ts';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { Candidate } from '../../src/domain/base/events.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { outranks, ranked, scoreOf } from '../../src/domain/leadership/score.ts';
 
 const candidates = fc.uniqueArray(

@@ -1,6 +1,6 @@
 /** Every number a fleet can be tuned by: defaults that hold together, and errors that name the field. */
 import { describe, expect, it } from 'vitest';
-import { ConclaveError } from '../../src/domain/model/errors.ts';
+import { ConclaveError } from '../../src/domain/base/errors.ts';
 import { defaultSettings, settingsFrom, type Settings } from '../../src/domain/settings/settings.ts';
 
 const fieldsOf = (given: Record<string, unknown>): string[] => {

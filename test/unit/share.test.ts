@@ -1,6 +1,6 @@
 /** What users give for a share, and what is taken. */
 import { expect, it } from 'vitest';
-import { shareOf } from '../../src/domain/model/share.ts';
+import { shareOf } from '../../src/domain/base/share.ts';
 
 it.each([
   [0, 0],

@@ -2,19 +2,19 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../actors/table.ts';
-import { applyEntry } from '../../src/domain/apply.ts';
-import { ConclaveError } from '../../src/domain/model/errors.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import { applyEntry } from '../../src/domain/fleet/apply.ts';
+import { ConclaveError } from '../../src/domain/base/errors.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { violations } from '../../src/domain/checks/invariants.ts';
 import { Placement, type Placed } from '../../src/domain/placement/placement.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
-import { emptyState, type FleetState } from '../../src/domain/model/state.ts';
-import { Timers, type Timer } from '../../src/domain/timers.ts';
+import { emptyState, type FleetState } from '../../src/domain/base/state.ts';
+import { Timers, type Timer } from '../../src/domain/fleet/timers.ts';
 import { Catalog } from '../../src/runtime/reads/catalog.ts';
 import { PublicEvents } from '../../src/runtime/reads/public-events.ts';
 import { Statistics } from '../../src/runtime/reads/statistics.ts';
-import { decode, decodeTrusted, encode } from '../../src/wire/codec.ts';
+import { decode, decodeTrusted, encode } from '../../src/wire/encoding/codec.ts';
 import { END_OF_TIME, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
 

@@ -1,7 +1,7 @@
 /** Who stands by, as the leader chooses: the best, and no change without need. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { AgentId } from '../../src/domain/model/ids.ts';
+import type { AgentId } from '../../src/domain/base/ids.ts';
 import { chooseStandbys, isCrowd, placesFor, type Eligible } from '../../src/domain/leadership/standbys.ts';
 
 const one = (id: string, score: number, more: Partial<Eligible> = {}): Eligible => ({

@@ -1,7 +1,7 @@
 /** The text of a state, which is hashed: the same sequence gives the same state hash. */
 import { expect, it } from 'vitest';
-import { IdMap } from '../../src/domain/model/id-map.ts';
-import type { FleetState } from '../../src/domain/model/state.ts';
+import { IdMap } from '../../src/domain/base/id-map.ts';
+import type { FleetState } from '../../src/domain/base/state.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { Harness, proposalOf } from './harness.ts';

@@ -1,9 +1,9 @@
 /** Whatever a handler throws becomes an error that can be recorded, and says why. */
 import { describe, expect, test } from 'vitest';
-import { errorText } from '../../src/domain/model/error-text.ts';
+import { errorText } from '../../src/domain/base/error-text.ts';
 import { taskErrorOf } from '../../src/runtime/agent/task-error.ts';
 import { DoNotRetry } from '../../src/runtime/agent/attempts.ts';
-import { validatorFor } from '../../src/wire/validator.ts';
+import { validatorFor } from '../../src/wire/validation/validator.ts';
 import { CAUSES_MAX, ReportSchema, STACK_MAX } from '../../src/wire/messages/work.ts';
 
 class TooHot extends RangeError {}

@@ -1,15 +1,15 @@
 /** Every stored option, whatever the table holds, on its way from the request to the snapshot, the view and the key digest. */
 import { describe, expect, test } from 'vitest';
 import { violations } from '../../src/domain/checks/invariants.ts';
-import { restore, snapshotOf } from '../../src/domain/snapshot/snapshot.ts';
+import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';
 import { decideSubmit } from '../../src/domain/tasks/decide-tasks.ts';
 import { taskOptions, type Storage } from '../../src/domain/tasks/options.ts';
 import { storedOptionNames, viewNameOf } from '../../src/domain/tasks/stored-options.ts';
-import { readSubmission } from '../../src/runtime/leader/submission.ts';
+import { readSubmission } from '../../src/runtime/leader/requests/submission.ts';
 import { taskView } from '../../src/runtime/reads/views.ts';
-import { encode } from '../../src/wire/codec.ts';
-import { digestOfValue } from '../../src/wire/digest.ts';
+import { encode } from '../../src/wire/encoding/codec.ts';
+import { digestOfValue } from '../../src/wire/encoding/digest.ts';
 import { accept, Harness } from './harness.ts';
 import type { ValueKind } from '../../src/domain/tasks/option-kinds.ts';
 import type { Incoming } from '../../src/ports.ts';

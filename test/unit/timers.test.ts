@@ -3,10 +3,10 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideLeave } from '../../src/domain/members/decide-members.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
-import { decideTimer } from '../../src/domain/decide-time.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
-import { Timers, type Timer } from '../../src/domain/timers.ts';
+import { Timers, type Timer } from '../../src/domain/fleet/timers.ts';
 import { END_OF_TIME, Harness, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
 

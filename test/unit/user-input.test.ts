@@ -11,7 +11,7 @@ import { keyAt, type KeyPath } from '../../src/cli/config/keys.ts';
 import { readLayers } from '../../src/cli/config/layers.ts';
 import { json, readJson } from '../../src/cli/input/json-input.ts';
 import { list, name, recordId } from '../../src/cli/input/values.ts';
-import { ConclaveError } from '../../src/domain/model/errors.ts';
+import { ConclaveError } from '../../src/domain/base/errors.ts';
 import { TextStreamDecoder } from '../../src/files/decode-text.ts';
 import { tokensFrom } from '../../src/http/access/tokens.ts';
 import { whenOf } from '../../src/http/schemas/moment-query.ts';

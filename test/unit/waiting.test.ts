@@ -1,10 +1,10 @@
 /** Tasks that wait, by what they ask for. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { TaskSpec } from '../../src/domain/model/events.ts';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import type { TaskSpec } from '../../src/domain/base/events.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import { firstTask, nextBucket, Queues } from '../../src/domain/placement/queues.ts';
-import { goesFirst, signatureOf, type Waiting } from '../../src/domain/placement/waiting.ts';
+import { goesFirst, signatureOf, type Waiting } from '../../src/domain/placement/pending-task.ts';
 
 const waiting = (ordinal: number, given: Partial<TaskSpec> = {}, status = 'pending') => ({
   spec: {

@@ -1,8 +1,8 @@
 /** When a leader answers those who wait for tasks to end. */
 import { expect, it } from 'vitest';
-import type { TaskId } from '../../src/domain/model/ids.ts';
+import type { TaskId } from '../../src/domain/base/ids.ts';
 import type { Incoming } from '../../src/ports.ts';
-import { Waits } from '../../src/runtime/leader/waits.ts';
+import { Waits } from '../../src/runtime/leader/dispatch/outcome-polls.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 import { Harness } from './harness.ts';
 

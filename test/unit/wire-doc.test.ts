@@ -1,7 +1,7 @@
 /** docs/reference/wire.md: every verb that clients may ask, and every example as its schema has it. */
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { expect, test } from 'vitest';
-import { validatorFor } from '../../src/wire/validator.ts';
+import { validatorFor } from '../../src/wire/validation/validator.ts';
 import { messageSchemas } from '../../src/wire/message-schemas.ts';
 import { operationNames } from '../../src/wire/operations.ts';
 import { blocksByHeading, textOf } from '../support/docs.ts';

@@ -1,6 +1,6 @@
 /** Steps and groups of children, as the command, MCP and the console show them. */
 import { expect, test } from 'vitest';
-import { childGroupsOf, notableOf, stepsOf } from '../../src/domain/durable/workflow-outline.ts';
+import { childGroupsOf, notableOf, stepsOf } from '../../src/domain/workflows/workflow-outline.ts';
 
 const suspended = { status: 'suspended', endedAt: null };
 const saved = (

@@ -1,7 +1,7 @@
 /** Handlers from a user's module. */
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import type { Handler, VoteHandler, WhileLeading } from '../../index.ts';
 import { oneLine } from '../input/values.ts';
 import { isTypeName, nameRules } from '../../lib/parse/name.ts';

@@ -1,5 +1,5 @@
 /** Gives an agent's handlers the versions from its configuration. */
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import type { Handler, TaskHandler } from '../../index.ts';
 import { integer } from '../input/values.ts';

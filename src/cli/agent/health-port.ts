@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
-import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { codeOf } from '../input/values.ts';
 
 export interface HealthAddress {

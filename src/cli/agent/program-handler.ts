@@ -4,13 +4,13 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { accessSync, constants, statSync } from 'node:fs';
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import type { Handler, HandlerContext } from '../../index.ts';
 import { DoNotRetry, type RunningTask } from '../../runtime/agent/attempts.ts';
-import { parsedOrThrow } from '../../domain/model/parsed.ts';
+import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseCommandLine } from '../../lib/parse/command-line.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
-import { parseJson } from '../../wire/json.ts';
+import { parseJson } from '../../wire/encoding/json.ts';
 import { lineWarning } from './earlier-readings.ts';
 import type { HandlerSet } from './handler-module.ts';
 import { codeOf } from '../input/values.ts';

@@ -1,5 +1,5 @@
 /** `RetryLater` for `--run` programs: a line such as `retry-later 30s type:ask` on standard error, then exit code 75. */
-import { parsedOrThrow } from '../../domain/model/parsed.ts';
+import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseDuration } from '../../lib/parse/duration.ts';
 import { RetryLater } from '../../runtime/agent/retry-later.ts';
 

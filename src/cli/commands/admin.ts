@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { adminCommands, adminCommandNames, type AdminCommand } from '../../wire/admin-commands.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { name } from '../input/values.ts';
-import { choiceOfPause } from '../../wire/unmatched-names.ts';
+import { choiceOfPause } from '../../wire/validation/unmatched-names.ts';
 
 export function addAdminCommands(program: Command): void {
   for (const operation of adminCommandNames) {

@@ -1,8 +1,8 @@
 /** `conclave agent`: one agent process, whose handlers are a module, programs, or the built-in demo. */
 import { withVersions } from '../agent/handler-versions.ts';
 import { Option, type Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
-import { invalidField } from '../../domain/model/errors.ts';
+import { given } from '../../domain/base/fields.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import type { Configuration } from '../config/configuration.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';

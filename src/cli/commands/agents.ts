@@ -1,10 +1,10 @@
 /** `conclave agents`: lists the fleet's agents as the leader sees them. */
 import { withVersion } from '../../domain/versions/version-text.ts';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
 import type { AgentFilter, AgentView } from '../../index.ts';
-import { memberStates } from '../../domain/model/statuses.ts';
+import { memberStates } from '../../domain/base/statuses.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { rounded, tableOf, type Cell } from '../output/output.ts';
 import { colors } from '../output/styled.ts';

@@ -1,16 +1,16 @@
 /** `conclave cancel` and `conclave retry`, for one task or many. A bulk change is counted first and needs confirmation. */
 import { taskFilterNames } from '../../domain/tasks/filters.ts';
 import type { Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import type { BulkOptions, BulkResult, TaskSelection } from '../../index.ts';
-import { taskStatuses } from '../../domain/model/statuses.ts';
+import { taskStatuses } from '../../domain/base/statuses.ts';
 import { withFleet, type Connected } from '../fleet-connection.ts';
 import { confirm, printWarnings, remark } from '../output/terminal.ts';
 import { withTaskFilters } from '../input/task-filter-options.ts';
 import { integer, oneOf, recordId } from '../input/values.ts';
-import type { TaskView } from '../../wire/views.ts';
+import type { TaskView } from '../../wire/views/views.ts';
 
 interface Options extends Omit<TaskSelection, 'ids'> {
   readonly before?: number;

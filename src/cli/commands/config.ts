@@ -5,7 +5,7 @@ import { keyAt, keyPaths, variableOf, type KeyPath } from '../config/keys.ts';
 import { layersOfFile, readLayers } from '../config/layers.ts';
 import { sourceText } from '../config/source.ts';
 import { fileSchema } from '../config/schema.ts';
-import { isRecord } from '../../domain/model/fields.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 import { hideLogins } from '../../lib/hide-login.ts';
 import { looksSecret } from '../../nats/connection/secret-text.ts';
 import { tableOf, type Cell } from '../output/output.ts';

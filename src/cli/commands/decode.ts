@@ -5,8 +5,8 @@
 import type { Command } from 'commander';
 import { fileBytesMax, readBytes, STANDARD_INPUT } from '../../files/read-file.ts';
 import { truncated } from '../../lib/cut-text.ts';
-import { invalidField } from '../../domain/model/errors.ts';
-import { parseJson } from '../../wire/json.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { parseJson } from '../../wire/encoding/json.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
 import { jsonBlock } from '../output/styled.ts';
 import { printAnswer, printExact } from '../output/terminal.ts';
@@ -29,7 +29,7 @@ async function decode(_options: object, command: Command): Promise<void> {
 
 async function valuesIn(input: Buffer): Promise<unknown[]> {
   if (input.length === 0) return [{}];
-  const codec = await import('../../wire/codec.ts');
+  const codec = await import('../../wire/encoding/codec.ts');
   const format = codec.formatOf(input, {});
   try {
     return [format === 'json' ? parseJson(input.toString('utf8')) : codec.decodeShown(input)];

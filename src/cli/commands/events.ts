@@ -1,7 +1,7 @@
 /** `conclave events`: streams committed events, at most once. To miss nothing, read the ledger instead. */
 import { timeOfDayText } from '../output/time-of-day.ts';
 import type { Command } from 'commander';
-import { eventPatternOf, type EventPattern } from '../../wire/event-kinds.ts';
+import { eventPatternOf, type EventPattern } from '../../wire/views/event-kinds.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { isWanted, subjectOf, type EventFilter } from '../events/event-filter.ts';
 import { Interrupt } from '../interrupt.ts';

@@ -1,6 +1,6 @@
 /** `conclave failures` groups the failed tasks by type and root cause. */
 import type { Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
 import type { FailureFilter, FailureGroup, FailuresView } from '../../index.ts';
 import { counted } from '../../lib/counted.ts';

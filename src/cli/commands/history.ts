@@ -1,12 +1,12 @@
 /** `conclave history` lists earlier events and the fleet's downtime. It reads the ledger, so it needs no leader. */
 import type { Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
-import { parsedOrThrow } from '../../domain/model/parsed.ts';
+import { given } from '../../domain/base/fields.ts';
+import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { duration } from '../../lib/duration.ts';
 import { lacksOffset, localTimeText, parseZone, systemZone, zoneText } from '../../lib/parse/local-time.ts';
-import { eventPatternOf, type EventPattern } from '../../wire/event-kinds.ts';
-import type { DowntimeView, EventHistoryView } from '../../wire/history.ts';
-import { EVENTS, EVENTS_MAX, rangeOf, SEARCH_MAX, type TypedRange } from '../../wire/history-query.ts';
+import { eventPatternOf, type EventPattern } from '../../wire/views/event-kinds.ts';
+import type { DowntimeView, EventHistoryView } from '../../wire/views/history.ts';
+import { EVENTS, EVENTS_MAX, rangeOf, SEARCH_MAX, type TypedRange } from '../../wire/views/history-query.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';
 import { integer, list, text } from '../input/values.ts';
@@ -60,7 +60,7 @@ async function history(kinds: readonly EventPattern[], options: Options, command
   const { timezone: zone = systemZone(), search, attention, limit } = options;
   const now = Date.now();
   const range = rangeOf(options.timezone === undefined ? withDatesInUtc(options) : options, { now, zone });
-  const { readEventHistory } = await import('../../sdk/replay.ts');
+  const { readEventHistory } = await import('../../sdk/archive/replay.ts');
   const query = { ...range, kinds, search, attention, limit };
   const view = await readEventHistory(await connectOptionsOf(shared, 'history'), query);
   const time = (at: number): string => localTimeText(at, zone);

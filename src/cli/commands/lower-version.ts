@@ -1,6 +1,6 @@
 /** `conclave lower-version`: lets older code continue the tasks of a type after a rollback. */
 import type { Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import type { LowerVersionOptions } from '../../index.ts';
 import { counted } from '../../lib/counted.ts';

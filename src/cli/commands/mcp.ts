@@ -1,6 +1,6 @@
 /** `conclave mcp`: the fleet as tools for a language model, over standard input and output. */
 import type { Command } from 'commander';
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import type { Grants } from '../../mcp/grants.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { Interrupt } from '../interrupt.ts';

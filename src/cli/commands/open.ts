@@ -1,6 +1,6 @@
 /** `conclave open`: opens the fleet's console in a browser. */
 import type { Command } from 'commander';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { hasBrowser } from '../input/environment.ts';
 import { printAnswer } from '../output/terminal.ts';
 import { addKeyOptions, configurationFor, sharedOptionsOf } from '../input/shared-options.ts';

@@ -1,8 +1,8 @@
 /** `conclave proposals` lists proposals, and `conclave proposal` shows one with its ballots. */
 import type { Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import type { ProposalFilter, ProposalView } from '../../index.ts';
-import { proposalStatuses } from '../../domain/model/statuses.ts';
+import { proposalStatuses } from '../../domain/base/statuses.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { ago, countsOf, pageOf, type Cell } from '../output/output.ts';
 import { proposalText } from '../output/proposal-text.ts';

@@ -1,8 +1,8 @@
 /** `conclave propose`: asks the fleet to decide. */
-import { weightings } from '../../domain/model/statuses.ts';
+import { weightings } from '../../domain/base/statuses.ts';
 import type { Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
-import type { Weighting } from '../../domain/model/events.ts';
+import { given } from '../../domain/base/fields.ts';
+import type { Weighting } from '../../domain/base/events.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { remark } from '../output/terminal.ts';

@@ -1,8 +1,8 @@
 /** `conclave replay`: shows the fleet's state after any ledger entry, or the entries themselves as text. */
 import type { Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
-import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
-import type { Entry, LedgerEvent } from '../../domain/model/events.ts';
+import { given } from '../../domain/base/fields.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
+import type { Entry, LedgerEvent } from '../../domain/base/events.ts';
 import type { AgentView, Replayed } from '../../index.ts';
 import { lineOf, namesUnknown, sentenceOf } from '../../runtime/reads/event-lines.ts';
 import { isAbout, type Subject } from '../events/event-subject.ts';
@@ -88,7 +88,7 @@ async function showState(
   moment: { readonly at: number | undefined; readonly untilMs: number | undefined },
   subject: Subject | null,
 ): Promise<void> {
-  const { replayLedger } = await import('../../sdk/replay.ts');
+  const { replayLedger } = await import('../../sdk/archive/replay.ts');
   const options = { ...(await connectOptionsOf(shared, 'replay')), ...given(moment) };
   const replayed = await withProgress({ total: 1, isQuiet: shared.isJson }, ({ show }) =>
     replayLedger({ ...options, onProgress: show }),
@@ -149,7 +149,7 @@ function agentText(agent: AgentView): Printable {
 }
 
 async function showEntries(shared: SharedOptions, span: Span, subject: Subject | null): Promise<void> {
-  const { readEntries } = await import('../../sdk/replay.ts');
+  const { readEntries } = await import('../../sdk/archive/replay.ts');
   const options = { ...(await connectOptionsOf(shared, 'replay')), ...span };
   const onEntry = (entry: Entry, sequence: number): void => {
     const events =

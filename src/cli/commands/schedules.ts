@@ -1,6 +1,6 @@
 /** `conclave schedule`, `schedules`, `unschedule` and `run-schedule`. `pause` and `resume` take `schedule:NAME`. */
 import type { Command } from 'commander';
-import { ConclaveError, renamed } from '../../domain/model/errors.ts';
+import { ConclaveError, renamed } from '../../domain/base/errors.ts';
 import { EVERY_MS_MIN, singleUseOptions, timingText } from '../../domain/schedules/schedule.ts';
 import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
 import type { ScheduleView } from '../../index.ts';

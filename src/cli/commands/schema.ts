@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import { withFolder } from '../input/named-files.ts';
 import { printAnswer, printExact } from '../output/terminal.ts';
 import { sharedOptionsOf } from '../input/shared-options.ts';

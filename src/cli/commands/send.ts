@@ -1,7 +1,7 @@
 /** `conclave send`: a message to a task, addressed by its id or by its type and name. */
 import type { Command } from 'commander';
-import { NAME_LENGTH_MAX } from '../../domain/durable/bounds.ts';
-import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { withFleet } from '../fleet-connection.ts';
 import { jsonOption, type JsonOption } from '../input/json-input.ts';
 import { name, recordId, text } from '../input/values.ts';

@@ -1,7 +1,7 @@
 /** `conclave serve`: the HTTP API of a fleet, until Ctrl-C. */
 import type { Command } from 'commander';
 import { watchFile } from 'node:fs';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
 import type { HttpServer } from '../../http/options.ts';
 import { tokensFrom, type TokenEntry } from '../../http/access/tokens.ts';

@@ -1,6 +1,6 @@
 /** `conclave statecharts`: users' machines, and the number of instances in each state. */
 import type { Command } from 'commander';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import type { StatechartFilter, StatechartView } from '../../index.ts';
 import { statesIn } from '../../lib/chart-graph.ts';
 import { connectOptionsOf, withFleet } from '../fleet-connection.ts';
@@ -51,7 +51,7 @@ async function readStatecharts(
   { at, ...filter }: Wanted,
 ): Promise<readonly StatechartView[]> {
   if (at !== undefined) {
-    const { replayLedger } = await import('../../sdk/replay.ts');
+    const { replayLedger } = await import('../../sdk/archive/replay.ts');
     const options = await connectOptionsOf(sharedOptionsOf(command), 'conclave');
     return (await replayLedger({ ...options, at })).statecharts(filter);
   }

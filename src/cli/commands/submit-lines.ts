@@ -1,6 +1,6 @@
 /** `conclave submit --jsonl`: one task for each line of a JSON Lines file, stored in order, in atomic batches. */
 import { statSync } from 'node:fs';
-import { ConclaveError, errorKinds, NOT_DONE, problemOf } from '../../domain/model/errors.ts';
+import { ConclaveError, errorKinds, NOT_DONE, problemOf } from '../../domain/base/errors.ts';
 import { fileBytesMax, STANDARD_INPUT, type InputFile } from '../../files/read-file.ts';
 import type { Fleet, TaskHandle, TaskInput } from '../../index.ts';
 import { readJsonLines, type JsonLine } from '../input/json-lines.ts';

@@ -1,8 +1,8 @@
 /** `conclave submit`: submits one task, many identical ones, or one for each line of a file. */
 import { duration } from '../../lib/duration.ts';
 import { Option, type Command } from 'commander';
-import { errorText } from '../../domain/model/error-text.ts';
-import { invalidField } from '../../domain/model/errors.ts';
+import { errorText } from '../../domain/base/error-text.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import type { Fleet, OutcomeView, TaskHandle, TaskInput } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { withFleet, type Connected } from '../fleet-connection.ts';

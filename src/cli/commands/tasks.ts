@@ -1,14 +1,14 @@
 /** `conclave tasks` lists tasks, and `conclave task` shows one with its attempts and its workflow. */
 import { taskVersionText } from '../../domain/versions/version-text.ts';
-import { runningStepsText } from '../../domain/durable/running-steps-text.ts';
+import { runningStepsText } from '../../domain/workflows/running-steps-text.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import { duration, fullDuration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
-import type { ErrorCause } from '../../domain/model/events.ts';
-import { errorText } from '../../domain/model/error-text.ts';
+import type { ErrorCause } from '../../domain/base/events.ts';
+import { errorText } from '../../domain/base/error-text.ts';
 import type { TaskFilter, TaskPage, TaskView, Workflow } from '../../index.ts';
-import { taskStatuses } from '../../domain/model/statuses.ts';
+import { taskStatuses } from '../../domain/base/statuses.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import {
   ago,
@@ -25,8 +25,8 @@ import { clipped, colors, paragraphs, type Printable } from '../output/styled.ts
 import { withTaskFilters } from '../input/task-filter-options.ts';
 import { integer, oneOf, recordId, text } from '../input/values.ts';
 import { optionFacts } from '../../domain/tasks/option-fields.ts';
-import { OUTLINE_PREVIEW_LENGTH } from '../../domain/durable/workflow-outline.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { OUTLINE_PREVIEW_LENGTH } from '../../domain/workflows/workflow-outline.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { shownChildren, workflowText } from '../output/workflow-text.ts';
 
 interface Options extends TaskFilter {

@@ -3,12 +3,12 @@ import type { Command } from 'commander';
 import { exitCodes } from '../exit-codes.ts';
 import { clipped, colors, compose, type Printable } from '../output/styled.ts';
 import { exitAfterFlush, printItem, remark } from '../output/terminal.ts';
-import { endingSignals, exitCodeOfSignal } from '../../sdk/signals.ts';
+import { endingSignals, exitCodeOfSignal } from '../../sdk/agent/signals.ts';
 import { configurationFor, sharedOptionsOf } from '../input/shared-options.ts';
 import type { Result } from '../try-agent/run-checks.ts';
 import type { ShownMessage } from '../try-agent/scripted-leader.ts';
 import { list, text } from '../input/values.ts';
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 
 interface Options {
   readonly check?: readonly string[];

@@ -1,6 +1,6 @@
 /** `conclave types` lists each task type's recent outcomes, and its waiting and run times. */
 import type { Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import type { TypesView, TypeView } from '../../index.ts';
 import { duration } from '../../lib/duration.ts';
 import { TYPES_WINDOW_MS_MAX, TYPES_WINDOW_MS_MIN } from '../../domain/tasks/durations.ts';

@@ -1,7 +1,7 @@
 /** `conclave verify`: reads the whole ledger and checks it. */
 import { duration } from '../../lib/duration.ts';
 import type { Command } from 'commander';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import type { HistoryReport } from '../../index.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
@@ -20,7 +20,7 @@ export function addVerify(program: Command): void {
 
 async function verify(_options: object, command: Command): Promise<void> {
   const shared = sharedOptionsOf(command);
-  const { verifyLedger } = await import('../../sdk/verify.ts');
+  const { verifyLedger } = await import('../../sdk/archive/verify.ts');
   const options = await connectOptionsOf(shared, 'verify');
   const report = await withProgress({ total: 1, isQuiet: shared.isJson }, ({ show }) =>
     verifyLedger({ ...options, onProgress: show }),

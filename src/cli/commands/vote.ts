@@ -1,13 +1,13 @@
 /** `conclave vote`: casts the ballot of a person or an external voter. */
-import { decisions } from '../../domain/model/statuses.ts';
+import { decisions } from '../../domain/base/statuses.ts';
 import type { Command } from 'commander';
 import { castOwnBallot, isForbidden } from '../../compat/ballots.ts';
-import { given } from '../../domain/model/fields.ts';
-import type { Decision } from '../../domain/model/events.ts';
+import { given } from '../../domain/base/fields.ts';
+import type { Decision } from '../../domain/base/events.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { name, oneOf, recordId, text } from '../input/values.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { gatedTaskOf } from '../../wire/approval.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { gatedTaskOf } from '../../wire/views/approval.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { isTypedAtPrompt } from '../input/environment.ts';
 import { subjectFacts } from '../output/approval-text.ts';

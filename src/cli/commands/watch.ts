@@ -1,6 +1,6 @@
 /** `conclave watch`: a live overview of the fleet in the terminal, until Ctrl-C. */
 import type { Command } from 'commander';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import { hasColors } from '../input/environment.ts';
 import { Interrupt } from '../interrupt.ts';
 import { rendered } from '../output/styled.ts';

@@ -3,9 +3,9 @@
  * after merging.
  */
 import { effectiveSettings, ignoredSettingText, isIgnoredSetting } from '../../compat/settings.ts';
-import { ConclaveError, invalidFields } from '../../domain/model/errors.ts';
+import { ConclaveError, invalidFields } from '../../domain/base/errors.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
-import { nearName } from '../../wire/unknown-name.ts';
+import { nearName } from '../../wire/validation/unknown-name.ts';
 import { variableNames } from '../input/environment.ts';
 import { isKeyPath, keyAt, keyPaths, loginPaths, variablesOf, type KeyPath, type ValueOf } from './keys.ts';
 import type { Layers } from './layers.ts';

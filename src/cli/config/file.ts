@@ -20,10 +20,10 @@ import {
   invalidFields,
   PROBLEMS_MAX,
   type FieldProblem,
-} from '../../domain/model/errors.ts';
+} from '../../domain/base/errors.ts';
 import { fileBytesMax, readText } from '../../files/read-file.ts';
 import { truncated } from '../../lib/cut-text.ts';
-import { nearName, unknownText } from '../../wire/unknown-name.ts';
+import { nearName, unknownText } from '../../wire/validation/unknown-name.ts';
 import { oneLine } from '../input/values.ts';
 import { expanded } from './folders.ts';
 import { isKeyPath, keyAt, keyPaths, type KeyPath } from './keys.ts';

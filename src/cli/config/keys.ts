@@ -3,14 +3,14 @@
  * variables, `conclave config` and docs/reference/configuration.md all derive from this table.
  */
 import { ignoredSettings } from '../../compat/settings.ts';
-import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/defaults.ts';
+import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/options/defaults.ts';
 import { fsyncPolicies } from '../../domain/health/durability.ts';
-import { LEDGER_BYTES_MIN } from '../../domain/retention/ledger-size.ts';
+import { LEDGER_BYTES_MIN } from '../../domain/capacity/ledger-size.ts';
 import { defaultSettings, mayBeZero, type Settings } from '../../domain/settings/settings.ts';
 import { settingNotes } from '../../domain/settings/setting-notes.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
 import { REQUESTS_PER_SECOND, WRITE_PATIENCE_MS } from '../../http/requests/limits.ts';
-import { parsedOrThrow } from '../../domain/model/parsed.ts';
+import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseDuration } from '../../lib/parse/duration.ts';
 import type { Parser } from '../input/values.ts';
 import {

@@ -5,7 +5,7 @@
 import { devNull } from 'node:os';
 import type { Parser } from '../input/values.ts';
 import { quoted } from '../../lib/parse/parsed.ts';
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import { serverUrls } from '../../nats/connection/server-urls.ts';
 import { variable } from '../input/environment.ts';
 import { findConfigFile } from './folders.ts';

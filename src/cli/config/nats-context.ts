@@ -4,8 +4,8 @@
  */
 import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { invalidField } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 import { fileBytesMax, readText } from '../../files/read-file.ts';
 import { quoted } from '../../lib/parse/parsed.ts';
 import { readJson } from '../input/json-input.ts';

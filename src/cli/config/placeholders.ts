@@ -1,5 +1,5 @@
 /** Expands environment variables in the values of the configuration file. */
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import { variable } from '../input/environment.ts';
 
 /** Set for each attempt of a `--run` program, so they are left for that program's shell. */

@@ -2,8 +2,8 @@
  * Types of configuration values. One definition parses the text of options, variables and the file, describes the allowed values,
  * and gives editors a JSON Schema.
  */
-import { invalidField } from '../../domain/model/errors.ts';
-import { parsedOrThrow } from '../../domain/model/parsed.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { isOrigin } from '../../http/access/origin.ts';
 import { isPublicUrl, PUBLIC_URL_ALLOWED } from '../../http/access/public-url.ts';
 import { parseBoolean } from '../../lib/parse/boolean.ts';

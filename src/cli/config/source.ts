@@ -1,5 +1,5 @@
 /** The source of a configuration value, and errors that name it. */
-import { ConclaveError, invalidFields } from '../../domain/model/errors.ts';
+import { ConclaveError, invalidFields } from '../../domain/base/errors.ts';
 import type { KeyPath } from './keys.ts';
 
 export type Source =

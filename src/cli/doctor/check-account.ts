@@ -1,5 +1,5 @@
 /** Checks the account's limits as the server would apply them to an agent with the same options. */
-import { mebibytes } from '../../domain/retention/ledger-size.ts';
+import { mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { limitsOf, type AccountLimits } from '../../nats/streams/account.ts';
 import { SUBSCRIPTIONS_NEEDED, SUBSCRIPTIONS_REMEDY } from '../../nats/connection/connection-limits.ts';
 import { readyAddress } from '../../nats/connection/connection.ts';

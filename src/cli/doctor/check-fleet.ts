@@ -1,8 +1,8 @@
 /** Checks of the fleet: its leader, health and agents. */
 import { duration } from '../../lib/duration.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { isLedgerFault, faultIn } from '../../domain/health/health.ts';
-import { hasRemedy } from '../../domain/health/work-problems.ts';
+import { hasRemedy } from '../../domain/base/work-problems.ts';
 import type { ReceivedHeartbeat } from '../../runtime/heartbeats/roster.ts';
 import { checkJetStream } from './check-jetstream.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';

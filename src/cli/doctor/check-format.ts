@@ -2,7 +2,7 @@
 import { charts } from '../../../actors/table.ts';
 import { HistoryChecker } from '../../domain/checks/history.ts';
 import { newestBase, unshortened, type LedgerSource } from '../../runtime/reads/index.ts';
-import { recordOf } from '../../wire/entry.ts';
+import { recordOf } from '../../wire/encoding/entry.ts';
 
 /** Throws `NewerFormat` if a newer release has written to the ledger. Other faults are left to the other checks. */
 export function requireKnownFormat(archive: LedgerSource): Promise<void> {

@@ -1,6 +1,6 @@
 /** Checks that JetStream is available, and the state of the fleet's two streams. */
 import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
-import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/retention/ledger-size.ts';
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
 import { numberAt, objectAt, whyNot, type ApiOutcome, type Json } from '../../nats/streams/jetstream-api.ts';
 import { snapshotSubjectsOf } from '../../nats/ledger/snapshot-subjects.ts';

@@ -1,11 +1,11 @@
 /** Checks that read the ledger: whether snapshots cover the purged entries, and how often leaders were lost recently. */
-import type { Entry } from '../../domain/model/events.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import type { Entry } from '../../domain/base/events.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
 import { usableSnapshots, type LedgerSource } from '../../runtime/reads/index.ts';
-import { withArchive } from '../../sdk/ledger-archive.ts';
+import { withArchive } from '../../sdk/archive/ledger-archive.ts';
 import type { ConnectOptions } from '../../index.ts';
-import { decodeEntry } from '../../wire/entry.ts';
+import { decodeEntry } from '../../wire/encoding/entry.ts';
 import { requireKnownFormat } from './check-format.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';

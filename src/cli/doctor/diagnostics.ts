@@ -14,7 +14,7 @@ import { Rejections } from '../../runtime/messaging/rejections.ts';
 import { Roster, type ReceivedHeartbeat } from '../../runtime/heartbeats/roster.ts';
 import { Fleet } from '../../sdk/fleet.ts';
 import { subjectsOf, type Subjects } from '../../wire/subjects.ts';
-import type { AgentView, StatusView } from '../../wire/views.ts';
+import type { AgentView, StatusView } from '../../wire/views/views.ts';
 
 export type ValueOrFailure<T> = { readonly value: T } | { readonly failure: Error };
 

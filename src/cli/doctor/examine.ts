@@ -2,8 +2,8 @@
  * Connects, gathers diagnostics once, then runs each check. Everything is bounded in time: requests time out after a second or
  * two, listening lasts `listenMs`, and a check that takes too long is reported as unknown.
  */
-import { DEFAULT_FLEET } from '../../sdk/defaults.ts';
-import { given } from '../../domain/model/fields.ts';
+import { DEFAULT_FLEET } from '../../sdk/options/defaults.ts';
+import { given } from '../../domain/base/fields.ts';
 import { realClock } from '../../nats/clock.ts';
 import type { PermissionViolation } from '../../nats/connection/server-errors.ts';
 import { openNatsPorts } from '../../nats/ports.ts';
@@ -17,7 +17,7 @@ import {
   settingsOf,
   type ConnectOptions,
   type JoinOptions,
-} from '../../sdk/options.ts';
+} from '../../sdk/options/options.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { within } from '../time-limit.ts';
 import { checkAccount, checkSubscriptions } from './check-account.ts';

@@ -1,5 +1,5 @@
 /** The filters of `conclave events`, which match those of the HTTP event stream (docs/reference/events.md). */
-import { fitsKind, type EventPattern } from '../../wire/event-kinds.ts';
+import { fitsKind, type EventPattern } from '../../wire/views/event-kinds.ts';
 
 export interface EventFilter {
   /** NATS patterns such as `task.completed`, `task.*` or `task.>`. An event must match one of them. */

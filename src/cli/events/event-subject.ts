@@ -1,5 +1,5 @@
 /** Which of the ledger's events are about one task, agent or proposal. */
-import { memberOf, proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/model/events.ts';
+import { memberOf, proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/base/events.ts';
 
 /** The task, agent or proposal to follow through the ledger. */
 export interface Subject {

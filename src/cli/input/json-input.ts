@@ -1,5 +1,5 @@
 /** JSON given on the command line, in a file or on standard input. */
-import { invalidField, type ConclaveError } from '../../domain/model/errors.ts';
+import { invalidField, type ConclaveError } from '../../domain/base/errors.ts';
 import { fileBytesMax, fileLabel, readText, STANDARD_INPUT, type InputFile } from '../../files/read-file.ts';
 import { parseJson } from '../../lib/parse/json.ts';
 import { fieldOf, quoted, type ParseFailure } from '../../lib/parse/parsed.ts';

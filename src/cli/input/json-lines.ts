@@ -1,6 +1,6 @@
 /** Reads JSON Lines from a file or standard input, holding only one chunk and one line in memory. */
 import { createReadStream } from 'node:fs';
-import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { TextStreamDecoder } from '../../files/decode-text.ts';
 import { fileLabel, STANDARD_INPUT, tooLarge, unreadable, type InputFile } from '../../files/read-file.ts';
 import { parseJson } from '../../lib/parse/json.ts';

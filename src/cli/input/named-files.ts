@@ -1,5 +1,5 @@
 /** Writes to a folder named by an option. A failure throws `INVALID`. */
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import { makeFolder } from '../../nats/server/make-folder.ts';
 import { codeOf } from './values.ts';
 

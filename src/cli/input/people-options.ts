@@ -1,6 +1,6 @@
 /** The options with which `submit` and `propose` require approval by named people. */
 import type { Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import type { PeopleInput } from '../../index.ts';
 import { integer, list, name } from './values.ts';
 

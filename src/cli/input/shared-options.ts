@@ -4,7 +4,7 @@
  * merged from all sources before a command runs.
  */
 import { Option, type Command } from 'commander';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { ConnectOptions } from '../../index.ts';
 import { configurationOf, type Configuration } from '../config/configuration.ts';

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { FILTER_TEXT_MAX, mapTaskFilters, type TaskFilterRow } from '../../domain/tasks/filters.ts';
 import { snakeCase } from '../../lib/snake-case.ts';
-import { parsedOrThrow } from '../../domain/model/parsed.ts';
+import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
 import { name, text, withDate, type Parser } from './values.ts';
 

@@ -1,5 +1,5 @@
 /** The task that the flags of `submit` or `schedule` describe. */
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import type { TaskInput } from '../../index.ts';
 import type { JsonOption } from './json-input.ts';
 import { peopleOf, type PeopleOptions } from './people-options.ts';

@@ -1,6 +1,6 @@
 /** Parsers for command-line values, built on `src/lib/parse`. Each throws `INVALID`, naming the field and the allowed values. */
-import { invalidField } from '../../domain/model/errors.ts';
-import { parsedOrThrow } from '../../domain/model/parsed.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseDuration } from '../../lib/parse/duration.ts';
 import { parseFraction } from '../../lib/parse/fraction.ts';
 import { normalizeId } from '../../lib/parse/id.ts';

@@ -1,6 +1,6 @@
 /** Shows what a proposal decides. For a task approval, that is the task itself. */
 import type { ProposalView } from '../../index.ts';
-import { gatedTaskOf } from '../../wire/approval.ts';
+import { gatedTaskOf } from '../../wire/views/approval.ts';
 import { brief, type Fact } from './output.ts';
 import { clipped, LINE_WIDTH_MAX } from './styled.ts';
 import { visibleLine } from '../../lib/visible-text.ts';

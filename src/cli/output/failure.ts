@@ -1,8 +1,8 @@
 /** Prints failures as one line on standard error, never as a stack trace. */
 import { CommanderError } from 'commander';
-import { problemOf, type Problem } from '../../domain/model/errors.ts';
+import { problemOf, type Problem } from '../../domain/base/errors.ts';
 import { hideLogins } from '../../lib/hide-login.ts';
-import { DEFAULT_FLEET } from '../../sdk/defaults.ts';
+import { DEFAULT_FLEET } from '../../sdk/options/defaults.ts';
 import { exitCodeOf, exitCodes, type ExitCode } from '../exit-codes.ts';
 import { withFleetOption } from '../../lib/suggestions.ts';
 import { printDiagnostic } from './terminal.ts';

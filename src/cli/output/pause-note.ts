@@ -1,5 +1,5 @@
 /** What a headline adds to the fleet's health while work is paused. */
-import type { StatusView } from '../../wire/views.ts';
+import type { StatusView } from '../../wire/views/views.ts';
 
 /** Empty if nothing is paused. */
 export function pauseNote({ pauses }: Pick<StatusView, 'pauses'>): string {

@@ -7,8 +7,8 @@ import {
   stepsOf,
   valueLine,
   type ChildGroup,
-} from '../../domain/durable/workflow-outline.ts';
-import { errorText } from '../../domain/model/error-text.ts';
+} from '../../domain/workflows/workflow-outline.ts';
+import { errorText } from '../../domain/base/error-text.ts';
 import type { TaskView, Workflow } from '../../index.ts';
 import { duration } from '../../lib/duration.ts';
 import { ago, countsOf, tableOf, type Cell } from './output.ts';

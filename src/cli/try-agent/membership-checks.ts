@@ -1,5 +1,5 @@
 /** Checks of joining, heartbeats and leaving. */
-import { problem } from '../../domain/model/errors.ts';
+import { problem } from '../../domain/base/errors.ts';
 import type { Check } from './check.ts';
 import { Broken, SHORT_INTERVAL_MS, SILENCE_MS, type Trial } from './trial.ts';
 

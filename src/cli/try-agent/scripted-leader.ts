@@ -2,21 +2,21 @@
  * A fake leader for one agent. It answers as each check directs and records every message. To the agent it is
  * indistinguishable from a real leader.
  */
-import type { Problem } from '../../domain/model/errors.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { Problem } from '../../domain/base/errors.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { NatsBus } from '../../nats/bus/bus.ts';
 import type { Incoming, RequestOutcome, Subscription } from '../../ports.ts';
-import type { ReportReply } from '../../wire/answers.ts';
+import type { ReportReply } from '../../wire/messages/answers.ts';
 import { answer, refuse } from '../../runtime/messaging/respond.ts';
-import { contentTypes, encode, formatOf, type Format } from '../../wire/codec.ts';
-import { FetchSchema, type DurablePage } from '../../wire/messages/durable.ts';
+import { contentTypes, encode, formatOf, type Format } from '../../wire/encoding/codec.ts';
+import { FetchSchema, type DurablePage } from '../../wire/messages/workflows.ts';
 import {
   BacklogReplySchema,
   OutputSchema,
   type BacklogReply,
   type WrittenPiece,
 } from '../../wire/messages/output.ts';
-import { validatorFor, validatorForEither, type MessageValidator } from '../../wire/validator.ts';
+import { validatorFor, validatorForEither, type MessageValidator } from '../../wire/validation/validator.ts';
 import { BallotSchema, type BallotMessage } from '../../wire/messages/votes.ts';
 import {
   HeartbeatSchema,
@@ -31,7 +31,7 @@ import {
   type ReportMessage,
 } from '../../wire/messages/work.ts';
 import { JoinSchema, type JoinMessage } from '../../wire/messages/members.ts';
-import { packed, encodedFor, storedFrom, unpacked } from '../../wire/packed.ts';
+import { packed, encodedFor, storedFrom, unpacked } from '../../wire/encoding/packed.ts';
 import type { AgentOperation, Subjects } from '../../wire/subjects.ts';
 
 /** The reply to send, or null for none. */

@@ -2,7 +2,7 @@
  * The context of a check: the agent's process, the scripted leader, and helpers that wait for the agent. A process is reused
  * until a check fails or needs a new one.
  */
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { NatsBus } from '../../nats/bus/bus.ts';
 import type { InboxMessage, WorkMessage } from '../../wire/messages/work.ts';
 import type { JoinMessage } from '../../wire/messages/members.ts';

@@ -1,7 +1,7 @@
 /** Runs the agent under test in its own process group, which is killed when the trial ends. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { invalidField, type ConclaveError } from '../../domain/model/errors.ts';
+import { invalidField, type ConclaveError } from '../../domain/base/errors.ts';
 
 /** Lines of output kept for the failure report. */
 const LINES_KEPT = 10;

@@ -1,5 +1,5 @@
 /** The lifecycle of `conclave up`: starts the server and the agents, prints a summary and later events, and cleans up. */
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { effectiveSettings } from '../../compat/settings.ts';
 import { connectFleet } from '../../sdk/connect.ts';
 import type { HttpServer } from '../../http/options.ts';

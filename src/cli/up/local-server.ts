@@ -1,7 +1,7 @@
 /** Starts the nats-server of `conclave up`, on the default port if that is free. */
 import { accessSync, constants } from 'node:fs';
 import { createServer } from 'node:net';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { startPrivateServer, type PrivateServer } from '../../nats/server/private-server.ts';
 import type { Configuration } from '../config/configuration.ts';
 import { loggerOf } from '../output/logger.ts';

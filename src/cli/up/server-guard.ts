@@ -3,7 +3,7 @@
  * If the server keeps dying, the command fails.
  */
 import { backoffMs } from '../../lib/backoff.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import type { PrivateServer, ServerDeath } from '../../nats/server/private-server.ts';
 import { realRandom } from '../../nats/random.ts';
 import { printItem } from '../output/terminal.ts';

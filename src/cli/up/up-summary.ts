@@ -7,7 +7,7 @@ import { loginPaths } from '../config/keys.ts';
 import { DEFAULT_PORT } from './local-server.ts';
 import { DEFAULT_HTTP_PORT } from '../../http/default-port.ts';
 import { colors, compose, type Printable } from '../output/styled.ts';
-import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/defaults.ts';
+import { DEFAULT_FLEET, DEFAULT_SERVERS } from '../../sdk/options/defaults.ts';
 
 export function summaryOf(of: {
   readonly configuration: Configuration;

@@ -1,8 +1,8 @@
 /** Renders the fleet overview as terminal lines of a given width and height. */
 import { timeOfDayText } from '../output/time-of-day.ts';
 import { duration } from '../../lib/duration.ts';
-import type { LineView } from '../../wire/history.ts';
-import type { OverviewView } from '../../wire/overview.ts';
+import type { LineView } from '../../wire/views/history.ts';
+import type { OverviewView } from '../../wire/views/overview.ts';
 import {
   clipped,
   colors,

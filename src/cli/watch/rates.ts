@@ -1,5 +1,5 @@
 /** Per-second samples of the task counts over the last minutes. */
-import type { StatusView } from '../../wire/views.ts';
+import type { StatusView } from '../../wire/views/views.ts';
 
 export interface Rates {
   readonly completed: readonly number[];

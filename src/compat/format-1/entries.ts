@@ -2,7 +2,7 @@
  * Reads ledger entries of format 1 (release 0.1.0). They are converted on every read and never rewritten, because the hash
  * chain covers the stored bytes.
  */
-import type { LedgerEvent, Loss, RequestKey } from '../../domain/model/events.ts';
+import type { LedgerEvent, Loss, RequestKey } from '../../domain/base/events.ts';
 import { markedDigest } from './keys.ts';
 import { jsonText, jsonValue } from './values.ts';
 

@@ -3,10 +3,10 @@
  * with the name of the HTTP token. A retry of such a request is rewritten to the stored key and digest before it is decided.
  */
 import type { SubmitRequest } from '../../domain/tasks/decide-tasks.ts';
-import type { DecisionContext } from '../../domain/model/decision.ts';
+import type { DecisionContext } from '../../domain/base/decision.ts';
 import { liveKey } from '../../domain/keys/key-lifetimes.ts';
 import type { NamedRequest } from '../../domain/keys/request-keys.ts';
-import { digestOfValue } from '../../wire/digest.ts';
+import { digestOfValue } from '../../wire/encoding/digest.ts';
 import type { ProposeMessage } from '../../wire/messages/votes.ts';
 import type { TaskMessage } from '../../wire/messages/submit.ts';
 

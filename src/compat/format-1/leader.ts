@@ -4,7 +4,7 @@
  * Every client request carries one field whose value is MessagePack's `undefined`. Later leaders drop such a field when they
  * decode; 0.1.0 rejects it as unknown before it decides anything. The check so costs no round trip and holds across a fail-over.
  */
-import { problem, type Problem } from '../../domain/model/errors.ts';
+import { problem, type Problem } from '../../domain/base/errors.ts';
 
 const GUARD_FIELD = 'since02';
 /** Release 0.1.0 rejects a join by this field of the profile. */

@@ -2,11 +2,11 @@
  * Types of the HTTP API's responses, derived from the wire's types: snake_case fields, with a few renamed.
  * `src/http/schemas/schemas.ts` applies the same mapping to the values.
  */
-import type { ExplanationView } from '../../wire/explanation.ts';
-import type { FailuresView } from '../../wire/failures.ts';
-import type { TypesView, TypeView } from '../../wire/task-types.ts';
-import type { LimitsView } from '../../wire/limits.ts';
-import type { MachineView } from '../../wire/machines.ts';
+import type { ExplanationView } from '../../wire/views/explanation.ts';
+import type { FailuresView } from '../../wire/views/failures.ts';
+import type { TypesView, TypeView } from '../../wire/views/task-types.ts';
+import type { LimitsView } from '../../wire/messages/limits.ts';
+import type { MachineView } from '../../wire/views/protocol-charts.ts';
 import type {
   EntryView,
   EventHistoryView,
@@ -14,12 +14,12 @@ import type {
   LineView,
   RecentView,
   TermView,
-} from '../../wire/history.ts';
-import type { OverviewView } from '../../wire/overview.ts';
-import type { ScheduleView } from '../../wire/schedules.ts';
-import type { StatechartView } from '../../wire/statecharts.ts';
-import type { WorkflowView } from '../../wire/workflows.ts';
-import type { AgentView, AsOf, ProposalView, StatusView, TaskView } from '../../wire/views.ts';
+} from '../../wire/views/history.ts';
+import type { OverviewView } from '../../wire/views/overview.ts';
+import type { ScheduleView } from '../../wire/messages/schedules.ts';
+import type { StatechartView } from '../../wire/views/statecharts.ts';
+import type { WorkflowView } from '../../wire/messages/send.ts';
+import type { AgentView, AsOf, ProposalView, StatusView, TaskView } from '../../wire/views/views.ts';
 
 type Snake<Name extends string> = Name extends `${infer First}${infer Rest}`
   ? `${First extends Lowercase<First> ? First : `_${Lowercase<First>}`}${Snake<Rest>}`

@@ -1,5 +1,5 @@
 /** Layout of the time rail: notable events, leader terms, hour marks and activity bars. */
-import { landmarkRank } from '../../wire/landmarks.ts';
+import { landmarkRank } from '../../wire/views/landmarks.ts';
 import type { Line, Term } from '../api/shapes.ts';
 import { placeOf, type Frame } from '../state/time-scale.ts';
 

@@ -1,6 +1,6 @@
 /** How new work and work that has begun share `keptBytesMax` and `tasksMax`, so that a full fleet can still finish its tasks. */
-import { bytesLimitOf, type DecisionContext, type Shortfall } from '../model/decision.ts';
-import type { FleetState, Task } from '../model/state.ts';
+import { bytesLimitOf, type DecisionContext, type Shortfall } from '../base/decision.ts';
+import type { FleetState, Task } from '../base/state.ts';
 import type { Settings } from '../settings/settings.ts';
 
 /** While tasks are suspended, clients may fill this share of `keptBytesMax`. The rest is for work that has begun. */

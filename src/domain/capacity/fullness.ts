@@ -1,8 +1,8 @@
 /** How full a fleet is, and the problem that degrades it before anything is refused. */
 import { counted } from '../../lib/counted.ts';
-import { commandText, type WorkProblem } from '../health/work-problems.ts';
-import type { FleetState } from '../model/state.ts';
-import { KEPT_BYTES_MAX } from '../retention/ledger-size.ts';
+import { commandText, type WorkProblem } from '../base/work-problems.ts';
+import type { FleetState } from '../base/state.ts';
+import { KEPT_BYTES_MAX } from './ledger-size.ts';
 import type { Settings } from '../settings/settings.ts';
 import { usedBytesOf } from './capacity.ts';
 

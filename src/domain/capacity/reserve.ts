@@ -5,8 +5,8 @@
  * Each turn that is passed on in this way leaves less of the reserve, so the patience grows with its use. However long tasks
  * usually wait, the reserve then lasts, and only a task that waits unusually long is passed over. Turns are not stored.
  */
-import type { TaskId } from '../model/ids.ts';
-import { isEnded, type FleetState, type Task } from '../model/state.ts';
+import type { TaskId } from '../base/ids.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { YEAR_MS } from '../tasks/option-kinds.ts';
 import {
   BEGUN_SHARE,

@@ -3,11 +3,11 @@
  * that has begun, the oldest workflow, children before their parents. It is rebuilt when a term starts.
  */
 import { KeyedHeap } from '../../lib/heap.ts';
-import { SAVED_VALUE_BYTES_MAX } from '../durable/bounds.ts';
-import type { DecisionContext, RoomKeeper, Shortfall } from '../model/decision.ts';
-import { taskOf, type LedgerEvent } from '../model/events.ts';
-import type { TaskId } from '../model/ids.ts';
-import { currentAttempt, isEnded, presentMember, type Attempt, type Task } from '../model/state.ts';
+import { SAVED_VALUE_BYTES_MAX } from '../base/workflow-bounds.ts';
+import type { DecisionContext, RoomKeeper, Shortfall } from '../base/decision.ts';
+import { taskOf, type LedgerEvent } from '../base/events.ts';
+import type { TaskId } from '../base/ids.ts';
+import { currentAttempt, isEnded, presentMember, type Attempt, type Task } from '../base/state.ts';
 import {
   FIRST_SAVE_SHARE,
   freeBytesFor,

@@ -2,8 +2,8 @@
  * A task whose changes a full fleet has refused waits for room, not for a time. It is `scheduled`, and the name of its last attempt's
  * error says what it waits for, so a new leader finds it.
  */
-import { currentAttempt, type Task } from '../model/state.ts';
-import type { Shortfall } from '../model/decision.ts';
+import { currentAttempt, type Task } from '../base/state.ts';
+import type { Shortfall } from '../base/decision.ts';
 
 /** `held`: the attempt's agent holds results of steps, which are to be stored before the task continues. Format 4. */
 export type RoomWait = Shortfall | 'held';

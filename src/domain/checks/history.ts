@@ -2,14 +2,14 @@
  * Checks a recorded ledger: one leader per term, an unbroken hash chain, only transitions that the charts allow, one outcome per
  * task, and the rules of each feature. It collects problems and continues as long as entries can be applied.
  */
-import { apply, beginEntry, leaderOf } from '../apply.ts';
-import type { ElectionCause, Entry, LedgerEvent } from '../model/events.ts';
+import { apply, beginEntry, leaderOf } from '../fleet/apply.ts';
+import type { ElectionCause, Entry, LedgerEvent } from '../base/events.ts';
 import { NewerFormat } from '../formats/format.ts';
 import { violations } from './invariants.ts';
-import { historyProblems } from '../features/features.ts';
-import type { Restored } from '../snapshot/snapshot.ts';
-import { emptyState, isEnded, type FleetState, type EndStatus } from '../model/state.ts';
-import type { Charts } from '../model/transitions.ts';
+import { historyProblems } from '../fleet/features.ts';
+import type { Restored } from '../fleet/snapshot.ts';
+import { emptyState, isEnded, type FleetState, type EndStatus } from '../base/state.ts';
+import type { Charts } from '../base/transitions.ts';
 import { LimitAudit } from '../limits/audit.ts';
 
 export interface TermRecord {

@@ -2,14 +2,14 @@
  * The invariants that hold between decisions: I4, I5 and the internal consistency of each record. The checks are thorough and
  * slow; the simulation and the tests run them after every entry.
  */
-import { measured, valuesIn } from '../model/bytes.ts';
-import { isKeptAsFailed } from '../retention/ended-tasks.ts';
+import { measured, valuesIn } from '../base/bytes.ts';
+import { isKeptAsFailed } from '../base/ended-tasks.ts';
 import { waitingAloneOn } from '../tasks/running-alone.ts';
-import type { LedgerEvent } from '../model/events.ts';
-import type { InvariantCheck, Touched } from '../features/feature.ts';
-import { checkFeatures } from '../features/features.ts';
-import { endStatuses, isOneOf } from '../model/statuses.ts';
-import { isAscending, isEach } from './queues.ts';
+import type { LedgerEvent } from '../base/events.ts';
+import type { InvariantCheck, Touched } from '../base/feature.ts';
+import { checkFeatures } from '../fleet/features.ts';
+import { endStatuses, isOneOf } from '../base/statuses.ts';
+import { isAscending, isEach } from '../base/queue-checks.ts';
 import {
   attemptKey,
   currentAttempt,
@@ -23,7 +23,7 @@ import {
   type Member,
   type Task,
   type TaskStatus,
-} from '../model/state.ts';
+} from '../base/state.ts';
 
 /**
  * Describes every violated invariant. `since` holds the events applied since the last check, if known; each agent assigned a task

@@ -4,8 +4,8 @@
  *
  * As on the wire, `undefined` and null are equivalent.
  */
-import { IdMap, IdSet, type Ids } from '../model/id-map.ts';
-import type { FleetState } from '../model/state.ts';
+import { IdMap, IdSet, type Ids } from '../base/id-map.ts';
+import type { FleetState } from '../base/state.ts';
 
 export function canonical(state: FleetState): string {
   return JSON.stringify(plain(state));

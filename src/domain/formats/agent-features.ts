@@ -4,7 +4,7 @@
  */
 import { isIdName } from '../../lib/parse/name.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
-import type { Member } from '../model/state.ts';
+import type { Member } from '../base/state.ts';
 
 /** What each feature lets an agent receive. */
 const descriptions = {

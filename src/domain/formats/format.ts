@@ -6,10 +6,10 @@
  * names its `format` in `eventTable`. See docs/guides/upgrade.md.
  */
 import { namesAndRest } from '../../lib/name-list.ts';
-import { refused, type DecisionContext, type Refusal } from '../model/decision.ts';
-import { ConclaveError } from '../model/errors.ts';
-import { isPresent, type Member } from '../model/state.ts';
-import { FORMAT_LATEST } from './format-numbers.ts';
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import { ConclaveError } from '../base/errors.ts';
+import { isPresent, type Member } from '../base/state.ts';
+import { FORMAT_LATEST } from '../base/format-numbers.ts';
 
 /** The highest format that a process with this `formatMax` setting announces and writes. */
 export function supportedFormat({ formatMax }: { readonly formatMax: number }): number {

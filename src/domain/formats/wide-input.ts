@@ -1,9 +1,9 @@
 /** Names and keys that an earlier release refuses. Most need format 3, because a 0.2.0 leader could not deliver work that has them. */
 import { isIdName } from '../../lib/parse/name.ts';
 import { hasReservedKey, reservedKeys } from '../../lib/reserved-keys.ts';
-import { refused, type DecisionContext, type Refusal } from '../model/decision.ts';
-import type { Profile, ProposalSpec } from '../model/events.ts';
-import type { AgentId } from '../model/ids.ts';
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import type { Profile, ProposalSpec } from '../base/events.ts';
+import type { AgentId } from '../base/ids.ts';
 import { obstacleTo, requireFormat } from './format.ts';
 
 const FORMAT = 3;

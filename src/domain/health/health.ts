@@ -13,9 +13,9 @@ import {
   type Ability,
   missingFeatures,
 } from '../placement/ability.ts';
-import type { Requirement } from '../placement/waiting.ts';
+import type { Requirement } from '../placement/pending-task.ts';
 import { present } from '../../lib/tense.ts';
-import { problemReason, type WorkProblem } from './work-problems.ts';
+import { problemReason, type WorkProblem } from '../base/work-problems.ts';
 import { featuresText, type AgentFeature } from '../formats/agent-features.ts';
 
 export interface Health {

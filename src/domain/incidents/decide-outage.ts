@@ -1,5 +1,5 @@
 /** Decides which part of an outage that a leader has observed is recorded. */
-import type { DecisionContext } from '../model/decision.ts';
+import type { DecisionContext } from '../base/decision.ts';
 import { endOfOutage, INCIDENTS_FORMAT, type OutageFields } from './incidents-model.ts';
 
 /** Shorter interruptions are ordinary: a switch to another server, or an append that is resent. */

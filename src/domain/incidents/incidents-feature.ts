@@ -1,5 +1,5 @@
 /** How outages are applied and checked. */
-import type { Feature } from '../features/feature.ts';
+import type { Feature } from '../base/feature.ts';
 import { endOfOutage, INCIDENTS_MAX } from './incidents-model.ts';
 
 export const incidentsFeature: Feature<'incidents'> = {

@@ -1,9 +1,9 @@
 /** Outages of NATS, deaths and pauses. The state keeps the latest of each, as it keeps terms, so that they outlive their entries. */
 import { duration } from '../../lib/duration.ts';
-import { defineModel, type EventDescription } from '../features/feature-model.ts';
-import { column, rowOf, type RowCodec } from '../features/rows.ts';
-import type { StatePart } from '../features/state-parts.ts';
-import type { Asked } from '../model/request-fields.ts';
+import { defineModel, type EventDescription } from '../base/feature-model.ts';
+import { column, rowOf, type RowCodec } from '../base/rows.ts';
+import type { StatePart } from '../base/state-parts.ts';
+import type { Asked } from '../base/request-fields.ts';
 
 export const INCIDENTS_FORMAT = 3;
 /** Of outages, and of each type of incident. */

@@ -1,6 +1,6 @@
 /** Adds a death, or the start or end of an operator's pause, to the state's list of incidents. */
 import { truncated } from '../../lib/cut-text.ts';
-import type { FleetState } from '../model/state.ts';
+import type { FleetState } from '../base/state.ts';
 import { INCIDENTS_FORMAT, INCIDENTS_MAX, type Incident } from './incidents-model.ts';
 
 const REASON_MAX = 120;

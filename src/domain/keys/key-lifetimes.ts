@@ -5,14 +5,14 @@
  *
  * `state.keys` stays in order of expiry: a key moves to the end when its work ends, and when it would expire while its work is open.
  */
-import { keyBytes } from '../model/bytes.ts';
-import { idsIn } from '../model/id-runs.ts';
-import { chainOf, type ProposalId, type TaskId } from '../model/ids.ts';
-import { isEnded, type FleetState, type Remembered } from '../model/state.ts';
+import { keyBytes } from '../base/bytes.ts';
+import { idsIn } from '../base/id-runs.ts';
+import { chainOf, type ProposalId, type TaskId } from '../base/ids.ts';
+import { isEnded, type FleetState, type Remembered } from '../base/state.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { KEYED_MESSAGES_KEPT } from '../durable/bounds.ts';
-import { latestIdOf, latestOf } from '../lifetime/chains.ts';
-import type { MessageReceipt } from '../model/request-fields.ts';
+import { KEYED_MESSAGES_KEPT } from '../base/workflow-bounds.ts';
+import { latestIdOf, latestOf } from '../workflows/chains.ts';
+import type { MessageReceipt } from '../base/request-fields.ts';
 
 type WorkId = TaskId | ProposalId;
 type KeyState = Omit<FleetState, 'bytes'>;

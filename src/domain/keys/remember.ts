@@ -1,7 +1,7 @@
 /** Records the result of a request under its key. */
-import { keyBytes } from '../model/bytes.ts';
-import type { RequestKey } from '../model/request-fields.ts';
-import type { FleetState, Remembered } from '../model/state.ts';
+import { keyBytes } from '../base/bytes.ts';
+import type { RequestKey } from '../base/request-fields.ts';
+import type { FleetState, Remembered } from '../base/state.ts';
 import { addKey } from './key-lifetimes.ts';
 
 export function remember(

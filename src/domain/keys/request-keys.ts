@@ -2,10 +2,10 @@
  * Request deduplication by caller-supplied key. A request key, which covers the retries of one call, lives for `requestWindowMs`.
  * An idempotency key lives as `key-lifetimes.ts` describes. Each kind has its own store.
  */
-import { refused, type DecisionContext, type Refusal } from '../model/decision.ts';
-import type { RequestKey } from '../model/events.ts';
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import type { RequestKey } from '../base/events.ts';
 import { liveKey } from './key-lifetimes.ts';
-import type { Remembered } from '../model/state.ts';
+import type { Remembered } from '../base/state.ts';
 
 /** A key with the digest of its request body. */
 export type NamedRequest = Omit<RequestKey, 'expiresAt'>;

@@ -1,5 +1,5 @@
 /** Election ranking: score = priority + health − load. The smallest id wins a tie. */
-import type { Candidate } from '../model/events.ts';
+import type { Candidate } from '../base/events.ts';
 
 export function scoreOf(of: { priority: number; health: number; load: number }): number {
   return of.priority + of.health - of.load;

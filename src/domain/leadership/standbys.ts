@@ -3,7 +3,7 @@
  * standby stays unless it is gone or clearly outranked, because loads fluctuate and each new standby must catch up with the
  * ledger.
  */
-import type { Candidate } from '../model/events.ts';
+import type { Candidate } from '../base/events.ts';
 import { outranks } from './score.ts';
 import type { Settings } from '../settings/settings.ts';
 

@@ -1,5 +1,5 @@
 /** How assignments and the passing of ledger time change the windows of rate limits. The windows count in `keptBytesMax`. */
-import type { FleetState } from '../model/state.ts';
+import type { FleetState } from '../base/state.ts';
 import { limitsOf } from './limits.ts';
 import { costOf, countedScopeOf, type Scoped } from './scopes.ts';
 import { EMPTY_WINDOW, isExpired, windowBytes, withStart } from './window.ts';

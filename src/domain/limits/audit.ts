@@ -1,8 +1,8 @@
 /** Checks that no assignment in a recorded ledger exceeds a limit. It logs every start, and does not trust the state's windows. */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { Heap } from '../../lib/heap.ts';
-import type { LedgerEvent } from '../model/events.ts';
-import type { FleetState, Task } from '../model/state.ts';
+import type { LedgerEvent } from '../base/events.ts';
+import type { FleetState, Task } from '../base/state.ts';
 import { ruleText, type FleetLimit } from './limits-model.ts';
 import { limitsOf } from './limits.ts';
 import { RunningCounts } from './running-counts.ts';

@@ -7,13 +7,13 @@ import {
   type DecisionContext,
   type Refusal,
   type Verdict,
-} from '../model/decision.ts';
-import type { Task } from '../model/state.ts';
+} from '../base/decision.ts';
+import type { Task } from '../base/state.ts';
 import { ruleText, type LimitRule } from './limits-model.ts';
 import { exceededLimitOf } from './limits.ts';
 import { scopeProblem } from './scope-names.ts';
 import { costOf } from './scopes.ts';
-import { endFailed } from '../lifetime/cleanup.ts';
+import { endFailed } from '../tasks/cleanup.ts';
 
 export const LIMITS_MAX = 1_000;
 

@@ -1,7 +1,7 @@
 /** How the events of limits are applied and checked. `audit.ts` checks each assignment of a recorded ledger. */
-import type { AppliedChanges, Feature, InvariantCheck } from '../features/feature.ts';
-import type { EventType } from '../model/events.ts';
-import type { FleetState } from '../model/state.ts';
+import type { AppliedChanges, Feature, InvariantCheck } from '../base/feature.ts';
+import type { EventType } from '../base/events.ts';
+import type { FleetState } from '../base/state.ts';
 import type { FleetLimit } from './limits-model.ts';
 import { limitsOf, startedIn } from './limits.ts';
 import { handlersOf } from './lingering.ts';

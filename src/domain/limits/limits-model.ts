@@ -1,10 +1,10 @@
 /** The events and state of limits. */
 import { exactDuration } from '../../lib/parse/duration.ts';
-import { defineModel } from '../features/feature-model.ts';
-import { column, rowOf, type Column } from '../features/rows.ts';
-import { recordMap } from '../features/state-parts.ts';
-import { broken, Fields } from '../model/fields.ts';
-import type { Asked } from '../model/request-fields.ts';
+import { defineModel } from '../base/feature-model.ts';
+import { column, rowOf, type Column } from '../base/rows.ts';
+import { recordMap } from '../base/state-parts.ts';
+import { broken, Fields } from '../base/fields.ts';
+import type { Asked } from '../base/request-fields.ts';
 import type { Window } from './window.ts';
 
 export interface Rate {

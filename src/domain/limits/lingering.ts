@@ -2,8 +2,8 @@
  * Handlers that outlive their attempt count in `running` limits until they return. Retention may drop their task before that, so
  * the state then keeps the task's scopes (format 3).
  */
-import type { AgentId } from '../model/ids.ts';
-import { attemptKey, partsOfKey, type FleetState, type Member, type Task } from '../model/state.ts';
+import type { AgentId } from '../base/ids.ts';
+import { attemptKey, partsOfKey, type FleetState, type Member, type Task } from '../base/state.ts';
 import { groupOf, type Scoped } from './scopes.ts';
 
 /** Stands for a task that was dropped in format 2. It counts only in `*`. */

@@ -2,9 +2,9 @@
  * How many handlers run in each scope. The counts are an index over the members' attempts and are never stored: each update reads
  * the state, and a new leader recounts. So a place cannot leak or be freed twice.
  */
-import { memberOf, taskOf, type LedgerEvent } from '../model/events.ts';
-import type { AgentId } from '../model/ids.ts';
-import { currentAttempt, type FleetState, type Member, type Task } from '../model/state.ts';
+import { memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
+import type { AgentId } from '../base/ids.ts';
+import { currentAttempt, type FleetState, type Member, type Task } from '../base/state.ts';
 import { lingeringTasksOf } from './lingering.ts';
 import { groupOf, sharedScopesOf, type Scoped } from './scopes.ts';
 

@@ -2,7 +2,7 @@
  * Scopes: the names by which limits and pauses select tasks. `*` is all tasks, `type:scan` and `capability:gpu` select by
  * requirement, `tenant:acme` is one group, and `tenant:*` is each group of that kind.
  */
-import type { TaskSpec } from '../model/events.ts';
+import type { TaskSpec } from '../base/events.ts';
 
 /** The fields of a task that determine its scopes. */
 export type Scoped = Pick<TaskSpec, 'type' | 'requiredCapabilities' | 'options'>;

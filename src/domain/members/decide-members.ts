@@ -1,12 +1,12 @@
 /** Decisions about members: join, update, drain, leave, death and removal. */
-import { accepted, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
+import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
 import { settleWithout } from '../votes/decide-proposals.ts';
 import { lose, startAccepted, takeBack } from '../tasks/decide-attempts.ts';
-import type { Loss, Profile } from '../model/events.ts';
-import type { AgentId, Incarnation } from '../model/ids.ts';
-import { resumableOf } from '../tasks/late-results.ts';
+import type { Loss, Profile } from '../base/events.ts';
+import type { AgentId, Incarnation } from '../base/ids.ts';
+import { resumableOf } from '../reports/late-results.ts';
 import { lossAtDeathOf } from '../tasks/running-alone.ts';
-import { isPresent, presentMember, type Member } from '../model/state.ts';
+import { isPresent, presentMember, type Member } from '../base/state.ts';
 import { requireFormatOfProfile } from '../formats/wide-input.ts';
 
 export interface JoinRequest {

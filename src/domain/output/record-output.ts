@@ -1,12 +1,12 @@
 /** Stores what an agent's report says about the attempt's output. */
 import { present } from '../../lib/assert.ts';
 import { lastBytes } from '../../lib/cut-text.ts';
-import type { DecisionContext } from '../model/decision.ts';
-import type { EventOf } from '../model/events.ts';
-import type { TaskId } from '../model/ids.ts';
-import type { FleetState } from '../model/state.ts';
-import { valueBytes } from '../model/value-bytes.ts';
-import { addGrowth } from '../retention/ended-tasks.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { EventOf } from '../base/events.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { FleetState } from '../base/state.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { addGrowth } from '../base/ended-tasks.ts';
 import {
   LOG_TAIL_BYTES,
   OUTPUT_RECORDS_MAX,

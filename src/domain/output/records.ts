@@ -2,9 +2,9 @@
  * What the ledger knows about a task's output (format 3). The pieces never pass through it. It has their number, so that a reader
  * can tell what it missed and what a retry withdraws even if the agent is gone, and the end of a failed attempt's log.
  */
-import { valueBytes } from '../model/value-bytes.ts';
-import { column, rowOf } from '../features/rows.ts';
-import type { AgentId } from '../model/ids.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { column, rowOf } from '../base/rows.ts';
+import type { AgentId } from '../base/ids.ts';
 
 /** Records kept per task. A reader that is further behind gets a gap. */
 export const OUTPUT_RECORDS_MAX = 32;

@@ -1,5 +1,5 @@
 /** How the events of pauses are applied and checked. */
-import type { Feature } from '../features/feature.ts';
+import type { Feature } from '../base/feature.ts';
 import { keepIncident } from '../incidents/keep-incident.ts';
 import { endPauseIfDue } from './timed-pauses.ts';
 

@@ -1,8 +1,8 @@
 /** The events and state of pauses. */
-import { defineModel } from '../features/feature-model.ts';
-import { column, rowOf, type RowCodec } from '../features/rows.ts';
-import { recordMap } from '../features/state-parts.ts';
-import type { Asked } from '../model/request-fields.ts';
+import { defineModel } from '../base/feature-model.ts';
+import { column, rowOf, type RowCodec } from '../base/rows.ts';
+import { recordMap } from '../base/state-parts.ts';
+import type { Asked } from '../base/request-fields.ts';
 
 export const PAUSES_MAX = 1_000;
 

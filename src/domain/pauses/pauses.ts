@@ -3,17 +3,11 @@
  * `type:scan`, `capability:gpu`, `tenant:acme`, `tenant:*`, or `*` for all tasks. `schedule:nightly` stops a
  * schedule's ticks. Any other name is an agent id.
  */
-import {
-  accepted,
-  refused,
-  refusedLastingly,
-  type DecisionContext,
-  type Verdict,
-} from '../model/decision.ts';
+import { accepted, refused, refusedLastingly, type DecisionContext, type Verdict } from '../base/decision.ts';
 import { decideDrain, decideResume } from '../members/decide-members.ts';
-import type { AgentId } from '../model/ids.ts';
-import type { FleetState, Pause } from '../model/state.ts';
-import type { Requirement } from '../placement/waiting.ts';
+import type { AgentId } from '../base/ids.ts';
+import type { FleetState, Pause } from '../base/state.ts';
+import type { Requirement } from '../placement/pending-task.ts';
 import { TYPE_SYNTAX } from '../../lib/parse/name.ts';
 import { requireFormatOfName } from '../formats/wide-input.ts';
 import { requireFormat } from '../formats/format.ts';

@@ -1,6 +1,6 @@
 /** Pauses that a handler requests with `RetryLater`. They end by themselves, and never shorten or end another pause. Format 3. */
-import type { DecisionContext } from '../model/decision.ts';
-import type { TaskSpec } from '../model/events.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { TaskSpec } from '../base/events.ts';
 import { isFullOf } from './pauses-model.ts';
 import { EVERYTHING, isKindScope, scopesOf } from '../limits/scopes.ts';
 

@@ -1,10 +1,10 @@
 /** Which tasks an agent can take, given its profile and the largest message it can receive. */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { versionIn, versionsKeyOf, type AnnouncedVersions, type VersionsOf } from '../versions/versions.ts';
-import type { Profile } from '../model/events.ts';
+import type { Profile } from '../base/events.ts';
 import type { MaxPayloadOf } from './message-size.ts';
-import { isPresent, type FleetState, type Member } from '../model/state.ts';
-import type { Requirement } from './waiting.ts';
+import { isPresent, type FleetState, type Member } from '../base/state.ts';
+import type { Requirement } from './pending-task.ts';
 import { type AgentFeature, type FeaturesOf } from '../formats/agent-features.ts';
 
 /** The properties of an agent that determine which tasks it can take. */

@@ -1,6 +1,6 @@
 /** Assigns pending tasks to agents that have free slots. */
 import { assignedVersion } from '../versions/decide-versions.ts';
-import type { DecisionContext } from '../model/decision.ts';
+import type { DecisionContext } from '../base/decision.ts';
 import { interrupt } from '../tasks/decide-attempts.ts';
 import type { Placement } from './placement.ts';
 import { failIfOverpriced } from '../limits/decide-limits.ts';

@@ -4,19 +4,19 @@ import { presentAbilities, type Announcements } from './ability.ts';
 import { versionLackText, versionRemedy } from '../versions/version-text.ts';
 import { FIRST_VERSION, versionIn, type AnnouncedVersions } from '../versions/versions.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { errorText } from '../model/error-text.ts';
+import { errorText } from '../base/error-text.ts';
 import type { AskedPeople, Chance, Explanation, Obstacle, ObstacleKind } from './explanation.ts';
 import { lackOf, tooLargeText } from '../health/health.ts';
 import { emptiedFor, mustRunAlone, waitingAloneOn } from '../tasks/running-alone.ts';
-import { holdText } from '../limits/holds.ts';
+import { holdText } from '../pauses/holds.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
-import { currentAttempt, usedSlots, type FleetState, type Member, type Task } from '../model/state.ts';
-import { requirementOf, type Requirement } from './waiting.ts';
+import { currentAttempt, usedSlots, type FleetState, type Member, type Task } from '../base/state.ts';
+import { requirementOf, type Requirement } from './pending-task.ts';
 import { featuresRemedy, featuresText, type AgentFeature } from '../formats/agent-features.ts';
 import { expiryOf } from '../tasks/expiry.ts';
 import { RETRY_LATER, roomWaitOf } from '../capacity/room-wait.ts';
-import { suspensionText } from '../durable/suspension-text.ts';
-import { cleanupDeadlineOf } from '../lifetime/cleanup.ts';
+import { suspensionText } from '../workflows/suspension-text.ts';
+import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
 
 /** The input for the text. `chances` covers all agents, not only the listed ones. */
 export type Facts = Omit<Explanation, 'text'> &

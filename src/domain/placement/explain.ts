@@ -29,7 +29,7 @@ import {
   otherCodeText,
   versionText,
 } from './explain-text.ts';
-import type { People } from '../model/events.ts';
+import type { People } from '../base/events.ts';
 import type {
   Ahead,
   AskedPeople,
@@ -54,9 +54,9 @@ import {
   type MemberStatus,
   type Proposal,
   type Task,
-} from '../model/state.ts';
-import { goesFirst, requirementOf, signatureOf } from './waiting.ts';
-import { holdsOf } from '../limits/holds.ts';
+} from '../base/state.ts';
+import { goesFirst, requirementOf, signatureOf } from './pending-task.ts';
+import { holdsOf } from '../pauses/holds.ts';
 import { groupOf } from '../limits/scopes.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
 

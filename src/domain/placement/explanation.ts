@@ -1,7 +1,7 @@
-/** The explanation of a task's status. `explain.ts` builds it; `src/wire/explanation.ts` defines its wire form. */
-import type { AgentId, ProposalId, TaskId } from '../model/ids.ts';
-import type { MemberStatus, TaskStatus } from '../model/state.ts';
-import type { Hold } from '../limits/holds.ts';
+/** The explanation of a task's status. `explain.ts` builds it; `src/wire/views/explanation.ts` defines its wire form. */
+import type { AgentId, ProposalId, TaskId } from '../base/ids.ts';
+import type { MemberStatus, TaskStatus } from '../base/state.ts';
+import type { Hold } from '../pauses/holds.ts';
 
 export type ObstacleKind = 'handler' | 'capability' | 'slots' | 'apart' | Exclude<MemberStatus, 'alive'>;
 

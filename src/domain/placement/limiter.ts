@@ -8,10 +8,10 @@ import { KeyedHeap } from '../../lib/heap.ts';
 import { exceededLimitOf, roomAtIn } from '../limits/limits.ts';
 import { RunningCounts } from '../limits/running-counts.ts';
 import { costOf, isGroupScope, isKindScope, kindScopeOf, scopesOf } from '../limits/scopes.ts';
-import type { LedgerEvent } from '../model/events.ts';
-import type { FleetState, Task } from '../model/state.ts';
+import type { LedgerEvent } from '../base/events.ts';
+import type { FleetState, Task } from '../base/state.ts';
 import { firstTask, scopesOfQueue, type Bucket, type Queue, type Queues } from './queues.ts';
-import type { Waiting } from './waiting.ts';
+import type { Waiting } from './pending-task.ts';
 
 interface Reservation {
   readonly task: Waiting;

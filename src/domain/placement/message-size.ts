@@ -3,8 +3,8 @@
  * hub when a larger message arrives over it.
  */
 import { utf8Length } from '../../lib/utf8-length.ts';
-import type { TaskSpec } from '../model/events.ts';
-import type { Member } from '../model/state.ts';
+import type { TaskSpec } from '../base/events.ts';
+import type { Member } from '../base/state.ts';
 
 /** Every agent is assumed to receive this much, also before its first heartbeat has said how much. */
 export const RECEIVABLE_BYTES = 8_192;

@@ -1,7 +1,7 @@
 /** Keeps a task from the code that did not know its stored state, for as long as an agent with other code is present. */
 import { codeIn } from '../versions/versions.ts';
 import { canTake, type PresentAbility } from './ability.ts';
-import type { Requirement } from './waiting.ts';
+import type { Requirement } from './pending-task.ts';
 
 const none: ReadonlySet<string> = new Set();
 

@@ -12,7 +12,7 @@ import { Heap } from '../../lib/heap.ts';
 import { groupOf, isGroupScope, isKindScope, kindScopeOf, sharedScopesOf } from '../limits/scopes.ts';
 import { mustRunAlone } from '../tasks/running-alone.ts';
 import { Turns, type TurnTaker } from './turns.ts';
-import { requirementOf, signatureOf, variantOf, type Requirement, type Waiting } from './waiting.ts';
+import { requirementOf, signatureOf, variantOf, type Requirement, type Waiting } from './pending-task.ts';
 
 export interface Queue {
   readonly signature: string;

@@ -1,6 +1,6 @@
 /** Orders agents for placement. A `Room` describes an agent that has a free slot. */
-import type { AgentId } from '../model/ids.ts';
-import { currentAttempt, usedSlots, type FleetState, type Member } from '../model/state.ts';
+import type { AgentId } from '../base/ids.ts';
+import { currentAttempt, usedSlots, type FleetState, type Member } from '../base/state.ts';
 
 export interface Room {
   readonly key: AgentId;

@@ -1,13 +1,13 @@
 /** Retention decisions. Only ended records are dropped, oldest first. */
 import { present } from '../../lib/assert.ts';
-import type { DecisionContext } from '../model/decision.ts';
-import type { ProposalId, TaskId } from '../model/ids.ts';
-import { DROP_BATCH_MAX, oldestToDrop, type Kept } from './retention.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { ProposalId, TaskId } from '../base/ids.ts';
+import { DROP_BATCH_MAX, oldestToDrop, type Kept } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
-import type { FleetState } from '../model/state.ts';
+import type { FleetState } from '../base/state.ts';
 import { keptTasks, type TaskRetentionSettings } from './task-retention.ts';
 import { clientsBytesMaxOf, usedBytesOf, type LimitedState } from '../capacity/capacity.ts';
-import { bytesWithGate } from '../model/bytes.ts';
+import { bytesWithGate } from '../base/bytes.ts';
 
 export type RetentionSettings = TaskRetentionSettings &
   Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;

@@ -3,11 +3,11 @@
  * results may use free room, and a task stays while a client waits for its outcome.
  */
 import { present } from '../../lib/assert.ts';
-import { bytesWithGate } from '../model/bytes.ts';
-import type { TaskId } from '../model/ids.ts';
-import { slackBytesOf, slackOf, type Kept } from './retention.ts';
+import { bytesWithGate } from '../base/bytes.ts';
+import type { TaskId } from '../base/ids.ts';
+import { slackBytesOf, slackOf, type Kept } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
-import type { FleetState } from '../model/state.ts';
+import type { FleetState } from '../base/state.ts';
 import { FIRST_SAVE_SHARE, usedBytesOf } from '../capacity/capacity.ts';
 
 export type TaskRetentionSettings = Pick<

@@ -1,8 +1,8 @@
 /** How ledger events change schedules. */
 import { present } from '../../lib/assert.ts';
-import type { Feature } from '../features/feature.ts';
-import type { TaskId } from '../model/ids.ts';
-import type { EndStatus, FleetState, Task } from '../model/state.ts';
+import type { Feature } from '../base/feature.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { EndStatus, FleetState, Task } from '../base/state.ts';
 import { indexRun } from './open-runs.ts';
 import {
   isCron,

@@ -2,7 +2,7 @@
  * Tick times. Cron expressions and time zones are evaluated by a `Calendar`, which the runtime passes in. Only decisions and views
  * use it: events record the resulting times, so replay depends on neither the cron library nor time zone data.
  */
-import type { FieldProblem } from '../model/errors.ts';
+import type { FieldProblem } from '../base/errors.ts';
 import { isCron, type Cron, type Timing } from './schedule.ts';
 
 /** Consecutive ticks. */

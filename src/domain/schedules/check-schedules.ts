@@ -1,7 +1,7 @@
 /** The invariants of schedules, and the checks of a recorded ledger. Together they show that each tick has exactly one task or skip. */
-import type { Feature, InvariantCheck } from '../features/feature.ts';
-import type { Entry, EventOf } from '../model/events.ts';
-import { isEnded, type FleetState } from '../model/state.ts';
+import type { Feature, InvariantCheck } from '../base/feature.ts';
+import type { Entry, EventOf } from '../base/events.ts';
+import { isEnded, type FleetState } from '../base/state.ts';
 import { isPaused, wouldOverlap } from './decide-ticks.ts';
 import { isBlocked } from './schedule.ts';
 

@@ -1,7 +1,7 @@
 /** Records the NATS server's clock for cron schedules, so that they do not depend on the clock of any leader. */
 import { present } from '../../lib/assert.ts';
-import type { DecisionContext } from '../model/decision.ts';
-import type { FleetState } from '../model/state.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { FleetState } from '../base/state.ts';
 import { isCron } from './schedule.ts';
 
 /** A reading within this distance of the recorded offset is not recorded. */

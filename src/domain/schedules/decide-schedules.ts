@@ -12,9 +12,9 @@ import {
   type DecisionContext,
   type Refusal,
   type Verdict,
-} from '../model/decision.ts';
-import { invalid } from '../model/errors.ts';
-import type { TaskId } from '../model/ids.ts';
+} from '../base/decision.ts';
+import { invalid } from '../base/errors.ts';
+import type { TaskId } from '../base/ids.ts';
 import { refusalOfTask } from '../tasks/decide-tasks.ts';
 import { refusalOf } from '../votes/decide-proposals.ts';
 import { tickAfter } from './calendar.ts';

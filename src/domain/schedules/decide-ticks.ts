@@ -1,8 +1,8 @@
 /** Decides the ticks that are due: each gets one task, or is counted as skipped. */
 import { present } from '../../lib/assert.ts';
-import type { DecisionContext } from '../model/decision.ts';
-import type { TaskId } from '../model/ids.ts';
-import type { FleetState } from '../model/state.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { FleetState } from '../base/state.ts';
 import { refusalOfTask, submitTick, type TaskRequest } from '../tasks/decide-tasks.ts';
 import { tickAfter, ticksFrom, type Calendar } from './calendar.ts';
 import { isClockCurrent } from './decide-clock.ts';

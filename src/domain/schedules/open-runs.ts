@@ -4,8 +4,8 @@
  */
 import { present } from '../../lib/assert.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import type { TaskId } from '../model/ids.ts';
-import type { FleetState, Task } from '../model/state.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { FleetState, Task } from '../base/state.ts';
 
 type Indexed = Pick<FleetState, 'tasks' | 'openRuns'>;
 

@@ -1,8 +1,8 @@
 /** The problems of schedules that the fleet's status reports. */
 import { assertNever } from '../../lib/assert.ts';
 import { duration } from '../../lib/duration.ts';
-import { commandText, nameList, type WorkProblem } from '../health/work-problems.ts';
-import type { FleetState } from '../model/state.ts';
+import { commandText, nameList, type WorkProblem } from '../base/work-problems.ts';
+import type { FleetState } from '../base/state.ts';
 import type { Calendar } from './calendar.ts';
 import { tickDueAt } from './decide-ticks.ts';
 import { troubleOf, type ScheduleTrouble } from './streaks.ts';

@@ -6,8 +6,8 @@
  */
 import { fullDuration } from '../../lib/duration.ts';
 import type { StoredOptions } from '../tasks/stored-options.ts';
-import type { TaskId } from '../model/ids.ts';
-import type { endStatuses } from '../model/statuses.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { endStatuses } from '../base/statuses.ts';
 
 export const SCHEDULES_MAX = 1_000;
 export const EVERY_MS_MIN = 1_000;

@@ -1,5 +1,5 @@
 /** How the events of schedules are applied, timed and checked. */
-import type { Feature, TimerSource } from '../features/feature.ts';
+import type { Feature, TimerSource } from '../base/feature.ts';
 import { applySchedule } from './apply-schedule.ts';
 import { checkSchedules, checkTickTasks, scheduleHistory } from './check-schedules.ts';
 import { decideTicks, tickDueAt } from './decide-ticks.ts';

@@ -1,11 +1,11 @@
 /** The events and state of schedules. A schedule's pause is an ordinary pause named `schedule:NAME`. */
 import { counted } from '../../lib/counted.ts';
 import { duration } from '../../lib/duration.ts';
-import { defineModel } from '../features/feature-model.ts';
-import { column, rowOf, type Column } from '../features/rows.ts';
-import { recordMap } from '../features/state-parts.ts';
-import type { TaskId } from '../model/ids.ts';
-import type { Asked } from '../model/request-fields.ts';
+import { defineModel } from '../base/feature-model.ts';
+import { column, rowOf, type Column } from '../base/rows.ts';
+import { recordMap } from '../base/state-parts.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { Asked } from '../base/request-fields.ts';
 import {
   skipCauses,
   timingText,

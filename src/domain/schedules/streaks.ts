@@ -1,6 +1,6 @@
 /** Finds a schedule that does not get its work done: its runs keep failing, or its ticks keep being skipped. */
-import { holdsOf } from '../limits/holds.ts';
-import type { FleetState, Task } from '../model/state.ts';
+import { holdsOf } from '../pauses/holds.ts';
+import type { FleetState, Task } from '../base/state.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
 import { tickAfter, type Calendar } from './calendar.ts';
 import { isPaused, wouldOverlap } from './decide-ticks.ts';

@@ -2,10 +2,10 @@
  * A fleet's settings: their defaults and the constraints between them. `setting-notes.ts` gives each one's meaning, unit and
  * rationale, and docs/reference/limits.md is generated from it.
  */
-import { invalidFields, type FieldProblem } from '../model/errors.ts';
-import { FORMAT_BASE, FORMAT_LATEST } from '../formats/format-numbers.ts';
-import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN } from '../members/pace.ts';
-import { DECIDED_BYTES_PARTS, ENDED_BYTES_PARTS, slackOf } from '../retention/retention.ts';
+import { invalidFields, type FieldProblem } from '../base/errors.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-numbers.ts';
+import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN } from './pace.ts';
+import { DECIDED_BYTES_PARTS, ENDED_BYTES_PARTS, slackOf } from './retention.ts';
 
 /** See docs/reference/limits.md for meanings and units. Names that contain `Ms` are in milliseconds. */
 export type Settings = Readonly<typeof defaults>;

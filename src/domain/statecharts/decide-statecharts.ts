@@ -1,7 +1,7 @@
 /** Which shapes of statecharts are stored. A shape is only for display, so none is ever a reason to refuse a report. */
-import type { DecisionContext } from '../model/decision.ts';
-import type { FleetState } from '../model/state.ts';
-import { valueBytes } from '../model/value-bytes.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { FleetState } from '../base/state.ts';
+import { valueBytes } from '../base/value-bytes.ts';
 import {
   CHART_TYPES_MAX,
   chartBytes,

@@ -1,6 +1,6 @@
 /** How the events of statechart shapes are applied and checked. */
-import type { Feature } from '../features/feature.ts';
-import type { FleetState } from '../model/state.ts';
+import type { Feature } from '../base/feature.ts';
+import type { FleetState } from '../base/state.ts';
 import { CHART_TYPES_MAX, chartBytes, withVersion } from './statecharts-model.ts';
 
 function remove({ statecharts, bytes }: FleetState, type: string): void {

@@ -1,8 +1,8 @@
 /** The shapes of users' statecharts: one for each task type and version. The domain does not look inside a shape. */
-import { defineModel } from '../features/feature-model.ts';
-import { column, rowOf } from '../features/rows.ts';
-import { recordMap } from '../features/state-parts.ts';
-import { valueBytes } from '../model/value-bytes.ts';
+import { defineModel } from '../base/feature-model.ts';
+import { column, rowOf } from '../base/rows.ts';
+import { recordMap } from '../base/state-parts.ts';
+import { valueBytes } from '../base/value-bytes.ts';
 
 export const SHAPE_BYTES_MAX = 131_072;
 /** The shapes of all types together. */

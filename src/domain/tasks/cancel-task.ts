@@ -1,12 +1,12 @@
 /** Cancels a task that has not ended. */
-import type { DecisionContext } from '../model/decision.ts';
-import type { Asked } from '../model/events.ts';
-import type { Task } from '../model/state.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { Asked } from '../base/events.ts';
+import type { Task } from '../base/state.ts';
 import { takeBack } from './decide-attempts.ts';
 import { endAtOnce, endCancelled, isActive } from './end-task.ts';
 import { emptiedFor } from './running-alone.ts';
 import { requireFormat } from '../formats/format.ts';
-import { beginCleanup } from '../lifetime/cleanup.ts';
+import { beginCleanup } from './cleanup.ts';
 
 export interface CancelMode {
   /** Ends the task now, without waiting for its cleanup or for its handler to stop. */

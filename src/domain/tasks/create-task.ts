@@ -1,8 +1,8 @@
 /** Turns a validated request into a new task. The caller has checked the limits, the key and the name. */
 import { rememberedKey } from '../keys/request-keys.ts';
-import type { DecisionContext } from '../model/decision.ts';
-import type { EventOf, Naming, TaskSpec } from '../model/events.ts';
-import { timeOrderedId, type TaskId } from '../model/ids.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { EventOf, Naming, TaskSpec } from '../base/events.ts';
+import { timeOrderedId, type TaskId } from '../base/ids.ts';
 import { openProposal, type ProposalRequest } from '../votes/decide-proposals.ts';
 import { storableOptions } from './stored-options.ts';
 

@@ -1,12 +1,12 @@
 /** How an attempt starts, and how it ends without a result: failed, lost or taken back. */
 import { backoffMs } from '../../lib/backoff.ts';
-import type { DecisionContext } from '../model/decision.ts';
-import type { Blame, Loss, TaskError, TaskSpec } from '../model/events.ts';
-import { currentAttempt, type Task } from '../model/state.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { Blame, Loss, TaskError, TaskSpec } from '../base/events.ts';
+import { currentAttempt, type Task } from '../base/state.ts';
 import { interruptionLimitOf, stallHintOf } from './interruptions.ts';
 import { isItsOwn, LOST_UNSTARTED_MAX } from './running-alone.ts';
 import { endCancelled } from './end-task.ts';
-import { endFailed } from '../lifetime/cleanup.ts';
+import { endFailed } from './cleanup.ts';
 
 /** Records that the latest attempt started at `begunAt` (ledger time), but no earlier than it was sent. */
 export function start(context: DecisionContext, task: Task, begunAt: number): void {

@@ -2,13 +2,13 @@
  * Bulk cancel and retry, in steps of one decision each. A step takes the next selected tasks that the change still applies to, so
  * the caller repeats it until a step finds fewer than the maximum.
  */
-import { accepted, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
+import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
 import { decideRetry, isRetriedInBulk } from './decide-retry.ts';
 import { decideCancel } from './decide-tasks.ts';
-import { idsIn, runsOf } from '../model/id-runs.ts';
-import type { TaskId } from '../model/ids.ts';
+import { idsIn, runsOf } from '../base/id-runs.ts';
+import type { TaskId } from '../base/ids.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
-import type { FleetState, Task, TaskStatus } from '../model/state.ts';
+import type { FleetState, Task, TaskStatus } from '../base/state.ts';
 
 /** Maximum number of tasks per step. Together with their proposals, they fit in one entry. */
 export const BULK_STEP_MAX = 1_000;

@@ -1,17 +1,17 @@
 /** Decides a manual retry. It repeats no completed work unless asked to, so failed children are retried in place with their parent. */
 import { namesAndRest } from '../../lib/name-list.ts';
-import { CHILD_FAILED } from '../durable/apply-durable.ts';
-import type { ChildMessage } from '../durable/durable.ts';
-import { isOutdated, unreadFailuresOf, whyUnwanted } from '../durable/failed-children.ts';
-import { forgottenBy, isForgottenKey, stepNamesOf } from '../durable/forgetting.ts';
-import { lacksItsName } from '../durable/names.ts';
+import { CHILD_FAILED } from '../workflows/apply-workflow.ts';
+import type { ChildMessage } from '../workflows/workflow-state.ts';
+import { isOutdated, unreadFailuresOf, whyUnwanted } from '../workflows/failed-children.ts';
+import { forgottenBy, isForgottenKey, stepNamesOf } from '../workflows/forgetting.ts';
+import { lacksItsName } from '../workflows/names.ts';
 import { requireFormat } from '../formats/format.ts';
-import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
-import { invalid } from '../model/errors.ts';
-import type { Blame, Discards } from '../model/events.ts';
-import type { TaskId } from '../model/ids.ts';
-import { currentAttempt, type FleetState, type Task } from '../model/state.ts';
-import { failedBeforeStart } from '../schedules/late-starts.ts';
+import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
+import { invalid } from '../base/errors.ts';
+import type { Blame, Discards } from '../base/events.ts';
+import type { TaskId } from '../base/ids.ts';
+import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
+import { failedBeforeStart } from './late-starts.ts';
 import { noTask } from './missing-task.ts';
 import { wasNotApproved } from './unapproved.ts';
 

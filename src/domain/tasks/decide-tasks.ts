@@ -7,22 +7,22 @@ import {
   type DecisionContext,
   type Refusal,
   type Verdict,
-} from '../model/decision.ts';
+} from '../base/decision.ts';
 import { refusalOf } from '../votes/decide-proposals.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
-import { idsIn, runsOf } from '../model/id-runs.ts';
-import type { TaskId } from '../model/ids.ts';
+import { idsIn, runsOf } from '../base/id-runs.ts';
+import type { TaskId } from '../base/ids.ts';
 import { cancelOpen, type CancelMode } from './cancel-task.ts';
 import { tasksLimitOf, type TaskRequest } from './create-task.ts';
 import { noTask } from './missing-task.ts';
-import { isEnded } from '../model/state.ts';
+import { isEnded } from '../base/state.ts';
 import { requireFormat } from '../formats/format.ts';
 import { formatNeededBy } from './stored-options.ts';
 import { requireFormatOfTasks } from '../formats/wide-input.ts';
 import type { Tick } from '../schedules/schedule.ts';
 import { newWorkLimitOf } from '../capacity/capacity.ts';
-import { latestOf } from '../lifetime/chains.ts';
-import { cancelDescendants, hasOpenDescendants } from '../lifetime/descendants.ts';
+import { latestOf } from '../workflows/chains.ts';
+import { cancelDescendants, hasOpenDescendants } from '../workflows/descendants.ts';
 import { keyedIn, planOf, submitOne } from './submit-task.ts';
 
 export type { TaskRequest };

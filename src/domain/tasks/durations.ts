@@ -1,5 +1,5 @@
 /** How long a task waited and ran, in milliseconds of ledger time. Time spent suspended counts as neither. */
-import type { Attempt, Task } from '../model/state.ts';
+import type { Attempt, Task } from '../base/state.ts';
 
 /** How far the statistics by task type look back: by default, at least, and at most. */
 export const TYPES_WINDOW_MS = 300_000;

@@ -1,12 +1,12 @@
 /** Emits the ends that free a task's name, together with what must be in the same entry. */
-import { messagesToPassOn } from '../durable/durable.ts';
-import { holderOf } from '../durable/names.ts';
-import type { DecisionContext } from '../model/decision.ts';
-import type { EventOf } from '../model/events.ts';
-import type { Task } from '../model/state.ts';
+import { messagesToPassOn } from '../workflows/workflow-state.ts';
+import { holderOf } from '../workflows/names.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { EventOf } from '../base/events.ts';
+import type { Task } from '../base/state.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
 import { createTask, type TaskRequest } from './create-task.ts';
-import { cancelDescendants } from '../lifetime/descendants.ts';
+import { cancelDescendants } from '../workflows/descendants.ts';
 
 type Cancellation = Omit<EventOf<'task.cancelled'>, 'type' | 'id'>;
 

@@ -4,13 +4,13 @@
  * gives the task of a tick an expiry time until it starts.
  */
 import { fullDuration } from '../../lib/duration.ts';
-import type { DecisionContext } from '../model/decision.ts';
-import { errorText } from '../model/error-text.ts';
-import { currentAttempt, type FleetState, type Task } from '../model/state.ts';
-import { latestStartOf } from '../schedules/late-starts.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import { errorText } from '../base/error-text.ts';
+import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
+import { latestStartOf } from './late-starts.ts';
 import { withdrawProposal } from '../votes/decide-proposals.ts';
-import { beginCleanup, endCleanupIfDue } from '../lifetime/cleanup.ts';
-import { cancelDescendants } from '../lifetime/descendants.ts';
+import { beginCleanup, endCleanupIfDue } from './cleanup.ts';
+import { cancelDescendants } from '../workflows/descendants.ts';
 
 /** The code of the task's error. It is not an `ErrorCode`, which clients of 0.2.0 would not know. */
 export const EXPIRED = 'EXPIRED';

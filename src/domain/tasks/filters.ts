@@ -2,10 +2,10 @@
  * The filters that select tasks, in lists and in bulk changes. A row here is the whole definition: the wire schemas, the flags, the
  * HTTP parameters, the MCP tool and the console's URL follow from it. A filter cannot exist without its `matches`.
  */
-import { currentAttempt, type Task } from '../model/state.ts';
+import { currentAttempt, type Task } from '../base/state.ts';
 import { isInGroupScope } from '../limits/scopes.ts';
 import { parseTimeBound } from '../../lib/parse/time-bound.ts';
-import { parsedOrThrow } from '../model/parsed.ts';
+import { parsedOrThrow } from '../base/parsed.ts';
 import { causeIdOf, codesOf } from './root-cause.ts';
 import { errorContains, errorLength, taskContains, taskLength } from './text-search.ts';
 

@@ -4,7 +4,7 @@
  *
  * The counters are part of the state from format 3 on. In format 2 they stay 0, so neither bound is reached.
  */
-import type { Task } from '../model/state.ts';
+import type { Task } from '../base/state.ts';
 
 /** Interruptions beyond `maxRetries` at which a task fails. Above the 22 that `running-alone.ts` may need to isolate a task. */
 export const INTERRUPTIONS_MAX = 25;

@@ -1,6 +1,6 @@
 /** Why an id names no task. An id holds its fleet and its ordinal, so a dropped task can be recognised without keeping anything. */
-import { parseTaskId, type TaskId } from '../model/ids.ts';
-import type { FleetState } from '../model/state.ts';
+import { parseTaskId, type TaskId } from '../base/ids.ts';
+import type { FleetState } from '../base/state.ts';
 
 export function wasDropped(state: FleetState, id: string): boolean {
   if (state.counts.tasksDropped === 0 || state.tasks.has(id as TaskId)) return false;

@@ -11,7 +11,7 @@ import {
   type TaskOptionValues,
 } from './options.ts';
 import { isStoredOption, viewNameOf } from './stored-options.ts';
-import { isRecord } from '../model/fields.ts';
+import { isRecord } from '../base/fields.ts';
 
 type AnyRow = Omit<OptionRow<never>, 'value'> & { readonly value: ValueKind };
 

@@ -5,7 +5,7 @@
 import { VERSION_MAX } from '../versions/versions.ts';
 import type { ValueKindOf } from './option-kinds.ts';
 import { AMOUNT_MAX, GROUP_LENGTH_MAX, GROUP_PATTERN, RESERVED_KIND_PATTERN } from '../limits/scope-names.ts';
-import { NAME_LENGTH_MAX } from '../durable/bounds.ts';
+import { NAME_LENGTH_MAX } from '../base/workflow-bounds.ts';
 
 export interface TaskOptionValues {
   /** From 1 to 10. Tasks with 10 run first. Default 5. */

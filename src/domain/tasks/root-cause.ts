@@ -1,6 +1,6 @@
 /** Groups failures: two tasks failed for the same cause if they have the same type and their innermost errors are alike. */
 import { firstCharacters } from '../../lib/cut-text.ts';
-import type { ErrorCause, TaskError } from '../model/events.ts';
+import type { ErrorCause, TaskError } from '../base/events.ts';
 
 /** Only this many characters of a message's first line are compared. */
 const COMPARED_MAX = 200;

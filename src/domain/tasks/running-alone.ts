@@ -3,7 +3,7 @@
  * against none of them. A task that is repeatedly lost that way gets an agent to itself. If that agent dies too, the cause is the
  * task or an accident, and the loss counts against the task.
  */
-import type { Loss } from '../model/events.ts';
+import type { Loss } from '../base/events.ts';
 import {
   currentAttempt,
   usedSlots,
@@ -11,7 +11,7 @@ import {
   type FleetState,
   type Member,
   type Task,
-} from '../model/state.ts';
+} from '../base/state.ts';
 
 /** Losses beside others after which a task runs alone. */
 export const LOST_BESIDE_MAX = 2;

@@ -1,9 +1,9 @@
 /** Submits tasks that may be found instead of created, by their idempotency key or their name. */
-import { createReplacing, namesakeOf, refusalOfName } from '../durable/decide-names.ts';
+import { createReplacing, namesakeOf, refusalOfName } from './decide-names.ts';
 import { liveKey } from '../keys/key-lifetimes.ts';
 import { rememberedKey } from '../keys/request-keys.ts';
-import { accepted, refused, type DecisionContext, type Verdict } from '../model/decision.ts';
-import type { TaskId } from '../model/ids.ts';
+import { accepted, refused, type DecisionContext, type Verdict } from '../base/decision.ts';
+import type { TaskId } from '../base/ids.ts';
 import { createTask, type TaskRequest } from './create-task.ts';
 
 /** The tasks that are in neither list are known by their key. */

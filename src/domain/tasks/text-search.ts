@@ -1,6 +1,6 @@
 /** Case-insensitive text search in a task's error, target and payload. The payload is searched as JSON text, and never parsed. */
-import type { ErrorCause, TaskError } from '../model/events.ts';
-import type { Task } from '../model/state.ts';
+import type { ErrorCause, TaskError } from '../base/events.ts';
+import type { Task } from '../base/state.ts';
 
 let cached = { text: '', pattern: /(?:)/ };
 

@@ -1,11 +1,11 @@
 /** How events change the versions of a task. Below format 4, no event carries one. */
 import { present } from '../../lib/assert.ts';
-import { changeDurable } from '../durable/apply-durable.ts';
-import { lowerMessages } from '../durable/durable.ts';
-import { taskBytes } from '../model/bytes.ts';
-import type { EventOf } from '../model/events.ts';
-import type { FleetState, Task } from '../model/state.ts';
-import { addGrowth } from '../retention/ended-tasks.ts';
+import { changeDurable } from '../workflows/apply-workflow.ts';
+import { lowerMessages } from '../workflows/workflow-state.ts';
+import { taskBytes } from '../base/bytes.ts';
+import type { EventOf } from '../base/events.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { addGrowth } from '../base/ended-tasks.ts';
 import { FIRST_VERSION, type TaskVersions } from './versions.ts';
 
 function versionsOf({ versions, attempt }: Task): TaskVersions {

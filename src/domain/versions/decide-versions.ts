@@ -1,13 +1,13 @@
 /** Decisions about the versions that tasks need. */
-import { valueBytes } from '../model/value-bytes.ts';
+import { valueBytes } from '../base/value-bytes.ts';
 import { requireFormat } from '../formats/format.ts';
-import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../model/decision.ts';
-import type { TaskError } from '../model/events.ts';
-import type { AgentId, TaskId } from '../model/ids.ts';
-import { currentAttempt, isEnded, type FleetState, type Task } from '../model/state.ts';
+import { accepted, refused, type DecisionContext, type Refusal, type Verdict } from '../base/decision.ts';
+import type { TaskError } from '../base/events.ts';
+import type { AgentId, TaskId } from '../base/ids.ts';
+import { currentAttempt, isEnded, type FleetState, type Task } from '../base/state.ts';
 import { presentAbilities } from '../placement/ability.ts';
 import { codesToAvoid } from '../placement/other-code.ts';
-import { requirementOf } from '../placement/waiting.ts';
+import { requirementOf } from '../placement/pending-task.ts';
 import { noTask } from '../tasks/missing-task.ts';
 import { isUnknownState, neededVersion, ranVersion } from './task-versions.ts';
 import { askedVersion, FIRST_VERSION, versionIn, VERSIONS_FORMAT, type VersionFields } from './versions.ts';

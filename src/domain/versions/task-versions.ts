@@ -1,8 +1,8 @@
 /** The versions that have run a task, and the version that it needs. A task that has met only the first version stores nothing. */
 import { present } from '../../lib/assert.ts';
-import type { DurableData } from '../durable/durable.ts';
-import type { ErrorCause, TaskSpec } from '../model/events.ts';
-import type { Attempt, Task } from '../model/state.ts';
+import type { DurableData } from '../workflows/workflow-state.ts';
+import type { ErrorCause, TaskSpec } from '../base/events.ts';
+import type { Attempt, Task } from '../base/state.ts';
 import { askedVersion, FIRST_VERSION, type TaskVersions } from './versions.ts';
 
 /** What these rules read of a task. */

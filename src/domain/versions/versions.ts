@@ -1,5 +1,5 @@
 /** Versions of the code of task types: what agents announce, what tasks store, and what clients ask for. */
-import type { AgentId, Incarnation } from '../model/ids.ts';
+import type { AgentId, Incarnation } from '../base/ids.ts';
 
 /** The version of a type that names none. */
 export const FIRST_VERSION = 1;

@@ -1,10 +1,10 @@
 /** How ledger events change proposals. */
 import { assert, assertNever, present } from '../../lib/assert.ts';
-import type { EventAbout, EventOf } from '../model/events.ts';
-import type { ProposalId } from '../model/ids.ts';
-import { isGate, type Ballot, type FleetState, type ProposalStatus } from '../model/state.ts';
-import { follow, type Chart, type EventGuards } from '../model/transitions.ts';
-import { ballotBytes, proposalBytes } from './proposal.ts';
+import type { EventAbout, EventOf } from '../base/events.ts';
+import type { ProposalId } from '../base/ids.ts';
+import { isGate, type Ballot, type FleetState, type ProposalStatus } from '../base/state.ts';
+import { follow, type Chart, type EventGuards } from '../base/transitions.ts';
+import { ballotBytes, proposalBytes } from '../base/proposal.ts';
 
 export type ProposalEvent = EventAbout<'proposal'>;
 

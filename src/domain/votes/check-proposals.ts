@@ -1,10 +1,10 @@
 /** The invariants of proposals, and the check of a recorded decision. */
-import { isAscending, isEach } from '../checks/queues.ts';
-import type { InvariantCheck } from '../features/feature.ts';
-import type { Entry, EventOf } from '../model/events.ts';
-import { isGate, type FleetState } from '../model/state.ts';
+import { isAscending, isEach } from '../base/queue-checks.ts';
+import type { InvariantCheck } from '../base/feature.ts';
+import type { Entry, EventOf } from '../base/events.ts';
+import { isGate, type FleetState } from '../base/state.ts';
 import { outcomeNow } from './people.ts';
-import { proposalBytes, type Proposal } from './proposal.ts';
+import { proposalBytes, type Proposal } from '../base/proposal.ts';
 
 export function checkProposal(state: FleetState, proposal: Proposal, check: InvariantCheck): void {
   const { spec, status, ballots, peopleBallots } = proposal;

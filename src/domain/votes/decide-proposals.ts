@@ -6,7 +6,7 @@ import {
   type DecisionContext,
   type Refusal,
   type Verdict,
-} from '../model/decision.ts';
+} from '../base/decision.ts';
 import type {
   Decision,
   People,
@@ -15,12 +15,12 @@ import type {
   RequestKey,
   Voter,
   Weighting,
-} from '../model/events.ts';
-import { timeOrderedId, type AgentId, type ProposalId, type TaskId } from '../model/ids.ts';
+} from '../base/events.ts';
+import { timeOrderedId, type AgentId, type ProposalId, type TaskId } from '../base/ids.ts';
 import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
 import { finalOutcome, outcomeNow, PEOPLE_TIMEOUT_MS } from './people.ts';
 import { weightOf } from './quorum.ts';
-import { isPresent, type FleetState, type Proposal } from '../model/state.ts';
+import { isPresent, type FleetState, type Proposal } from '../base/state.ts';
 import { requireFormatOfProposal, requireFormatOfVoters } from '../formats/wide-input.ts';
 import { personToken } from '../../lib/person-token.ts';
 

@@ -2,7 +2,7 @@
  * Approval by named people. People are distinct from agents of the same name and cannot be outvoted: enough of them must approve,
  * and one rejection ends the vote. If the fleet votes too, both must approve. `quorum.ts` tallies the fleet's ballots.
  */
-import type { Decision, People, ProposalSpec, VoteOutcome } from '../model/events.ts';
+import type { Decision, People, ProposalSpec, VoteOutcome } from '../base/events.ts';
 import { outcomeOf, settledOutcome, tally } from './quorum.ts';
 
 /** The default timeout when people vote: one day. */

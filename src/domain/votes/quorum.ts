@@ -2,7 +2,7 @@
  * Vote arithmetic. Weights are integer thousandths, so sums do not depend on order.
  * Participation = weight voted (all three decisions) / weight of the electorate.
  */
-import type { Decision, Voter, VoteOutcome, Weighting } from '../model/events.ts';
+import type { Decision, Voter, VoteOutcome, Weighting } from '../base/events.ts';
 
 export interface Share {
   readonly weight: number;

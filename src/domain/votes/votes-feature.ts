@@ -1,12 +1,12 @@
 /** How the events of proposals are applied, timed and checked. */
-import type { Feature, TimerSource } from '../features/feature.ts';
+import type { Feature, TimerSource } from '../base/feature.ts';
 import { restartWindowsOf } from '../keys/key-lifetimes.ts';
 import { remember } from '../keys/remember.ts';
-import type { ProposalId } from '../model/ids.ts';
+import type { ProposalId } from '../base/ids.ts';
 import { applyProposal, dropProposal } from './apply-proposal.ts';
 import { checkDecided, checkProposal, tallyProblem } from './check-proposals.ts';
 import { expireProposal } from './decide-proposals.ts';
-import { relateDecided } from '../durable/apply-relations.ts';
+import { relateDecided } from '../workflows/apply-relations.ts';
 
 const deadlines: TimerSource = {
   name: 'proposal.deadline',

@@ -1,11 +1,11 @@
 /** The events and state of proposals, which include the approvals of tasks. */
 import { counted } from '../../lib/counted.ts';
-import { defineModel } from '../features/feature-model.ts';
-import { column, rowOf, type Column, type RowCodec } from '../features/rows.ts';
-import { counter, orderedSet, recordMap } from '../features/state-parts.ts';
-import type { ProposalId } from '../model/ids.ts';
-import type { RequestKey } from '../model/request-fields.ts';
-import { decisions, proposalStatuses, weightings } from '../model/statuses.ts';
+import { defineModel } from '../base/feature-model.ts';
+import { column, rowOf, type Column, type RowCodec } from '../base/rows.ts';
+import { counter, orderedSet, recordMap } from '../base/state-parts.ts';
+import type { ProposalId } from '../base/ids.ts';
+import type { RequestKey } from '../base/request-fields.ts';
+import { decisions, proposalStatuses, weightings } from '../base/statuses.ts';
 import {
   proposalBytes,
   type Ballot,
@@ -15,7 +15,7 @@ import {
   type ProposalOutcome,
   type ProposalSpec,
   type Voter,
-} from './proposal.ts';
+} from '../base/proposal.ts';
 
 export interface VoteEvents {
   /** `by` is the authenticated sender. `proposer` is an unverified name that the sender chose. */

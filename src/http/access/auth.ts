@@ -4,7 +4,7 @@
  */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Socket } from 'node:net';
-import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import type { KnownTokens } from './known-tokens.ts';
 import { URL_LENGTH_MAX } from '../requests/limits.ts';
 import { nonLocalRefusal, type ProxyOptions } from './local-only.ts';

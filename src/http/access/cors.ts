@@ -1,7 +1,7 @@
 /** CORS for the allowed origins. Methods and request headers are collected from the routes, so none can be forgotten. */
 import cors from '@fastify/cors';
 import type { FastifyInstance } from 'fastify';
-import type { JsonSchema } from '../../wire/naming.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { REQUEST_ID_HEADER, SEQUENCE_HEADER } from '../requests/headers.ts';
 
 /** Allowed on every route. Tracing libraries add their headers to each request of a page. */

@@ -3,7 +3,7 @@
  * strips the prefix.
  */
 import type { FastifyInstance } from 'fastify';
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 
 export interface PublicUrl {
   readonly origin: string;

@@ -1,7 +1,7 @@
 /** Limits requests per second for each client, identified by token name or else by IP address. */
 import rateLimit from '@fastify/rate-limit';
 import type { FastifyInstance } from 'fastify';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { RATED_CLIENTS_MAX } from '../requests/limits.ts';
 
 /** Call before adding routes. */

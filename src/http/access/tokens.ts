@@ -3,9 +3,9 @@
  * is 256 random bits, so a single round of SHA-256 is enough.
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
-import { isRecord } from '../../domain/model/fields.ts';
-import { invalidField, invalidFields, type FieldProblem } from '../../domain/model/errors.ts';
-import { unknownText } from '../../wire/unknown-name.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { invalidField, invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
+import { unknownText } from '../../wire/validation/unknown-name.ts';
 import { isPersonName, nameProblem, normalizePerson } from '../../lib/parse/name.ts';
 
 /** `read`: queries. `operate`: tasks, proposals and ballots. `admin`: elections and agents. No scope implies another. */

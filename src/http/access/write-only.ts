@@ -4,7 +4,7 @@
  */
 import type { FastifyRequest } from 'fastify';
 import { searchesIn, type TaskChoice } from '../../domain/tasks/filters.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 
 declare module 'fastify' {
   interface FastifyContextConfig {

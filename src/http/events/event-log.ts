@@ -5,8 +5,8 @@
  * Whole entries are evicted, oldest first, so the retained events are always contiguous.
  */
 import { partitionPoint } from '../../lib/partition-point.ts';
-import { valueBytes } from '../../domain/model/bytes.ts';
-import type { Entry } from '../../domain/model/events.ts';
+import { valueBytes } from '../../domain/base/bytes.ts';
+import type { Entry } from '../../domain/base/events.ts';
 import type { Subscription } from '../../ports.ts';
 import { PublicEvents, type PublicEvent, type ReadReplica } from '../../runtime/reads/index.ts';
 import { committedJson } from './event-json.ts';

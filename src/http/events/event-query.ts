@@ -1,9 +1,9 @@
 /** Parses the event stream's query string: start position and filters. The error names every invalid field. */
-import { invalidFields, type FieldProblem } from '../../domain/model/errors.ts';
-import { eventKinds, unknownKind } from '../../wire/event-kinds.ts';
-import { unknownText } from '../../wire/unknown-name.ts';
+import { invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
+import { eventKinds, unknownKind } from '../../wire/views/event-kinds.ts';
+import { unknownText } from '../../wire/validation/unknown-name.ts';
 import type { Position } from './event-log.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { isPersonName, isTypeName, nameProblem, normalizePerson } from '../../lib/parse/name.ts';
 
 /** The event fields that filters match on. */

@@ -3,7 +3,7 @@
  * is full. A subscriber that stays behind is sent a position to resume from, and disconnected.
  */
 import type { Clock, TimerHandle } from '../../ports.ts';
-import type { AsOf } from '../../wire/views.ts';
+import type { AsOf } from '../../wire/views/views.ts';
 import { compare, type EventLog, type LoggedEvent, type Position } from './event-log.ts';
 import type { EventQuery, Filtered } from './event-query.ts';
 import { closeCodes, Peer, type Socket } from '../sockets/sockets.ts';

@@ -3,19 +3,19 @@
  * process are known only to that process, so it is queried.
  */
 import { statePaths } from '../../../actors/table.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import type { AgentId, ProposalId, TaskId } from '../../domain/base/ids.ts';
 import type { Bus } from '../../ports.ts';
 import { answered } from '../../sdk/client.ts';
 import { namesIn, LedgerMoves, type ReadReplica } from '../../runtime/reads/index.ts';
-import { replyValidatorFor } from '../../wire/validator.ts';
+import { replyValidatorFor } from '../../wire/validation/validator.ts';
 import {
   ChartsSchema,
   MOVES_MAX,
   type LedgerChart,
   type MachineView,
   type ProcessChart,
-} from '../../wire/machines.ts';
+} from '../../wire/views/protocol-charts.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 
 export interface MachinesOptions {

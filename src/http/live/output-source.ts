@@ -1,5 +1,5 @@
 /** Reads tasks' output with the attempts from this server's replica. */
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import type { Bus, Clock } from '../../ports.ts';
 import { OutputReader, type ReadReplica } from '../../runtime/reads/index.ts';
 import type { Subjects } from '../../wire/subjects.ts';

@@ -5,7 +5,7 @@
 import type { Clock } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
 import type { ReadReplica } from '../../runtime/reads/index.ts';
-import type { OverviewView } from '../../wire/overview.ts';
+import type { OverviewView } from '../../wire/views/overview.ts';
 import { Digest } from './digest.ts';
 import { shapes } from '../schemas/schemas.ts';
 import type { SocketRoute } from '../sockets/sockets.ts';

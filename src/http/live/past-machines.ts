@@ -3,9 +3,9 @@
  * how it got there, as far as they reach.
  */
 import { statePaths } from '../../../actors/table.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import type { NamedQueries } from '../../runtime/reads/index.ts';
-import type { MachineView } from '../../wire/machines.ts';
+import type { MachineView } from '../../wire/views/protocol-charts.ts';
 import { machineThen } from './machines.ts';
 
 type Wanted = Pick<MachineView, 'kind' | 'id'>;

@@ -1,5 +1,5 @@
 /** The metrics of limits. They are labelled by limit, of which there are at most 1,000, and never by group. */
-import type { LimitView } from '../../wire/limits.ts';
+import type { LimitView } from '../../wire/messages/limits.ts';
 
 type Series = (readonly [string, number])[];
 

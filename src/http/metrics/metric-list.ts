@@ -7,7 +7,7 @@
  */
 import { skipCauses } from '../../domain/schedules/schedule.ts';
 import { appendBucketsMs } from '../../runtime/reads/index.ts';
-import { wakeCauses } from '../../domain/durable/durable-model.ts';
+import { wakeCauses } from '../../domain/workflows/workflows-model.ts';
 
 export interface MetricDefinition {
   readonly type: 'gauge' | 'counter' | 'histogram';

@@ -3,10 +3,10 @@
  * process.
  */
 import type { IntervalHistogram } from 'node:perf_hooks';
-import type { Entry, LedgerEvent } from '../../domain/model/events.ts';
-import { workProblemCauses } from '../../domain/health/work-problems.ts';
+import type { Entry, LedgerEvent } from '../../domain/base/events.ts';
+import { workProblemCauses } from '../../domain/base/work-problems.ts';
 import { attemptOf, scheduleStreaks, type ReadReplica } from '../../runtime/reads/index.ts';
-import type { StatusView } from '../../wire/views.ts';
+import type { StatusView } from '../../wire/views/views.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { SocketCounts } from '../events/event-socket.ts';
 import type { MetricNamesOf } from './metric-list.ts';

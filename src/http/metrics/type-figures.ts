@@ -2,7 +2,7 @@
  * The metrics by task type. They are gauges over the last five minutes rather than counters: those would restart with the server,
  * and would keep a series for every type that ever existed.
  */
-import type { TypeView } from '../../wire/task-types.ts';
+import type { TypeView } from '../../wire/views/task-types.ts';
 import type { MetricNamesOf } from './metric-list.ts';
 
 const seconds = (ms: number | undefined): number | null => (ms === undefined ? null : ms / 1_000);

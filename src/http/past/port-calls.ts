@@ -1,5 +1,5 @@
 /** Bidirectional method calls between two threads over one message port. */
-import { errorOf, problemOf, type Problem } from '../../domain/model/errors.ts';
+import { errorOf, problemOf, type Problem } from '../../domain/base/errors.ts';
 
 type Message =
   | { readonly kind: 'question'; readonly id: number; readonly method: string; readonly args: unknown[] }

@@ -4,7 +4,7 @@
  * functions, which cannot cross threads.
  */
 import { parentPort, Worker, workerData } from 'node:worker_threads';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import type { Clock, TimerHandle } from '../../ports.ts';
 import { Past } from '../../runtime/reads/past/past.ts';
 import type { PastSource } from '../../runtime/reads/past/source.ts';

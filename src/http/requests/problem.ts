@@ -1,11 +1,11 @@
 /**
  * Converts errors to RFC 9457 problem documents, mapping codes to statuses and titles. The codes are those of
- * `src/domain/model/errors.ts` plus a few specific to HTTP. Internal errors reveal no details; they are logged under the
+ * `src/domain/base/errors.ts` plus a few specific to HTTP. Internal errors reveal no details; they are logged under the
  * request id.
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from '../../domain/model/errors.ts';
-import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
+import { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from '../../domain/base/errors.ts';
+import { LARGE_VALUE_HINT } from '../../domain/base/large-values.ts';
 import { BODY_BYTES_MAX } from './limits.ts';
 
 /** Error codes specific to HTTP. */

@@ -1,7 +1,7 @@
 /** Shared by all read routes: waiting for the requested freshness, and serving historical state. */
 import { camelCase, renameKeys } from '../../lib/snake-case.ts';
 import type { FastifyInstance, FastifyRequest, FastifySchema } from 'fastify';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import type { QueryName, NamedQueries } from '../../runtime/reads/index.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems } from '../schemas/openapi.ts';

@@ -3,7 +3,7 @@
  * that names a past entry returns the fleet's state after that entry.
  */
 import type { FastifyRequest } from 'fastify';
-import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import {
   look,
   type ReadReplica,
@@ -12,7 +12,7 @@ import {
   type Unseen,
   type When,
 } from '../../runtime/reads/index.ts';
-import type { AsOf } from '../../wire/views.ts';
+import type { AsOf } from '../../wire/views/views.ts';
 import { visibleTo } from '../access/write-only.ts';
 import { MIN_SEQUENCE_HEADER, SEQUENCE_HEADER } from './headers.ts';
 import { MIN_SEQUENCE_WAIT_MS } from './limits.ts';
@@ -20,7 +20,7 @@ import { whenOf } from '../schemas/moment-query.ts';
 import type { PastThread } from '../past/thread.ts';
 import { HttpError } from './problem.ts';
 import type { Exchange, Writes } from './writes.ts';
-import { unmatchedNames, warningsField, type NamedChoice } from '../../wire/unmatched-names.ts';
+import { unmatchedNames, warningsField, type NamedChoice } from '../../wire/validation/unmatched-names.ts';
 
 export interface Reads {
   /** The replica's current position. */

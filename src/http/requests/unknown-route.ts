@@ -1,6 +1,6 @@
 /** Answers requests that match no route: 404, or 405 with the methods that the path allows. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { HttpError } from './problem.ts';
 
 /** Call after the access checks and before adding routes. */

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { invalidField, renamed } from '../../domain/model/errors.ts';
+import { invalidField, renamed } from '../../domain/base/errors.ts';
 import type { Headers } from '../../ports.ts';
 import type { ReadReplica } from '../../runtime/reads/index.ts';
 import type { Answer, Caller } from '../../sdk/client.ts';

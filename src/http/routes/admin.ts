@@ -9,12 +9,12 @@ import {
 } from '../../wire/admin-commands.ts';
 import { WORK_PATTERN } from '../../domain/pauses/pauses.ts';
 import type { Backend } from '../backend.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { answers, problems, ref } from '../schemas/openapi.ts';
 import { idParameter } from '../schemas/pages.ts';
 import { asOf, exactly, shapes, someOf } from '../schemas/schemas.ts';
-import { choiceOfPause } from '../../wire/unmatched-names.ts';
-import { warningsJsonSchema } from '../../wire/warnings.ts';
+import { choiceOfPause } from '../../wire/validation/unmatched-names.ts';
+import { warningsJsonSchema } from '../../wire/views/warnings.ts';
 
 const reason = { type: 'string', maxLength: 1_024, description: 'the reason, recorded in the ledger' };
 const why: JsonSchema = {

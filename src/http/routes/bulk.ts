@@ -1,14 +1,14 @@
 /** Routes to cancel or retry many tasks in one request. The server sends the leader one batch after another. */
 import type { FastifyInstance } from 'fastify';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import { inSteps, type BulkOptions, type TaskSelection } from '../../sdk/client.ts';
 import { checkMaySearch } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
-import { fieldPath } from '../../wire/naming.ts';
+import { fieldPath } from '../../wire/validation/naming.ts';
 import { answers, problems } from '../schemas/openapi.ts';
 import { asOf, examples, shapes } from '../schemas/schemas.ts';
-import { warningsJsonSchema } from '../../wire/warnings.ts';
+import { warningsJsonSchema } from '../../wire/views/warnings.ts';
 
 const changed = {
   type: 'object',

@@ -1,7 +1,7 @@
 /** Routes to get the leader and the last election, and to trigger a new election. */
 import type { FastifyInstance } from 'fastify';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { TERMS_MAX } from '../../domain/model/state.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { TERMS_MAX } from '../../domain/base/state.ts';
 import { look, type ElectionAnswer } from '../../runtime/reads/index.ts';
 import type { Backend } from '../backend.ts';
 import { ELECTION_WAIT_MS } from '../requests/limits.ts';

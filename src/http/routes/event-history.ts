@@ -1,10 +1,10 @@
 /** The route that searches earlier events and reports downtime. It reads this server's index, never the leader. */
 import type { FastifyInstance } from 'fastify';
-import { parsedOrThrow } from '../../domain/model/parsed.ts';
+import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { LOCAL_TIME_SYNTAX, parseZone } from '../../lib/parse/local-time.ts';
-import { eventPatternOf } from '../../wire/event-kinds.ts';
-import { EVENTS, EVENTS_MAX, rangeOf, SEARCH_MAX, type TypedRange } from '../../wire/history-query.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
+import { eventPatternOf } from '../../wire/views/event-kinds.ts';
+import { EVENTS, EVENTS_MAX, rangeOf, SEARCH_MAX, type TypedRange } from '../../wire/views/history-query.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
 import type { Backend } from '../backend.ts';
 import { reading } from '../requests/read-route.ts';
 import { atParameter } from '../schemas/moment-query.ts';

@@ -1,7 +1,7 @@
 /** Routes to list, set and remove limits. */
 import type { FastifyInstance } from 'fastify';
-import { LimitSchema, type LimitMessage } from '../../wire/limits.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
+import { LimitSchema, type LimitMessage } from '../../wire/messages/limits.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
 import type { Backend } from '../backend.ts';
 import { addView } from '../requests/read-route.ts';
 import { answers, problems, ref } from '../schemas/openapi.ts';

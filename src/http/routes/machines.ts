@@ -1,7 +1,7 @@
 /** The route for a statechart's current state, which viewers poll. */
 import type { FastifyInstance } from 'fastify';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { ledgerCharts, processCharts, type MachineView } from '../../wire/machines.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { ledgerCharts, processCharts, type MachineView } from '../../wire/views/protocol-charts.ts';
 import type { Backend } from '../backend.ts';
 import { machineAt } from '../live/past-machines.ts';
 import { whenOf } from '../schemas/moment-query.ts';

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { ConclaveError, problemOf, renamed } from '../../domain/model/errors.ts';
+import { ConclaveError, problemOf, renamed } from '../../domain/base/errors.ts';
 import { CURSOR_PATTERN, type OutputPiece } from '../../runtime/reads/index.ts';
 import type { Backend } from '../backend.ts';
 import { NEW_TASK_WAIT_MS, OUTPUT_STREAMS_MAX, STREAM_KEEP_ALIVE_MS } from '../requests/limits.ts';

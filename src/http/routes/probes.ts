@@ -7,7 +7,7 @@ import type { ReadReplica } from '../../runtime/reads/index.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { onlyProblems } from '../schemas/openapi.ts';
 import { SHUTTING_DOWN, type Shutdown } from '../shutdown.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
 
 export interface ProbeSources {
   readonly readReplica: ReadReplica;

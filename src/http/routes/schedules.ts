@@ -1,14 +1,14 @@
 /** Routes to list, set, remove and run schedules. A schedule is paused through the routes of pauses. */
 import type { FastifyInstance } from 'fastify';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { noSchedule } from '../../domain/schedules/decide-schedules.ts';
-import { fieldPath, type JsonSchema } from '../../wire/naming.ts';
+import { fieldPath, type JsonSchema } from '../../wire/validation/naming.ts';
 import {
   removedSince,
   RunScheduleSchema,
   type ScheduleMessage,
   type SchedulesPage,
-} from '../../wire/schedules.ts';
+} from '../../wire/messages/schedules.ts';
 import type { Backend } from '../backend.ts';
 import { addView, reading } from '../requests/read-route.ts';
 import { answers, problems, ref, written } from '../schemas/openapi.ts';

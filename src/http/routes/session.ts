@@ -5,7 +5,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { SESSION_MS, TOKEN_LENGTH_MAX } from '../requests/limits.ts';
 import type { KnownTokens } from '../access/known-tokens.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { answers, onlyProblems } from '../schemas/openapi.ts';
 import { HttpError } from '../requests/problem.ts';
 import { exactly } from '../schemas/schemas.ts';

@@ -1,8 +1,8 @@
 /** Routes for users' statecharts: their shapes, and the number of instances in each state. */
 import type { FastifyInstance } from 'fastify';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
-import { noStatechart, StatechartsSchema, type StatechartView } from '../../wire/statecharts.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
+import { noStatechart, StatechartsSchema, type StatechartView } from '../../wire/views/statecharts.ts';
 import type { Backend } from '../backend.ts';
 import { reading } from '../requests/read-route.ts';
 import { answers, ref } from '../schemas/openapi.ts';

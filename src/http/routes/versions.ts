@@ -2,8 +2,8 @@
 import type { FastifyInstance } from 'fastify';
 import { lowerInSteps } from '../../sdk/client.ts';
 import type { LowerMessage } from '../../wire/messages/admin.ts';
-import { fieldPath } from '../../wire/naming.ts';
-import { warningsJsonSchema } from '../../wire/warnings.ts';
+import { fieldPath } from '../../wire/validation/naming.ts';
+import { warningsJsonSchema } from '../../wire/views/warnings.ts';
 import type { Backend } from '../backend.ts';
 import { answers, problems } from '../schemas/openapi.ts';
 import { asOf, shapes } from '../schemas/schemas.ts';

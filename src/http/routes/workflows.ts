@@ -1,14 +1,14 @@
 /** Routes for tasks that wait: sending one a message, and reading what it keeps. */
 import type { FastifyInstance } from 'fastify';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { fieldPath } from '../../wire/naming.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { fieldPath } from '../../wire/validation/naming.ts';
 import {
   SendSchema,
   type ReceiptView,
   type SendMessage,
   type WorkflowQuery,
   type WorkflowView,
-} from '../../wire/workflows.ts';
+} from '../../wire/messages/send.ts';
 import { inTraceOf } from '../../wire/trace-context.ts';
 import type { Backend } from '../backend.ts';
 import { IDEMPOTENCY_HEADER } from '../requests/headers.ts';

@@ -1,6 +1,6 @@
 /** Request header schemas, for documentation only. Values are validated where they are read. */
 import { IDEMPOTENCY_HEADER, MIN_SEQUENCE_HEADER, REQUEST_ID_HEADER } from '../requests/headers.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
 
 const requestId: JsonSchema = {
   type: 'string',

@@ -1,9 +1,9 @@
 /** The query parameters that select a past moment, by ledger entry or by time. */
-import { invalidField } from '../../domain/model/errors.ts';
-import { parsedOrThrow } from '../../domain/model/parsed.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { parseTimestamp, TIMESTAMP_SYNTAX } from '../../lib/parse/timestamp.ts';
 import type { When } from '../../runtime/reads/index.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
 
 export const atParameter: JsonSchema = {
   type: 'integer',

@@ -7,8 +7,8 @@ import swaggerUi from '@fastify/swagger-ui';
 import type { FastifyInstance } from 'fastify';
 import { VERSION } from '../../sdk/version.ts';
 import { SEQUENCE_HEADER } from '../requests/headers.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
-import { warningsJsonSchema } from '../../wire/warnings.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
+import { warningsJsonSchema } from '../../wire/views/warnings.ts';
 import { PROBLEM_TYPE } from '../requests/problem.ts';
 import { asOf, exactly, shapes } from './schemas.ts';
 

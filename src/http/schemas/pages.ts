@@ -1,19 +1,19 @@
 /** Query and page schemas of the list routes, derived from the wire's schemas. */
 import { FILTER_TEXT_MAX } from '../../domain/tasks/filters.ts';
-import { FailuresSchema } from '../../wire/failures.ts';
-import { TypesSchema } from '../../wire/task-types.ts';
+import { FailuresSchema } from '../../wire/views/failures.ts';
+import { TypesSchema } from '../../wire/views/task-types.ts';
 import { AgentsSchema } from '../../wire/messages/members.ts';
 import { ProposalsSchema } from '../../wire/messages/votes.ts';
 import { TasksSchema } from '../../wire/messages/tasks.ts';
-import { AgentsPageSchema, Closed, ProposalsPageSchema, TasksPageSchema } from '../../wire/views.ts';
+import { AgentsPageSchema, Closed, ProposalsPageSchema, TasksPageSchema } from '../../wire/views/views.ts';
 import { atParameter, timeParameter } from './moment-query.ts';
-import { shapeOf, type Difference, type JsonSchema } from '../../wire/naming.ts';
+import { shapeOf, type Difference, type JsonSchema } from '../../wire/validation/naming.ts';
 import { ref } from './openapi.ts';
 import { asOf, exactly, says, someOf, taskFilterDescriptions } from './schemas.ts';
-import { warningsJsonSchema } from '../../wire/warnings.ts';
-import { WorkflowSchema } from '../../wire/workflows.ts';
-import { SchedulesPageSchema, SchedulesSchema } from '../../wire/schedules.ts';
-import { Type } from '../../wire/schema.ts';
+import { warningsJsonSchema } from '../../wire/views/warnings.ts';
+import { WorkflowSchema } from '../../wire/messages/send.ts';
+import { SchedulesPageSchema, SchedulesSchema } from '../../wire/messages/schedules.ts';
+import { Type } from '../../wire/validation/schema.ts';
 
 const consistent: JsonSchema = {
   type: 'boolean',

@@ -1,7 +1,7 @@
 /** Parses the text of a request: its JSON body, query parameters and path parameters. */
-import { invalidField } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
-import { parsedOrThrow } from '../../domain/model/parsed.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { decodeText, EncodingError } from '../../files/decode-text.ts';
 import { parseBoolean } from '../../lib/parse/boolean.ts';
 import { parseDuration } from '../../lib/parse/duration.ts';
@@ -9,9 +9,9 @@ import { normalizeId } from '../../lib/parse/id.ts';
 import { parseJson } from '../../lib/parse/json.ts';
 import { readNumber } from '../../lib/parse/number.ts';
 import { fieldOf } from '../../lib/parse/parsed.ts';
-import { DEPTH_MAX } from '../../wire/codec.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
-import { plain, VALUE_DEPTH_MAX } from '../../wire/plain.ts';
+import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
+import { plain, VALUE_DEPTH_MAX } from '../../wire/encoding/plain.ts';
 
 /** An empty body is an empty object. Throws `INVALID`. */
 export function parseBody(bytes: Uint8Array): unknown {

@@ -4,23 +4,23 @@
  */
 import { LowerSchema } from '../../wire/messages/admin.ts';
 import { mapTaskFilters } from '../../domain/tasks/filters.ts';
-import { ExplanationViewSchema } from '../../wire/explanation.ts';
+import { ExplanationViewSchema } from '../../wire/views/explanation.ts';
 import {
   EntryViewSchema,
   EventHistoryViewSchema,
   HistoryViewSchema,
   RecentViewSchema,
   TermViewSchema,
-} from '../../wire/history.ts';
+} from '../../wire/views/history.ts';
 import { BulkSchema } from '../../wire/messages/tasks.ts';
 import { ProposeSchema, VoteSchema } from '../../wire/messages/votes.ts';
 import { TaskSchema } from '../../wire/messages/submit.ts';
-import { FailureGroupSchema, FailuresViewSchema } from '../../wire/failures.ts';
-import { TypesViewSchema, TypeViewSchema } from '../../wire/task-types.ts';
-import { MachineSchema } from '../../wire/machines.ts';
-import { StatechartViewSchema } from '../../wire/statecharts.ts';
-import { ReceiptSchema, SendSchema, WorkflowViewSchema } from '../../wire/workflows.ts';
-import { OverviewSchema } from '../../wire/overview.ts';
+import { FailureGroupSchema, FailuresViewSchema } from '../../wire/views/failures.ts';
+import { TypesViewSchema, TypeViewSchema } from '../../wire/views/task-types.ts';
+import { MachineSchema } from '../../wire/views/protocol-charts.ts';
+import { StatechartViewSchema } from '../../wire/views/statecharts.ts';
+import { ReceiptSchema, SendSchema, WorkflowViewSchema } from '../../wire/messages/send.ts';
+import { OverviewSchema } from '../../wire/views/overview.ts';
 import {
   AgentViewSchema,
   AsOfSchema,
@@ -28,16 +28,16 @@ import {
   ProposalViewSchema,
   StatusViewSchema,
   TaskViewSchema,
-} from '../../wire/views.ts';
+} from '../../wire/views/views.ts';
 import {
   shapeOf,
   type Difference,
   type Differences,
   type JsonSchema,
   type Shape,
-} from '../../wire/naming.ts';
-import { LimitSchema, LimitsViewSchema } from '../../wire/limits.ts';
-import { ScheduleSchema, ScheduleViewSchema } from '../../wire/schedules.ts';
+} from '../../wire/validation/naming.ts';
+import { LimitSchema, LimitsViewSchema } from '../../wire/messages/limits.ts';
+import { ScheduleSchema, ScheduleViewSchema } from '../../wire/messages/schedules.ts';
 
 export const says = (description: string): Difference => ({ description });
 

@@ -2,12 +2,12 @@
  * Validates requests with the wire's validators, after `request-text.ts` has parsed their text.
  */
 import type { FastifyInstance, FastifySchema, FastifySchemaCompiler } from 'fastify';
-import { isRecord } from '../../domain/model/fields.ts';
-import { errorOf, invalid, type ConclaveError, type FieldProblem } from '../../domain/model/errors.ts';
-import { contentTypes } from '../../wire/codec.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { errorOf, invalid, type ConclaveError, type FieldProblem } from '../../domain/base/errors.ts';
+import { contentTypes } from '../../wire/encoding/codec.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import { BODY_BYTES_MAX } from '../requests/limits.ts';
-import type { JsonSchema } from '../../wire/naming.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { HttpError } from '../requests/problem.ts';
 import { parseBody, parseParameters } from './request-text.ts';
 

@@ -1,7 +1,7 @@
 /** Shared by all WebSocket routes: the upgrade, and closing sockets whose peer has vanished. Each route decides what it sends. */
 import websocket from '@fastify/websocket';
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify';
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import type { Clock } from '../../ports.ts';
 import { upgradeAnswers } from '../schemas/openapi.ts';
 import { sendProblem } from '../requests/problem.ts';

@@ -4,7 +4,7 @@
  * exceptions out of the library's read loop.
  */
 import { InvariantBroken } from '../../lib/assert.ts';
-import type { Problem } from '../../domain/model/errors.ts';
+import type { Problem } from '../../domain/base/errors.ts';
 import type {
   Bus,
   BusStatus,

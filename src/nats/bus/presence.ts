@@ -5,7 +5,7 @@
  * Any client with the permission may list its account's connections that subscribe to a subject. Each server of a cluster
  * reports only its own connections, so only the server that the subscriber was connected to can confirm that it is gone.
  */
-import { isRecord } from '../../domain/model/fields.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 import type { SubscriberPresence, PresenceQuestion, RequestOutcome } from '../../ports.ts';
 import { parseObject } from '../streams/jetstream-api.ts';
 import type { RequestMux } from './request-mux.ts';

@@ -1,5 +1,5 @@
 /** The account connection limits that a process needs, and the errors for limits that are too low. */
-import { ConclaveError, problem, type Problem } from '../../domain/model/errors.ts';
+import { ConclaveError, problem, type Problem } from '../../domain/base/errors.ts';
 
 /** Subscriptions on one connection that are enough for any agent, also a leader. Clients add one for each kind of event that they listen to. */
 export const SUBSCRIPTIONS_NEEDED = 50;

@@ -3,7 +3,7 @@
  * indefinitely; a ledger connection never does (ledger rule 8 in docs/internals/design.md).
  */
 import { ErrorCode, type ConnectionOptions } from 'nats';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import type { BusStatus } from '../../ports.ts';
 import type { NatsConnection } from './client.ts';
 import { warnOfOlderPermissions } from './refusal-log.ts';

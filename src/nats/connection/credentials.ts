@@ -9,8 +9,8 @@
  */
 import { createSecureContext } from 'node:tls';
 import { jwtAuthenticator, nkeyAuthenticator, type Authenticator, type ConnectionOptions } from 'nats';
-import { invalidField } from '../../domain/model/errors.ts';
-import { given } from '../../domain/model/fields.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { given } from '../../domain/base/fields.ts';
 import { fileBytesMax, readBytes, readText, type InputFile } from '../../files/read-file.ts';
 import { reasonOf } from '../errors.ts';
 import { looksSecret } from './secret-text.ts';

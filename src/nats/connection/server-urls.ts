@@ -2,7 +2,7 @@
  * Parses NATS server addresses: `nats://host:4222`, `tls://host` or `host`, optionally with credentials before the host.
  * Credentials are removed here because the library mistakes digits in a password for the port.
  */
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import { quoted } from '../../lib/parse/parsed.ts';
 
 export interface ServerUrls {

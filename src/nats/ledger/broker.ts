@@ -1,5 +1,5 @@
 /** Describes the broker that holds the ledger, from its version and the stream configuration that it reports. */
-import type { ConclaveError } from '../../domain/model/errors.ts';
+import type { ConclaveError } from '../../domain/base/errors.ts';
 import type { Broker, Fsync } from '../../domain/health/durability.ts';
 import type { ServerInfo } from '../connection/client.ts';
 import { isDurableVersion, isVersion } from '../server/server-version.ts';

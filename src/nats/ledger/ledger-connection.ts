@@ -8,7 +8,7 @@
  *   conflict or the discovery of a duplicate stream. Every other result is `unknown`.
  * - When the connection closes, all pending appends end as `unknown` in the same event loop turn.
  */
-import { LEDGER_BYTES_DEFAULT } from '../../domain/retention/ledger-size.ts';
+import { LEDGER_BYTES_DEFAULT } from '../../domain/capacity/ledger-size.ts';
 import type {
   AppendOutcome,
   BoundsOutcome,

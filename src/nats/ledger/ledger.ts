@@ -1,8 +1,8 @@
 /** The Ledger port on JetStream. Opens non-reconnecting connections, verifying the stream each time, and followers on the bus. */
 import type { Clock, Ledger, LedgerFollower, OpenOutcome, Random, Subscription } from '../../ports.ts';
 import type { Broker, Fsync } from '../../domain/health/durability.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { given } from '../../domain/model/fields.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { given } from '../../domain/base/fields.ts';
 import { found, type Streak } from '../../lib/streak.ts';
 import { brokerOf, lacksJetStream } from './broker.ts';
 import type { NatsBus } from '../bus/bus.ts';

@@ -3,7 +3,7 @@ import type { Snapshots, Unavailable } from '../../ports.ts';
 import { snapshotBytesMax } from '../../snapshots/manifest.ts';
 import type { PartsFound, PartStore, SnapshotPart, StoredPart } from '../../snapshots/parts.ts';
 import { SnapshotProtocol } from '../../snapshots/protocol.ts';
-import { answerTo, available, GivenUp, run, type Steps } from '../../steps.ts';
+import { answerTo, available, GivenUp, run, type Steps } from '../../coroutine.ts';
 import { realClock } from '../clock.ts';
 import { reasonOf } from '../errors.ts';
 import {

@@ -2,7 +2,7 @@
  * The nats-server versions that Conclave supports, and those on which it guarantees durability
  * (docs/internals/failure-modes.md).
  */
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 
 /** Older servers lack what the ledger needs. */
 export const oldestVersion = '2.10.0';

@@ -2,7 +2,7 @@
  * The JetStream limits of our account, read from the answer to `$JS.API.INFO` by the rules that nats-server enforces
  * (server/jetstream.go: `selectLimits`, `checkBytesLimits`, `wouldExceedLimits`).
  */
-import { isRecord } from '../../domain/model/fields.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 import { ACCOUNT_FULL_REMEDY } from '../errors.ts';
 import { numberAt, objectAt, type Json } from './jetstream-api.ts';
 

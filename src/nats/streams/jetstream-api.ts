@@ -2,7 +2,7 @@
  * Calls JetStream's JSON API through any request function. A call has a subject below `$JS.API` and a JSON body, and returns
  * JSON or an error code. Only the fields that are read are validated, and a malformed reply is treated as inconclusive.
  */
-import { isRecord } from '../../domain/model/fields.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
 import type { BusRequest, RequestOutcome } from '../../ports.ts';
 import { faultOf, jetStreamReason, reasonOf, type JetStreamError, type JetStreamFault } from '../errors.ts';

@@ -3,8 +3,8 @@
  * each time a connection opens, and the snapshot stream before a connection's first save. Only fields that a guarantee depends
  * on are checked.
  */
-import { ConclaveError, type FieldProblem } from '../../domain/model/errors.ts';
-import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN } from '../../domain/retention/ledger-size.ts';
+import { ConclaveError, type FieldProblem } from '../../domain/base/errors.ts';
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN } from '../../domain/capacity/ledger-size.ts';
 import { isSuperseded, supersededError } from '../topology/superseded.ts';
 
 export interface DesiredStream {

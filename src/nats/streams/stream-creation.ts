@@ -4,8 +4,8 @@
  *
  * The snapshot stream is created first: a ledger without one can never be shortened. Several processes may do this at once.
  */
-import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/retention/ledger-size.ts';
-import { answerTo, type Steps } from '../../steps.ts';
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
+import { answerTo, type Steps } from '../../coroutine.ts';
 import { realClock } from '../clock.ts';
 import {
   callApi,

@@ -1,10 +1,5 @@
 /** Chooses the size and replicas of a new fleet's two streams from the account's limits, or explains why they do not fit. */
-import {
-  LEDGER_BYTES_DEFAULT,
-  LEDGER_BYTES_MIN,
-  mebibytes,
-  MIB,
-} from '../../domain/retention/ledger-size.ts';
+import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes, MIB } from '../../domain/capacity/ledger-size.ts';
 import { limitsOf, usableReplicas, type AccountLimits } from './account.ts';
 import type { JetStreamFault } from '../errors.ts';
 import type { ApiFault, Json } from './jetstream-api.ts';

@@ -1,8 +1,8 @@
 /** Finds or creates one of the fleet's streams, and verifies it. If two nodes race, the second finds the existing stream. */
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { LEDGER_BYTES_MIN, mebibytes } from '../../domain/retention/ledger-size.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
 import type { StreamIdentity } from '../../ports.ts';
-import { run, type Steps } from '../../steps.ts';
+import { run, type Steps } from '../../coroutine.ts';
 import { jetStreamMissing } from '../errors.ts';
 import {
   callApi,

@@ -1,6 +1,6 @@
 /** Asks whether a fleet already has a ledger in another JetStream domain, before an agent creates a second one. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { domainRemedy, LEDGER_HEADER, parseLedgerId } from '../../wire/ledger-id.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import type { NatsBus } from '../bus/bus.ts';

@@ -2,7 +2,7 @@
  * A ledger that lost to an older one is kept, but moved off the fleet's subjects. Otherwise it would answer the other
  * ledger's appends, and store them whenever both streams have the same length.
  */
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { RECOVERY_GUIDE } from '../../wire/ledger-id.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
 import { callApi, isFault, objectAt, whyNot } from '../streams/jetstream-api.ts';

@@ -2,12 +2,12 @@
  * The work that a leader has assigned to an agent: attempts, their pending reports, and votes. A draining agent returns new
  * assignments without running them.
  */
-import { FORMAT_BASE } from '../../domain/formats/format-numbers.ts';
+import { FORMAT_BASE } from '../../domain/base/format-numbers.ts';
 import { reportFor, unrecordedVersion } from './versions.ts';
 import type { TypeVersions } from '../../domain/versions/versions.ts';
-import type { TaskId } from '../../domain/model/ids.ts';
+import type { TaskId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
-import { attemptKey } from '../../domain/model/state.ts';
+import { attemptKey } from '../../domain/base/state.ts';
 import type { Random } from '../../ports.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';

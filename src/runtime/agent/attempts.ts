@@ -3,26 +3,26 @@
  * attempt that is running, or has ended here, is not started again.
  */
 import { versionNeededBy } from './versions.ts';
-import { shareOf } from '../../domain/model/share.ts';
-import type { Problem } from '../../domain/model/errors.ts';
-import { attemptKey } from '../../domain/model/state.ts';
-import type { TaskId } from '../../domain/model/ids.ts';
+import { shareOf } from '../../domain/base/share.ts';
+import type { Problem } from '../../domain/base/errors.ts';
+import { attemptKey } from '../../domain/base/state.ts';
+import type { TaskId } from '../../domain/base/ids.ts';
 import { NOT_ASSIGNED, type Assignment } from '../../wire/messages/work.ts';
 import type { Log } from '../messaging/log.ts';
 import { Timeout } from '../messaging/timeout.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../heartbeats/progress.ts';
 import { listedSteps, type RunningSteps } from '../heartbeats/running-steps.ts';
-import { Durable, type DurableHost } from './durable.ts';
+import { Durable, type DurableHost } from './attempt-journal.ts';
 import { resultToSend } from './packed-changes.ts';
 import type { AgentReport } from './reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
-import type { DurableAttempt } from './durable-attempt.ts';
+import type { DurableAttempt } from './workflow-attempt.ts';
 import type { DurableControl, Formats, RunningAttempt } from './running-attempt.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { assignedTaskOf, type RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
 import { deferralOf } from './retry-later.ts';
-import type { Cancellation } from '../../wire/messages/durable.ts';
+import type { Cancellation } from '../../wire/messages/workflows.ts';
 import { writeLog, writeValue } from './handler-output.ts';
 
 export type { RunningTask };

@@ -3,14 +3,14 @@
  * it is answered.
  */
 import type { AgentEvent } from '../../../actors/agent.ts';
-import { decisions, isOneOf } from '../../domain/model/statuses.ts';
+import { decisions, isOneOf } from '../../domain/base/statuses.ts';
 import type { UncheckedJson } from '../../compat/types.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
-import { errorKinds } from '../../domain/model/errors.ts';
-import type { Decision } from '../../domain/model/events.ts';
-import { BallotReplySchema } from '../../wire/answers.ts';
-import { contentTypes, encode } from '../../wire/codec.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { errorKinds } from '../../domain/base/errors.ts';
+import type { Decision } from '../../domain/base/events.ts';
+import { BallotReplySchema } from '../../wire/messages/answers.ts';
+import { contentTypes, encode } from '../../wire/encoding/codec.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import type { BallotMessage } from '../../wire/messages/votes.ts';
 import type { VoteRequest } from '../../wire/messages/work.ts';
 import { answered } from '../messaging/answered.ts';

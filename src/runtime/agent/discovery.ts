@@ -3,7 +3,7 @@
  * replies with the latest heartbeat. This is for operators only; the fleet works without it.
  */
 import type { Subscription } from '../../ports.ts';
-import { contentTypes } from '../../wire/codec.ts';
+import { contentTypes } from '../../wire/encoding/codec.ts';
 import { openMicroService } from '../messaging/micro-service.ts';
 import { mayAnswer } from '../messaging/respond.ts';
 import type { WorkOptions } from './assigned-work.ts';

@@ -2,7 +2,7 @@
  * The part of a handler's second argument that the runtime provides. Every member is an own, enumerable property that does not use
  * `this`, so it works when destructured and when a wrapper spreads or proxies the context.
  */
-import { durableKey, type DurableAttempt } from './durable-attempt.ts';
+import { durableKey, type DurableAttempt } from './workflow-attempt.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 import type { AssignedTask } from './running-task.ts';
 
@@ -25,7 +25,7 @@ export interface AttemptContext {
   readonly log: (text: string, fields?: object) => void;
 }
 
-/** A handler as the runtime calls it. The SDK adds the steps to the context (`src/sdk/handler.ts`). */
+/** A handler as the runtime calls it. The SDK adds the steps to the context (`src/sdk/tasks/handler.ts`). */
 export type AttemptHandler = (task: AssignedTask, context: AttemptContext) => unknown;
 
 /** What the members of a context do. One object serves all attempts of an agent. */

@@ -1,11 +1,11 @@
 /** Builds an agent's heartbeat from its profile, its condition and its process's role in the fleet. */
 import type { TypeVersions } from '../../domain/versions/versions.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
-import type { Profile } from '../../domain/model/events.ts';
+import type { Profile } from '../../domain/base/events.ts';
 import { supportedFormat } from '../../domain/formats/format.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
-import type { WorkProblem } from '../../domain/health/work-problems.ts';
+import type { WorkProblem } from '../../domain/base/work-problems.ts';
 import type { Heartbeat } from '../../wire/messages/heartbeats.ts';
 import type { AppendFigures } from '../ledger/append-times.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';

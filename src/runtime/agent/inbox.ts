@@ -6,8 +6,8 @@
  * is accepted, because the leader may be probing another process that holds the same id.
  */
 import type { Incoming, Subscription } from '../../ports.ts';
-import { DEPTH_FORWARDED_MAX } from '../../wire/codec.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { DEPTH_FORWARDED_MAX } from '../../wire/encoding/codec.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import { InboxSchema, type InboxReply, type WorkMessage } from '../../wire/messages/work.ts';
 import { answer, mayAnswer } from '../messaging/respond.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';

@@ -2,7 +2,7 @@
  * Tracks a process that is waiting to join its fleet. Logs the latest reason for the delay periodically, and gives up after
  * `joinTimeoutMs`. The caller sends the join requests and reports their outcomes here.
  */
-import { problem, type Problem } from '../../domain/model/errors.ts';
+import { problem, type Problem } from '../../domain/base/errors.ts';
 import { ledgerTrouble } from '../../domain/health/health.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import type { HeartbeatSource } from './heartbeat.ts';

@@ -1,14 +1,14 @@
 /** Checks an attempt's changes and converts their values to the stored form, so that bad input fails where it was given. */
-import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX } from '../../domain/durable/bounds.ts';
-import { journalBytes } from '../../domain/durable/durable.ts';
-import { ConclaveError, errorOf, invalidField } from '../../domain/model/errors.ts';
-import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
-import { encode } from '../../wire/codec.ts';
-import { roundTaskDurations, roundVoteTimeout } from '../../wire/durations.ts';
-import { ChangesSchema, WakeSchema, type Changes, type Wake } from '../../wire/messages/durable.ts';
-import { packed, packedToSend, storedBytes } from '../../wire/packed.ts';
-import { plain, VALUE_DEPTH_MAX } from '../../wire/plain.ts';
-import { validatorFor, type Admitted } from '../../wire/validator.ts';
+import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { journalBytes } from '../../domain/workflows/workflow-state.ts';
+import { ConclaveError, errorOf, invalidField } from '../../domain/base/errors.ts';
+import { LARGE_VALUE_HINT } from '../../domain/base/large-values.ts';
+import { encode } from '../../wire/encoding/codec.ts';
+import { roundTaskDurations, roundVoteTimeout } from '../../wire/messages/durations.ts';
+import { ChangesSchema, WakeSchema, type Changes, type Wake } from '../../wire/messages/workflows.ts';
+import { packed, packedToSend, storedBytes } from '../../wire/encoding/packed.ts';
+import { plain, VALUE_DEPTH_MAX } from '../../wire/encoding/plain.ts';
+import { validatorFor, type Admitted } from '../../wire/validation/validator.ts';
 
 type StoredForm = ReturnType<typeof packed>;
 

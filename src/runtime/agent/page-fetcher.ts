@@ -1,9 +1,9 @@
 /** Fetches the saved values and messages that did not fit into an assignment. Retries until the leader answers. */
-import { errorKinds, errorOf } from '../../domain/model/errors.ts';
+import { errorKinds, errorOf } from '../../domain/base/errors.ts';
 import type { RequestOutcome } from '../../ports.ts';
-import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../wire/codec.ts';
-import { FetchReplySchema, type DurablePage, type FetchMessage } from '../../wire/messages/durable.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../wire/encoding/codec.ts';
+import { FetchReplySchema, type DurablePage, type FetchMessage } from '../../wire/messages/workflows.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import { answered } from '../messaging/answered.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';

@@ -2,16 +2,16 @@
  * Delivers an agent's reports to the leader in batches, one request at a time, retrying until answered. A `started` report is
  * dropped if the attempt's outcome is queued too, since the outcome implies the start.
  */
-import { errorKinds, problem as problemWith, type Problem } from '../../domain/model/errors.ts';
-import { LARGE_VALUE_HINT } from '../../domain/model/large-values.ts';
-import { attemptKey } from '../../domain/model/state.ts';
+import { errorKinds, problem as problemWith, type Problem } from '../../domain/base/errors.ts';
+import { LARGE_VALUE_HINT } from '../../domain/base/large-values.ts';
+import { attemptKey } from '../../domain/base/state.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import type { RequestOutcome } from '../../ports.ts';
-import { ReportReplySchema, type ReportReply } from '../../wire/answers.ts';
-import { contentTypes, encode } from '../../wire/codec.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { ReportReplySchema, type ReportReply } from '../../wire/messages/answers.ts';
+import { contentTypes, encode } from '../../wire/encoding/codec.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import type { ReportMessage } from '../../wire/messages/work.ts';
-import { storedBytes } from '../../wire/packed.ts';
+import { storedBytes } from '../../wire/encoding/packed.ts';
 import { answered, type Answered } from '../messaging/answered.ts';
 import type { Attempts } from './attempts.ts';
 import { changesBytesOf } from './packed-changes.ts';

@@ -1,11 +1,11 @@
 /** The state of an attempt that this agent has accepted and not yet ended. */
-import type { Problem } from '../../domain/model/errors.ts';
-import type { TaskId } from '../../domain/model/ids.ts';
-import type { Cancellation, DurablePage } from '../../wire/messages/durable.ts';
+import type { Problem } from '../../domain/base/errors.ts';
+import type { TaskId } from '../../domain/base/ids.ts';
+import type { Cancellation, DurablePage } from '../../wire/messages/workflows.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
 import type { Progress } from '../heartbeats/progress.ts';
 import type { TimerHandle } from '../../ports.ts';
-import type { DurableAttempt, Interruption } from './durable-attempt.ts';
+import type { DurableAttempt, Interruption } from './workflow-attempt.ts';
 import type { AgentReport } from './reports.ts';
 
 export interface RunningAttempt {

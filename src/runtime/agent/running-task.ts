@@ -2,7 +2,7 @@
 import type { Tick } from '../../domain/schedules/schedule.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import type { Assignment } from '../../wire/messages/work.ts';
-import { unpacked } from '../../wire/packed.ts';
+import { unpacked } from '../../wire/encoding/packed.ts';
 
 /**
  * The task that a handler receives. A task runs at least once, and two of its attempts can overlap. Deduplicate effects on `id`,

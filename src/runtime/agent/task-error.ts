@@ -3,7 +3,7 @@
  * Error or convertible to a string. Every field is limited in length.
  */
 import { firstCharacters } from '../../lib/cut-text.ts';
-import type { ErrorCause, TaskError } from '../../domain/model/events.ts';
+import type { ErrorCause, TaskError } from '../../domain/base/events.ts';
 import { CAUSES_MAX, STACK_MAX } from '../../wire/messages/work.ts';
 
 const MESSAGE_MAX = 8_192;

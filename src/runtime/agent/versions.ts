@@ -6,7 +6,7 @@ import {
   type TypeVersions,
   type VersionFields,
 } from '../../domain/versions/versions.ts';
-import type { Changes } from '../../wire/messages/durable.ts';
+import type { Changes } from '../../wire/messages/workflows.ts';
 import type { Assignment } from '../../wire/messages/work.ts';
 import type { AgentReport } from './reports.ts';
 

@@ -5,11 +5,11 @@
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import type { agentMachine } from '../../../actors/agent.ts';
 import { patienceMs } from '../../lib/backoff.ts';
-import { problem as problemWith, type Problem } from '../../domain/model/errors.ts';
+import { problem as problemWith, type Problem } from '../../domain/base/errors.ts';
 import { goodbyeMs } from '../../domain/settings/settings.ts';
 import type { Subscription } from '../../ports.ts';
-import type { JoinReply } from '../../wire/answers.ts';
-import { contentTypes, encode } from '../../wire/codec.ts';
+import type { JoinReply } from '../../wire/messages/answers.ts';
+import { contentTypes, encode } from '../../wire/encoding/codec.ts';
 import { AgentChart } from './agent-chart.ts';
 import { Ballots } from './ballots.ts';
 import { JoinWait } from './join-wait.ts';

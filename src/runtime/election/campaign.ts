@@ -4,14 +4,14 @@
  */
 import { createActor, emit, type ActorRefFrom } from 'xstate';
 import type { ElectionEvent, electionMachine } from '../../../actors/election.ts';
-import type { Candidate } from '../../domain/model/events.ts';
+import type { Candidate } from '../../domain/base/events.ts';
 import type { Replica } from '../ledger/replica.ts';
 import { nameOf } from '../messaging/chart-record.ts';
 import type { Candidacy } from './candidacy.ts';
 import type { Coordinator, CoordinatorParts } from './coordinator.ts';
 import { ElectionMessages } from './election-messages.ts';
 import type { LeaderWatch } from './leader-watch.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { ElectionMessage } from '../../wire/messages/elections.ts';
 
 /** How long a candidate that does not know every score waits for a higher-ranked one to answer. */

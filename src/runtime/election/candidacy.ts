@@ -2,10 +2,10 @@
  * Ranks a process in an election: its rivals and their scores, whether it comes first, and how long it waits for higher-ranked
  * candidates. The ranking is only advisory; a claim must still win the compare-and-set on the ledger.
  */
-import type { Candidate, ElectionCause } from '../../domain/model/events.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { Candidate, ElectionCause } from '../../domain/base/events.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import { outranks, ranked } from '../../domain/leadership/score.ts';
-import { presentMember, type FleetState } from '../../domain/model/state.ts';
+import { presentMember, type FleetState } from '../../domain/base/state.ts';
 import type { DirectivesMessage } from '../../wire/messages/heartbeats.ts';
 import type { LedgerTime } from '../ledger/ledger-time.ts';
 import type { LeaderParts } from '../leader/options.ts';

@@ -7,12 +7,12 @@
  * waking agent announces itself, and one that hears from enough higher-ranked agents stays asleep. An awake agent that cannot
  * lead because of a ledger fault repeats its announcement; otherwise all agents would eventually wake.
  */
-import type { Candidate } from '../../domain/model/events.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { Candidate } from '../../domain/base/events.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import { staggeredMs } from '../../lib/stagger.ts';
 import type { Random, Subscription } from '../../ports.ts';
-import { contentTypes, encode } from '../../wire/codec.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { contentTypes, encode } from '../../wire/encoding/codec.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import { AwakeSchema, type AwakeMessage } from '../../wire/messages/elections.ts';
 import { hear } from '../messaging/agent-subscription.ts';
 import type { DirectiveWatch } from '../heartbeats/directive-watch.ts';

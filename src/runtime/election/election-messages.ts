@@ -1,8 +1,8 @@
 /** Messages between candidates, as JSON on `conclave.<fleet>.agent.election.<id>`. They are only advisory. */
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { Subscription } from '../../ports.ts';
-import { contentTypes, encode } from '../../wire/codec.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { contentTypes, encode } from '../../wire/encoding/codec.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import { ElectionMessageSchema, type ElectionMessage } from '../../wire/messages/elections.ts';
 import { hear } from '../messaging/agent-subscription.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';

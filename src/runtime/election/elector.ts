@@ -2,8 +2,8 @@
  * The part of an electable agent that can lead. It follows the ledger, watches the leader, campaigns and leads, or sleeps while
  * others are standbys. This class wires those parts together and routes events between them.
  */
-import type { ElectionCause } from '../../domain/model/events.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { ElectionCause } from '../../domain/base/events.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { Subscription, Ports } from '../../ports.ts';
 import type { DirectivesMessage } from '../../wire/messages/heartbeats.ts';
 import { Campaign } from './campaign.ts';

@@ -3,11 +3,11 @@
  * "not leading" are reported at once, silence only after `leaderSilenceMs`. An entry of the leader's term that arrives well after
  * the suspicion clears it.
  */
-import type { ElectionCause, HandoverReason } from '../../domain/model/events.ts';
+import type { ElectionCause, HandoverReason } from '../../domain/base/events.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
-import type { FleetState } from '../../domain/model/state.ts';
+import type { FleetState } from '../../domain/base/state.ts';
 import type { TimerHandle } from '../../ports.ts';
-import { encode } from '../../wire/codec.ts';
+import { encode } from '../../wire/encoding/codec.ts';
 import type { InboxReply } from '../../wire/messages/work.ts';
 import { askInbox, type InboxCaller, type InboxOutcome } from '../messaging/inbox-call.ts';
 

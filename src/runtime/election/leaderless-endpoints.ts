@@ -2,7 +2,7 @@
  * The requests that standbys answer while there is no leader: `status` and `trigger`. A lone process that cannot read the ledger
  * has no status to show, and replies with the reason.
  */
-import { problem } from '../../domain/model/errors.ts';
+import { problem } from '../../domain/base/errors.ts';
 import type { Incoming, Ledger, Subscription } from '../../ports.ts';
 import { Queries } from '../reads/queries.ts';
 import type { QueriesSource } from '../reads/queries-source.ts';

@@ -2,10 +2,10 @@
  * Receives the leader's directives for an agent, and ignores those of an older term. A leader repeats them continually, so
  * their absence suggests that it is gone.
  */
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { Subscription } from '../../ports.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import { DirectivesSchema, type DirectivesMessage } from '../../wire/messages/heartbeats.ts';
 import { hear } from '../messaging/agent-subscription.ts';
 import type { Dependencies } from '../messaging/dependencies.ts';

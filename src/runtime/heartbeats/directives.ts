@@ -3,15 +3,15 @@
  * members and their heartbeats and never stored in the ledger. They are repeated periodically, so an agent that misses them gets
  * the next ones, and their absence shows that there is no leader.
  */
-import { FORMAT_BASE } from '../../domain/formats/format-numbers.ts';
-import type { AgentId, Incarnation } from '../../domain/model/ids.ts';
-import { intervalFor } from '../../domain/members/pace.ts';
+import { FORMAT_BASE } from '../../domain/base/format-numbers.ts';
+import type { AgentId, Incarnation } from '../../domain/base/ids.ts';
+import { intervalFor } from '../../domain/settings/pace.ts';
 import { looked, type PreemptionState } from '../../domain/leadership/preemption.ts';
 import { scoreOf } from '../../domain/leadership/score.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import { chooseStandbys, isCrowd, placesFor, type Eligible } from '../../domain/leadership/standbys.ts';
-import { isPresent, type FleetState, type Member } from '../../domain/model/state.ts';
-import { contentTypes, encode } from '../../wire/codec.ts';
+import { isPresent, type FleetState, type Member } from '../../domain/base/state.ts';
+import { contentTypes, encode } from '../../wire/encoding/codec.ts';
 import type { DirectivesMessage } from '../../wire/messages/heartbeats.ts';
 import type { ReceivedHeartbeat, Roster } from './roster.ts';
 import type { Dependencies } from '../messaging/dependencies.ts';

@@ -4,7 +4,7 @@
  * and keep a minimum gap, which bounds the rate.
  */
 import type { AgentEvent } from '../../../actors/agent.ts';
-import { bearable } from '../../domain/members/pace.ts';
+import { bearable } from '../../domain/settings/pace.ts';
 import type { Clock } from '../../ports.ts';
 
 export interface HeartbeatTimerOptions {

@@ -3,10 +3,10 @@
  * is never stored. Its size per heartbeat is bounded, and what does not fit is omitted.
  */
 import { firstCharacters } from '../../lib/cut-text.ts';
-import { currentAttempt, type Task } from '../../domain/model/state.ts';
-import { encode } from '../../wire/codec.ts';
+import { currentAttempt, type Task } from '../../domain/base/state.ts';
+import { encode } from '../../wire/encoding/codec.ts';
 import { NOTE_LENGTH_MAX, type Heartbeat } from '../../wire/messages/heartbeats.ts';
-import type { ProgressView, TaskView } from '../../wire/views.ts';
+import type { ProgressView, TaskView } from '../../wire/views/views.ts';
 import type { ReceivedHeartbeat, Roster } from './roster.ts';
 
 export interface Progress {

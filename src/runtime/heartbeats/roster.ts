@@ -2,12 +2,12 @@
  * The latest heartbeat of each agent, with its arrival time. This is soft state and never in the ledger: each process that acts
  * on it or displays it keeps its own copy.
  */
-import type { Candidate } from '../../domain/model/events.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { Candidate } from '../../domain/base/events.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import { scoreOf } from '../../domain/leadership/score.ts';
-import type { Member } from '../../domain/model/state.ts';
+import type { Member } from '../../domain/base/state.ts';
 import type { Subscription } from '../../ports.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import {
   HeartbeatSchema,
   unsaid,

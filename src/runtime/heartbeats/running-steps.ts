@@ -1,7 +1,7 @@
 /** The steps that an attempt is running. Like progress, they travel in heartbeats, and what does not fit is omitted. */
-import { NAME_LENGTH_MAX } from '../../domain/durable/bounds.ts';
+import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
-import { encode } from '../../wire/codec.ts';
+import { encode } from '../../wire/encoding/codec.ts';
 import { STEP_NAMES_MAX, type Heartbeat } from '../../wire/messages/heartbeats.ts';
 
 export type RunningSteps = NonNullable<Heartbeat['steps']>[number];

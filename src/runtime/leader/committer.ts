@@ -3,10 +3,10 @@
  * flight at a time (ledger rule 3 in docs/internals/design.md). A reply or effect waits until every event applied before it was
  * computed has been acknowledged.
  */
-import { apply, beginEntry } from '../../domain/apply.ts';
+import { apply, beginEntry } from '../../domain/fleet/apply.ts';
 import { assert } from '../../lib/assert.ts';
-import { isAllowedIn, type Entry, type LedgerEvent } from '../../domain/model/events.ts';
-import { encodeEntry } from '../../wire/entry.ts';
+import { isAllowedIn, type Entry, type LedgerEvent } from '../../domain/base/events.ts';
+import { encodeEntry } from '../../wire/encoding/entry.ts';
 import { AppendTimes } from '../ledger/append-times.ts';
 import type { WriteOutcome } from '../ledger/appender.ts';
 import type { LeaderOptions } from './options.ts';

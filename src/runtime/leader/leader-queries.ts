@@ -1,8 +1,8 @@
 /** The queries that a leader answers, over its speculative state and what it knows of its members. */
 import { ledgerTrouble } from '../../domain/health/health.ts';
-import type { FleetState } from '../../domain/model/state.ts';
+import type { FleetState } from '../../domain/base/state.ts';
 import { Queries } from '../reads/queries.ts';
-import type { Liveness } from './liveness.ts';
+import type { Liveness } from './watches/liveness.ts';
 import type { LeaderOptions } from './options.ts';
 import type { WorkHealth } from './work-health/work-health.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';

@@ -7,41 +7,41 @@
  */
 import type { MemberEvent } from '../../domain/members/apply-member.ts';
 import { decidePlacement } from '../../domain/placement/decide-placement.ts';
-import { decideTimer } from '../../domain/decide-time.ts';
-import type { DecisionContext } from '../../domain/model/decision.ts';
+import { decideTimer } from '../../domain/fleet/decide-time.ts';
+import type { DecisionContext } from '../../domain/base/decision.ts';
 import {
   eventTable,
   type Asked,
   type Entry,
   type HandoverReason,
   type LedgerEvent,
-} from '../../domain/model/events.ts';
+} from '../../domain/base/events.ts';
 import { Placement } from '../../domain/placement/placement.ts';
-import type { FleetState } from '../../domain/model/state.ts';
+import type { FleetState } from '../../domain/base/state.ts';
 import type { Incoming } from '../../ports.ts';
-import { Alarm } from './alarm.ts';
+import { Alarm } from './watches/alarm.ts';
 import { Committer } from './committer.ts';
-import { Dispatch } from './dispatch.ts';
-import { Feed } from './feed.ts';
+import { Dispatch } from './dispatch/dispatch.ts';
+import { Feed } from './dispatch/feed.ts';
 import { reachableFormat } from '../../domain/formats/format.ts';
-import { FormatWatch } from './format-watch.ts';
-import { LedgerWatch } from './ledger-watch.ts';
-import type { Liveness } from './liveness.ts';
-import { MemberWatch } from './member-watch.ts';
+import { FormatWatch } from './watches/format-watch.ts';
+import { LedgerWatch } from './watches/ledger-watch.ts';
+import type { Liveness } from './watches/liveness.ts';
+import { MemberWatch } from './watches/member-watch.ts';
 import { Directives } from '../heartbeats/directives.ts';
 import type { ReplyPosition } from '../messaging/respond.ts';
 import type { Queries } from '../reads/queries.ts';
 import { leaderQueries } from './leader-queries.ts';
-import { RequestQueue, type Phase } from './request-queue.ts';
-import { LeaderRetention } from './retention.ts';
-import { Waits } from './waits.ts';
+import { RequestQueue, type Phase } from './requests/request-queue.ts';
+import { LeaderRetention } from './watches/retention.ts';
+import { Waits } from './dispatch/outcome-polls.ts';
 import { WorkHealth } from './work-health/work-health.ts';
 import type { LeaderOptions } from './options.ts';
 import { announcedFeatures, announcedVersions, announcementsIn } from '../heartbeats/announcements.ts';
 import { cronCalendar } from '../reads/cron-calendar.ts';
-import { ServerClockWatch } from './server-clock.ts';
-import { decideFollowUps, hasFollowUps } from '../../domain/durable/decide-follow-ups.ts';
-import { LeaderRoom } from './room.ts';
+import { ServerClockWatch } from './watches/server-clock.ts';
+import { decideFollowUps, hasFollowUps } from '../../domain/tasks/decide-follow-ups.ts';
+import { LeaderRoom } from './watches/room.ts';
 
 export class Leader {
   readonly options: LeaderOptions;

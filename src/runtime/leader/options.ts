@@ -1,9 +1,9 @@
 /** Dependencies of a leader and its parts: those of the process, and those of one term. */
 import type { memberMachine } from '../../../actors/member.ts';
-import type { Author } from '../../domain/apply.ts';
-import type { HandoverReason } from '../../domain/model/events.ts';
+import type { Author } from '../../domain/fleet/apply.ts';
+import type { HandoverReason } from '../../domain/base/events.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
-import type { Charts } from '../../domain/model/transitions.ts';
+import type { Charts } from '../../domain/base/transitions.ts';
 import type { Ports } from '../../ports.ts';
 import type { Roster } from '../heartbeats/roster.ts';
 import type { Appender } from '../ledger/appender.ts';

@@ -1,6 +1,6 @@
 /** Wraps an agent's bus for slow links (`AnnouncingBus`) and leaf nodes (`GuardedBus`). */
-import type { Problem } from '../../domain/model/errors.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { Problem } from '../../domain/base/errors.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { Ports } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';

@@ -2,10 +2,10 @@
  * Follows the ledger for an electable agent: owns its replica and ledger time, and tracks whether it has caught up. Translates
  * entries into election events (term started, leader progress, handover) and leaves the reaction to the caller.
  */
-import type { Entry, HandoverReason } from '../../domain/model/events.ts';
-import type { Incarnation } from '../../domain/model/ids.ts';
+import type { Entry, HandoverReason } from '../../domain/base/events.ts';
+import type { Incarnation } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
-import type { Charts } from '../../domain/model/transitions.ts';
+import type { Charts } from '../../domain/base/transitions.ts';
 import type { Ports } from '../../ports.ts';
 import { LedgerTime } from './ledger-time.ts';
 import type { Log } from '../messaging/log.ts';

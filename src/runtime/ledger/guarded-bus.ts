@@ -1,6 +1,6 @@
 /** Passes all of an agent's traffic through its `LedgerGuard`. */
 import type { Bus, Incoming, Outgoing, BusRequest, RequestOutcome, Subscription } from '../../ports.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { BusDecorator } from '../messaging/bus-decorator.ts';
 import type { LedgerGuard, Sender } from './ledger-guard.ts';

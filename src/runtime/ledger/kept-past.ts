@@ -3,8 +3,8 @@
  * ledger's safety depends only on those two, and on nothing in this file.
  */
 import type { BoundsOutcome, LedgerConnection, StoredSnapshot } from '../../ports.ts';
-import { answerTo, type Steps } from '../../steps.ts';
-import { decodeEntry } from '../../wire/entry.ts';
+import { answerTo, type Steps } from '../../coroutine.ts';
+import { decodeEntry } from '../../wire/encoding/entry.ts';
 
 export type Bounds = Extract<BoundsOutcome, { readonly kind: 'bounds' }>;
 

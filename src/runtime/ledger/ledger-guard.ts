@@ -7,7 +7,7 @@
  * - A leader or standby belongs to the ledger it reads. It stops when an electable agent names an older one.
  * - Any other agent belongs to the oldest ledger whose leader it has heard recently.
  */
-import { problem, type Problem } from '../../domain/model/errors.ts';
+import { problem, type Problem } from '../../domain/base/errors.ts';
 import type { Clock, Headers, LedgerTopology } from '../../ports.ts';
 import {
   areDifferentLedgers,

@@ -6,17 +6,17 @@
  *   docs/internals/design.md).
  * I10  A mismatch stops the replica permanently; it never skips an entry. A snapshot covers purged entries (ledger rule 7).
  */
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { applyEntry } from '../../domain/apply.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { applyEntry } from '../../domain/fleet/apply.ts';
 import { patienceMs } from '../../lib/backoff.ts';
-import type { Entry } from '../../domain/model/events.ts';
+import type { Entry } from '../../domain/base/events.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
-import type { Restored } from '../../domain/snapshot/snapshot.ts';
-import { emptyState, type FleetState } from '../../domain/model/state.ts';
+import type { Restored } from '../../domain/fleet/snapshot.ts';
+import { emptyState, type FleetState } from '../../domain/base/state.ts';
 import { found, type Streak } from '../../lib/streak.ts';
-import type { Charts } from '../../domain/model/transitions.ts';
+import type { Charts } from '../../domain/base/transitions.ts';
 import type { Clock, Ledger, Random, Subscription } from '../../ports.ts';
-import { decodeEntry, hashOf, newerEntry } from '../../wire/entry.ts';
+import { decodeEntry, hashOf, newerEntry } from '../../wire/encoding/entry.ts';
 import type { Log } from '../messaging/log.ts';
 import { loadNewest, type Loaded } from './snapshot-loader.ts';
 

@@ -4,11 +4,11 @@
  */
 import { fromFormat1Snapshot, isFormat1Snapshot } from '../../compat/format-1/snapshots.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
-import { restore, type Restored } from '../../domain/snapshot/snapshot.ts';
+import { restore, type Restored } from '../../domain/fleet/snapshot.ts';
 import type { Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
-import { answerTo, attempt, available, run, type Steps } from '../../steps.ts';
-import { decodeTrusted } from '../../wire/codec.ts';
-import { withoutLongStrings } from '../../wire/msgpack-scan.ts';
+import { answerTo, attempt, available, run, type Steps } from '../../coroutine.ts';
+import { decodeTrusted } from '../../wire/encoding/codec.ts';
+import { withoutLongStrings } from '../../wire/encoding/msgpack-scan.ts';
 import type { Log } from '../messaging/log.ts';
 
 export type Loaded =

@@ -4,8 +4,8 @@
  *
  * A snapshot writes the whole state, so a large state is saved less often, and those ahead get time to finish saving it.
  */
-import type { AgentId } from '../../domain/model/ids.ts';
-import { snapshotIntervalBytes, snapshotStretch } from '../../domain/retention/ledger-size.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
+import { snapshotIntervalBytes, snapshotStretch } from '../../domain/capacity/ledger-size.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { Clock, Ledger } from '../../ports.ts';
 import type { Roster } from '../heartbeats/roster.ts';

@@ -9,14 +9,14 @@
  *   older one is proven to belong to this stream. A valid snapshot is dropped only if two valid ones are newer, by sequence and
  *   name, so the newest two survive concurrent drops by several processes.
  */
-import { snapshotOf } from '../../domain/snapshot/snapshot.ts';
+import { snapshotOf } from '../../domain/fleet/snapshot.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import type { LedgerConnection, StoredSnapshot, TimerHandle } from '../../ports.ts';
-import { decodeEntry, hashOf } from '../../wire/entry.ts';
-import { packLarge } from '../../wire/msgpack.ts';
+import { decodeEntry, hashOf } from '../../wire/encoding/entry.ts';
+import { packLarge } from '../../wire/encoding/msgpack.ts';
 import { heldForPast, unneeded, type Bounds } from './kept-past.ts';
 import type { Log } from '../messaging/log.ts';
-import { answerTo, attempt, available, GivenUp, run, type Steps } from '../../steps.ts';
+import { answerTo, attempt, available, GivenUp, run, type Steps } from '../../coroutine.ts';
 import { listOf } from './snapshot-loader.ts';
 import { SnapshotSchedule, type SnapshotScheduleOptions } from './snapshot-schedule.ts';
 import { KEPT, pointOf, StoredSnapshots, type Point, type Sorted } from './stored-snapshots.ts';

@@ -2,12 +2,12 @@
  * One process's view of the snapshot store. A snapshot is valid ("good") once this process has read it back and restored it.
  * Decides which two snapshots to rely on and which to drop.
  */
-import type { Restored } from '../../domain/snapshot/snapshot.ts';
+import type { Restored } from '../../domain/fleet/snapshot.ts';
 import type { Snapshots, StoredSnapshot } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
 import { restoredFrom } from './snapshot-loader.ts';
-import { answerTo, available, GivenUp, type Steps } from '../../steps.ts';
-import { oversizedStateText } from '../../domain/retention/ledger-size.ts';
+import { answerTo, available, GivenUp, type Steps } from '../../coroutine.ts';
+import { oversizedStateText } from '../../domain/capacity/ledger-size.ts';
 
 /** Number of valid snapshots to rely on. */
 export const KEPT = 2;

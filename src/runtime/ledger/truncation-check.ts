@@ -5,11 +5,11 @@
  * The check never removes a snapshot; that is left to an operator. A broker fail-over can hide the newest entries briefly, so a
  * finding must persist for `patienceMs`. If the snapshot store is unreadable for that long, the check passes.
  */
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import { found, type Streak } from '../../lib/streak.ts';
 import type { Clock, LedgerConnection, StoredSnapshot } from '../../ports.ts';
-import { answerTo, attempt, run, type Steps } from '../../steps.ts';
-import { decodeEntry } from '../../wire/entry.ts';
+import { answerTo, attempt, run, type Steps } from '../../coroutine.ts';
+import { decodeEntry } from '../../wire/encoding/entry.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { Log } from '../messaging/log.ts';
 import { listOf, readBack } from './snapshot-loader.ts';

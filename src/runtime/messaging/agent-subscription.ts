@@ -2,9 +2,9 @@
  * Subscribes to one kind of message from all agents. Each message is validated once and delivered with its sender, which is taken
  * from the subject. Invalid and rate-limited messages are counted as rejected.
  */
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { Subscription } from '../../ports.ts';
-import type { MessageValidator } from '../../wire/validator.ts';
+import type { MessageValidator } from '../../wire/validation/validator.ts';
 import type { AgentOperation } from '../../wire/subjects.ts';
 import type { RateLimiter } from './rate-limiter.ts';
 import type { Dependencies } from './dependencies.ts';

@@ -3,10 +3,10 @@
  * no reply. An invalid reply is counted as rejected and reported as `unusable`.
  */
 import { explainFormat1Leader } from '../../compat/format-1/leader.ts';
-import type { Problem } from '../../domain/model/errors.ts';
+import type { Problem } from '../../domain/base/errors.ts';
 import type { RequestOutcome } from '../../ports.ts';
-import { ProblemSchema } from '../../wire/answers.ts';
-import { validatorFor, type MessageValidator } from '../../wire/validator.ts';
+import { ProblemSchema } from '../../wire/messages/answers.ts';
+import { validatorFor, type MessageValidator } from '../../wire/validation/validator.ts';
 import type { Rejections } from './rejections.ts';
 
 export type Answered<T> =

@@ -2,7 +2,7 @@
 import type { AnyActorRef, AnyEventObject, AnyTransitionDefinition, InspectedMicrostepEvent } from 'xstate';
 import { regionsOf } from '../../../actors/regions.ts';
 import { eventNameOf } from '../../lib/chart-graph.ts';
-import { MOVES_MAX, type ChartsMessage, type MoveView } from '../../wire/machines.ts';
+import { MOVES_MAX, type ChartsMessage, type MoveView } from '../../wire/views/protocol-charts.ts';
 
 type Standing = Omit<ChartsMessage['charts'][number], 'kind'>;
 

@@ -1,5 +1,5 @@
 /** The dependencies that nearly every part of a process needs to communicate with its fleet. Each part's options extend them. */
-import type { AgentId, Incarnation } from '../../domain/model/ids.ts';
+import type { AgentId, Incarnation } from '../../domain/base/ids.ts';
 import type { Bus, Clock } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { Log } from './log.ts';

@@ -5,10 +5,10 @@
  * the broker is asked who subscribes to the inbox, and an absent agent is reported as `noResponders` too.
  */
 import { inboxReplyHeaders } from '../../compat/wire.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { BusRequest, RequestOutcome } from '../../ports.ts';
-import { contentTypes, type Format } from '../../wire/codec.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { contentTypes, type Format } from '../../wire/encoding/codec.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import { InboxReplySchema, type InboxReply } from '../../wire/messages/work.ts';
 import type { Dependencies } from './dependencies.ts';
 

@@ -10,14 +10,14 @@
 import type { AnyActorRef, InspectionEvent } from 'xstate';
 import { isRegionEvent, regionsOf, withoutMainRegion } from '../../../actors/regions.ts';
 import type { Clock, Incoming, Subscription } from '../../ports.ts';
-import { contentTypes, encode } from '../../wire/codec.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { contentTypes, encode } from '../../wire/encoding/codec.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import {
   processCharts,
   type ChartsMessage,
   type SnapshotMessage,
   type ProcessChart,
-} from '../../wire/machines.ts';
+} from '../../wire/views/protocol-charts.ts';
 import { WatchSchema } from '../../wire/messages/events.ts';
 import { ChartRecord, nameOf } from './chart-record.ts';
 import type { Inspect } from './inspect-option.ts';

@@ -4,7 +4,7 @@
  * stops the whole service when any one of them ends.
  */
 import type { Clock, Endpoint, Headers, Incoming, Subscription } from '../../ports.ts';
-import { encode } from '../../wire/codec.ts';
+import { encode } from '../../wire/encoding/codec.ts';
 import { mayAnswer } from './respond.ts';
 import type { Dependencies } from './dependencies.ts';
 import { asOne } from './agent-subscription.ts';

@@ -1,8 +1,8 @@
 /** Counts rejected inbound messages, and logs at most one per second. */
-import type { Problem } from '../../domain/model/errors.ts';
+import type { Problem } from '../../domain/base/errors.ts';
 import type { Clock, Incoming } from '../../ports.ts';
 import type { Log } from './log.ts';
-import type { MessageValidator } from '../../wire/validator.ts';
+import type { MessageValidator } from '../../wire/validation/validator.ts';
 
 const LOG_INTERVAL_MS = 1_000;
 

@@ -3,10 +3,17 @@
  * as its body. Every reply carries its term, so that a former leader's late reply is recognised, and the ledger sequence at which
  * its content is visible.
  */
-import { errorKinds, problem, type Problem } from '../../domain/model/errors.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import { errorKinds, problem, type Problem } from '../../domain/base/errors.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { Headers, Incoming } from '../../ports.ts';
-import { contentTypes, encode, encodeWithin, formatOf, type Encoded, type Format } from '../../wire/codec.ts';
+import {
+  contentTypes,
+  encode,
+  encodeWithin,
+  formatOf,
+  type Encoded,
+  type Format,
+} from '../../wire/encoding/codec.ts';
 import { answerHeaders } from '../../wire/messages/headers.ts';
 import type { Dependencies } from './dependencies.ts';
 

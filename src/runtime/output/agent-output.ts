@@ -2,12 +2,12 @@
  * The output of an agent's attempts: publishes it, and keeps the latest pieces for readers that missed them. Publishing is at most
  * once and never waits. An agent whose handlers write nothing has no buffer, timer or subscription.
  */
-import { attemptKey } from '../../domain/model/state.ts';
+import { attemptKey } from '../../domain/base/state.ts';
 import type { ReportedOutput } from '../../domain/output/record-output.ts';
 import type { Incoming, Subscription } from '../../ports.ts';
-import { contentTypes } from '../../wire/codec.ts';
+import { contentTypes } from '../../wire/encoding/codec.ts';
 import { BacklogSchema } from '../../wire/messages/output.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
 import { mayAnswer, refuse } from '../messaging/respond.ts';
 import { Timeout } from '../messaging/timeout.ts';

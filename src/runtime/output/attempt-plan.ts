@@ -1,7 +1,7 @@
 /** What the ledger says that a reader must do about one attempt. */
-import { endStatuses, isOneOf } from '../../domain/model/statuses.ts';
+import { endStatuses, isOneOf } from '../../domain/base/statuses.ts';
 import { OUTPUT_RECORDS_MAX } from '../../domain/output/records.ts';
-import type { TaskView } from '../../wire/views.ts';
+import type { TaskView } from '../../wire/views/views.ts';
 import { roomWaitNames } from '../../domain/capacity/room-wait.ts';
 
 /** The part of a task that a reader needs. */

@@ -1,10 +1,10 @@
 /** Checks what a handler passes to `write` and `log`, and encodes it once, as the JSON members that follow a piece's number. */
-import { ConclaveError, problemOf } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
+import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 import { LOG_TAIL_BYTES } from '../../domain/output/records.ts';
 import { detached, truncated, wellFormed } from '../../lib/cut-text.ts';
 import { PIECE_BYTES_MAX, type Withdrawal } from '../../wire/messages/output.ts';
-import { plain } from '../../wire/plain.ts';
+import { plain } from '../../wire/encoding/plain.ts';
 
 export interface EncodedPiece {
   readonly members: string;

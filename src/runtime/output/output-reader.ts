@@ -1,12 +1,12 @@
 /** Reads one task's output: subscribes to it, polls the task, and fetches from agents what the `Sequencer` asks for. */
-import { ConclaveError } from '../../domain/model/errors.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import { missingTaskText } from '../../domain/tasks/missing-task.ts';
 import { isIdName } from '../../lib/parse/name.ts';
 import type { Incoming, RequestOutcome, Subscription } from '../../ports.ts';
-import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../wire/codec.ts';
+import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../wire/encoding/codec.ts';
 import { BacklogReplySchema, OutputSchema } from '../../wire/messages/output.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import { answered } from '../messaging/answered.ts';
 import type { Dependencies } from '../messaging/dependencies.ts';
 import { Timeout } from '../messaging/timeout.ts';

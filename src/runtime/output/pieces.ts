@@ -1,5 +1,5 @@
 /** A task's output as its readers get it. */
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 
 /** One item of a task's output. */
 export type OutputPiece = ValuePiece | LogPiece | GapPiece | RestartPiece;

@@ -1,9 +1,9 @@
 /** Filtering and ordering of the agent list. */
-import { usedSlots } from '../../domain/model/state.ts';
+import { usedSlots } from '../../domain/base/state.ts';
 import type { AgentsQuery } from '../../wire/messages/members.ts';
 import { scoreNow } from './overview/rows.ts';
 import type { Seen } from './views.ts';
-import type { AgentsPage, AgentView } from '../../wire/views.ts';
+import type { AgentsPage, AgentView } from '../../wire/views/views.ts';
 import { itself, shownPage, sliceOf, type Cut } from './cursor.ts';
 
 /** An agent that is dead or has left never counts as full. */

@@ -1,8 +1,8 @@
 /** One line for the tasks that were retried or cancelled together. Each of those events alone is routine. */
-import type { Entry } from '../../domain/model/events.ts';
-import type { FleetState } from '../../domain/model/state.ts';
+import type { Entry } from '../../domain/base/events.ts';
+import type { FleetState } from '../../domain/base/state.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
-import type { LineView } from '../../wire/history.ts';
+import type { LineView } from '../../wire/views/history.ts';
 import { askedText } from './task-lines.ts';
 
 const verbs = { 'task.retried': 'retried', 'task.cancelled': 'cancelled' } as const;

@@ -14,8 +14,8 @@ import {
 } from '../../domain/tasks/filters.ts';
 import { Bitmap, select } from '../../lib/bitmap.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { proposalOf, taskOf, type LedgerEvent } from '../../domain/model/events.ts';
-import type { ProposalId, TaskId } from '../../domain/model/ids.ts';
+import { proposalOf, taskOf, type LedgerEvent } from '../../domain/base/events.ts';
+import type { ProposalId, TaskId } from '../../domain/base/ids.ts';
 import {
   currentAttempt,
   isEnded,
@@ -24,8 +24,8 @@ import {
   type ProposalStatus,
   type Task,
   type TaskStatus,
-} from '../../domain/model/state.ts';
-import { taskStatuses, zeroFor } from '../../domain/model/statuses.ts';
+} from '../../domain/base/state.ts';
+import { taskStatuses, zeroFor } from '../../domain/base/statuses.ts';
 import type { TasksQuery } from '../../wire/messages/tasks.ts';
 import { pageOf, positionsIn, search, type Found, type Slice } from './page.ts';
 import { Facet } from './facet.ts';

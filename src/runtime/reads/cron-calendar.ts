@@ -8,7 +8,7 @@
 import { Cron as Croner, CronPattern } from 'croner';
 import { offsetsOf } from '../../lib/parse/local-time.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import type { FieldProblem } from '../../domain/model/errors.ts';
+import type { FieldProblem } from '../../domain/base/errors.ts';
 import type { Calendar } from '../../domain/schedules/calendar.ts';
 import { SCHEDULES_MAX, type Cron } from '../../domain/schedules/schedule.ts';
 

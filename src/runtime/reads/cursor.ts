@@ -2,9 +2,9 @@
  * Page cursors. A cursor encodes the order, the key of the last item returned, and how many items remain to be skipped. It names
  * an item rather than an offset, so new items and status changes do not shift it.
  */
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import type { TasksQuery } from '../../wire/messages/tasks.ts';
-import { PAGE_ITEMS, PAGE_ITEMS_MAX } from '../../wire/views.ts';
+import { PAGE_ITEMS, PAGE_ITEMS_MAX } from '../../wire/views/views.ts';
 import type { Found, Slice } from './page.ts';
 
 /** Returns the leading items that fit into one reply. */

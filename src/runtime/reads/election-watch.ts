@@ -2,9 +2,9 @@
  * Listens to candidates in order to report that an election has started or failed. This is best effort and not from the ledger: a
  * message may be missed, and a candidate known to rank first claims without announcing itself.
  */
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { Bus, Clock, Subscription, TimerHandle } from '../../ports.ts';
-import { validatorFor } from '../../wire/validator.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
 import { ElectionMessageSchema } from '../../wire/messages/elections.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import { hear } from '../messaging/agent-subscription.ts';

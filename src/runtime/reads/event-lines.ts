@@ -8,7 +8,7 @@
  * - `warn`: a fault that the fleet handles itself;
  * - `bad`: something is lost, or needs an operator.
  */
-import { decisions } from '../../domain/model/statuses.ts';
+import { decisions } from '../../domain/base/statuses.ts';
 import type { MemberEvent } from '../../domain/members/apply-member.ts';
 import { duration } from '../../lib/duration.ts';
 import {
@@ -23,11 +23,11 @@ import {
   type LedgerEvent,
   type AdminEvent,
   type Profile,
-} from '../../domain/model/events.ts';
-import { idsIn } from '../../domain/model/id-runs.ts';
-import type { ProposalId, TaskId } from '../../domain/model/ids.ts';
-import type { FleetState, Proposal, Term } from '../../domain/model/state.ts';
-import type { LineView } from '../../wire/history.ts';
+} from '../../domain/base/events.ts';
+import { idsIn } from '../../domain/base/id-runs.ts';
+import type { ProposalId, TaskId } from '../../domain/base/ids.ts';
+import type { FleetState, Proposal, Term } from '../../domain/base/state.ts';
+import type { LineView } from '../../wire/views/history.ts';
 import { askedDetail, askedText, clipped, taskLine, type NamedTask, type LineText } from './task-lines.ts';
 import { counted } from '../../lib/counted.ts';
 

@@ -1,6 +1,6 @@
 /** Names the fleet in the commands that an explanation suggests, which the core cannot do. */
 import { withFleetOption } from '../../lib/suggestions.ts';
-import type { ExplanationView } from '../../wire/explanation.ts';
+import type { ExplanationView } from '../../wire/views/explanation.ts';
 
 export function explanationIn(fleet: string, view: ExplanationView): ExplanationView {
   const agents = view.agents.map((agent) => ({

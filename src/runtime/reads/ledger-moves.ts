@@ -4,7 +4,7 @@
  */
 import { charts, statePaths } from '../../../actors/table.ts';
 import { proposalGuards } from '../../domain/votes/apply-proposal.ts';
-import { taskGuards } from '../../domain/tasks/apply-task.ts';
+import { taskGuards } from '../../domain/fleet/apply-task.ts';
 import {
   keepsStatus,
   memberOf,
@@ -12,9 +12,9 @@ import {
   taskOf,
   type Entry,
   type LedgerEvent,
-} from '../../domain/model/events.ts';
-import { follow, type EventGuards } from '../../domain/model/transitions.ts';
-import { MOVES_MAX, type LedgerChart, type MoveView } from '../../wire/machines.ts';
+} from '../../domain/base/events.ts';
+import { follow, type EventGuards } from '../../domain/base/transitions.ts';
+import { MOVES_MAX, type LedgerChart, type MoveView } from '../../wire/views/protocol-charts.ts';
 import { lineOf, sentenceOf, type Names, type Written } from './event-lines.ts';
 
 interface Kept {

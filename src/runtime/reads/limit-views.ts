@@ -3,9 +3,9 @@ import type { FleetLimit } from '../../domain/limits/limits-model.ts';
 import { roomAtIn, startedIn } from '../../domain/limits/limits.ts';
 import { RunningCounts } from '../../domain/limits/running-counts.ts';
 import { costOf, EVERYTHING, isGroupScope, isKindScope, kindScopeOf } from '../../domain/limits/scopes.ts';
-import type { Task } from '../../domain/model/state.ts';
+import type { Task } from '../../domain/base/state.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { GROUPS_SHOWN, type GroupUse, type LimitsView, type LimitView } from '../../wire/limits.ts';
+import { GROUPS_SHOWN, type GroupUse, type LimitsView, type LimitView } from '../../wire/messages/limits.ts';
 import type { Catalog } from './catalog.ts';
 
 interface Backlog {

@@ -2,9 +2,9 @@
  * Member counts by state, and averages, as this process sees them. Recomputed on each call, because suspicion changes with time
  * rather than with entries, and a fleet has at most thousands of members.
  */
-import type { AgentId } from '../../domain/model/ids.ts';
-import { memberStates, zeroFor } from '../../domain/model/statuses.ts';
-import type { StatusView } from '../../wire/views.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
+import { memberStates, zeroFor } from '../../domain/base/statuses.ts';
+import type { StatusView } from '../../wire/views/views.ts';
 import { loadOf, type Seen } from './views.ts';
 
 export interface Membership {

@@ -1,5 +1,5 @@
 /** Queries over a historical state: there are no heartbeats or suspects, and time is frozen. */
-import type { FleetState } from '../../domain/model/state.ts';
+import type { FleetState } from '../../domain/base/state.ts';
 import { Queries } from './queries.ts';
 
 export function pastStateQueries(state: FleetState, fleet: string): Queries {

@@ -7,7 +7,7 @@
  * identifies it everywhere. They can differ only where the state has lost information; see `recoveries.ts`. Dropping a task or
  * proposal is not published, since its end already was.
  */
-import type { EventRow } from '../../domain/features/feature-model.ts';
+import type { EventRow } from '../../domain/base/feature-model.ts';
 import {
   eventTable,
   memberOf,
@@ -16,14 +16,14 @@ import {
   type EventAbout,
   type EventOf,
   type LedgerEvent,
-} from '../../domain/model/events.ts';
-import type { AgentId, TaskId } from '../../domain/model/ids.ts';
-import type { Attempt, FleetState, Task } from '../../domain/model/state.ts';
-import type { EventKind } from '../../wire/event-kinds.ts';
-import type { Format } from '../../wire/codec.ts';
+} from '../../domain/base/events.ts';
+import type { AgentId, TaskId } from '../../domain/base/ids.ts';
+import type { Attempt, FleetState, Task } from '../../domain/base/state.ts';
+import type { EventKind } from '../../wire/views/event-kinds.ts';
+import type { Format } from '../../wire/encoding/codec.ts';
 import { attemptOf, Recoveries } from './recoveries.ts';
-import { safelyEncodedFor } from '../../wire/packed.ts';
-import { unreadOf } from '../../domain/durable/durable.ts';
+import { safelyEncodedFor } from '../../wire/encoding/packed.ts';
+import { unreadOf } from '../../domain/workflows/workflow-state.ts';
 
 /** A public event. Its index is its position in the list that `tell` returns. */
 export interface PublicEvent {

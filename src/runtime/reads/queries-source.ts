@@ -1,10 +1,10 @@
 /** What a process provides to its `Queries`: the state, and what it knows beyond the ledger. */
 import type { Broker } from '../../domain/health/durability.ts';
-import type { WorkProblem } from '../../domain/health/work-problems.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
-import type { FleetState } from '../../domain/model/state.ts';
+import type { WorkProblem } from '../../domain/base/work-problems.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
+import type { FleetState } from '../../domain/base/state.ts';
 import type { TaskRetentionSettings } from '../../domain/retention/task-retention.ts';
-import type { Suspicion } from '../../wire/views.ts';
+import type { Suspicion } from '../../wire/views/views.ts';
 import type { ReceivedHeartbeat } from '../heartbeats/roster.ts';
 import type { OverviewSources } from './overview/overview.ts';
 import type { Capacity } from '../../domain/capacity/fullness.ts';

@@ -5,20 +5,20 @@
  */
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { withTimes } from '../../domain/tasks/filters.ts';
-import { type Entry, type LedgerEvent } from '../../domain/model/events.ts';
+import { type Entry, type LedgerEvent } from '../../domain/base/events.ts';
 import { explain } from '../../domain/placement/explain.ts';
 import { fleetHealth } from '../../domain/health/health.ts';
-import type { AgentId, ProposalId, TaskId } from '../../domain/model/ids.ts';
+import type { AgentId, ProposalId, TaskId } from '../../domain/base/ids.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
-import type { FleetState, Member, Proposal, Task } from '../../domain/model/state.ts';
-import type { WorkProblem } from '../../domain/health/work-problems.ts';
-import type { ExplanationView } from '../../wire/explanation.ts';
-import type { TermView } from '../../wire/history.ts';
+import type { FleetState, Member, Proposal, Task } from '../../domain/base/state.ts';
+import type { WorkProblem } from '../../domain/base/work-problems.ts';
+import type { ExplanationView } from '../../wire/views/explanation.ts';
+import type { TermView } from '../../wire/views/history.ts';
 import type { AgentsQuery } from '../../wire/messages/members.ts';
 import type { ProposalsQuery } from '../../wire/messages/votes.ts';
 import type { TasksQuery } from '../../wire/messages/tasks.ts';
-import type { OverviewView } from '../../wire/overview.ts';
-import { memberStates } from '../../domain/model/statuses.ts';
+import type { OverviewView } from '../../wire/views/overview.ts';
+import { memberStates } from '../../domain/base/statuses.ts';
 import type {
   AgentsPage,
   AgentView,
@@ -28,7 +28,7 @@ import type {
   StatusView,
   TasksPage,
   TaskView,
-} from '../../wire/views.ts';
+} from '../../wire/views/views.ts';
 import { agentsPage } from './agent-list.ts';
 import { Catalog, keyOfProposal, keyOfTask, ordinalIn } from './catalog.ts';
 import { itself, shownPage, sliceOf, type Cut } from './cursor.ts';
@@ -36,8 +36,8 @@ import { explanationIn } from './explanation-view.ts';
 import { formatView } from './format-view.ts';
 import { membershipOf } from './membership.ts';
 import { progressOf, runningStepsOf } from '../heartbeats/progress.ts';
-import type { FailuresQuery, FailuresView } from '../../wire/failures.ts';
-import type { TypesQuery, TypesView } from '../../wire/task-types.ts';
+import type { FailuresQuery, FailuresView } from '../../wire/views/failures.ts';
+import type { TypesQuery, TypesView } from '../../wire/views/task-types.ts';
 import { failuresView } from './failures/failure-groups.ts';
 import type { QueriesSource } from './queries-source.ts';
 import { TypeStatistics } from './type-statistics.ts';
@@ -57,15 +57,15 @@ import {
   taskPreview,
 } from './views.ts';
 import { announcementsIn } from '../heartbeats/announcements.ts';
-import type { LimitsView } from '../../wire/limits.ts';
+import type { LimitsView } from '../../wire/messages/limits.ts';
 import { LimitViews } from './limit-views.ts';
-import type { SchedulesPage, SchedulesQuery } from '../../wire/schedules.ts';
+import type { SchedulesPage, SchedulesQuery } from '../../wire/messages/schedules.ts';
 import { readyTasks, type ReadyTasks } from './ready-tasks.ts';
 import { schedulesPage } from './schedule-views.ts';
-import type { WorkflowQuery, WorkflowView } from '../../wire/workflows.ts';
+import type { WorkflowQuery, WorkflowView } from '../../wire/messages/send.ts';
 import { withAdvice, workflowView } from './workflow-views.ts';
-import { keptOrLatest, latestOf } from '../../domain/lifetime/chains.ts';
-import { given } from '../../domain/model/fields.ts';
+import { keptOrLatest, latestOf } from '../../domain/workflows/chains.ts';
+import { given } from '../../domain/base/fields.ts';
 
 /** Maximum pending tasks examined for one explanation. */
 const EXPLAINED_MAX = 10_000;

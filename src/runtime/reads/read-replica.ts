@@ -3,15 +3,15 @@
  * answers from its own copy, so it works without a leader. `asOf` says how recent the copy is.
  */
 import { charts } from '../../../actors/table.ts';
-import type { Entry } from '../../domain/model/events.ts';
+import type { Entry } from '../../domain/base/events.ts';
 import { ledgerTrouble } from '../../domain/health/health.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
-import { isPresent, type FleetState, type MemberStatus } from '../../domain/model/state.ts';
+import { isPresent, type FleetState, type MemberStatus } from '../../domain/base/state.ts';
 import type { Heartbeat } from '../../wire/messages/heartbeats.ts';
 import type { Bus, Clock, Ledger, Random, Subscription, TimerHandle } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
-import type { AsOf } from '../../wire/views.ts';
+import type { AsOf } from '../../wire/views/views.ts';
 import type { ElectionNews } from './election-watch.ts';
 import { LedgerTime } from '../ledger/ledger-time.ts';
 import { LedgerFault } from '../ledger/ledger-fault.ts';

@@ -2,7 +2,7 @@
 import { limitsOf, startedIn } from '../../domain/limits/limits.ts';
 import { RunningCounts } from '../../domain/limits/running-counts.ts';
 import { costOf, countedScopeOf, groupOf } from '../../domain/limits/scopes.ts';
-import { waitingSince, type FleetState, type Task } from '../../domain/model/state.ts';
+import { waitingSince, type FleetState, type Task } from '../../domain/base/state.ts';
 import { pauseOfTask } from '../../domain/pauses/pauses.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { Catalog } from './catalog.ts';

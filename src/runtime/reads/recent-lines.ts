@@ -2,11 +2,11 @@
  * A live feed of recent events, in words. To stay readable under load, lines above a rate limit are folded into summary rows with
  * exact counts.
  */
-import type { Entry } from '../../domain/model/events.ts';
-import type { TaskId } from '../../domain/model/ids.ts';
-import type { FleetState } from '../../domain/model/state.ts';
-import type { LineView, RecentView } from '../../wire/history.ts';
-import { isHousekeeping } from '../../wire/housekeeping.ts';
+import type { Entry } from '../../domain/base/events.ts';
+import type { TaskId } from '../../domain/base/ids.ts';
+import type { FleetState } from '../../domain/base/state.ts';
+import type { LineView, RecentView } from '../../wire/views/history.ts';
+import { isHousekeeping } from '../../wire/views/housekeeping.ts';
 import { lineOf, namesIn } from './event-lines.ts';
 
 type Row = RecentView['rows'][number];

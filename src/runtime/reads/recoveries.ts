@@ -8,15 +8,15 @@
  * - a task that failed when its agent died and was then retried manually;
  * - an agent that lost a task, left and rejoined, which looks like a death.
  */
-import type { EventOf, LedgerEvent } from '../../domain/model/events.ts';
-import type { AgentId, TaskId } from '../../domain/model/ids.ts';
+import type { EventOf, LedgerEvent } from '../../domain/base/events.ts';
+import type { AgentId, TaskId } from '../../domain/base/ids.ts';
 import {
   currentAttempt,
   isPresent,
   type Attempt,
   type FleetState,
   type Task,
-} from '../../domain/model/state.ts';
+} from '../../domain/base/state.ts';
 
 export interface Recovery {
   readonly agent: AgentId;

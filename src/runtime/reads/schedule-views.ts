@@ -1,5 +1,5 @@
-/** Builds the views defined in `src/wire/schedules.ts` from the state. */
-import type { FleetState } from '../../domain/model/state.ts';
+/** Builds the views defined in `src/wire/messages/schedules.ts` from the state. */
+import type { FleetState } from '../../domain/base/state.ts';
 import { tickAfter, ticksFrom } from '../../domain/schedules/calendar.ts';
 import { isPaused, taskOf } from '../../domain/schedules/decide-ticks.ts';
 import {
@@ -13,14 +13,14 @@ import {
 } from '../../domain/schedules/schedule.ts';
 import { zoneWarning } from '../../lib/parse/zone-abbreviations.ts';
 import { failedInARow, skippedInARow, troubleOf } from '../../domain/schedules/streaks.ts';
-import { unpacked } from '../../wire/packed.ts';
+import { unpacked } from '../../wire/encoding/packed.ts';
 import {
   NEXT_TICKS,
   type SchedulesPage,
   type SchedulesQuery,
   type ScheduleView,
-} from '../../wire/schedules.ts';
-import { PAGE_ITEMS } from '../../wire/views.ts';
+} from '../../wire/messages/schedules.ts';
+import { PAGE_ITEMS } from '../../wire/views/views.ts';
 import { cronCalendar } from './cron-calendar.ts';
 import type { Cut } from './cursor.ts';
 

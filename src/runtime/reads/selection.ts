@@ -1,13 +1,13 @@
 /** Selects the tasks of a bulk request: those that match its filter, allow the change, and are unchanged since it was made. */
 import { BULK_STEP_MAX, canBeChanged, changeable, type BulkChange } from '../../domain/tasks/decide-bulk.ts';
-import { invalid, type Problem } from '../../domain/model/errors.ts';
-import type { TaskId } from '../../domain/model/ids.ts';
-import type { Task } from '../../domain/model/state.ts';
+import { invalid, type Problem } from '../../domain/base/errors.ts';
+import type { TaskId } from '../../domain/base/ids.ts';
+import type { Task } from '../../domain/base/state.ts';
 import type { BulkMessage } from '../../wire/messages/tasks.ts';
 import { searchCostOf, type TimeRange } from '../../domain/tasks/filters.ts';
 import type { Catalog } from './catalog.ts';
 import { SEARCHED_CHARACTERS_MAX, SEARCHED_IN_VAIN_MAX } from './page.ts';
-import { latestOf } from '../../domain/lifetime/chains.ts';
+import { latestOf } from '../../domain/workflows/chains.ts';
 
 export type Selection = Omit<BulkMessage, 'all' | 'dryRun' | 'key' | keyof TimeRange> & TimeRange;
 

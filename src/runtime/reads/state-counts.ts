@@ -1,6 +1,6 @@
 /** The number of statechart instances by type and state, kept up to date so that reading it needs no scan. */
-import type { TaskId } from '../../domain/model/ids.ts';
-import type { Task } from '../../domain/model/state.ts';
+import type { TaskId } from '../../domain/base/ids.ts';
+import type { Task } from '../../domain/base/state.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 
 export interface InstanceCounts {

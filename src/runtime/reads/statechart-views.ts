@@ -1,9 +1,13 @@
-/** Builds the views defined in `src/wire/statecharts.ts`. */
+/** Builds the views defined in `src/wire/views/statecharts.ts`. */
 import type { StoredChart, ChartVersion } from '../../domain/statecharts/statecharts-model.ts';
 import type { ChartGraph } from '../../lib/chart-graph.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { parseShape } from '../../wire/chart-shape.ts';
-import { COUNTED_STATES_MAX, type StatechartsQuery, type StatechartView } from '../../wire/statecharts.ts';
+import { parseShape } from '../../wire/views/chart-shape.ts';
+import {
+  COUNTED_STATES_MAX,
+  type StatechartsQuery,
+  type StatechartView,
+} from '../../wire/views/statecharts.ts';
 import type { Catalog } from './catalog.ts';
 
 const parsed = new WeakMap<ChartVersion, ChartGraph | null>();

@@ -4,19 +4,19 @@
  * built are not counted, so the rate can be too low for the first minute.
  */
 import { Bitmap } from '../../lib/bitmap.ts';
-import { eventTable, taskOf, type EventOf, type LedgerEvent } from '../../domain/model/events.ts';
+import { eventTable, taskOf, type EventOf, type LedgerEvent } from '../../domain/base/events.ts';
 import { presentAbilities, type Announcements } from '../../domain/placement/ability.ts';
 import { lackOf, type Lack, type Unmet } from '../../domain/health/health.ts';
-import type { TaskId } from '../../domain/model/ids.ts';
+import type { TaskId } from '../../domain/base/ids.ts';
 import {
   waitingSince,
   currentAttempt,
   type Attempt,
   type FleetState,
   type Task,
-} from '../../domain/model/state.ts';
-import { requirementOf, signatureOf, type Requirement } from '../../domain/placement/waiting.ts';
-import type { StatusView } from '../../wire/views.ts';
+} from '../../domain/base/state.ts';
+import { requirementOf, signatureOf, type Requirement } from '../../domain/placement/pending-task.ts';
+import type { StatusView } from '../../wire/views/views.ts';
 import { firstAttemptOf, waitedMsOf } from '../../domain/tasks/durations.ts';
 import { LastMinute } from './last-minute.ts';
 

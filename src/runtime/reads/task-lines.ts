@@ -2,12 +2,12 @@
 import { counted } from '../../lib/counted.ts';
 import { truncated } from '../../lib/cut-text.ts';
 import { duration } from '../../lib/duration.ts';
-import { errorText } from '../../domain/model/error-text.ts';
-import type { Asked, EventOf, LedgerEvent, TaskSpec } from '../../domain/model/events.ts';
-import type { Attempt } from '../../domain/model/state.ts';
-import { unpacked } from '../../wire/packed.ts';
-import type { LineView } from '../../wire/history.ts';
-import type { WakeCause } from '../../domain/durable/durable-model.ts';
+import { errorText } from '../../domain/base/error-text.ts';
+import type { Asked, EventOf, LedgerEvent, TaskSpec } from '../../domain/base/events.ts';
+import type { Attempt } from '../../domain/base/state.ts';
+import { unpacked } from '../../wire/encoding/packed.ts';
+import type { LineView } from '../../wire/views/history.ts';
+import type { WakeCause } from '../../domain/workflows/workflows-model.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
 
 /** A line without its sequence, time and kind. */

@@ -3,9 +3,9 @@
  * manual retry withdraws its failure. The numbers therefore follow from the retained tasks, and a process that starts later finds
  * the same ones. If retention has dropped recent tasks by then, the window starts after them.
  */
-import type { LedgerEvent } from '../../domain/model/events.ts';
-import type { TaskId } from '../../domain/model/ids.ts';
-import type { FleetState, Task } from '../../domain/model/state.ts';
+import type { LedgerEvent } from '../../domain/base/events.ts';
+import type { TaskId } from '../../domain/base/ids.ts';
+import type { FleetState, Task } from '../../domain/base/state.ts';
 import type { TaskRetentionSettings } from '../../domain/retention/task-retention.ts';
 import {
   firstAttemptOf,
@@ -15,8 +15,8 @@ import {
   waitedMsOf,
 } from '../../domain/tasks/durations.ts';
 import { DurationHistogram } from '../../lib/duration-histogram.ts';
-import type { TypesQuery, TypesView, TypeView } from '../../wire/task-types.ts';
-import { PAGE_ITEMS } from '../../wire/views.ts';
+import type { TypesQuery, TypesView, TypeView } from '../../wire/views/task-types.ts';
+import { PAGE_ITEMS } from '../../wire/views/views.ts';
 import type { TypeCounts } from './catalog.ts';
 
 const BUCKET_MS = 60_000;

@@ -1,10 +1,10 @@
-/** Builds the public views defined in `src/wire/views.ts` from the state. The queries are in `queries.ts`. */
+/** Builds the public views defined in `src/wire/views/views.ts` from the state. The queries are in `queries.ts`. */
 import { neededVersion } from '../../domain/versions/task-versions.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import { durabilityOf, type Broker } from '../../domain/health/durability.ts';
-import type { People, TaskError } from '../../domain/model/events.ts';
+import type { People, TaskError } from '../../domain/base/events.ts';
 import type { Health } from '../../domain/health/health.ts';
-import type { AgentId } from '../../domain/model/ids.ts';
+import type { AgentId } from '../../domain/base/ids.ts';
 import { countPeople } from '../../domain/votes/people.ts';
 import { tally, tallyInVotes, votesOf } from '../../domain/votes/quorum.ts';
 import { scoreOf } from '../../domain/leadership/score.ts';
@@ -18,8 +18,8 @@ import {
   type Proposal,
   type Task,
   type Term,
-} from '../../domain/model/state.ts';
-import type { TermView } from '../../wire/history.ts';
+} from '../../domain/base/state.ts';
+import type { TermView } from '../../wire/views/history.ts';
 import type {
   AgentView,
   AttemptView,
@@ -30,19 +30,19 @@ import type {
   StatusView,
   Suspicion,
   TaskView,
-} from '../../wire/views.ts';
-import type { Format } from '../../wire/codec.ts';
-import { unpacked, packed, safelyEncodedFor } from '../../wire/packed.ts';
+} from '../../wire/views/views.ts';
+import type { Format } from '../../wire/encoding/codec.ts';
+import { unpacked, packed, safelyEncodedFor } from '../../wire/encoding/packed.ts';
 import type { ReceivedHeartbeat } from '../heartbeats/roster.ts';
 import type { TaskPace } from './statistics.ts';
 import { firstAttemptOf, runMsOf, waitedMsOf } from '../../domain/tasks/durations.ts';
 import { previewOf } from './previews.ts';
 import { viewedOptions } from '../../domain/tasks/stored-options.ts';
 import { outputOf, type OutputRecord } from '../../domain/output/records.ts';
-import { unreadOf } from '../../domain/durable/durable.ts';
+import { unreadOf } from '../../domain/workflows/workflow-state.ts';
 import { waitingView } from './workflow-views.ts';
-import { cleanupDeadlineOf } from '../../domain/lifetime/cleanup.ts';
-import { given } from '../../domain/model/fields.ts';
+import { cleanupDeadlineOf } from '../../domain/tasks/cleanup.ts';
+import { given } from '../../domain/base/fields.ts';
 
 /** A task's status and, once it has ended, its result or error, for a message in this format. */
 export function outcomeView(task: Task, format: Format): OutcomeView {

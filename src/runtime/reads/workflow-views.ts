@@ -1,19 +1,30 @@
-/** Builds the views of tasks that wait, which `src/wire/workflows.ts` defines. */
-import type { Child, DurableData, StoredValue, StoredMessage } from '../../domain/durable/durable.ts';
-import { latestNamed, noNamedTask } from '../../domain/durable/names.ts';
-import { recordKinds } from '../../domain/durable/step-kinds.ts';
-import { given } from '../../domain/model/fields.ts';
-import { ConclaveError, invalidField, invalidFields, type FieldProblem } from '../../domain/model/errors.ts';
-import type { ProposalId, TaskId } from '../../domain/model/ids.ts';
-import type { FleetState, Task } from '../../domain/model/state.ts';
+/** Builds the views of tasks that wait, which `src/wire/messages/send.ts` defines. */
+import type {
+  Child,
+  DurableData,
+  StoredValue,
+  StoredMessage,
+} from '../../domain/workflows/workflow-state.ts';
+import { latestNamed, noNamedTask } from '../../domain/workflows/names.ts';
+import { recordKinds } from '../../domain/workflows/step-kinds.ts';
+import { given } from '../../domain/base/fields.ts';
+import { ConclaveError, invalidField, invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
+import type { ProposalId, TaskId } from '../../domain/base/ids.ts';
+import type { FleetState, Task } from '../../domain/base/state.ts';
 import { retryAdviceOf } from '../../domain/tasks/decide-retry.ts';
 import { noTask } from '../../domain/tasks/missing-task.ts';
-import { unpacked } from '../../wire/packed.ts';
-import { PAGE_ITEMS_MAX, type PreviewView, type TaskView } from '../../wire/views.ts';
-import type { ChildView, MessageView, SavedView, WorkflowQuery, WorkflowView } from '../../wire/workflows.ts';
+import { unpacked } from '../../wire/encoding/packed.ts';
+import { PAGE_ITEMS_MAX, type PreviewView, type TaskView } from '../../wire/views/views.ts';
+import type {
+  ChildView,
+  MessageView,
+  SavedView,
+  WorkflowQuery,
+  WorkflowView,
+} from '../../wire/messages/send.ts';
 import type { Cut } from './cursor.ts';
 import { previewOf } from './previews.ts';
-import { keptOrLatest } from '../../domain/lifetime/chains.ts';
+import { keptOrLatest } from '../../domain/workflows/chains.ts';
 
 type Addressed = Pick<WorkflowQuery, 'id' | 'type' | 'name'>;
 

@@ -1,11 +1,11 @@
 /** Calls that list agents, send admin commands and trigger elections. */
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import type { AdminCommandName } from '../../wire/admin-commands.ts';
-import { checkNames, checkObject } from '../../wire/unknown-name.ts';
+import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
 import type { RequestBody } from '../../wire/operations.ts';
-import { PAGE_ITEMS_MAX, type AgentView, type StatusView } from '../../wire/views.ts';
-import type { AgentFilter, CallOptions, OrderOptions } from '../calls.ts';
-import { duration } from '../option-values.ts';
+import { PAGE_ITEMS_MAX, type AgentView, type StatusView } from '../../wire/views/views.ts';
+import type { AgentFilter, CallOptions, OrderOptions } from '../options/calls.ts';
+import { duration } from '../options/option-values.ts';
 import type { FleetSession } from './session.ts';
 
 /** Interval between status requests while waiting for an election to finish. */

@@ -1,8 +1,8 @@
 /** The calls that report failures by cause, and outcomes and durations by task type. */
 import type { TaskChoice } from '../../domain/tasks/filters.ts';
-import type { FailuresView } from '../../wire/failures.ts';
-import type { TypesView } from '../../wire/task-types.ts';
-import { checkObject } from '../../wire/unknown-name.ts';
+import type { FailuresView } from '../../wire/views/failures.ts';
+import type { TypesView } from '../../wire/views/task-types.ts';
+import { checkObject } from '../../wire/validation/unknown-name.ts';
 import type { FleetSession } from './session.ts';
 
 /** Selects the failed tasks to group. */

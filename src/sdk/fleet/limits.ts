@@ -1,9 +1,9 @@
 /** The call that sets or removes a limit. */
 import type { LimitSpec } from '../../domain/limits/decide-limits.ts';
-import { invalidField } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
-import { checkNames } from '../../wire/unknown-name.ts';
-import type { OrderOptions } from '../calls.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
+import type { OrderOptions } from '../options/calls.ts';
 import type { FleetSession } from './session.ts';
 
 export async function setLimit(

@@ -1,9 +1,9 @@
 /** Lowers the version that tasks need, after a rollback. */
-import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
-import { checkNames } from '../../wire/unknown-name.ts';
-import type { Caller } from '../caller.ts';
-import { flag, positiveNumber } from '../option-values.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
+import type { Caller } from '../requests/caller.ts';
+import { flag, positiveNumber } from '../options/option-values.ts';
 import type { AnswerTo, Sendable } from '../../wire/operations.ts';
 import type { LowerMessage } from '../../wire/messages/admin.ts';
 

@@ -1,9 +1,9 @@
 /** Calls on tasks that wait: handles by name, and reading what a task keeps. */
-import { NAME_LENGTH_MAX } from '../../domain/durable/bounds.ts';
-import { invalidField, renamed } from '../../domain/model/errors.ts';
+import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
+import { invalidField, renamed } from '../../domain/base/errors.ts';
 import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
 import type { RequestBody } from '../../wire/operations.ts';
-import { checkNames } from '../../wire/unknown-name.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
 import {
   extendNamed,
   type NamedHandle,
@@ -11,7 +11,7 @@ import {
   type NamingType,
   type Workflow,
   type WorkflowOptions,
-} from '../named.ts';
+} from '../tasks/named.ts';
 import {
   asStart,
   checkedCopies,
@@ -19,13 +19,13 @@ import {
   isTaskType,
   versionFieldsOf,
   type TaskType,
-} from '../task-type.ts';
-import type { ResultOptions, TaskHandle, TaskInput } from '../task.ts';
-import { untilAborted } from '../wait.ts';
+} from '../tasks/task-type.ts';
+import type { ResultOptions, TaskHandle, TaskInput } from '../tasks/task.ts';
+import { untilAborted } from '../requests/awaiter.ts';
 import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';
 import { sendMessage, signalIn, taskHandle } from './tasks.ts';
-import { flag } from '../option-values.ts';
+import { flag } from '../options/option-values.ts';
 
 export function namedHandle(session: FleetSession, given: string | TaskType, name: string): unknown {
   const definition = isTaskType(given) ? given : null;

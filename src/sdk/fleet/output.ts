@@ -1,12 +1,12 @@
 /** `task.output()`. */
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import type { OutputFacts } from '../../runtime/output/attempt-plan.ts';
 import { OutputReader } from '../../runtime/output/output-reader.ts';
 import type { OutputOptions, OutputPiece } from '../../runtime/output/pieces.ts';
-import { checkNames } from '../../wire/unknown-name.ts';
-import type { Caller } from '../caller.ts';
-import { abortSignal, flag } from '../option-values.ts';
-import { simplyWait } from '../wait.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
+import type { Caller } from '../requests/caller.ts';
+import { abortSignal, flag } from '../options/option-values.ts';
+import { simplyWait } from '../requests/awaiter.ts';
 import type { FleetSession } from './session.ts';
 import { missingTaskText } from '../../domain/tasks/missing-task.ts';
 

@@ -1,14 +1,14 @@
 /** Calls that set, list and run schedules. */
-import { ConclaveError, invalidField, renamed } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
-import { removedSince, type ScheduleView } from '../../wire/schedules.ts';
-import { checkNames } from '../../wire/unknown-name.ts';
+import { ConclaveError, invalidField, renamed } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { removedSince, type ScheduleView } from '../../wire/messages/schedules.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { RequestBody } from '../../wire/operations.ts';
-import { PAGE_ITEMS_MAX } from '../../wire/views.ts';
-import type { OrderOptions } from '../calls.ts';
-import { taskWith } from '../request-defaults.ts';
-import { checkedCopies, hasSchema, isTaskType, typeOf, untyped } from '../task-type.ts';
-import type { TaskHandle, TaskInput } from '../task.ts';
+import { PAGE_ITEMS_MAX } from '../../wire/views/views.ts';
+import type { OrderOptions } from '../options/calls.ts';
+import { taskWith } from '../requests/request-defaults.ts';
+import { checkedCopies, hasSchema, isTaskType, typeOf, untyped } from '../tasks/task-type.ts';
+import type { TaskHandle, TaskInput } from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
 import { taskHandle } from './tasks.ts';
 

@@ -1,19 +1,19 @@
 /** The connection state that the features of one `Fleet` share. */
-import { errorOf, problem, type Problem } from '../../domain/model/errors.ts';
+import { errorOf, problem, type Problem } from '../../domain/base/errors.ts';
 import type { Clock, Ports, Random, Subscription } from '../../ports.ts';
 import { silentLog, type Log } from '../../runtime/messaging/log.ts';
 import { Rejections } from '../../runtime/messaging/rejections.ts';
 import type { Dependencies } from '../../runtime/messaging/dependencies.ts';
-import type { EventKind } from '../../wire/event-kinds.ts';
+import type { EventKind } from '../../wire/views/event-kinds.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
-import { awaitingOn, type Awaiting } from '../awaiting.ts';
-import { Caller } from '../caller.ts';
-import { subscribeToEvents, type EventPlace, type Item } from '../events.ts';
-import type { RequestDefaults } from '../request-defaults.ts';
-import { Submits } from '../submits.ts';
-import type { OpenTelemetryApi } from '../tracing.ts';
-import { simplyWait, type Wait } from '../wait.ts';
-import { Sends } from '../sends.ts';
+import { awaitingOn, type Awaiting } from '../requests/outcome-poller.ts';
+import { Caller } from '../requests/caller.ts';
+import { subscribeToEvents, type EventPlace, type Item } from '../requests/event-subscription.ts';
+import type { RequestDefaults } from '../requests/request-defaults.ts';
+import { Submits } from '../requests/submits.ts';
+import type { OpenTelemetryApi } from '../tasks/tracing.ts';
+import { simplyWait, type Wait } from '../requests/awaiter.ts';
+import { Sends } from '../requests/sends.ts';
 
 export interface FleetOptions {
   /** How long a call keeps retrying. Default 15 s, extended by up to 45 s while an electable agent is present. */

@@ -1,6 +1,6 @@
 /** The call that reads users' statecharts. */
-import type { StatechartView } from '../../wire/statecharts.ts';
-import { checkNames } from '../../wire/unknown-name.ts';
+import type { StatechartView } from '../../wire/views/statecharts.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { FleetSession } from './session.ts';
 
 export interface StatechartFilter {

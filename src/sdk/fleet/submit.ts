@@ -1,12 +1,12 @@
 /** Submits tasks: applies the client's defaults, validates payloads against their schemas, and returns handles. */
 import { warnOfApprovalVoters } from '../../compat/approval-voters.ts';
-import { invalidField } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
-import { taskWith } from '../request-defaults.ts';
-import { atCall } from '../stack.ts';
-import { checkedCopies, hasSchema, isTaskType, typeOf, untyped, type TaskType } from '../task-type.ts';
-import { asOfOne, type TaskHandle, type TaskInput, type TaskOptions } from '../task.ts';
-import { activeTrace } from '../tracing.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { taskWith } from '../requests/request-defaults.ts';
+import { atCall } from '../requests/stack.ts';
+import { checkedCopies, hasSchema, isTaskType, typeOf, untyped, type TaskType } from '../tasks/task-type.ts';
+import { asOfOne, type TaskHandle, type TaskInput, type TaskOptions } from '../tasks/task.ts';
+import { activeTrace } from '../tasks/tracing.ts';
 import type { FleetSession } from './session.ts';
 import { taskHandle } from './tasks.ts';
 

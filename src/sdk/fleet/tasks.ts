@@ -1,13 +1,13 @@
 /** Calls on tasks that have been submitted. */
-import { invalidField } from '../../domain/model/errors.ts';
+import { invalidField } from '../../domain/base/errors.ts';
 import type { BulkChange } from '../../domain/tasks/decide-bulk.ts';
 import { explainOlderRetry } from '../../compat/older-leader.ts';
-import { given } from '../../domain/model/fields.ts';
-import { checkNames, checkObject } from '../../wire/unknown-name.ts';
-import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from '../bulk.ts';
-import { asSent, received } from '../standard-schema.ts';
-import { atCall } from '../stack.ts';
-import { checkedOutcomeOf, outcomeOf, versionFieldsOf, type TaskType } from '../task-type.ts';
+import { given } from '../../domain/base/fields.ts';
+import { checkNames, checkObject } from '../../wire/validation/unknown-name.ts';
+import { inSteps, type BulkOptions, type BulkResult, type TaskSelection } from './bulk.ts';
+import { asSent, received } from '../tasks/standard-schema.ts';
+import { atCall } from '../requests/stack.ts';
+import { checkedOutcomeOf, outcomeOf, versionFieldsOf, type TaskType } from '../tasks/task-type.ts';
 import {
   resultOf,
   type CancelOptions,
@@ -19,12 +19,12 @@ import {
   type TaskHandle,
   type TaskOutcome,
   type TaskPage,
-} from '../task.ts';
+} from '../tasks/task.ts';
 import type { FleetSession } from './session.ts';
 import { readOutput } from './output.ts';
-import type { Outbound } from '../sends.ts';
-import { abortSignal, callback, flag } from '../option-values.ts';
-import type { TaskView } from '../../wire/views.ts';
+import type { Outbound } from '../requests/sends.ts';
+import { abortSignal, callback, flag } from '../options/option-values.ts';
+import type { TaskView } from '../../wire/views/views.ts';
 
 export function taskHandle<Result>(
   session: FleetSession,

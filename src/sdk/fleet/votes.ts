@@ -1,5 +1,5 @@
 /** Calls on proposals and ballots. */
-import { checkObject } from '../../wire/unknown-name.ts';
+import { checkObject } from '../../wire/validation/unknown-name.ts';
 import {
   resultFrom,
   type BallotInput,
@@ -7,9 +7,9 @@ import {
   type ProposalInput,
   type ProposalPage,
   type ProposalResult,
-} from '../proposal.ts';
-import { proposalWith } from '../request-defaults.ts';
-import { atCall } from '../stack.ts';
+} from './proposal.ts';
+import { proposalWith } from '../requests/request-defaults.ts';
+import { atCall } from '../requests/stack.ts';
 import type { FleetSession } from './session.ts';
 
 export async function openProposal(

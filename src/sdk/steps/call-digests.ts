@@ -3,7 +3,7 @@
  * in another order. A payload that merely differs is allowed: it may hold a time, or a field that a deployment added.
  */
 import { createHash } from 'node:crypto';
-import type { TaskInput } from '../task.ts';
+import type { TaskInput } from '../tasks/task.ts';
 
 /** The digests are written again with every round of children. */
 const DIGESTED_MAX = 2_000;

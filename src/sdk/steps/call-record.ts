@@ -2,7 +2,7 @@
  * What a `call` has saved: how many children it has submitted, and the outcomes of the first so many. Outcomes that do not fit into
  * the record go into parts, each written once and together with the messages that it reads.
  */
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import type { Journal } from './journal.ts';
 import type { MessageOf } from './mailbox.ts';
 import type { Operation } from './operation.ts';

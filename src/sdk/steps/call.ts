@@ -2,13 +2,13 @@
  * `call`: submits children, waits for all of them, and keeps their outcomes in the order of the list. A long list is submitted in
  * several commits, and in rounds of as many children as a task may have open.
  */
-import { OPEN_CHILDREN_MAX, SAVED_BYTES_MAX } from '../../domain/durable/bounds.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
-import type { Changes } from '../../wire/messages/durable.ts';
-import { received } from '../standard-schema.ts';
-import { typeOf } from '../task-type.ts';
-import type { TaskInput } from '../task.ts';
+import { OPEN_CHILDREN_MAX, SAVED_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { Changes } from '../../wire/messages/workflows.ts';
+import { received } from '../tasks/standard-schema.ts';
+import { typeOf } from '../tasks/task-type.ts';
+import type { TaskInput } from '../tasks/task.ts';
 import { changeIn, digestsOf } from './call-digests.ts';
 import {
   CallRecord,

@@ -1,5 +1,5 @@
-import { CHILD_FAILED } from '../../domain/durable/apply-durable.ts';
-import { errorText } from '../../domain/model/error-text.ts';
+import { CHILD_FAILED } from '../../domain/workflows/apply-workflow.ts';
+import { errorText } from '../../domain/base/error-text.ts';
 import { DoNotRetry } from '../../runtime/agent/attempts.ts';
 import type { ChildOutcome } from './steps.ts';
 

@@ -1,5 +1,5 @@
 /** What a task's type tells the steps of its handler. */
-import type { StandardSchema } from '../standard-schema.ts';
+import type { StandardSchema } from '../tasks/standard-schema.ts';
 
 export interface Definition {
   readonly cleanupMs?: number | undefined;

@@ -1,11 +1,11 @@
 /** `start`, `send` and `continueAsNew`. The leader does the first two in the entry that stores their record, so each happens once. */
-import { invalidField } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
-import type { Changes } from '../../wire/messages/durable.ts';
-import { checkNames } from '../../wire/unknown-name.ts';
-import { asSent, received } from '../standard-schema.ts';
-import { asStart, isTaskType, versionFieldsOf } from '../task-type.ts';
-import type { TaskInput } from '../task.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import type { Changes } from '../../wire/messages/workflows.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
+import { asSent, received } from '../tasks/standard-schema.ts';
+import { asStart, isTaskType, versionFieldsOf } from '../tasks/task-type.ts';
+import type { TaskInput } from '../tasks/task.ts';
 import { Continuation } from './continuation.ts';
 import { failedEnd } from './ends.ts';
 import { checkPayload, messageOf } from './input.ts';

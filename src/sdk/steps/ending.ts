@@ -1,10 +1,10 @@
 /** How an attempt with steps ends: it suspends, its handler returns or throws, or one of Conclave's own conditions stops it. */
-import { stepKinds } from '../../domain/durable/step-kinds.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { given } from '../../domain/model/fields.ts';
-import type { DurableAttempt, Supervisor } from '../../runtime/agent/durable-attempt.ts';
+import { stepKinds } from '../../domain/workflows/step-kinds.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { given } from '../../domain/base/fields.ts';
+import type { DurableAttempt, Supervisor } from '../../runtime/agent/workflow-attempt.ts';
 import { deferralOf } from '../../runtime/agent/retry-later.ts';
-import type { Changes } from '../../wire/messages/durable.ts';
+import type { Changes } from '../../wire/messages/workflows.ts';
 import { Continuation } from './continuation.ts';
 import type { Failures } from './failures.ts';
 import type { History } from './history.ts';

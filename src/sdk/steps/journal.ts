@@ -2,9 +2,9 @@
  * The steps and waits of one attempt. It makes a handler behave as in one process that never crashes: work that has a record is not
  * done again, and ends reach the handler in the same order in every attempt. docs/internals/design.md#the-journal has the rules.
  */
-import { failureName, stepKinds } from '../../domain/durable/step-kinds.ts';
-import type { DurableAttempt, SavedValue } from '../../runtime/agent/durable-attempt.ts';
-import type { Changes } from '../../wire/messages/durable.ts';
+import { failureName, stepKinds } from '../../domain/workflows/step-kinds.ts';
+import type { DurableAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { Changes } from '../../wire/messages/workflows.ts';
 import { GracefulCancel } from './cleanup.ts';
 import type { Definition } from './definition.ts';
 import { Ending } from './ending.ts';

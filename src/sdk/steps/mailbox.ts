@@ -1,7 +1,7 @@
 /** The unread messages that an attempt knows of: those of its assignment, and those that it has fetched since. */
 import { getOrMake } from '../../lib/get-or-make.ts';
-import type { DurableAttempt } from '../../runtime/agent/durable-attempt.ts';
-import type { Message } from '../../wire/messages/durable.ts';
+import type { DurableAttempt } from '../../runtime/agent/workflow-attempt.ts';
+import type { Message } from '../../wire/messages/workflows.ts';
 
 export type MessageOf<Kind extends Message['kind']> = Extract<Message, { readonly kind: Kind }>;
 type Sent = MessageOf<'sent'>;

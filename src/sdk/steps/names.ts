@@ -1,9 +1,9 @@
 /** The names that an attempt has used, and the room for their records. */
-import { SAVED_VALUES_MAX } from '../../domain/durable/bounds.ts';
-import { ConclaveError, invalidField, type ErrorCode } from '../../domain/model/errors.ts';
-import { recordKinds, stepKinds, type StepKind } from '../../domain/durable/step-kinds.ts';
+import { SAVED_VALUES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { ConclaveError, invalidField, type ErrorCode } from '../../domain/base/errors.ts';
+import { recordKinds, stepKinds, type StepKind } from '../../domain/workflows/step-kinds.ts';
 import { DoNotRetry } from '../../runtime/agent/attempts.ts';
-import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
+import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import type { Operation } from './operation.ts';
 
 /** Leaves room for the suffixes of children's keys and of further values. */

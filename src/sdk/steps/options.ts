@@ -1,8 +1,8 @@
 /** Checks the options of steps and waits. Every function throws `INVALID`. */
-import { invalidField } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
-import { checkNames } from '../../wire/unknown-name.ts';
-import { isStandardSchema } from '../standard-schema.ts';
+import { invalidField } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
+import { isStandardSchema } from '../tasks/standard-schema.ts';
 import type { StepOptions, WaitOptions } from './steps.ts';
 
 /** A hundred years. */

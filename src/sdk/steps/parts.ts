@@ -1,7 +1,7 @@
 /** Further saved values of a step whose answer does not fit into one. */
-import { SAVED_VALUE_BYTES_MAX } from '../../domain/durable/bounds.ts';
-import { recordKinds } from '../../domain/durable/step-kinds.ts';
-import { packed, storedBytes } from '../../wire/packed.ts';
+import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { recordKinds } from '../../domain/workflows/step-kinds.ts';
+import { packed, storedBytes } from '../../wire/encoding/packed.ts';
 import type { Value } from './operation.ts';
 
 /** Room for the record around a result or a message. */

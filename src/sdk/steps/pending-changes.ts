@@ -2,8 +2,8 @@
  * The changes of an attempt that have yet to be stored, in their order. Most go with the next step, the suspension or the result. That
  * saves a write, and keeps a message unread until something has come of it.
  */
-import type { DurableAttempt } from '../../runtime/agent/durable-attempt.ts';
-import type { Changes } from '../../wire/messages/durable.ts';
+import type { DurableAttempt } from '../../runtime/agent/workflow-attempt.ts';
+import type { Changes } from '../../wire/messages/workflows.ts';
 import { RetryLater } from '../../runtime/agent/retry-later.ts';
 
 /**

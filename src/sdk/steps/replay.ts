@@ -1,10 +1,10 @@
 /** Gives a handler what earlier attempts have recorded, and keeps the output that they have written from being repeated. */
-import type { JournalEntry } from '../../domain/durable/durable-model.ts';
-import { recordKinds } from '../../domain/durable/step-kinds.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
+import type { JournalEntry } from '../../domain/workflows/workflows-model.ts';
+import { recordKinds } from '../../domain/workflows/step-kinds.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 import { duration } from '../../lib/duration.ts';
-import type { DurableAttempt, SavedValue } from '../../runtime/agent/durable-attempt.ts';
+import type { DurableAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import { GRACE_MS, type Delivery } from './delivery.ts';
 import { replayedOutcome } from './ends.ts';
 import type { FailureRecord, Failures } from './failures.ts';

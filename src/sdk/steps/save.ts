@@ -1,7 +1,7 @@
 /** `save`: a checkpoint that the handler manages itself. It has no end in the history, since nothing is replayed from it. */
-import { SAVED_VALUE_BYTES_MAX } from '../../domain/durable/bounds.ts';
-import { packed } from '../../wire/packed.ts';
-import { plain } from '../../wire/plain.ts';
+import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { packed } from '../../wire/encoding/packed.ts';
+import { plain } from '../../wire/encoding/plain.ts';
 import type { Journal } from './journal.ts';
 
 /** The names that each attempt has saved under. */

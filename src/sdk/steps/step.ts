@@ -1,16 +1,16 @@
 /** `step`: runs a function until it succeeds or has no tries left, and saves its result. */
-import { SAVED_VALUE_BYTES_MAX } from '../../domain/durable/bounds.ts';
-import { ConclaveError, invalidField } from '../../domain/model/errors.ts';
+import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { defaultSettings } from '../../domain/settings/settings.ts';
 import { backoffMs } from '../../lib/backoff.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { duration } from '../../lib/duration.ts';
 import { DoNotRetry } from '../../runtime/agent/attempts.ts';
-import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
+import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import { deferralOf } from '../../runtime/agent/retry-later.ts';
 import { taskErrorOf } from '../../runtime/agent/task-error.ts';
-import { plain } from '../../wire/plain.ts';
-import { received } from '../standard-schema.ts';
+import { plain } from '../../wire/encoding/plain.ts';
+import { received } from '../tasks/standard-schema.ts';
 import { unstorable } from './ending.ts';
 import { asCancelled, failedEnd, interruptedEnd } from './ends.ts';
 import type { Journal } from './journal.ts';

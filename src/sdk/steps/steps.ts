@@ -1,11 +1,11 @@
 /** The steps on a handler's second argument: their public types. */
-import type { TaskError } from '../../domain/model/events.ts';
-import type { ProposalOutcome } from '../../domain/votes/proposal.ts';
-import type { AskBallot } from '../../wire/messages/durable.ts';
-import type { ProposalInput } from '../proposal.ts';
-import type { StandardSchema } from '../standard-schema.ts';
-import type { taskType } from '../task-type-key.ts';
-import type { TaskInput, TaskOptions } from '../task.ts';
+import type { TaskError } from '../../domain/base/events.ts';
+import type { ProposalOutcome } from '../../domain/base/proposal.ts';
+import type { AskBallot } from '../../wire/messages/workflows.ts';
+import type { ProposalInput } from '../fleet/proposal.ts';
+import type { StandardSchema } from '../tasks/standard-schema.ts';
+import type { taskType } from '../tasks/task-type-key.ts';
+import type { TaskInput, TaskOptions } from '../tasks/task.ts';
 import type { Continuation } from './continuation.ts';
 import type { Stored } from './stored.ts';
 

@@ -1,6 +1,6 @@
 /** Converts what a step throws, and the errors in what it returns, to plain data and back. */
-import { ConclaveError } from '../../domain/model/errors.ts';
-import { isRecord } from '../../domain/model/fields.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { DoNotRetry } from '../../runtime/agent/attempts.ts';
 import { Cancelled } from './cancelled.ts';

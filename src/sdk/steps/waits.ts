@@ -1,12 +1,12 @@
 /** `sleep`, `ask` and `receive`. Each saves a record when it begins to wait, and replaces it with its answer. */
-import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../../domain/durable/bounds.ts';
-import { isRecord } from '../../domain/model/fields.ts';
-import type { SavedValue } from '../../runtime/agent/durable-attempt.ts';
-import { roundVoteTimeout } from '../../wire/durations.ts';
+import { NAME_LENGTH_MAX, OPEN_CHILDREN_MAX } from '../../domain/base/workflow-bounds.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import { roundVoteTimeout } from '../../wire/messages/durations.ts';
 import { ProposeSchema } from '../../wire/messages/votes.ts';
-import { validatorFor } from '../../wire/validator.ts';
-import type { ProposalInput } from '../proposal.ts';
-import { received } from '../standard-schema.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
+import type { ProposalInput } from '../fleet/proposal.ts';
+import { received } from '../tasks/standard-schema.ts';
 import { checkedInput, copyOfInput } from './input.ts';
 import type { Journal } from './journal.ts';
 import type { MessageOf } from './mailbox.ts';

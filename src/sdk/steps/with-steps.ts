@@ -1,8 +1,8 @@
 /** Adds the steps to each handler's context. A handler that uses none pays for their closures and nothing else. */
-import type { StepKind } from '../../domain/durable/step-kinds.ts';
-import { durableOf } from '../../runtime/agent/durable-attempt.ts';
+import type { StepKind } from '../../domain/workflows/step-kinds.ts';
+import { durableOf } from '../../runtime/agent/workflow-attempt.ts';
 import type { AttemptContext, AttemptHandler } from '../../runtime/agent/handler-context.ts';
-import type { WorkflowContext, WorkflowHandler } from '../handler.ts';
+import type { WorkflowContext, WorkflowHandler } from '../tasks/handler.ts';
 import { call } from './call.ts';
 import { definitionKey, type Definition, type TakesDefinition } from './definition.ts';
 import { continueAsNew, send, start } from './effects.ts';

@@ -15,7 +15,7 @@ import type {
 import { silentLog } from '../../runtime/messaging/log.ts';
 import type { PartStore } from '../../snapshots/parts.ts';
 import { SnapshotProtocol } from '../../snapshots/protocol.ts';
-import { answerTo, attempt, available, run, type Steps } from '../../steps.ts';
+import { answerTo, attempt, available, run, type Steps } from '../../coroutine.ts';
 import type { SimulatedLedger } from './ledger.ts';
 import type { Link } from '../engine/link.ts';
 import type { SimulatedProcess } from '../engine/process.ts';

@@ -4,7 +4,7 @@
  * takes precedence over random faults.
  */
 import type { Broker } from '../../domain/health/durability.ts';
-import { ConclaveError } from '../../domain/model/errors.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
 import type { AppendOutcome, BoundsOutcome, PurgeOutcome, EntryOutcome, Unavailable } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
 import { Hazards, take, type Whose } from './hazards.ts';

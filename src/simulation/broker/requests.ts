@@ -2,7 +2,7 @@
  * The pending requests of one bus. They share an inbox and are keyed by the last token of the reply subject. Each ends exactly
  * once, by reply, timeout or cancellation.
  */
-import { errorKinds } from '../../domain/model/errors.ts';
+import { errorKinds } from '../../domain/base/errors.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import type { BrokerMessage } from './broker.ts';
 import type { SimulatedProcess } from '../engine/process.ts';

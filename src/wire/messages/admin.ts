@@ -1,6 +1,6 @@
 /** Schemas of the status request and of admin commands. */
-import { Type, type Static } from '../schema.ts';
-import { Closed } from '../views.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import { Closed } from '../views/views.ts';
 import { Count, Id, key, reason, Text, TypeName, Version } from './fields.ts';
 import { GROUP_LENGTH_MAX } from '../../domain/limits/scope-names.ts';
 

@@ -1,5 +1,5 @@
 /** Schemas of the messages that candidates exchange. */
-import { Type, type Static } from '../schema.ts';
+import { Type, type Static } from '../validation/schema.ts';
 import { Count, Id } from './fields.ts';
 
 export const ElectionMessageSchema = Type.Union([

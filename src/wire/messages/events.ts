@@ -1,6 +1,6 @@
 /** Schemas of published events, and of the request for live statechart snapshots. */
-import { Type, type Static } from '../schema.ts';
-import { Closed } from '../views.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import { Closed } from '../views/views.ts';
 import { Count, Ms, Names, Text } from './fields.ts';
 
 /** Requests live statechart snapshots from `agents` (default: all) for `forMs` (default: 10 s). */

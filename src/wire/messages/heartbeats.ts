@@ -1,10 +1,10 @@
 /** Schemas of agents' heartbeats and of the leader's periodic broadcast. */
-import { Type, type Static } from '../schema.ts';
-import { NAME_LENGTH_MAX } from '../../domain/durable/bounds.ts';
-import { FORMAT_BASE } from '../../domain/formats/format-numbers.ts';
-import { HEARTBEAT_MS_MAX } from '../../domain/members/pace.ts';
-import { PROBLEM_TEXT_MAX } from '../../domain/health/work-problems.ts';
-import { Closed } from '../views.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
+import { FORMAT_BASE } from '../../domain/base/format-numbers.ts';
+import { HEARTBEAT_MS_MAX } from '../../domain/settings/pace.ts';
+import { PROBLEM_TEXT_MAX } from '../../domain/base/work-problems.ts';
+import { Closed } from '../views/views.ts';
 import { Count, Elapsed, Id, Ms, Names, ofAttempt, Share, Text, TypeName, Version } from './fields.ts';
 
 /** Maximum length of a progress note. */

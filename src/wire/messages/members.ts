@@ -1,8 +1,8 @@
 /** Schemas for joining and leaving a fleet, and for listing its agents. */
-import { Type, type Static } from '../schema.ts';
-import { encodings, type Profile } from '../../domain/model/events.ts';
-import { memberStates } from '../../domain/model/statuses.ts';
-import { Closed, closed } from '../views.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import { encodings, type Profile } from '../../domain/base/events.ts';
+import { memberStates } from '../../domain/base/statuses.ts';
+import { Closed, closed } from '../views/views.ts';
 import { Id, page, Text, TypeName, TypeNames } from './fields.ts';
 
 export const ProfileSchema = Closed({

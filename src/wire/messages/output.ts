@@ -1,7 +1,7 @@
 /** Schemas of a task's output, which goes from an agent straight to its readers, always as JSON. */
 import { LOG_TAIL_BYTES, UNSAVED_TRIES_MAX } from '../../domain/output/records.ts';
-import { Type, type Static } from '../schema.ts';
-import { Closed } from '../views.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import { Closed } from '../views/views.ts';
 import { Count, ofAttempt, Text } from './fields.ts';
 
 /** Largest value or log line, as JSON. */

@@ -1,6 +1,6 @@
 /** Schemas of the submit request. */
-import { Type, type Static } from '../schema.ts';
-import { Closed } from '../views.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import { Closed } from '../views/views.ts';
 import { idempotencyKey, key, LONGEST_MS, Ms, Text, PersonName, TypeName } from './fields.ts';
 import { people } from './votes.ts';
 import { optionSchemas } from './task-options.ts';

@@ -1,11 +1,11 @@
 /** The schemas of the task options, derived from `src/domain/tasks/options.ts`. */
 import { assertNever } from '../../lib/assert.ts';
-import { given } from '../../domain/model/fields.ts';
+import { given } from '../../domain/base/fields.ts';
 import { mapTaskOptions } from '../../domain/tasks/option-fields.ts';
 import { YEAR_MS, type ValueKind } from '../../domain/tasks/option-kinds.ts';
 import type { TaskOptionValues } from '../../domain/tasks/options.ts';
 import { storedOptionNames, viewNameOf, type ViewedOptions } from '../../domain/tasks/stored-options.ts';
-import { Type, type OptionalSchemas, type TSchema } from '../schema.ts';
+import { Type, type OptionalSchemas, type TSchema } from '../validation/schema.ts';
 import { TYPE_PATTERN } from '../../lib/parse/name.ts';
 
 function schemaOf(value: ValueKind, description: string): TSchema {

@@ -1,9 +1,9 @@
 /** Schemas for listing, awaiting and changing tasks that have been submitted. */
-import { NAME_LENGTH_MAX } from '../../domain/durable/bounds.ts';
+import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { FILTER_TEXT_MAX, mapTaskFilters } from '../../domain/tasks/filters.ts';
-import { Type, type Static } from '../schema.ts';
-import { taskStatuses } from '../../domain/model/statuses.ts';
-import { Closed } from '../views.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import { taskStatuses } from '../../domain/base/statuses.ts';
+import { Closed } from '../views/views.ts';
 import { ChangeSchema, Count, Id, key, Ms, Name, order, page, preview, TypeName } from './fields.ts';
 
 const FilterText = Type.String({ minLength: 1, maxLength: FILTER_TEXT_MAX });

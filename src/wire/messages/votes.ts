@@ -1,7 +1,7 @@
 /** Schemas for opening and listing proposals, and of ballots. */
-import { Type, type Static } from '../schema.ts';
-import { decisions, proposalStatuses, weightings } from '../../domain/model/statuses.ts';
-import { Closed } from '../views.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import { decisions, proposalStatuses, weightings } from '../../domain/base/statuses.ts';
+import { Closed } from '../views/views.ts';
 import {
   Id,
   idempotencyKey,
@@ -22,7 +22,7 @@ const DecisionSchema = Type.Enum([...decisions]);
 export const BallotSchema = Closed({ proposal: Id, decision: DecisionSchema, reason });
 export type BallotMessage = Static<typeof BallotSchema>;
 
-/** Named approvers. `src/runtime/leader/deciders.ts` checks the combination of these fields. */
+/** Named approvers. `src/runtime/leader/requests/deciders.ts` checks the combination of these fields. */
 export const people = {
   people: Type.Optional(Type.Array(PersonName, { minItems: 1, maxItems: 256, uniqueItems: true })),
   approvals: Type.Optional(Type.Integer({ minimum: 1 })),

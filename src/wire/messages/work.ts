@@ -1,6 +1,6 @@
 /** Schemas of the leader's messages to an agent's inbox, and of the agent's reports. */
-import { Type, type Static } from '../schema.ts';
-import { Closed, TickSchema, type Shown } from '../views.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import { Closed, TickSchema, type Shown } from '../views/views.ts';
 import { Count, Elapsed, Id, ofAttempt, Text, TypeName, Version } from './fields.ts';
 import {
   BlameSchema,
@@ -9,7 +9,7 @@ import {
   DurableInputSchema,
   Label,
   WakeSchema,
-} from './durable.ts';
+} from './workflows.ts';
 import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
 import { ReportedOutputSchema } from './output.ts';
 

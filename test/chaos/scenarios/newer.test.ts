@@ -1,11 +1,11 @@
 /** A fleet that is upgraded agent by agent: an entry of a newer release comes before an agent that cannot read it. */
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
-import { FORMAT_LATEST } from '../../../src/domain/formats/format-numbers.ts';
+import { FORMAT_LATEST } from '../../../src/domain/base/format-numbers.ts';
 import { openLedgerGauge } from '../../../bench/gauge.ts';
 import { startHttpServer, verifyLedger } from '../../../src/index.ts';
-import { decodeTrusted, encode } from '../../../src/wire/codec.ts';
-import { hashOf } from '../../../src/wire/entry.ts';
+import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
+import { hashOf } from '../../../src/wire/encoding/entry.ts';
 import { withServer } from '../../support/nats-server.ts';
 import { until } from '../../support/until.ts';
 import { echoes, withStage, type Scene } from './stage.ts';

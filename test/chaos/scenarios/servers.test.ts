@@ -1,8 +1,8 @@
 /** Servers of a cluster that are killed or restarted under a fleet at work: the ledger has three copies. */
 import { expect, test } from 'vitest';
-import type { Entry } from '../../../src/domain/model/events.ts';
+import type { Entry } from '../../../src/domain/base/events.ts';
 import { verifyLedger } from '../../../src/index.ts';
-import { withValues } from '../../../src/wire/codec.ts';
+import { withValues } from '../../../src/wire/encoding/codec.ts';
 import { recordLedger } from '../../support/ledger-record.ts';
 import { withCluster } from '../../support/nats-cluster.ts';
 import { moveLeaderFrom, servers, untilWhole } from './copies.ts';

@@ -3,7 +3,7 @@ import type { AnyStateMachine } from 'xstate';
 import { chartOf, type ChartSettings, type DurableChart } from '../../../src/machines/chart.ts';
 import { runInstance } from '../../../src/machines/driver.ts';
 import type { StoredMachine } from '../../../src/machines/stored.ts';
-import type { Changes, Message } from '../../../src/wire/messages/durable.ts';
+import type { Changes, Message } from '../../../src/wire/messages/workflows.ts';
 
 export function chartFor(machine: AnyStateMachine, settings: Partial<ChartSettings> = {}): DurableChart {
   return chartOf(machine, {

@@ -1,5 +1,5 @@
 /** The lives of agents, as they are lived and as the leader sees them. */
-import type { AgentId } from '../../../src/domain/model/ids.ts';
+import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 import { Stranger } from './stranger.ts';

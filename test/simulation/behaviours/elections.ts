@@ -1,6 +1,6 @@
 /** Who leads, and how it changes. */
-import type { Candidate } from '../../../src/domain/model/events.ts';
-import type { AgentId } from '../../../src/domain/model/ids.ts';
+import type { Candidate } from '../../../src/domain/base/events.ts';
+import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { expectThat, play, type Behaviours } from './stage.ts';
 import { Stranger } from './stranger.ts';
 

@@ -1,5 +1,5 @@
 /** Agents that live and that nothing reaches, on the path that assignments take. */
-import type { AgentId } from '../../../src/domain/model/ids.ts';
+import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 

@@ -1,6 +1,6 @@
 /** The lives of proposals. */
-import type { ProposalId } from '../../../src/domain/model/ids.ts';
-import type { Decision } from '../../../src/domain/model/events.ts';
+import type { ProposalId } from '../../../src/domain/base/ids.ts';
+import type { Decision } from '../../../src/domain/base/events.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 async function fleetOf(stage: Stage, votes: Readonly<Record<string, Decision>>): Promise<void> {

@@ -1,9 +1,9 @@
 /** The `heartbeat` and `voting` regions of the agent chart, observed on the wire. */
-import { problem } from '../../../src/domain/model/errors.ts';
-import type { AgentId, ProposalId } from '../../../src/domain/model/ids.ts';
+import { problem } from '../../../src/domain/base/errors.ts';
+import type { AgentId, ProposalId } from '../../../src/domain/base/ids.ts';
 import type { VoteHandler } from '../../../src/runtime/agent/ballots.ts';
-import { decode } from '../../../src/wire/codec.ts';
-import type { ChartsMessage } from '../../../src/wire/machines.ts';
+import { decode } from '../../../src/wire/encoding/codec.ts';
+import type { ChartsMessage } from '../../../src/wire/views/protocol-charts.ts';
 import type { Heartbeat } from '../../../src/wire/messages/heartbeats.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';

@@ -4,8 +4,8 @@
  */
 import { charts as wholeCharts } from '../../../actors/table.ts';
 import type { Settings } from '../../../src/domain/settings/settings.ts';
-import type { AgentId, TaskId } from '../../../src/domain/model/ids.ts';
-import type { FleetState, Task } from '../../../src/domain/model/state.ts';
+import type { AgentId, TaskId } from '../../../src/domain/base/ids.ts';
+import type { FleetState, Task } from '../../../src/domain/base/state.ts';
 import type { AttemptHandler } from '../../../src/runtime/agent/handler-context.ts';
 import type { FleetNode, NodeCharts } from '../../../src/runtime/node.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';

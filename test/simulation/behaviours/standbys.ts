@@ -1,7 +1,7 @@
 /** What a leader orders: who stands by and who sleeps, how often to beat, and when it gives way. */
-import type { AgentId } from '../../../src/domain/model/ids.ts';
+import type { AgentId } from '../../../src/domain/base/ids.ts';
 import type { FleetNode } from '../../../src/runtime/node.ts';
-import { encode } from '../../../src/wire/codec.ts';
+import { encode } from '../../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 

@@ -1,7 +1,7 @@
 /** A process that speaks the wire by hand: it says and leaves out what no agent of ours would. */
-import type { AgentId } from '../../../src/domain/model/ids.ts';
+import type { AgentId } from '../../../src/domain/base/ids.ts';
 import type { Bus, Incoming } from '../../../src/ports.ts';
-import { decode, encode } from '../../../src/wire/codec.ts';
+import { decode, encode } from '../../../src/wire/encoding/codec.ts';
 import type { ElectionMessage } from '../../../src/wire/messages/elections.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import type { Stage } from './stage.ts';

@@ -1,6 +1,6 @@
 /** The lives of tasks. */
-import type { Decision } from '../../../src/domain/model/events.ts';
-import { HUNG_RETRY_WAIT_MS } from '../../../src/domain/tasks/hung-retries.ts';
+import type { Decision } from '../../../src/domain/base/events.ts';
+import { HUNG_RETRY_WAIT_MS } from '../../../src/domain/placement/hung-retries.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 const nobody = { requiredCapabilities: ['nobody-has-this'] };

@@ -1,5 +1,5 @@
 /** Tasks that suspend. */
-import { durableOf } from '../../../src/runtime/agent/durable-attempt.ts';
+import { durableOf } from '../../../src/runtime/agent/workflow-attempt.ts';
 import type { AttemptHandler } from '../../../src/runtime/agent/handler-context.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 

@@ -2,7 +2,7 @@
  * Holds every task that failed because it was lost against what ran beside it: its last agent must have had nothing else
  * at work, and must not have been removed by hand. Keeps its own books of who runs what, from the events alone.
  */
-import type { LedgerEvent } from '../../../src/domain/model/events.ts';
+import type { LedgerEvent } from '../../../src/domain/base/events.ts';
 
 export class Blame {
   /** Task → who has its current attempt. */

@@ -3,11 +3,11 @@
  * touched are compared, and now and then, and at the end, everything: a change that no event accounts for is found late,
  * but found.
  */
-import type { LedgerEvent } from '../../../src/domain/model/events.ts';
+import type { LedgerEvent } from '../../../src/domain/base/events.ts';
 import { violations, violationsIn } from '../../../src/domain/checks/invariants.ts';
-import type { Touched } from '../../../src/domain/features/feature.ts';
+import type { Touched } from '../../../src/domain/base/feature.ts';
 import { areAlike } from '../../../src/domain/checks/state-hash.ts';
-import type { FleetState } from '../../../src/domain/model/state.ts';
+import type { FleetState } from '../../../src/domain/base/state.ts';
 import { touchedBy } from './touched.ts';
 
 /** A copy that has come so many entries further is compared as a whole. */

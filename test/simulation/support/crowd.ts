@@ -4,8 +4,8 @@
  * keeps the others from beating in time. None of it may cost a living agent its life, or a task more than its agent did.
  */
 import { charts } from '../../../actors/table.ts';
-import type { LedgerEvent } from '../../../src/domain/model/events.ts';
-import { isEnded } from '../../../src/domain/model/state.ts';
+import type { LedgerEvent } from '../../../src/domain/base/events.ts';
+import { isEnded } from '../../../src/domain/base/state.ts';
 import type { AttemptHandler } from '../../../src/runtime/agent/handler-context.ts';
 import {
   Processor,

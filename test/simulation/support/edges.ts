@@ -10,7 +10,7 @@ import { memberMachine } from '../../../actors/member.ts';
 import { proposalMachine } from '../../../actors/proposal.ts';
 import { compile } from '../../../actors/table.ts';
 import { taskMachine } from '../../../actors/task.ts';
-import type { Chart, Edge as Cell } from '../../../src/domain/model/transitions.ts';
+import type { Chart, Edge as Cell } from '../../../src/domain/base/transitions.ts';
 import type { NodeCharts } from '../../../src/runtime/node.ts';
 
 const machines: Readonly<Record<string, AnyStateMachine>> = {

@@ -1,8 +1,8 @@
 /** An agent that speaks the wire by hand. It takes tasks of the type `work`, and ends none by itself. */
-import type { Profile } from '../../../src/domain/model/events.ts';
-import type { AgentId } from '../../../src/domain/model/ids.ts';
+import type { Profile } from '../../../src/domain/base/events.ts';
+import type { AgentId } from '../../../src/domain/base/ids.ts';
 import type { SimulatedWorld } from '../../../src/simulation/index.ts';
-import { contentTypes, decode, encode } from '../../../src/wire/codec.ts';
+import { contentTypes, decode, encode } from '../../../src/wire/encoding/codec.ts';
 import type { InboxMessage } from '../../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 

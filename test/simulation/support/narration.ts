@@ -1,5 +1,5 @@
 /** What happens in a simulated fleet, as lines for people: the transitions of its statecharts and its ledger's events. */
-import type { Entry, LedgerEvent } from '../../../src/domain/model/events.ts';
+import type { Entry, LedgerEvent } from '../../../src/domain/base/events.ts';
 import { lineOf, namesUnknown, sentenceOf } from '../../../src/runtime/reads/event-lines.ts';
 import type { Log } from '../../../src/runtime/messaging/log.ts';
 

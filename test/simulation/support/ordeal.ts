@@ -1,7 +1,7 @@
 /** One seed's ordeal: a random fleet at work under a nemesis, then a healed world in which everything must end. */
-import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/formats/format-numbers.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/base/format-numbers.ts';
 import { charts } from '../../../actors/table.ts';
-import { isEnded } from '../../../src/domain/model/state.ts';
+import { isEnded } from '../../../src/domain/base/state.ts';
 import {
   SimulatedFleet,
   SimulatedWorld,

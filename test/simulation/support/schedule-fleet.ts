@@ -3,12 +3,12 @@ import { onTestFinished, expect } from 'vitest';
 import { charts } from '../../../actors/table.ts';
 import { HistoryChecker } from '../../../src/domain/checks/history.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
-import type { Entry } from '../../../src/domain/model/events.ts';
-import { restore, snapshotOf } from '../../../src/domain/snapshot/snapshot.ts';
+import type { Entry } from '../../../src/domain/base/events.ts';
+import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import type { JoinOptions, Tick } from '../../../src/index.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
-import { decode, encode } from '../../../src/wire/codec.ts';
-import { decodeEntry } from '../../../src/wire/entry.ts';
+import { decode, encode } from '../../../src/wire/encoding/codec.ts';
+import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 
 export const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 export const task = { type: 'job' };

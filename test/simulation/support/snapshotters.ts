@@ -1,5 +1,5 @@
 /** A snapshotter that is no agent: it does what it is told, when it is told. */
-import type { AgentId } from '../../../src/domain/model/ids.ts';
+import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { settingsFrom } from '../../../src/domain/settings/settings.ts';
 import { Snapshotter, type SnapshotterOptions } from '../../../src/runtime/ledger/snapshotter.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';

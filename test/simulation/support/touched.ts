@@ -2,10 +2,10 @@
  * Which records events have changed, or are tied to one that they changed: what a checker has to look at again. A
  * state without those is as it was before the events.
  */
-import { memberOf, proposalOf, taskOf, type LedgerEvent } from '../../../src/domain/model/events.ts';
-import type { AgentId, ProposalId, TaskId } from '../../../src/domain/model/ids.ts';
-import { partsOfKey, type FleetState } from '../../../src/domain/model/state.ts';
-import type { Touched } from '../../../src/domain/features/feature.ts';
+import { memberOf, proposalOf, taskOf, type LedgerEvent } from '../../../src/domain/base/events.ts';
+import type { AgentId, ProposalId, TaskId } from '../../../src/domain/base/ids.ts';
+import { partsOfKey, type FleetState } from '../../../src/domain/base/state.ts';
+import type { Touched } from '../../../src/domain/base/feature.ts';
 
 /** `state`: as it is after the events. */
 export function touchedBy(events: readonly LedgerEvent[], state: FleetState): Touched {

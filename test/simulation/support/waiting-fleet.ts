@@ -1,16 +1,16 @@
 /** A simulated fleet whose handlers use the primitive under steps directly. */
 import { expect, onTestFinished } from 'vitest';
 import { charts } from '../../../actors/table.ts';
-import { applyEntry } from '../../../src/domain/apply.ts';
+import { applyEntry } from '../../../src/domain/fleet/apply.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
-import type { Entry, EventOf, EventType } from '../../../src/domain/model/events.ts';
-import { emptyState } from '../../../src/domain/model/state.ts';
-import { restore, snapshotOf } from '../../../src/domain/snapshot/snapshot.ts';
+import type { Entry, EventOf, EventType } from '../../../src/domain/base/events.ts';
+import { emptyState } from '../../../src/domain/base/state.ts';
+import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import type { Handler, JoinOptions, RunningTask } from '../../../src/index.ts';
-import { durableOf, type DurableAttempt } from '../../../src/runtime/agent/durable-attempt.ts';
+import { durableOf, type DurableAttempt } from '../../../src/runtime/agent/workflow-attempt.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
-import { decodeTrusted, encode } from '../../../src/wire/codec.ts';
-import { decodeEntry } from '../../../src/wire/entry.ts';
+import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
+import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 
 export type Waiter = (attempt: DurableAttempt, task: RunningTask) => unknown;
 

@@ -2,22 +2,22 @@
  * What must hold of a simulated fleet at every moment, whatever befalls it. Reads the ledger as the broker stores
  * it, before any process does, and holds everything that the fleet says and does against that.
  */
-import type { Entry, LedgerEvent } from '../../../src/domain/model/events.ts';
+import type { Entry, LedgerEvent } from '../../../src/domain/base/events.ts';
 import { HistoryChecker } from '../../../src/domain/checks/history.ts';
-import type { TaskId } from '../../../src/domain/model/ids.ts';
+import type { TaskId } from '../../../src/domain/base/ids.ts';
 import {
   currentAttempt,
   isPresent,
   type FleetState,
   type Task,
   type EndStatus,
-} from '../../../src/domain/model/state.ts';
-import type { Charts } from '../../../src/domain/model/transitions.ts';
+} from '../../../src/domain/base/state.ts';
+import type { Charts } from '../../../src/domain/base/transitions.ts';
 import type { SimulatedFleet, StoredEntry } from '../../../src/simulation/index.ts';
-import { decodeEntry, hashOf } from '../../../src/wire/entry.ts';
+import { decodeEntry, hashOf } from '../../../src/wire/encoding/entry.ts';
 import { Blame } from './blame.ts';
 import { Copies } from './copies.ts';
-import { unpacked } from '../../../src/wire/packed.ts';
+import { unpacked } from '../../../src/wire/encoding/packed.ts';
 import { watchPurges } from './purges.ts';
 
 export type EntrySink = (sequence: number, entry: Entry, atMs: number) => void;

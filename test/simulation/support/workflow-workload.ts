@@ -16,8 +16,8 @@ import { Cancelled } from '../../../src/sdk/steps/cancelled.ts';
 import { define } from '../../../src/sdk/steps/definition.ts';
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { SeededRandom } from '../../../src/simulation/index.ts';
-import { decodeEntry } from '../../../src/wire/entry.ts';
-import { unpacked } from '../../../src/wire/packed.ts';
+import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
+import { unpacked } from '../../../src/wire/encoding/packed.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
 
 const moves = [

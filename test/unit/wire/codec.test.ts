@@ -2,8 +2,15 @@
 import fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
-import { ConclaveError } from '../../../src/domain/model/errors.ts';
-import { contentTypes, decode, DEPTH_MAX, encode, formatOf, type Format } from '../../../src/wire/codec.ts';
+import { ConclaveError } from '../../../src/domain/base/errors.ts';
+import {
+  contentTypes,
+  decode,
+  DEPTH_MAX,
+  encode,
+  formatOf,
+  type Format,
+} from '../../../src/wire/encoding/codec.ts';
 
 const formats: readonly Format[] = ['json', 'msgpack'];
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

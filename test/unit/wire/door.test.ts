@@ -1,9 +1,9 @@
 /** Where inbound messages are checked: a typed value, or a problem that names every bad field. */
 import { describe, expect, it } from 'vitest';
 import Type from 'typebox';
-import { encode } from '../../../src/wire/codec.ts';
-import { digestOf } from '../../../src/wire/digest.ts';
-import { validatorFor, type MessageValidator } from '../../../src/wire/validator.ts';
+import { encode } from '../../../src/wire/encoding/codec.ts';
+import { digestOf } from '../../../src/wire/encoding/digest.ts';
+import { validatorFor, type MessageValidator } from '../../../src/wire/validation/validator.ts';
 import { BallotSchema, ProposalsSchema, ProposeSchema } from '../../../src/wire/messages/votes.ts';
 import { HeartbeatSchema } from '../../../src/wire/messages/heartbeats.ts';
 import { InboxReplySchema, ReportSchema } from '../../../src/wire/messages/work.ts';

@@ -1,9 +1,9 @@
 /** Ledger entries as bytes. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Entry } from '../../../src/domain/model/events.ts';
-import { encode } from '../../../src/wire/codec.ts';
-import { decodeEntry, encodeEntry, hashOf } from '../../../src/wire/entry.ts';
+import type { Entry } from '../../../src/domain/base/events.ts';
+import { encode } from '../../../src/wire/encoding/codec.ts';
+import { decodeEntry, encodeEntry, hashOf } from '../../../src/wire/encoding/entry.ts';
 import { Harness } from '../harness.ts';
 
 /** An entry with many kinds of events. */

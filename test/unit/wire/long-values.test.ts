@@ -3,13 +3,13 @@ import fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import { describe, expect, test } from 'vitest';
 import { hasReservedKey, holdsReservedKey } from '../../../src/lib/reserved-keys.ts';
-import { messageOf } from '../../../src/sdk/request-body.ts';
-import { contentTypes, decode, decodeTrusted, encode } from '../../../src/wire/codec.ts';
-import { JsonWriter } from '../../../src/wire/json-bytes.ts';
-import { forwardedBytesMax } from '../../../src/wire/json-growth.ts';
-import { withoutLongStrings } from '../../../src/wire/msgpack-scan.ts';
-import { packedToSend, unpacked } from '../../../src/wire/packed.ts';
-import { plain } from '../../../src/wire/plain.ts';
+import { messageOf } from '../../../src/sdk/requests/request-body.ts';
+import { contentTypes, decode, decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
+import { JsonWriter } from '../../../src/wire/encoding/json-bytes.ts';
+import { forwardedBytesMax } from '../../../src/wire/encoding/json-growth.ts';
+import { withoutLongStrings } from '../../../src/wire/encoding/msgpack-scan.ts';
+import { packedToSend, unpacked } from '../../../src/wire/encoding/packed.ts';
+import { plain } from '../../../src/wire/encoding/plain.ts';
 
 const textOf = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString();
 const special = fc.constantFrom(

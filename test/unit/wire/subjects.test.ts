@@ -1,6 +1,6 @@
 /** Every subject, and who speaks on it. */
 import { describe, expect, it } from 'vitest';
-import { ConclaveError } from '../../../src/domain/model/errors.ts';
+import { ConclaveError } from '../../../src/domain/base/errors.ts';
 import { subjectsOf, type AgentOperation } from '../../../src/wire/subjects.ts';
 import { operationNames } from '../../../src/wire/operations.ts';
 import { agent } from '../harness.ts';

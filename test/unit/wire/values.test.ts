@@ -1,9 +1,9 @@
 /** The tables of docs/reference/values.md, row by row: what is given arrives, or is refused with the field and the reason. */
 import { runInThisContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
-import { ConclaveError } from '../../../src/domain/model/errors.ts';
-import { contentTypes, decode, encode, type Format } from '../../../src/wire/codec.ts';
-import { plain } from '../../../src/wire/plain.ts';
+import { ConclaveError } from '../../../src/domain/base/errors.ts';
+import { contentTypes, decode, encode, type Format } from '../../../src/wire/encoding/codec.ts';
+import { plain } from '../../../src/wire/encoding/plain.ts';
 import { refusalIn, valueRows } from '../../support/value-rows.ts';
 
 function comeOf(give: () => unknown): unknown {

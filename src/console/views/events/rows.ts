@@ -1,5 +1,5 @@
 /** The data model of the events list: lines and folds (summaries of routine events) in ledger order, and their filtering. */
-import { isHousekeeping } from '../../../wire/housekeeping.ts';
+import { isHousekeeping } from '../../../wire/views/housekeeping.ts';
 import type { Entry, Line, Recent } from '../../api/shapes.ts';
 import { count } from '../../parts/wording.ts';
 

@@ -1,6 +1,6 @@
 /** Says which times a search of the events covers, and in which zone. */
 import { zoneText } from '../../../lib/parse/local-time.ts';
-import { rangeAround } from '../../../wire/landmarks.ts';
+import { rangeAround } from '../../../wire/views/landmarks.ts';
 import { clock, count, duration, zone } from '../../parts/wording.ts';
 import { ledgerNow } from '../../state/live.ts';
 import type { Searched } from './searched.ts';

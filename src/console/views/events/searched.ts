@@ -2,7 +2,7 @@
 import { useMemo } from 'preact/hooks';
 import { parseLocalTime } from '../../../lib/parse/local-time.ts';
 import type { Parsed } from '../../../lib/parse/parsed.ts';
-import { rangeAround } from '../../../wire/landmarks.ts';
+import { rangeAround } from '../../../wire/views/landmarks.ts';
 import type { EventHistory } from '../../api/shapes.ts';
 import { zone } from '../../parts/wording.ts';
 import { useFetched, type Fetched } from '../../state/fetched.ts';

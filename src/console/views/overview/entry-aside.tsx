@@ -1,5 +1,5 @@
 /** The sidebar of a historical overview: the events of the entry shown, and of those after and before it. */
-import { isHousekeeping } from '../../../wire/housekeeping.ts';
+import { isHousekeeping } from '../../../wire/views/housekeeping.ts';
 import type { Entry } from '../../api/shapes.ts';
 import { hrefOfSubject } from '../../parts/event-glyph.ts';
 import { count, duration } from '../../parts/wording.ts';

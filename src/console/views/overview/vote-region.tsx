@@ -1,5 +1,5 @@
 /** An open vote with its tally and deadline, and ballot buttons if the user is one of its voters. */
-import { decisions } from '../../../domain/model/statuses.ts';
+import { decisions } from '../../../domain/base/statuses.ts';
 import { change } from '../../api/request.ts';
 import type { Overview } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';

@@ -7,8 +7,8 @@ import {
   childGroupsOf,
   notableOf,
   type ChildGroup,
-} from '../../../domain/durable/workflow-outline.ts';
-import { endStatuses } from '../../../domain/model/statuses.ts';
+} from '../../../domain/workflows/workflow-outline.ts';
+import { endStatuses } from '../../../domain/base/statuses.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { count } from '../../parts/wording.ts';

@@ -1,5 +1,5 @@
 /** The form state of a new task, and its conversion to a request. The options come from `src/domain/tasks/options.ts`. */
-import { given, isRecord } from '../../../domain/model/fields.ts';
+import { given, isRecord } from '../../../domain/base/fields.ts';
 import {
   optionFieldsFor,
   optionsFrom,

@@ -1,9 +1,9 @@
 /** Converts the route's task filter to a list query and to a bulk selection. */
-import { endStatuses } from '../../../domain/model/statuses.ts';
+import { endStatuses } from '../../../domain/base/statuses.ts';
 import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
 import { mapTaskFilters, taskFilterNames } from '../../../domain/tasks/filters.ts';
 import type { Task } from '../../api/shapes.ts';
-import { taskStatuses } from '../../../domain/model/statuses.ts';
+import { taskStatuses } from '../../../domain/base/statuses.ts';
 
 /** The filter from the URL. Without a status, it selects tasks that have not ended. */
 export type Filter = Readonly<Record<string, string>>;

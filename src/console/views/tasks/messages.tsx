@@ -1,6 +1,6 @@
 /** A task's unread messages, and the form that sends it one. */
 import { useState } from 'preact/hooks';
-import { listedMessages, messageLabel, valueLine } from '../../../domain/durable/workflow-outline.ts';
+import { listedMessages, messageLabel, valueLine } from '../../../domain/workflows/workflow-outline.ts';
 import { parseJson } from '../../../lib/parse/json.ts';
 import { change } from '../../api/request.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';

@@ -1,5 +1,5 @@
 /** The retries that discard something: everything, a message, or a step with what followed it. Each asks first. */
-import type { Discards } from '../../../domain/model/events.ts';
+import type { Discards } from '../../../domain/base/events.ts';
 import { shellQuoted } from '../../../lib/suggestions.ts';
 import { change } from '../../api/request.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';

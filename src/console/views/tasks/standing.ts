@@ -1,5 +1,5 @@
 /** Short descriptions of a task's status: its agent, or why it has none. */
-import { errorText } from '../../../domain/model/error-text.ts';
+import { errorText } from '../../../domain/base/error-text.ts';
 import type { Limit, Overview, Task } from '../../api/shapes.ts';
 import { clock, count } from '../../parts/wording.ts';
 import { heldText } from './held.ts';

@@ -1,6 +1,6 @@
 /** A workflow's steps, each with a bar on a common time axis. Opening one loads its whole value. */
 import { useState } from 'preact/hooks';
-import { stepsOf, type WorkflowStep } from '../../../domain/durable/workflow-outline.ts';
+import { stepsOf, type WorkflowStep } from '../../../domain/workflows/workflow-outline.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { Json } from '../../parts/json.tsx';

@@ -1,7 +1,7 @@
 /** The detail panel of a task: its status and explanation, attempts, payload and result. */
 import { taskVersionText } from '../../../domain/versions/version-text.ts';
 import type { ComponentChildren } from 'preact';
-import { runningStepsText } from '../../../domain/durable/running-steps-text.ts';
+import { runningStepsText } from '../../../domain/workflows/running-steps-text.ts';
 import { change } from '../../api/request.ts';
 import type { Explanation, Task, Term } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';

@@ -1,5 +1,5 @@
 /** The sections of the task panel for a task that waits: what wakes it, its steps, children and messages. */
-import { OUTLINE_PREVIEW_LENGTH } from '../../../domain/durable/workflow-outline.ts';
+import { OUTLINE_PREVIEW_LENGTH } from '../../../domain/workflows/workflow-outline.ts';
 import { read, type Query } from '../../api/request.ts';
 import type { Task, Workflow } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';

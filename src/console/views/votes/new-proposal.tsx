@@ -1,5 +1,5 @@
 /** The form that opens a vote. */
-import { isOneOf, weightings } from '../../../domain/model/statuses.ts';
+import { isOneOf, weightings } from '../../../domain/base/statuses.ts';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { change } from '../../api/request.ts';
 import type { Proposal, Problems } from '../../api/shapes.ts';

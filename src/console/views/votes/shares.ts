@@ -1,5 +1,5 @@
 /** A vote's tally as bar segments: one bar for the electorate, and one for the named people. */
-import { decisions } from '../../../domain/model/statuses.ts';
+import { decisions } from '../../../domain/base/statuses.ts';
 import type { Proposal } from '../../api/shapes.ts';
 import { count } from '../../parts/wording.ts';
 

@@ -1,5 +1,5 @@
 /** The list of votes: open ones first, then decided ones. */
-import { proposalOutcomes } from '../../../domain/model/statuses.ts';
+import { proposalOutcomes } from '../../../domain/base/statuses.ts';
 import type { Proposal } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { Nothing } from '../../parts/nothing.tsx';

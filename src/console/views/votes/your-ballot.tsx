@@ -1,5 +1,5 @@
 /** The user's ballot. Each button shows what its decision would do. */
-import { decisions } from '../../../domain/model/statuses.ts';
+import { decisions } from '../../../domain/base/statuses.ts';
 import { useState } from 'preact/hooks';
 import { change } from '../../api/request.ts';
 import type { Proposal, Session } from '../../api/shapes.ts';

@@ -1,9 +1,9 @@
 /** Finds agents that cannot save a snapshot that is due. Any standby may take one, so each reports in its heartbeat. */
-import type { AgentId } from '../../../domain/model/ids.ts';
-import { isPresent, type FleetState } from '../../../domain/model/state.ts';
-import { commandText, type WorkProblem } from '../../../domain/health/work-problems.ts';
+import type { AgentId } from '../../../domain/base/ids.ts';
+import { isPresent, type FleetState } from '../../../domain/base/state.ts';
+import { commandText, type WorkProblem } from '../../../domain/base/work-problems.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
-import { isOversizedState } from '../../../domain/retention/ledger-size.ts';
+import { isOversizedState } from '../../../domain/capacity/ledger-size.ts';
 
 export function failingSnapshots(
   fleet: string,

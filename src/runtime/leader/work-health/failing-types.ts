@@ -1,8 +1,8 @@
 /** Finds task types of which most tasks have failed lately. A task counts once, by its latest end; attempts that are retried do not. */
-import type { LedgerEvent } from '../../../domain/model/events.ts';
-import type { TaskId } from '../../../domain/model/ids.ts';
-import type { FleetState, Task } from '../../../domain/model/state.ts';
-import { commandText, nameList, type WorkProblem } from '../../../domain/health/work-problems.ts';
+import type { LedgerEvent } from '../../../domain/base/events.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import type { FleetState, Task } from '../../../domain/base/state.ts';
+import { commandText, nameList, type WorkProblem } from '../../../domain/base/work-problems.ts';
 
 const WINDOW_MS = 300_000;
 const BUCKET_MS = 10_000;

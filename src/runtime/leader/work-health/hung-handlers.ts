@@ -1,7 +1,7 @@
 /** Finds agents whose slots are all held by handlers that were told to stop and did not. */
-import type { AgentId } from '../../../domain/model/ids.ts';
-import { isPresent, usedSlots, type FleetState, type Member } from '../../../domain/model/state.ts';
-import { nameList, type WorkProblem } from '../../../domain/health/work-problems.ts';
+import type { AgentId } from '../../../domain/base/ids.ts';
+import { isPresent, usedSlots, type FleetState, type Member } from '../../../domain/base/state.ts';
+import { nameList, type WorkProblem } from '../../../domain/base/work-problems.ts';
 
 /** A handler gets this long to react to its abort signal. */
 const ABORT_GRACE_MS = 5_000;

@@ -13,7 +13,7 @@ import {
 import { duration } from '../../../lib/duration.ts';
 import { obstaclesOf } from '../../../domain/placement/explain.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import type { AgentId } from '../../../domain/model/ids.ts';
+import type { AgentId } from '../../../domain/base/ids.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
 import { emptiedFor, waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
 import {
@@ -22,9 +22,9 @@ import {
   type FleetState,
   type Member,
   type Task,
-} from '../../../domain/model/state.ts';
-import { requirementOf } from '../../../domain/placement/waiting.ts';
-import { commandText, nameList, type WorkProblem } from '../../../domain/health/work-problems.ts';
+} from '../../../domain/base/state.ts';
+import { requirementOf } from '../../../domain/placement/pending-task.ts';
+import { commandText, nameList, type WorkProblem } from '../../../domain/base/work-problems.ts';
 
 /** Minimum wait before a task can count as starved. */
 const WAITED_MS = 120_000;

@@ -1,7 +1,7 @@
 /** Runs the leader's checks that work is progressing, and logs the findings. Driven by heartbeats and status requests. */
 import { firstCharacters } from '../../../lib/cut-text.ts';
-import type { LedgerEvent } from '../../../domain/model/events.ts';
-import { PROBLEM_TEXT_MAX, problemReason, type WorkProblem } from '../../../domain/health/work-problems.ts';
+import type { LedgerEvent } from '../../../domain/base/events.ts';
+import { PROBLEM_TEXT_MAX, problemReason, type WorkProblem } from '../../../domain/base/work-problems.ts';
 import type { Clock } from '../../../ports.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 import type { Log } from '../../messaging/log.ts';

@@ -8,8 +8,8 @@ import {
 } from '../../../domain/tasks/filters.ts';
 import { rootCauseOf } from '../../../domain/tasks/root-cause.ts';
 import { truncated } from '../../../lib/cut-text.ts';
-import type { FailureGroup, FailuresQuery, FailuresView } from '../../../wire/failures.ts';
-import { PAGE_ITEMS } from '../../../wire/views.ts';
+import type { FailureGroup, FailuresQuery, FailuresView } from '../../../wire/views/failures.ts';
+import { PAGE_ITEMS } from '../../../wire/views/views.ts';
 import type { Cut } from '../cursor.ts';
 import { SEARCHED_CHARACTERS_MAX } from '../page.ts';
 import { taskPreview } from '../views.ts';

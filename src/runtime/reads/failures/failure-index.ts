@@ -1,6 +1,6 @@
 /** The retained failed tasks, indexed by cause, error code and time. It follows from the state alone, so every process agrees. */
-import type { TaskError } from '../../../domain/model/events.ts';
-import type { Task } from '../../../domain/model/state.ts';
+import type { TaskError } from '../../../domain/base/events.ts';
+import type { Task } from '../../../domain/base/state.ts';
 import type { TaskChoice, TimeRange } from '../../../domain/tasks/filters.ts';
 import { causeIdOf, codesOf } from '../../../domain/tasks/root-cause.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';

@@ -1,6 +1,6 @@
 /** The progress of the current election, from candidates' messages. The ledger records nothing until it is over. */
-import type { FleetState } from '../../../domain/model/state.ts';
-import type { LineView } from '../../../wire/history.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import type { LineView } from '../../../wire/views/history.ts';
 import type { ElectionNews } from '../election-watch.ts';
 import type { LeaderPart } from './leader.ts';
 import type { StoryView } from './news.ts';

@@ -2,9 +2,9 @@
  * First assignments in the last minute, by task type and receiver: a retry is no throughput. The receiver is an agent in a small fleet, and a kind of agent in a
  * large one. Built from a state, then updated with every assignment.
  */
-import type { EventOf } from '../../../domain/model/events.ts';
-import type { AgentId } from '../../../domain/model/ids.ts';
-import type { FleetState, Task } from '../../../domain/model/state.ts';
+import type { EventOf } from '../../../domain/base/events.ts';
+import type { AgentId } from '../../../domain/base/ids.ts';
+import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { kindOf } from './kind.ts';
 import { LastMinute } from '../last-minute.ts';
 

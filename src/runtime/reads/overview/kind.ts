@@ -4,7 +4,7 @@
  */
 import { truncated } from '../../../lib/cut-text.ts';
 import { abilityKeyOf, abilityOf, type Ability } from '../../../domain/placement/ability.ts';
-import type { Profile } from '../../../domain/model/events.ts';
+import type { Profile } from '../../../domain/base/events.ts';
 
 export interface Kind {
   readonly name: string;

@@ -1,9 +1,9 @@
 /** Who leads, why there was an election, and who would be next. */
 import { outranks } from '../../../domain/leadership/score.ts';
-import type { HandoverReason } from '../../../domain/model/events.ts';
-import type { FleetState } from '../../../domain/model/state.ts';
+import type { HandoverReason } from '../../../domain/base/events.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 import { duration } from '../../../lib/duration.ts';
-import type { OverviewView } from '../../../wire/overview.ts';
+import type { OverviewView } from '../../../wire/views/overview.ts';
 import type { Seen } from '../views.ts';
 import { scoreNow, type RowContext } from './rows.ts';
 

@@ -2,10 +2,10 @@
  * Recent notable events, grouped into stories. A leader's death includes the election and the lost attempts, and forty agents
  * that join within seconds make one line. Routine events are omitted.
  */
-import type { Entry, EventOf, LedgerEvent } from '../../../domain/model/events.ts';
-import type { FleetState } from '../../../domain/model/state.ts';
-import type { LineView } from '../../../wire/history.ts';
-import type { OverviewView } from '../../../wire/overview.ts';
+import type { Entry, EventOf, LedgerEvent } from '../../../domain/base/events.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import type { LineView } from '../../../wire/views/history.ts';
+import type { OverviewView } from '../../../wire/views/overview.ts';
 import { bulkLines, bulkText, isBulkKind, type BulkLine } from '../bulk-lines.ts';
 import { lineOf, namesIn } from '../event-lines.ts';
 

@@ -4,11 +4,11 @@
  */
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { Unmet } from '../../../domain/health/health.ts';
-import type { FleetState } from '../../../domain/model/state.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 import { past, present } from '../../../lib/tense.ts';
-import type { WorkProblem } from '../../../domain/health/work-problems.ts';
-import { MEMBERS_SHOWN, type OverviewView } from '../../../wire/overview.ts';
-import type { StatusView } from '../../../wire/views.ts';
+import type { WorkProblem } from '../../../domain/base/work-problems.ts';
+import { MEMBERS_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
+import type { StatusView } from '../../../wire/views/views.ts';
 import type { Catalog } from '../catalog.ts';
 import type { ReceivedHeartbeat } from '../../heartbeats/roster.ts';
 import type { TypeStatistics } from '../type-statistics.ts';

@@ -1,10 +1,10 @@
 /** Why the fleet is unhealthy, in short sentences with their consequences. The rules are those of `health.ts`. */
 import { outdatedReason, unmetReason, unmetRemedy, type Unmet } from '../../../domain/health/health.ts';
-import type { FleetState } from '../../../domain/model/state.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 import type { InTense } from '../../../lib/tense.ts';
-import type { WorkProblem } from '../../../domain/health/work-problems.ts';
-import type { OverviewView } from '../../../wire/overview.ts';
-import type { StatusView } from '../../../wire/views.ts';
+import type { WorkProblem } from '../../../domain/base/work-problems.ts';
+import type { OverviewView } from '../../../wire/views/overview.ts';
+import type { StatusView } from '../../../wire/views/views.ts';
 import type { Seen } from '../views.ts';
 import { lostBy } from './losses.ts';
 import { firstSinceOf, sinceOf, type RowContext } from './rows.ts';

@@ -1,7 +1,7 @@
 /** The overview's agent rows: one per agent in a small fleet, one per kind in a large one. */
 import { scoreOf } from '../../../domain/leadership/score.ts';
-import { usedSlots, type Member, type Proposal } from '../../../domain/model/state.ts';
-import { KINDS_SHOWN, type OverviewView } from '../../../wire/overview.ts';
+import { usedSlots, type Member, type Proposal } from '../../../domain/base/state.ts';
+import { KINDS_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
 import { loadOf, type Seen } from '../views.ts';
 import { kindOf } from './kind.ts';
 import type { KindSums } from './survey.ts';

@@ -1,7 +1,7 @@
 /** Dead and suspect agents, listed by name or by what they share: "212 edge agents, all in zone lon". */
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import type { OverviewView } from '../../../wire/overview.ts';
-import { usedSlots } from '../../../domain/model/state.ts';
+import type { OverviewView } from '../../../wire/views/overview.ts';
+import { usedSlots } from '../../../domain/base/state.ts';
 import type { Seen } from '../views.ts';
 import { kindOf } from './kind.ts';
 import { firstSinceOf, type RowContext } from './rows.ts';

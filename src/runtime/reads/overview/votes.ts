@@ -1,8 +1,8 @@
 /** The overview's rows for open proposals. */
 import { countPeople } from '../../../domain/votes/people.ts';
 import { tally, tallyInVotes, type Tally } from '../../../domain/votes/quorum.ts';
-import type { Proposal } from '../../../domain/model/state.ts';
-import type { OverviewView } from '../../../wire/overview.ts';
+import type { Proposal } from '../../../domain/base/state.ts';
+import type { OverviewView } from '../../../wire/views/overview.ts';
 
 export type VoteRow = OverviewView['votes'][number];
 

@@ -1,12 +1,12 @@
 /** The overview's work rows: for each task type, its backlog, its throughput, and why tasks are waiting. */
 import { canTake } from '../../../domain/placement/ability.ts';
 import type { Unmet } from '../../../domain/health/health.ts';
-import { holdsOf } from '../../../domain/limits/holds.ts';
+import { holdsOf } from '../../../domain/pauses/holds.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
-import { waitingSince, type FleetState, type Task } from '../../../domain/model/state.ts';
+import { waitingSince, type FleetState, type Task } from '../../../domain/base/state.ts';
 import type { InTense } from '../../../lib/tense.ts';
-import { requirementOf, type Requirement } from '../../../domain/placement/waiting.ts';
-import { WORK_SHOWN, type OverviewView } from '../../../wire/overview.ts';
+import { requirementOf, type Requirement } from '../../../domain/placement/pending-task.ts';
+import { WORK_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
 import type { Catalog, TypeCounts } from '../catalog.ts';
 import type { TypeOutcomes, TypeStatistics } from '../type-statistics.ts';
 import type { Flow } from './flows.ts';

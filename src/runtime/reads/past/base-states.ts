@@ -1,8 +1,8 @@
 /** Chooses the snapshot from which a replay starts. Historical queries, `replay`, `verify` and `doctor` all start here. */
 import { NewerFormat } from '../../../domain/formats/format.ts';
-import type { Restored } from '../../../domain/snapshot/snapshot.ts';
+import type { Restored } from '../../../domain/fleet/snapshot.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
-import { recordOf } from '../../../wire/entry.ts';
+import { recordOf } from '../../../wire/encoding/entry.ts';
 import { readSnapshot } from '../../ledger/snapshot-loader.ts';
 import { silentLog } from '../../messaging/log.ts';
 import { Shortened, type Ends, type PastSource } from './source.ts';

@@ -1,5 +1,5 @@
 /** What a state says about one of Conclave's own statecharts. */
-import type { MachineView } from '../../../wire/machines.ts';
+import type { MachineView } from '../../../wire/views/protocol-charts.ts';
 import type { Queries } from '../queries.ts';
 
 export interface ChartMoment {

@@ -5,13 +5,13 @@
  * Shared tasks are copy-on-write: `applyShared` copies one before an event changes it.
  */
 import { charts } from '../../../../actors/table.ts';
-import { applyEntry } from '../../../domain/apply.ts';
-import { copyFeatureState } from '../../../domain/features/models.ts';
-import type { Entry, LedgerEvent } from '../../../domain/model/events.ts';
-import { IdMap, IdSet } from '../../../domain/model/id-map.ts';
-import type { TaskId } from '../../../domain/model/ids.ts';
-import { isEnded, partsOfKey, type FleetState, type Member, type Task } from '../../../domain/model/state.ts';
-import { copyOfDurable } from '../../../domain/durable/durable.ts';
+import { applyEntry } from '../../../domain/fleet/apply.ts';
+import { copyFeatureState } from '../../../domain/fleet/models.ts';
+import type { Entry, LedgerEvent } from '../../../domain/base/events.ts';
+import { IdMap, IdSet } from '../../../domain/base/id-map.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { isEnded, partsOfKey, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
+import { copyOfDurable } from '../../../domain/workflows/workflow-state.ts';
 
 /** The fields whose values `apply` replaces and never changes in place. Any other field without a copy does not compile. */
 type ImmutableField =

@@ -1,7 +1,7 @@
 /** The periods in which a fleet could decide nothing: NATS was down, or there was no leader. */
 import { endOfOutage } from '../../../domain/incidents/incidents-model.ts';
-import type { FleetState } from '../../../domain/model/state.ts';
-import type { DowntimeView } from '../../../wire/history.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import type { DowntimeView } from '../../../wire/views/history.ts';
 
 type Period = DowntimeView['periods'][number];
 

@@ -1,7 +1,7 @@
 /** An LRU cache of encoded ledger entries, bounded in bytes. A historical query is usually followed by others near it. */
-import { ConclaveError } from '../../../domain/model/errors.ts';
-import type { Entry } from '../../../domain/model/events.ts';
-import { decodeEntry, newerEntry } from '../../../wire/entry.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
+import type { Entry } from '../../../domain/base/events.ts';
+import { decodeEntry, newerEntry } from '../../../wire/encoding/entry.ts';
 import { piecesOf, type Sequences, type PastSource } from './source.ts';
 
 const BYTES_MAX = 67_108_864;

@@ -1,5 +1,5 @@
 /** One entry of the ledger, in words. */
-import type { EntryView } from '../../../wire/history.ts';
+import type { EntryView } from '../../../wire/views/history.ts';
 import { lineOf, type Names } from '../event-lines.ts';
 import type { EntryAt } from './past-states.ts';
 

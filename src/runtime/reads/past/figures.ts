@@ -2,9 +2,9 @@
  * Ledger metrics in five-second buckets, for the timeline and the rate charts. Entries may be added in any order, each once and
  * right after it is applied. Times are ledger time.
  */
-import type { Entry } from '../../../domain/model/events.ts';
-import { currentAttempt, type FleetState, type Task } from '../../../domain/model/state.ts';
-import type { HistoryView } from '../../../wire/history.ts';
+import type { Entry } from '../../../domain/base/events.ts';
+import { currentAttempt, type FleetState, type Task } from '../../../domain/base/state.ts';
+import type { HistoryView } from '../../../wire/views/history.ts';
 import { waitedMsOf, wasSuspended } from '../../../domain/tasks/durations.ts';
 
 export const STEP_MS = 5_000;

@@ -1,9 +1,9 @@
 /** The elections, deaths, pauses and outages that a state remembers, for the time whose entries are purged or not yet read. */
 import { describeOutage, type Incident } from '../../../domain/incidents/incidents-model.ts';
-import type { LedgerEvent } from '../../../domain/model/events.ts';
-import type { AgentId } from '../../../domain/model/ids.ts';
-import type { FleetState } from '../../../domain/model/state.ts';
-import type { LineView } from '../../../wire/history.ts';
+import type { LedgerEvent } from '../../../domain/base/events.ts';
+import type { AgentId } from '../../../domain/base/ids.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import type { LineView } from '../../../wire/views/history.ts';
 import { lineOf, namesUnknown, termLine } from '../event-lines.ts';
 import type { Moment } from './moments.ts';
 

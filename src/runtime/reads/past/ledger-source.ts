@@ -1,5 +1,5 @@
 /** Read-only access to a ledger's bounds, snapshots and entries. Failures throw `NO_NATS`, or the error of a broken stream. */
-import { ConclaveError } from '../../../domain/model/errors.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { Ledger, LedgerConnection, StoredSnapshot } from '../../../ports.ts';
 import { silentLog, type Log } from '../../messaging/log.ts';
 import { Shortened, type Ends, type PastSource, type Sequences } from './source.ts';

@@ -2,8 +2,8 @@
  * Checkpoints of the state, saved while the ledger is read, that speed up later historical queries. When there are too many,
  * every second one is dropped and the spacing doubles.
  */
-import type { Entry } from '../../../domain/model/events.ts';
-import type { FleetState } from '../../../domain/model/state.ts';
+import type { Entry } from '../../../domain/base/events.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 import { copyOf } from './copies.ts';
 
 const STATES_MAX = 64;

@@ -2,11 +2,11 @@
  * An index of the ledger's events other than routine task events, in words. Each kind has a budget of its own, so that a flood of
  * one kind displaces no other. Failures of one task type within a minute share a row.
  */
-import type { Entry, LedgerEvent } from '../../../domain/model/events.ts';
-import type { FleetState } from '../../../domain/model/state.ts';
+import type { Entry, LedgerEvent } from '../../../domain/base/events.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import type { LineView } from '../../../wire/history.ts';
-import { isHousekeeping } from '../../../wire/housekeeping.ts';
+import type { LineView } from '../../../wire/views/history.ts';
+import { isHousekeeping } from '../../../wire/views/housekeeping.ts';
 import { bulkLines } from '../bulk-lines.ts';
 import { lineOf, namesIn, type Names } from '../event-lines.ts';
 

@@ -2,13 +2,13 @@
 import type { AgentsQuery } from '../../../wire/messages/members.ts';
 import type { ProposalsQuery } from '../../../wire/messages/votes.ts';
 import type { TasksQuery } from '../../../wire/messages/tasks.ts';
-import type { FailuresQuery } from '../../../wire/failures.ts';
-import type { TypesQuery } from '../../../wire/task-types.ts';
-import type { StatechartsQuery } from '../../../wire/statecharts.ts';
-import type { WorkflowQuery } from '../../../wire/workflows.ts';
+import type { FailuresQuery } from '../../../wire/views/failures.ts';
+import type { TypesQuery } from '../../../wire/views/task-types.ts';
+import type { StatechartsQuery } from '../../../wire/views/statecharts.ts';
+import type { WorkflowQuery } from '../../../wire/messages/send.ts';
 import { chartMoment } from './chart-moment.ts';
 import type { Queries } from '../queries.ts';
-import type { SchedulesQuery } from '../../../wire/schedules.ts';
+import type { SchedulesQuery } from '../../../wire/messages/schedules.ts';
 
 /** Arguments and results are plain data. A lookup by id returns null if the item did not exist at that moment. */
 const questions = {

@@ -2,8 +2,8 @@
  * Reconstructs the fleet's state at any retained sequence from the nearest earlier snapshot or cached state and the
  * entries since. Recent results are cached, so repeated and nearby queries are cheap. Requests run one at a time.
  */
-import type { Entry } from '../../../domain/model/events.ts';
-import { emptyState, type FleetState } from '../../../domain/model/state.ts';
+import type { Entry } from '../../../domain/base/events.ts';
+import { emptyState, type FleetState } from '../../../domain/base/state.ts';
 import type { Queries } from '../queries.ts';
 import { pastStateQueries } from '../past-state-queries.ts';
 import { newestBase, snapshotsWithin } from './base-states.ts';

@@ -1,6 +1,6 @@
 /** All queries about a fleet's history, answered from the ledger and its snapshots alone. */
-import type { EntryView, EventHistoryView, HistoryView } from '../../../wire/history.ts';
-import type { AsOf } from '../../../wire/views.ts';
+import type { EntryView, EventHistoryView, HistoryView } from '../../../wire/views/history.ts';
+import type { AsOf } from '../../../wire/views/views.ts';
 import { namesIn, namesUnknown } from '../event-lines.ts';
 import { Chronicle, type HistoryQuery } from './chronicle.ts';
 import { entryView } from './entry-view.ts';

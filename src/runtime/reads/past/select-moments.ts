@@ -1,9 +1,9 @@
 /** Selects from the index of events: a page of those that match a filter, or a summary for a time axis. */
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import { fitsKind } from '../../../wire/event-kinds.ts';
-import type { EventHistoryView, LineView } from '../../../wire/history.ts';
-import { EVENTS } from '../../../wire/history-query.ts';
-import { landmarkRank } from '../../../wire/landmarks.ts';
+import { fitsKind } from '../../../wire/views/event-kinds.ts';
+import type { EventHistoryView, LineView } from '../../../wire/views/history.ts';
+import { EVENTS } from '../../../wire/views/history-query.ts';
+import { landmarkRank } from '../../../wire/views/landmarks.ts';
 import { inLedgerOrder, type Moment } from './moments.ts';
 
 export interface EventHistoryQuery {

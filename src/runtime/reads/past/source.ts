@@ -2,7 +2,7 @@
  * The data source for historical queries. It is asynchronous and read in batches, because the queries run in a different thread
  * from the ledger connection.
  */
-import { ConclaveError } from '../../../domain/model/errors.ts';
+import { ConclaveError } from '../../../domain/base/errors.ts';
 import type { StoredSnapshot } from '../../../ports.ts';
 import type { Log } from '../../messaging/log.ts';
 

@@ -1,0 +1,392 @@
+/**
+ * All ledger events, named in the past tense. An entry carries a list of them.
+ *
+ * I1  An event records an outcome, never inputs to be evaluated again: replay needs no clock, randomness or settings.
+ * I2  All events of one decision are in one entry.
+ */
+import type { EventDescription, EventRow } from './feature-model.ts';
+import { featureEventRows, type FeatureEventFields } from '../fleet/models.ts';
+import type { IdRuns } from './id-runs.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
+import type { StoredOptions } from '../tasks/stored-options.ts';
+import type { Asked, MessageReceipt, RequestKey } from './request-fields.ts';
+import type { attemptEnds, electionCauses, handoverReasons, losses } from './statuses.ts';
+import type { Tick } from '../schedules/schedule.ts';
+
+export type { Asked, RequestKey };
+export type {
+  Decision,
+  People,
+  ProposalOutcome,
+  ProposalSpec,
+  VoteOutcome,
+  Voter,
+  Weighting,
+} from './proposal.ts';
+import type { OutputRecord } from '../output/records.ts';
+
+/**
+ * The encoding that an agent wants for its inbox. `json` suits agents in any language. This SDK uses `columns`: MessagePack with
+ * long lists in the columnar form of `src/wire/encoding/columns.ts`.
+ */
+export const encodings = ['json', 'msgpack', 'columns'] as const;
+export type Encoding = (typeof encodings)[number];
+
+/** The properties that an agent declares when it joins. Lists are sorted and have no duplicates. */
+export interface Profile {
+  readonly capabilities: readonly string[];
+  readonly priority: number;
+  /** Maximum number of concurrent attempts, at least 1. */
+  readonly slots: number;
+  readonly electable: boolean;
+  readonly labels: Readonly<Record<string, string>>;
+  /** Task types it has handlers for; `*`: any. */
+  readonly handles: readonly string[];
+  /** Default: `json`. */
+  readonly encoding?: Encoding;
+}
+
+export interface Candidate {
+  readonly id: AgentId;
+  readonly score: number;
+}
+
+/** Why an election began. */
+export type ElectionCause = (typeof electionCauses)[number];
+
+export type HandoverReason = (typeof handoverReasons)[number];
+
+export interface TaskSpec {
+  readonly id: TaskId;
+  readonly type: string;
+  /** In its stored form (`src/wire/encoding/packed.ts`), which the domain treats as opaque. */
+  readonly payload: unknown;
+  /** 1–10, 10 first. */
+  readonly priority: number;
+  readonly requiredCapabilities: readonly string[];
+  readonly target: string | null;
+  readonly maxRetries: number;
+  readonly runTimeoutMs: number | null;
+  /** Earliest ledger time of assignment, or null for no delay. */
+  readonly notBefore: number | null;
+  /** The proposal that must approve it first. */
+  readonly proposal: ProposalId | null;
+  /** The task's W3C Trace Context. */
+  readonly traceparent?: string;
+  /** The other options that were given, if any. Format 3. */
+  readonly options?: StoredOptions;
+  /** Set if a schedule submitted the task. Format 3. */
+  readonly tick?: Tick;
+  /** Set if another task submitted it as its child. Format 3. */
+  readonly parent?: Parent;
+}
+
+export interface Parent {
+  readonly id: TaskId;
+  /** The parent's name for this child. */
+  readonly key: string;
+  /** 1 for the child of a task that has no parent. */
+  readonly level: number;
+  /** It is not cancelled when its parent begins to clean up. Format 4. */
+  readonly cancellable?: false;
+}
+
+/** How a new task gets its name. Format 3. */
+export interface Naming {
+  /** It waits until the holder has ended. */
+  readonly isQueued?: true;
+  /** It replaces a task that had not begun: see `NameRecord`. */
+  readonly burstAt?: number;
+  /** Its predecessor's unread messages start it. Its payload is that of the first, and is not repeated in the event. */
+  readonly isRestart?: true;
+}
+
+/** What a manual retry discards. Format 3. */
+export interface Discards {
+  /** The saved values and the children. */
+  readonly fresh?: boolean;
+  /** The messages in `dropped` or, without that field, the first unread message. */
+  readonly skip?: boolean;
+  /** The numbers of the messages that `skip` drops. Format 4. */
+  readonly dropped?: readonly number[];
+  /** This step, and what ended after it. Format 4. */
+  readonly from?: string;
+}
+
+export interface ErrorCause {
+  /** Never empty. */
+  readonly message: string;
+  /** Name of the error's class: `TypeError`. */
+  readonly name?: string;
+  readonly code?: string;
+}
+
+export interface TaskError extends ErrorCause {
+  /** The chain of causes, nearest first. */
+  readonly causes?: readonly ErrorCause[];
+  /** Stack trace: one line per frame, innermost first. */
+  readonly stack?: string;
+}
+
+/** What made an attempt fail, as its agent reported. Format 4. */
+export interface Blame {
+  /** The step or wait that threw. */
+  readonly step?: string;
+  /** Number of the sent message that the attempt took last, if nothing has come of it. */
+  readonly message?: number;
+  /** A stored failure ended the handler, so every replay would end in the same way. */
+  readonly isStored?: true;
+}
+
+export type AttemptEnd = (typeof attemptEnds)[number];
+
+/**
+ * The circumstances of a lost attempt, which determine whether it counts against the task.
+ * - `alone`: the agent died while running nothing else.
+ * - `beside`: the agent died while running other attempts too.
+ * - `forgotten`: the agent is alive but does not know the attempt.
+ * - `excused`: the agent was removed or turned out to be alive, or the task was later retried manually.
+ */
+export type Loss = (typeof losses)[number];
+
+type OfMember = { readonly id: AgentId };
+type OfTask = { readonly id: TaskId };
+type OfAttempt = { readonly id: TaskId; readonly attempt: number };
+
+/** The fields of each event, other than `type`. */
+interface EventFields extends FeatureEventFields {
+  'term.started': {
+    readonly cause: ElectionCause;
+    readonly candidates: readonly Candidate[];
+    /** Time from the suspicion or request until the claim was sent. */
+    readonly durationMs: number;
+    /** Time without a leader, measured by the winner from the last sign of the previous leader. */
+    readonly vacancyMs: number;
+    /** Who requested the election, if there was no leader. Otherwise the handover records the requester. */
+    readonly by?: string;
+    /** Never stored. The reader sets it on a term that release 0.1.0 led. */
+    readonly format?: 1;
+  };
+  /** `by`: who asked for an election. */
+  'term.handedOver': { readonly reason: HandoverReason; readonly by?: string };
+  /** From here on the ledger is in this format. A release that does not know the event or the format stops. */
+  'format.raised': { readonly format: number };
+  'member.joined': OfMember & {
+    readonly incarnation: Incarnation;
+    readonly profile: Profile;
+    /** The `task/attempt` keys held by an agent that was wrongly declared dead. These losses are excused. */
+    readonly survived?: readonly string[];
+  };
+  'member.updated': OfMember & { readonly profile: Profile };
+  'member.draining': OfMember & Asked;
+  'member.resumed': OfMember & Asked;
+  'member.left': OfMember;
+  'member.died': OfMember & { readonly reason: string };
+  'member.forgotten': OfMember;
+  /** An operator removed the member; a present one has a `member.died` first. It cannot rejoin until `refusedUntil`. */
+  'member.removed': OfMember & Asked & { readonly incarnation: Incarnation; readonly refusedUntil: number };
+  'request.accepted': {
+    readonly request: RequestKey;
+    readonly tasks: IdRuns<TaskId>;
+    /** Only for messages. Format 3. */
+    readonly receipts?: readonly MessageReceipt[];
+  };
+  'task.submitted': Naming & {
+    readonly task: TaskSpec;
+    readonly key?: RequestKey;
+    readonly by?: string;
+    /** It takes the place of this task, which has just completed. Format 4. */
+    readonly predecessor?: TaskId;
+  };
+  'task.approved': OfTask & { readonly notBefore: number | null };
+  'task.due': OfTask;
+  'task.assigned': OfAttempt & {
+    readonly agent: AgentId;
+    /** The agent's version of the task's type, if it is above 1. Format 4. */
+    readonly version?: number;
+  };
+  /** An operator has lowered the version that the task needs. Its status stays. */
+  'task.lowered': OfTask & Asked & { readonly version: number };
+  /** Recorded only for an attempt that runs for a while, has a time limit, or was lost. Short attempts skip it. */
+  'task.started': OfAttempt & {
+    /** Ledger time at which the attempt began. Default: the entry's time. */
+    readonly since?: number;
+  };
+  'task.completed': OfAttempt & {
+    readonly result: unknown;
+    /** The task continues under this id, which the next event submits. Format 4. */
+    readonly successor?: TaskId;
+  };
+  /** This attempt failed or ran too long; another follows at `retryAt`. */
+  'task.attemptFailed': OfAttempt & {
+    readonly end: 'failed' | 'timedOut';
+    readonly error: TaskError;
+    readonly retryAt: number;
+    readonly blame?: Blame;
+    /** The handler asked to run again later, so the attempt uses no retry. Format 3. */
+    readonly isDeferred?: true;
+    /** The handler has not returned yet and keeps its slot. */
+    readonly lingers: boolean;
+  };
+  /** The attempt was lost and the task is requeued. Counts as a failure if it had started and was `alone` or `forgotten`. */
+  'task.attemptLost': OfAttempt & { readonly reason: string; readonly loss: Loss };
+  /** The attempt was handed back, before or while running. It does not count against `maxRetries`. */
+  'task.attemptReturned': OfAttempt & {
+    /** Why it was taken back from an agent that is not leaving, which counts as an interruption. Format 3. */
+    readonly reason?: string;
+    /** The agent did not run the task, and has named the version that it needs. Format 4. */
+    readonly needsVersion?: number;
+  };
+  /** The latest attempt had been lost or taken back, but its handler went on: it is the running attempt again. */
+  'task.attemptResumed': OfAttempt;
+  /** A handler that outlived its attempt has returned: its slot is free. */
+  'attempt.released': OfAttempt & { readonly agent: AgentId };
+  /** An agent has reported how much output an attempt has written. Replaces the attempt's earlier record. */
+  'attempt.wrote': OfTask & Omit<OutputRecord, 'isDiscarded'>;
+  /** No further attempt: retries or interruptions exhausted, told not to retry, not approved, or expired. */
+  'task.failed': OfTask & {
+    /** How the current attempt ended, or null if there is none. `returned` needs format 3. */
+    readonly end: 'failed' | 'timedOut' | 'lost' | 'returned' | null;
+    readonly error: TaskError;
+    readonly lingers: boolean;
+    /** If `end` is `lost`. Default: `alone`. Format 3. */
+    readonly loss?: Loss;
+    readonly blame?: Blame;
+  };
+  'task.cancelling': OfTask & Asked;
+  'task.cancelled': OfTask &
+    Asked & {
+      /** The handler ignored the abort until its time limit, and keeps its slot. Format 3. */
+      readonly lingers?: true;
+      /** Why its cleanup was not finished. Format 4. */
+      readonly error?: TaskError;
+    };
+  'task.retried': OfTask &
+    Asked &
+    Discards & {
+      /** Nobody named it: an ancestor was retried. Format 4. */
+      readonly isWithParent?: true;
+    };
+  /** Retention removed these ended tasks. */
+  'tasks.dropped': { readonly ids: readonly TaskId[] };
+}
+
+export type EventType = keyof EventFields;
+export type LedgerEvent = { [T in EventType]: { readonly type: T } & EventFields[T] }[EventType];
+export type EventOf<T extends EventType> = Extract<LedgerEvent, { readonly type: T }>;
+
+/** One row per event. The events of features have theirs in the feature's model. */
+export const eventTable = {
+  'term.started': { about: 'term', kind: 'leader.elected' },
+  'term.handedOver': { about: 'term', kind: 'leader.lost' },
+  'format.raised': { about: 'format', kind: null },
+  'member.joined': { about: 'member', kind: 'agent.joined' },
+  'member.updated': { about: 'member', kind: 'agent.updated' },
+  'member.draining': { about: 'member', kind: 'agent.draining', says: 'is draining' },
+  'member.resumed': { about: 'member', kind: 'agent.resumed', says: 'accepts tasks again' },
+  'member.left': { about: 'member', kind: 'agent.left' },
+  'member.died': { about: 'member', kind: 'agent.died' },
+  'member.forgotten': { about: 'member', kind: 'agent.forgotten' },
+  'member.removed': { about: 'member', kind: 'agent.removed' },
+  'request.accepted': { about: 'request', kind: null },
+  'task.submitted': { about: 'task', kind: 'task.submitted' },
+  'task.approved': { about: 'task', kind: 'task.approved' },
+  'task.due': { about: 'task', kind: 'task.due' },
+  'task.assigned': { about: 'task', kind: 'task.assigned' },
+  'task.lowered': { about: 'task', kind: 'task.lowered', format: 4 },
+  'task.started': { about: 'task', kind: 'task.started' },
+  'task.attemptFailed': { about: 'task', kind: 'task.attemptFailed' },
+  'task.attemptLost': { about: 'task', kind: 'task.attemptLost' },
+  'task.attemptReturned': { about: 'task', kind: 'task.attemptReturned' },
+  'task.attemptResumed': { about: 'task', kind: 'task.attemptResumed', format: 3 },
+  'task.cancelling': { about: 'task', kind: 'task.cancelling' },
+  'task.retried': { about: 'task', kind: 'task.retried' },
+  'task.completed': { about: 'task', kind: 'task.completed' },
+  'task.failed': { about: 'task', kind: 'task.failed' },
+  'task.cancelled': { about: 'task', kind: 'task.cancelled' },
+  'attempt.released': { about: 'attempt', kind: null },
+  'attempt.wrote': { about: 'attempt', kind: null, format: 3 },
+  'tasks.dropped': { about: 'tasks', kind: null },
+  ...featureEventRows,
+} as const satisfies Record<EventType, EventRow>;
+
+/** Whether a fleet in this format may record the event. */
+export function isAllowedIn(format: number, { type }: LedgerEvent): boolean {
+  const row: EventRow = eventTable[type];
+  return (row.format ?? format) <= format;
+}
+
+/** The event types whose row in `eventTable` matches `Row`. */
+type TypesWith<Row> = { [T in EventType]: (typeof eventTable)[T] extends Row ? T : never }[EventType];
+export type EventAbout<What extends string> = EventOf<TypesWith<{ readonly about: What }>>;
+/** An event that is described by the `says` of its row. */
+export type AdminEvent = EventOf<TypesWith<{ readonly says: string }>>;
+
+export function isAdminEvent(event: LedgerEvent): event is AdminEvent {
+  return 'says' in eventTable[event.type];
+}
+
+/** An event that is described by the `describe` of its row. */
+type DescribedEvent = EventOf<TypesWith<{ readonly describe: unknown }>>;
+
+export function isDescribed(event: LedgerEvent): event is DescribedEvent {
+  return 'describe' in eventTable[event.type];
+}
+
+export function descriptionOf(event: DescribedEvent): EventDescription {
+  return (eventTable[event.type].describe as (event: LedgerEvent) => EventDescription)(event);
+}
+
+const besideLifecycle = [
+  'task.saved',
+  'task.messaged',
+  'task.cleanupStarted',
+  'task.descendantsCancelled',
+  'task.lowered',
+] as const;
+/** An event about a task that leaves its status as it is. */
+export type StatusKeepingEvent = EventOf<(typeof besideLifecycle)[number]>;
+
+export function keepsStatus(event: LedgerEvent): event is StatusKeepingEvent {
+  return (besideLifecycle as readonly string[]).includes(event.type);
+}
+
+/** The task that this event changes, or null if it changes none or several. */
+export function taskOf(event: LedgerEvent): TaskId | null {
+  if (event.type === 'task.submitted') return event.task.id;
+  return eventTable[event.type].about === 'task' ? (event as EventOf<'task.due'>).id : null;
+}
+
+/** The member that this event changes, or null. */
+export function memberOf(event: LedgerEvent): AgentId | null {
+  if (event.type === 'attempt.released') return event.agent;
+  return eventTable[event.type].about === 'member' ? (event as EventOf<'member.left'>).id : null;
+}
+
+/** The proposal that this event changes, or null if it changes none or several. */
+export function proposalOf(event: LedgerEvent): ProposalId | null {
+  if (event.type === 'proposal.opened') return event.proposal.id;
+  return eventTable[event.type].about === 'proposal' ? (event as EventOf<'proposal.decided'>).id : null;
+}
+
+/** The position of the entry that carries an event. */
+export interface EntryContext {
+  readonly sequence: number;
+  readonly term: number;
+  /** Ledger time; never decreases from entry to entry. */
+  readonly at: number;
+}
+
+/** One record of the ledger. */
+export interface Entry {
+  readonly v: 1;
+  /** Random id of the fleet's first entry; a recreated stream has another one. */
+  readonly genesis: string;
+  readonly term: number;
+  readonly leader: AgentId;
+  readonly incarnation: Incarnation;
+  readonly at: number;
+  /** SHA-256 of the previous entry's bytes, hex; empty for the first. */
+  readonly previous: string;
+  readonly events: readonly LedgerEvent[];
+}

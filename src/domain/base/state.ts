@@ -1,0 +1,347 @@
+/**
+ * The replicated state. Only `apply` changes it, and it is identical on every replica at the same sequence. The leader derives its
+ * queues and timers from it: see `placement.ts` and `timers.ts`.
+ *
+ * I4  A task is in `held` of the member that its current attempt is assigned to, and of no other.
+ * I5  `counts` equals a recount of the records, and its lifetime counters never decrease.
+ */
+import type { TaskVersions } from '../versions/versions.ts';
+import type {
+  AttemptEnd,
+  Blame,
+  Candidate,
+  ElectionCause,
+  HandoverReason,
+  Loss,
+  Profile,
+  ProposalOutcome,
+  TaskError,
+  TaskSpec,
+} from './events.ts';
+import { initialFeatureState, type FeatureState } from '../fleet/models.ts';
+import type { Proposal, ProposalStatus } from './proposal.ts';
+import { FORMAT_BASE } from './format-numbers.ts';
+import { IdMap, IdSet } from './id-map.ts';
+import type { IdRuns } from './id-runs.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
+import {
+  endStatuses,
+  proposalOutcomes,
+  proposalStatuses,
+  taskStatuses,
+  zeroFor,
+  type memberStates,
+} from './statuses.ts';
+import type { OutputRecord } from '../output/records.ts';
+import type { DurableData } from '../workflows/workflow-state.ts';
+import type { MessageReceipt } from './request-fields.ts';
+
+export type { Pause } from '../pauses/pauses-model.ts';
+export type { Ballot, Proposal, ProposalStatus } from './proposal.ts';
+
+export type MemberStatus = (typeof memberStates)[number];
+export type TaskStatus = (typeof taskStatuses)[number];
+export type EndStatus = (typeof endStatuses)[number];
+
+export interface Member {
+  readonly id: AgentId;
+  incarnation: Incarnation;
+  profile: Profile;
+  /** Never `suspect` here: suspicion is local to the leader and is not recorded. */
+  status: MemberStatus;
+  /** Ledger time of the last change of status. */
+  since: number;
+  joinedAt: number;
+  /** Tasks whose current attempt is assigned to this member. */
+  readonly held: Set<TaskId>;
+  /** `task/attempt` of handlers that outlived their attempt and keep their slot. */
+  readonly lingering: Set<string>;
+  /** The task in `held` that must run alone, or null. While it is set, the member gets no further assignments. */
+  apart: TaskId | null;
+  /** `task/attempt` of the attempts lost at its death. If it was alive after all, their handlers are still running. */
+  readonly lost: Set<string>;
+  completed: number;
+  /** The last ledger time at which it ran more than one handler, or 0 if it never did. */
+  sharedUntil: number;
+}
+
+export interface Attempt {
+  readonly attempt: number;
+  readonly agent: AgentId;
+  readonly incarnation: Incarnation;
+  /** Sequence of the term-start under which it was assigned. A re-send does not change it. */
+  readonly fencingToken: number;
+  /** Sequence of the entry that assigned it. Equal to `fencingToken` if it was assigned in format 2, whose snapshots lack it. */
+  readonly attemptToken: number;
+  readonly assignedAt: number;
+  startedAt: number | null;
+  endedAt: number | null;
+  end: AttemptEnd | null;
+  /** Null unless the attempt was lost. */
+  loss: Loss | null;
+  error: TaskError | null;
+  /** Only of a failed attempt whose agent reported it. Replaced, never changed in place. Format 4. */
+  blame?: Blame;
+}
+
+export interface Task {
+  readonly spec: TaskSpec;
+  /** Order of submission in this fleet. */
+  readonly ordinal: number;
+  readonly submittedAt: number;
+  /** Only of a task with `expiresMs` or a tick: ledger time from which the expiry counts, if that is a manual retry or a predecessor's submission. */
+  retriedAt?: number;
+  /** How often it was retried with `from` or `fresh`, if ever. Format 4. */
+  generation?: number;
+  /** Its latest manual retry came with that of its parent. Format 4. */
+  isRetriedWithParent?: true;
+  status: TaskStatus;
+  /** Ledger time of the next step while `scheduled` or `suspended`. */
+  dueAt: number | null;
+  /** Number of the latest attempt, starting at 1; 0 if there is none yet. */
+  attempt: number;
+  /** Attempts that count against `maxRetries`. */
+  failures: number;
+  /** Attempts that were lost or taken back: see `interruptions.ts`. */
+  interruptions: number;
+  /** How often its agent was declared dead and came back. */
+  falseDeaths: number;
+  /** Latest attempts, oldest first; the current one is last while the task is active. */
+  attempts: readonly Attempt[];
+  /** Only of a task that has written output. Replaced, never changed in place. Format 3. */
+  output?: readonly OutputRecord[];
+  result: unknown;
+  /** Bytes of payload, stored options and result, as `bytes.ts` measures them. */
+  valueBytes: number;
+  error: TaskError | null;
+  endedAt: number | null;
+  /** Sequence of the entry that changed it last. */
+  changed: number;
+  /** Only of a task that has saved, suspended or been sent a message. Format 3. */
+  durable?: DurableData;
+  /** Only of a task that a version above the first has run, or that was lowered or retried with `fresh`. Format 4. */
+  versions?: TaskVersions;
+}
+
+/** One term of leadership. */
+export interface Term {
+  readonly term: number;
+  readonly leader: AgentId;
+  /** Sequence of the term's first entry: its fencing token. */
+  readonly sequence: number;
+  readonly startedAt: number;
+  /** Why there was an election. */
+  readonly cause: ElectionCause;
+  /** Time without a leader before this term. */
+  readonly vacancyMs: number;
+}
+
+/** Terms retained: more than a page shows. An unstable fleet holds about ten elections a minute. */
+export const TERMS_MAX = 100;
+
+export interface Leadership {
+  readonly id: AgentId;
+  readonly incarnation: Incarnation;
+}
+
+export interface Counts {
+  /** Retained tasks, by status. */
+  readonly tasks: Record<TaskStatus, number>;
+  /** Retained tasks, by type. */
+  readonly tasksByType: Map<string, number>;
+  /** Retained proposals, by status. */
+  readonly proposals: Record<ProposalStatus, number>;
+  /** Lifetime outcome counts, including dropped tasks. A failed task that is retried manually counts again. */
+  readonly outcomes: Record<EndStatus, number>;
+  /** Lifetime decision counts, including dropped proposals. */
+  readonly decisions: Record<ProposalOutcome, number>;
+  retriedByHand: number;
+  tasksDropped: number;
+  proposalsDropped: number;
+  elections: number;
+  leaderChanges: number;
+  /** Term-starts because a leader was gone or silent. */
+  reElections: number;
+  deaths: number;
+  /** Lost attempts whose task was requeued. */
+  reassigned: number;
+  retries: number;
+}
+
+/** Byte totals, as `bytes.ts` measures them. */
+export interface KeptBytes {
+  /** Tasks, proposals, request keys and the windows of rate limits. */
+  kept: number;
+  /** The part of `kept` that is ended tasks, each with the proposal that it waited for. */
+  ended: number;
+  /** The part of `ended` that is the tasks in `FleetState.failed`. */
+  failed: number;
+  /** Decided proposals that are not the approval of a retained task. */
+  decided: number;
+}
+
+/** The recorded result of a request that carried a key. */
+export interface Remembered {
+  readonly digest: string;
+  readonly expiresAt: number;
+  readonly tasks: IdRuns<TaskId>;
+  readonly proposal: ProposalId | null;
+  /** How long an idempotency key outlives its work: see `key-lifetimes.ts`. Format 3. */
+  readonly windowMs?: number;
+  /** Only for messages. Format 3. */
+  readonly receipts?: readonly MessageReceipt[];
+}
+
+/** A process that an operator removed. */
+export interface Removed {
+  readonly id: AgentId;
+  /** Ledger time until which it cannot join again. */
+  readonly expiresAt: number;
+}
+
+export interface FleetState extends FeatureState {
+  genesis: string;
+  /** The ledger format in force. */
+  format: number;
+  /** Sequence of the last entry applied, or of the one being applied. */
+  sequence: number;
+  term: number;
+  /** Sequence of the term-start: the fencing token of this term. */
+  fencingToken: number;
+  leader: Leadership | null;
+  /** Why the leader handed over, or null if it has not. A handover is the last entry of its term. */
+  handover: HandoverReason | null;
+  /** The leader of the previous term. */
+  previousLeader: Leadership | null;
+  /** Why the previous leader handed over, or null if it did not. */
+  previousHandover: HandoverReason | null;
+  leaderSince: number;
+  /** Ledger time. */
+  at: number;
+  lastElection: {
+    cause: ElectionCause;
+    candidates: readonly Candidate[];
+    durationMs: number;
+  } | null;
+  /** Recent terms, oldest first, ending with the current one. Each term-start replaces the array. */
+  terms: readonly Term[];
+  readonly members: Map<AgentId, Member>;
+  /** Processes that may not join again, oldest removal first, until they expire. None of them is a member. */
+  readonly removed: Map<Incarnation, Removed>;
+  readonly tasks: IdMap<TaskId, Task>;
+  /** Requests by key, oldest first, until they expire. */
+  readonly requests: Map<string, Remembered>;
+  readonly keys: Map<string, Remembered>;
+  /** The idempotency keys, sorted, of each task or proposal that can still end. Follows from `keys`. Empty in format 2. */
+  readonly keysByWork: IdMap<TaskId | ProposalId, readonly string[]>;
+  /** The idempotency keys of messages, by `chainOf` their recipient. Follows from `keys`. */
+  readonly keysByRecipient: Map<number, Set<string>>;
+  /** The open tasks of each schedule that has any, by its name. Follows from `tasks`. */
+  readonly openRuns: Map<string, Set<TaskId>>;
+  /** Tasks that have ended and are kept, in the order of their ends, except those in `failed`. */
+  readonly ended: IdSet<TaskId>;
+  /** Failed tasks that are kept, in the same order. They have a retention of their own. Empty in format 2. */
+  readonly failed: IdSet<TaskId>;
+  /** Ever submitted, dropped ones too. */
+  tasksCreated: number;
+  readonly counts: Counts;
+  readonly bytes: KeptBytes;
+}
+
+export function emptyState(): FleetState {
+  return {
+    genesis: '',
+    format: FORMAT_BASE,
+    sequence: 0,
+    term: 0,
+    fencingToken: 0,
+    leader: null,
+    handover: null,
+    previousLeader: null,
+    previousHandover: null,
+    leaderSince: 0,
+    at: 0,
+    lastElection: null,
+    terms: [],
+    members: new Map(),
+    removed: new Map(),
+    tasks: new IdMap(),
+    requests: new Map(),
+    keys: new Map(),
+    keysByWork: new IdMap(),
+    keysByRecipient: new Map(),
+    openRuns: new Map(),
+    ended: new IdSet(),
+    failed: new IdSet(),
+    tasksCreated: 0,
+    ...initialFeatureState(),
+    counts: {
+      tasks: zeroFor(taskStatuses),
+      tasksByType: new Map(),
+      proposals: zeroFor(proposalStatuses),
+      outcomes: zeroFor(endStatuses),
+      decisions: zeroFor(proposalOutcomes),
+      retriedByHand: 0,
+      tasksDropped: 0,
+      proposalsDropped: 0,
+      elections: 0,
+      leaderChanges: 0,
+      reElections: 0,
+      deaths: 0,
+      reassigned: 0,
+      retries: 0,
+    },
+    bytes: { kept: 0, ended: 0, failed: 0, decided: 0 },
+  };
+}
+
+export function usedSlots(member: Member): number {
+  return member.held.size + member.lingering.size;
+}
+
+/** Call after a slot is freed. If another is still in use, records that the member ran several handlers until now. */
+export function noteCompany(member: Member, at: number): void {
+  if (usedSlots(member) > 0) member.sharedUntil = at;
+}
+
+export function isPresent(member: Member): boolean {
+  return member.status === 'alive' || member.status === 'suspect' || member.status === 'draining';
+}
+
+/** The member with this id, if it is present and has this incarnation. */
+export function presentMember(
+  { members }: Pick<FleetState, 'members'>,
+  { id, incarnation }: { readonly id: AgentId; readonly incarnation: string },
+): Member | undefined {
+  const member = members.get(id);
+  return member !== undefined && isPresent(member) && member.incarnation === incarnation ? member : undefined;
+}
+
+/** The task's current or most recent attempt. */
+export function currentAttempt(task: Task): Attempt | undefined {
+  return task.attempts.at(-1);
+}
+
+/** When the task was submitted or last woken. The time for which it was suspended is no wait for an agent. */
+export function waitingSince({ submittedAt, durable }: Task): number {
+  return Math.max(submittedAt, durable?.wokenAt ?? 0);
+}
+
+export function isEnded(task: Task): boolean {
+  return task.endedAt !== null;
+}
+
+/** An attempt's key in maps and sets. `partsOfKey` parses it. */
+export function attemptKey(id: string, attempt: number): string {
+  return `${id}/${attempt}`;
+}
+
+export function partsOfKey(key: string): { readonly id: TaskId; readonly attempt: number } {
+  const cut = key.lastIndexOf('/');
+  return { id: key.slice(0, cut) as TaskId, attempt: Number(key.slice(cut + 1)) };
+}
+
+/** Whether the proposal is the approval of a retained task. Such a proposal is not dropped before its task. */
+export function isGate(state: Pick<FleetState, 'tasks'>, { spec }: Proposal): boolean {
+  return spec.task !== null && state.tasks.has(spec.task);
+}

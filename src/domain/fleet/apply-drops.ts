@@ -1,0 +1,26 @@
+/** Drops an ended task. Its keys stay until they expire, and a handler that outlived its attempt keeps its slot. */
+import { InvariantBroken, present } from '../../lib/assert.ts';
+import { taskBytes } from '../base/bytes.ts';
+import { removeEnded } from '../base/ended-tasks.ts';
+import type { TaskId } from '../base/ids.ts';
+import { isEnded, type FleetState } from '../base/state.ts';
+import { keepScopesOf } from '../limits/lingering.ts';
+import { hasRelations, relateDropped } from '../workflows/apply-relations.ts';
+
+export function dropTask(state: FleetState, id: TaskId): void {
+  const { tasks, counts, bytes } = state;
+  const task = present(tasks.get(id), 'task ', id);
+  if (!isEnded(task)) throw new InvariantBroken(`task ${id} is dropped while ${task.status}`);
+  if (hasRelations(task)) relateDropped(state, task);
+  const { type } = task.spec;
+  const left = (counts.tasksByType.get(type) ?? 0) - 1;
+  bytes.kept -= taskBytes(task);
+  removeEnded(state, task);
+  keepScopesOf(state, task);
+  tasks.delete(id);
+  if (task.status === 'failed') state.keysByWork.delete(id);
+  counts.tasks[task.status] -= 1;
+  if (left > 0) counts.tasksByType.set(type, left);
+  else counts.tasksByType.delete(type);
+  counts.tasksDropped += 1;
+}

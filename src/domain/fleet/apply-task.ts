@@ -1,0 +1,322 @@
+/** How ledger events change tasks, and the slots that their attempts take. */
+import { noteAssigned, noteDeclined, noteFresh, noteNeeded } from '../versions/apply-versions.ts';
+import { isUnknownState } from '../versions/task-versions.ts';
+import { assertNever, InvariantBroken, present } from '../../lib/assert.ts';
+import { taskBytes, valueBytes, valuesIn } from '../base/bytes.ts';
+import { addEnded, removeEnded } from '../base/ended-tasks.ts';
+import type {
+  AttemptEnd,
+  Blame,
+  EventAbout,
+  EventOf,
+  Loss,
+  StatusKeepingEvent,
+  TaskError,
+} from '../base/events.ts';
+import { restartMessageWindowsOf, restartWindowsOf } from '../keys/key-lifetimes.ts';
+import { given } from '../base/fields.ts';
+import { countsAsFailure, isItsOwn, mustRunAlone } from '../tasks/running-alone.ts';
+import {
+  attemptKey,
+  currentAttempt,
+  isEnded,
+  noteCompany,
+  usedSlots,
+  type Attempt,
+  type FleetState,
+  type Task,
+  type EndStatus,
+  type TaskStatus,
+} from '../base/state.ts';
+import { follow, type Chart, type EventGuards } from '../base/transitions.ts';
+import { recordStart } from '../limits/apply-starts.ts';
+import { noteScheduledTask } from '../schedules/apply-schedule.ts';
+import { abandonChildren, endSuspension, suspend } from '../workflows/apply-workflow.ts';
+import { followRetries, prepareRetry, renewEnds } from '../workflows/apply-retry.ts';
+import { hasRelations, relateEnded, relateNew, restartedSpec } from '../workflows/apply-relations.ts';
+import { emptyDurable } from '../workflows/workflow-state.ts';
+import { takeOver } from './apply-successor.ts';
+
+/** The events of a task's lifecycle. Saves and messages leave its status as it is. */
+export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
+
+/** Attempts retained per task. The oldest are dropped. */
+const ATTEMPTS_KEPT_MAX = 100;
+/** Shared by all tasks that were never assigned, of which there may be a million. */
+const none: readonly Attempt[] = [];
+
+/** The guards that the task chart names; they see the event alone. */
+export const taskGuards = {
+  isGated: (event: EventOf<'task.submitted'>) => event.task.proposal !== null,
+  isQueued: (event: EventOf<'task.submitted'>) => event.isQueued === true,
+  isLater: (event: EventOf<'task.submitted' | 'task.approved'>) =>
+    (event.type === 'task.submitted' ? event.task.notBefore : event.notBefore) !== null,
+} satisfies EventGuards;
+
+export function applyTask(state: FleetState, event: TaskEvent, chart: Chart): void {
+  if (event.type === 'task.submitted') {
+    create(state, event, chart);
+    return;
+  }
+  const task = present(state.tasks.get(event.id), 'task ', event.id);
+  const from = { what: 'task ', id: event.id, status: task.status };
+  const status = follow(chart, taskGuards, from, event) as TaskStatus;
+  if (event.type === 'task.assigned' && task.durable !== undefined) renewEnds(state, task);
+  const wasEnded = isEnded(task);
+  if (wasEnded) removeEnded(state, task);
+  state.bytes.kept -= taskBytes(task);
+  if (task.status === 'suspended') endSuspension(state, task);
+  step(state, task, event);
+  state.bytes.kept += taskBytes(task);
+  state.counts.tasks[task.status] -= 1;
+  state.counts.tasks[status] += 1;
+  task.status = status;
+  task.changed = state.sequence;
+  // The keys, the name, the parent and the schedule of a task that continues wait for the end of its successor.
+  const isContinued = task.durable?.successor !== undefined;
+  if (isEnded(task)) addEnded(state, task);
+  if (isContinued) abandonChildren(state, task);
+  else if (isEnded(task)) {
+    restartWindowsOf(state, event.id);
+    if (task.durable !== undefined) restartMessageWindowsOf(state, event.id);
+    if (hasRelations(task)) relateEnded(state, task);
+  }
+  if (task.durable !== undefined || task.spec.parent !== undefined) followRetries(state, task);
+  if (isEnded(task) === wasEnded) return;
+  noteEnd(state, task);
+  if (task.spec.tick !== undefined && !isContinued) noteScheduledTask(state, task);
+}
+
+/** Updates the counts for a task that has just ended or been retried manually. */
+function noteEnd({ counts }: FleetState, task: Task): void {
+  if (isEnded(task)) counts.outcomes[task.status as EndStatus] += 1;
+  else counts.retriedByHand += 1;
+}
+
+function create(state: FleetState, event: EventOf<'task.submitted'>, chart: Chart): void {
+  const spec = event.isRestart === true ? restartedSpec(state, event.task) : event.task;
+  if (state.tasks.has(spec.id)) throw new InvariantBroken(`task ${spec.id} exists`);
+  const from = { what: 'task ', id: spec.id, status: chart.initial };
+  const status = follow(chart, taskGuards, from, event) as TaskStatus;
+  const task: Task = {
+    spec,
+    ordinal: state.tasksCreated,
+    submittedAt: state.at,
+    status,
+    dueAt: spec.notBefore,
+    attempt: 0,
+    failures: 0,
+    interruptions: 0,
+    falseDeaths: 0,
+    attempts: none,
+    result: undefined,
+    valueBytes: valuesIn({ spec, result: undefined }),
+    error: null,
+    endedAt: null,
+    changed: state.sequence,
+  };
+  state.tasks.set(spec.id, task);
+  state.bytes.kept += taskBytes(task);
+  state.tasksCreated += 1;
+  state.counts.tasks[status] += 1;
+  state.counts.tasksByType.set(spec.type, (state.counts.tasksByType.get(spec.type) ?? 0) + 1);
+  if (event.predecessor !== undefined) takeOver(state, task, event.predecessor);
+  else if (hasRelations(task)) relateNew(state, task, event);
+}
+
+function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: 'task.submitted' }>): void {
+  switch (event.type) {
+    case 'task.approved':
+      task.dueAt = event.notBefore;
+      break;
+    case 'task.due':
+      task.dueAt = null;
+      break;
+    case 'task.assigned':
+      assign(state, task, event);
+      break;
+    case 'task.started':
+      isCurrent(task, event.attempt).startedAt = event.since ?? state.at;
+      break;
+    case 'task.completed':
+      isCurrent(task, event.attempt);
+      endAttempt(state, task, { end: 'completed', error: null, lingers: false });
+      if (event.successor !== undefined) (task.durable ??= emptyDurable()).successor = event.successor;
+      task.result = event.result;
+      task.valueBytes += valueBytes(event.result);
+      task.endedAt = state.at;
+      break;
+    case 'task.attemptFailed':
+      isCurrent(task, event.attempt);
+      endAttempt(state, task, event);
+      task.dueAt = event.retryAt;
+      if (event.isDeferred === true) break;
+      task.failures += 1;
+      state.counts.retries += 1;
+      break;
+    case 'task.attemptLost': {
+      const attempt = isCurrent(task, event.attempt);
+      const error = { message: event.reason };
+      endAttempt(state, task, { end: 'lost', error, lingers: false, loss: event.loss });
+      if (countsAsFailure(attempt)) task.failures += 1;
+      if (state.format >= 3) task.interruptions += 1;
+      state.counts.reassigned += 1;
+      break;
+    }
+    case 'task.attemptReturned': {
+      isCurrent(task, event.attempt);
+      const error = event.reason === undefined ? null : { message: event.reason };
+      endAttempt(state, task, { end: 'returned', error, lingers: false });
+      if (error !== null) task.interruptions += 1;
+      if (event.needsVersion !== undefined) noteNeeded(task, event.needsVersion);
+      break;
+    }
+    case 'task.attemptResumed':
+      resume(state, task, isCurrent(task, event.attempt));
+      break;
+    case 'task.failed':
+      if (event.end !== null) {
+        const loss = event.end === 'lost' ? (event.loss ?? 'alone') : null;
+        endAttempt(state, task, { ...event, end: event.end, loss });
+        task.failures += 1;
+      }
+      if (task.status === 'scheduled') task.dueAt = null;
+      task.error = event.error;
+      task.endedAt = state.at;
+      break;
+    case 'task.suspended':
+      isCurrent(task, event.attempt);
+      endAttempt(state, task, { end: 'suspended', error: null, lingers: false });
+      suspend(state, task, event);
+      break;
+    case 'task.woken':
+      if (task.durable !== undefined) task.durable.wokenAt = state.at;
+      break;
+    case 'task.cancelling':
+      state.orphans.delete(event.id);
+      break;
+    case 'task.cancelled':
+      if (task.status === 'cancelling') {
+        endAttempt(state, task, { end: 'cancelled', error: null, lingers: event.lingers === true });
+      }
+      if (event.error !== undefined) noteCleanupError(task, event.error);
+      task.endedAt = state.at;
+      break;
+    case 'task.retried':
+      retry(state, task, event);
+      break;
+    default:
+      assertNever(event);
+  }
+}
+
+/** A cancelled task has no error of its own. */
+function noteCleanupError(task: Task, error: TaskError): void {
+  const attempt = currentAttempt(task);
+  if (attempt !== undefined) attempt.error = error;
+}
+
+function retry(state: FleetState, task: Task, event: EventOf<'task.retried'>): void {
+  if (task.spec.options?.expiresMs !== undefined) task.retriedAt = state.at;
+  if (task.spec.tick !== undefined && state.format >= 4) task.retriedAt = state.at;
+  task.failures = 0;
+  task.interruptions = 0;
+  task.falseDeaths = 0;
+  // `beside` losses are not excused: the task may still be what crashes its agents.
+  for (const each of task.attempts) if (isItsOwn(each.loss)) each.loss = 'excused';
+  if (task.durable !== undefined) prepareRetry(state, task.durable, event, task.error);
+  if (task.status === 'failed') delete task.durable?.cleanup;
+  task.error = null;
+  task.endedAt = null;
+  if (event.fresh === true && task.output !== undefined)
+    task.output = task.output.map((record) => ({ ...record, isDiscarded: true }));
+  if (state.format < 4) return;
+  if (event.fresh === true) noteFresh(task);
+  if (event.fresh === true || event.from !== undefined) task.generation = (task.generation ?? 0) + 1;
+  if (event.isWithParent === true) task.isRetriedWithParent = true;
+  else if (task.isRetriedWithParent === true) delete task.isRetriedWithParent;
+  // The task may fail again before its next attempt. The rest of the blame must not decide that retry.
+  const last = currentAttempt(task);
+  if (last?.blame !== undefined) last.blame = given({ step: last.blame.step });
+}
+
+function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>): void {
+  const member = present(state.members.get(event.agent), 'member ', event.agent);
+  if (event.attempt !== task.attempt + 1)
+    throw new InvariantBroken(`task ${task.spec.id}: attempt ${event.attempt} after ${task.attempt}`);
+  if (member.status !== 'alive')
+    throw new InvariantBroken(`task ${task.spec.id} assigned to a member that is ${member.status}`);
+  if (mustRunAlone(task)) member.apart = task.spec.id;
+  noteAssigned(task, event.version);
+  task.attempt = event.attempt;
+  const attempt: Attempt = {
+    attempt: event.attempt,
+    agent: member.id,
+    incarnation: member.incarnation,
+    fencingToken: state.fencingToken,
+    attemptToken: state.format >= 3 ? state.sequence : state.fencingToken,
+    assignedAt: state.at,
+    startedAt: null,
+    endedAt: null,
+    end: null,
+    loss: null,
+    error: null,
+  };
+  task.attempts =
+    task.attempts.length === 0 ? [attempt] : [...task.attempts.slice(1 - ATTEMPTS_KEPT_MAX), attempt];
+  member.held.add(task.spec.id);
+  if (task.durable !== undefined) {
+    task.durable.shown = task.durable.numbered;
+    task.durable.commit = 0;
+  }
+  if (state.limits.size > 0) recordStart(state, task.spec);
+}
+
+/** Undoes the end of the attempt, except that it stays counted as an interruption. */
+function resume(state: FleetState, task: Task, attempt: Attempt): void {
+  const { id } = task.spec;
+  if (attempt.end !== 'lost' && attempt.end !== 'returned')
+    throw new InvariantBroken(`task ${id}: an attempt that ended as ${String(attempt.end)} is resumed`);
+  const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
+  if (countsAsFailure(attempt)) task.failures -= 1;
+  attempt.startedAt ??= attempt.assignedAt;
+  attempt.endedAt = attempt.end = attempt.loss = attempt.error = null;
+  const key = attemptKey(id, attempt.attempt);
+  member.lost.delete(key);
+  member.lingering.delete(key);
+  if (mustRunAlone(task) && usedSlots(member) === 0) member.apart = id;
+  member.held.add(id);
+}
+
+function isCurrent(task: Task, attempt: number): Attempt {
+  const current = present(currentAttempt(task), 'attempt of task ', task.spec.id);
+  if (current.attempt !== attempt)
+    throw new InvariantBroken(`task ${task.spec.id}: attempt ${attempt} is not current`);
+  return current;
+}
+
+interface Ending {
+  readonly end: AttemptEnd;
+  readonly error?: TaskError | null;
+  readonly lingers: boolean;
+  readonly loss?: Loss | null;
+  readonly blame?: Blame;
+}
+
+function endAttempt(state: FleetState, task: Task, ending: Ending): void {
+  const attempt = present(currentAttempt(task), 'attempt of task ', task.spec.id);
+  attempt.endedAt = state.at;
+  attempt.end = ending.end;
+  attempt.loss = ending.loss ?? null;
+  attempt.error = ending.error ?? null;
+  if (ending.blame !== undefined) attempt.blame = ending.blame;
+  if (isUnknownState(attempt.error)) noteDeclined(task);
+  const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
+  member.held.delete(task.spec.id);
+  if (member.apart === task.spec.id) member.apart = null;
+  if (ending.lingers) member.lingering.add(attemptKey(task.spec.id, attempt.attempt));
+  else noteCompany(member, state.at);
+  if (ending.end === 'lost' && ending.loss !== 'forgotten')
+    member.lost.add(attemptKey(task.spec.id, attempt.attempt));
+  if (ending.end === 'completed') member.completed += 1;
+}

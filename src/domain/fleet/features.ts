@@ -1,0 +1,59 @@
+/** The behaviour of all features, as `apply`, the timers and the checkers call it. */
+import { limitsFeature } from '../limits/limits-feature.ts';
+import type { Entry, EventOf, LedgerEvent } from '../base/events.ts';
+import type { FleetState } from '../base/state.ts';
+import type { Charts } from '../base/transitions.ts';
+import { pausesFeature } from '../pauses/pauses-feature.ts';
+import { statechartsFeature } from '../statecharts/statecharts-feature.ts';
+import { votesFeature } from '../votes/votes-feature.ts';
+import type { AppliedChanges, InvariantCheck, Feature, TimerSource } from '../base/feature.ts';
+import type { FeatureEventFields, FeatureName } from './models.ts';
+import { schedulesFeature } from '../schedules/schedules-feature.ts';
+import { durableFeature } from './workflows-feature.ts';
+import { incidentsFeature } from '../incidents/incidents-feature.ts';
+import { lifetimeFeature } from '../workflows/lifetime-feature.ts';
+
+const features = Object.values({
+  votes: votesFeature,
+  pauses: pausesFeature,
+  limits: limitsFeature,
+  statecharts: statechartsFeature,
+  schedules: schedulesFeature,
+  durable: durableFeature,
+  incidents: incidentsFeature,
+  lifetime: lifetimeFeature,
+} satisfies { readonly [Name in FeatureName]: Feature<Name> });
+
+type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;
+type HistoryCheck = (state: FleetState, event: LedgerEvent, entry: Entry) => string | null;
+
+const appliers = new Map(features.flatMap(({ apply }) => Object.entries(apply) as [string, Apply][]));
+
+/** Returns false if no feature knows the event, which a newer release may have written. */
+export function applyFeatureEvent(
+  state: FleetState,
+  event: EventOf<keyof FeatureEventFields>,
+  charts: Charts,
+): boolean {
+  const apply = appliers.get(event.type);
+  apply?.(state, event, charts);
+  return apply !== undefined;
+}
+
+export const timerSources: readonly TimerSource[] = features.flatMap(({ timers = [] }) => timers);
+
+/** Checks the invariants of every feature. `changes` limits the check to what changed since a valid state. */
+export function checkFeatures(state: FleetState, check: InvariantCheck, changes?: AppliedChanges): void {
+  for (const { checkState, checkChanges } of features) {
+    if (changes === undefined || checkChanges === undefined) checkState(state, check);
+    else checkChanges(state, check, changes);
+  }
+}
+
+/** The problems that features find with a recorded event. Call before it is applied. */
+export function historyProblems(state: FleetState, event: LedgerEvent, entry: Entry): string[] {
+  return features.flatMap(
+    ({ checkHistory }) =>
+      (checkHistory?.[event.type] as HistoryCheck | undefined)?.(state, event, entry) ?? [],
+  );
+}

@@ -1,0 +1,79 @@
+/** The models of all features, and the event types, state fields, snapshot fields and copies that follow from them. */
+import { limitsModel } from '../limits/limits-model.ts';
+import type { Fields } from '../base/fields.ts';
+import { pausesModel } from '../pauses/pauses-model.ts';
+import { statechartsModel } from '../statecharts/statecharts-model.ts';
+import { votesModel } from '../votes/votes-model.ts';
+import type { EventRow } from '../base/feature-model.ts';
+import type { StatePart } from '../base/state-parts.ts';
+import { schedulesModel } from '../schedules/schedules-model.ts';
+import { durableModel } from '../workflows/workflows-model.ts';
+import { incidentsModel } from '../incidents/incidents-model.ts';
+import { lifetimeModel } from '../workflows/lifetime-model.ts';
+
+/** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
+const models = {
+  votes: votesModel,
+  pauses: pausesModel,
+  limits: limitsModel,
+  statecharts: statechartsModel,
+  schedules: schedulesModel,
+  durable: durableModel,
+  incidents: incidentsModel,
+  lifetime: lifetimeModel,
+};
+
+export type FeatureName = keyof typeof models;
+type Model = (typeof models)[FeatureName];
+type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
+  all: infer All,
+) => void
+  ? All
+  : never;
+
+export type EventTypeOf<Name extends FeatureName> = keyof (typeof models)[Name]['events'];
+export type FeatureEventFields = Intersection<NonNullable<Model['types']>['events']>;
+export type FeatureState = Intersection<NonNullable<Model['types']>['state']>;
+
+/** The features' rows of `eventTable`. */
+export const featureEventRows = Object.fromEntries(
+  Object.values(models).flatMap(({ events, format }) =>
+    Object.entries<EventRow>(events).map(([type, row]) => [type, { format, ...row }]),
+  ),
+) as unknown as Intersection<Model['events']>;
+
+interface Part extends StatePart<unknown> {
+  readonly name: keyof FeatureState;
+  readonly format: number;
+}
+
+const parts = Object.values(models).flatMap(({ state, format }) =>
+  Object.entries<object>(state).map(([name, part]) => ({ ...part, name, format }) as Part),
+);
+
+function stateFrom(valueOf: (part: Part) => unknown): FeatureState {
+  return Object.fromEntries(parts.map((part) => [part.name, valueOf(part)])) as unknown as FeatureState;
+}
+
+export function initialFeatureState(): FeatureState {
+  return stateFrom((part) => part.initial());
+}
+
+export function copyFeatureState(state: FeatureState): FeatureState {
+  return stateFrom((part) => part.copy(state[part.name]));
+}
+
+/** The features' fields of a snapshot in this format. */
+export function saveFeatureState(state: FeatureState, format: number): Record<keyof FeatureState, unknown> {
+  const saved = parts
+    .filter((part) => part.format <= format)
+    .map((part) => [part.name, part.write(state[part.name])]);
+  return Object.fromEntries(saved) as Record<keyof FeatureState, unknown>;
+}
+
+export function restoreFeatureState(
+  field: (name: keyof FeatureState) => Fields,
+  format: number,
+): FeatureState {
+  return stateFrom((part) => (part.format <= format ? part.read(field(part.name)) : part.initial()));
+}

@@ -1,0 +1,308 @@
+/**
+ * Snapshot rows. Each record is an array of fields in a fixed order, without names, to save space. A record's writer and reader
+ * are kept side by side. A row shares only immutable values with its record.
+ */
+import { valuesIn } from '../base/bytes.ts';
+import {
+  encodings,
+  type AttemptEnd,
+  type ElectionCause,
+  type Loss,
+  type Parent,
+  type Profile,
+  type TaskError,
+} from '../base/events.ts';
+import { broken, Fields } from '../base/fields.ts';
+import type { AgentId, Incarnation, ProposalId, TaskId } from '../base/ids.ts';
+import type { StoredOptions } from '../tasks/stored-options.ts';
+import type { Attempt, Leadership, Member, Remembered, Removed, Task, Term } from '../base/state.ts';
+import { memberStates, taskStatuses } from '../base/statuses.ts';
+import { column, rowOf } from '../base/rows.ts';
+import type { Tick } from '../schedules/schedule.ts';
+import { outputRow } from '../output/records.ts';
+import { durableRow, parentRow } from '../workflows/workflow-rows.ts';
+import type { MessageReceipt } from '../base/request-fields.ts';
+
+export type Row = readonly unknown[];
+
+const memberStatuses = memberStates.filter((state) => state !== 'suspect');
+
+/** Number of fields in format 2. Format 3 appends fields to the rows of tasks and attempts. */
+const TASK_FIELDS = 22;
+
+export function taskRow(task: Task, format: number): Row {
+  const { spec } = task;
+  const row = [
+    spec.id,
+    spec.type,
+    spec.payload ?? null,
+    spec.priority,
+    spec.requiredCapabilities,
+    spec.target,
+    spec.maxRetries,
+    spec.runTimeoutMs,
+    spec.notBefore,
+    spec.proposal,
+    task.ordinal,
+    task.submittedAt,
+    task.status,
+    task.dueAt,
+    task.attempt,
+    task.failures,
+    task.attempts.map((attempt) => attemptRow(attempt, format)),
+    task.result ?? null,
+    task.error,
+    task.endedAt,
+    task.changed,
+    spec.traceparent ?? null,
+  ];
+  if (format < 3) return row;
+  // `push` would double the capacity of each row.
+  const full: readonly unknown[] = row.concat(task.interruptions, task.falseDeaths);
+  const { durable } = task;
+  const added = addedOf(task);
+  if ((spec.options ?? spec.tick ?? task.output ?? spec.parent ?? durable ?? added) === undefined)
+    return full;
+  return full.concat([
+    spec.options ?? null,
+    task.retriedAt ?? null,
+    spec.tick === undefined ? null : tickRow.write(spec.tick),
+    task.output?.map((record) => outputRow.write(record)) ?? [],
+    spec.parent === undefined ? null : parentRow.write(spec.parent),
+    durable === undefined ? null : durableRow.write(durable),
+    ...(added === undefined ? [] : [added]),
+  ]);
+}
+
+/** Optional, immutable fields of format 4. Those that a task has share one object at the end of its row. */
+const addedFields = [
+  'generation',
+  'isRetriedWithParent',
+  'versions',
+] as const satisfies readonly (keyof Task)[];
+
+function addedOf(task: Task): object | undefined {
+  let added: object | undefined;
+  for (const name of addedFields) if (task[name] !== undefined) added = { ...added, [name]: task[name] };
+  return added;
+}
+
+export function taskIn(row: unknown, format: number): Task {
+  const length = TASK_FIELDS + (format >= 3 ? 2 : 0);
+  // The stored options, `retriedAt`, tick, output records, parent and durable state come last, and only if the task has any.
+  const hasExtras = format >= 3 && Array.isArray(row) && row.length > length;
+  const hasAdded = hasExtras && format >= 4 && row.length > length + 6;
+  const fields = Fields.row(row, hasExtras ? length + 6 + Number(hasAdded) : length, 'a task');
+  // One literal, in the field order of a submitted task: on Node 20, a spread with added fields gives each task a hidden
+  // class of its own, which doubles its memory.
+  const task: Task & {
+    spec: { traceparent?: string; options?: StoredOptions; tick?: Tick; parent?: Parent };
+  } = {
+    spec: {
+      id: fields.text() as TaskId,
+      type: fields.text(),
+      payload: fields.any(),
+      priority: fields.number(),
+      requiredCapabilities: fields.texts(),
+      target: fields.textOrNull(),
+      maxRetries: fields.count(),
+      runTimeoutMs: fields.numberOrNull(),
+      notBefore: fields.numberOrNull(),
+      proposal: fields.textOrNull() as ProposalId | null,
+    },
+    ordinal: fields.count(),
+    submittedAt: fields.number(),
+    status: fields.oneOf(taskStatuses),
+    dueAt: fields.numberOrNull(),
+    attempt: fields.count(),
+    failures: fields.count(),
+    interruptions: 0,
+    falseDeaths: 0,
+    attempts: fields.list((attempt) => attemptIn(attempt, format)),
+    result: fields.any(),
+    valueBytes: 0,
+    error: fields.orNull(errorIn),
+    endedAt: fields.numberOrNull(),
+    changed: fields.count(),
+  };
+  const traceparent = fields.textOrNull();
+  if (traceparent !== null) task.spec.traceparent = traceparent;
+  if (format >= 3) {
+    task.interruptions = fields.count();
+    task.falseDeaths = fields.count();
+  }
+  if (hasExtras) {
+    const options = fields.orNull(optionsIn);
+    if (options !== null) task.spec.options = options;
+    const retriedAt = fields.numberOrNull();
+    if (retriedAt !== null) task.retriedAt = retriedAt;
+    const tick = fields.orNull(tickRow.read);
+    if (tick !== null) task.spec.tick = tick;
+    const output = fields.list(outputRow.read);
+    if (output.length > 0) task.output = output;
+    const parent = fields.orNull(parentRow.read);
+    if (parent !== null) task.spec.parent = parent;
+    const durable = fields.orNull(durableRow.read);
+    if (durable !== null) task.durable = durable;
+  }
+  if (hasAdded)
+    Object.assign(
+      task,
+      fields.entries((value) => value),
+    );
+  task.valueBytes = valuesIn(task);
+  return task;
+}
+
+function optionsIn(value: unknown): StoredOptions {
+  return Fields.row([value], 1, 'the options of a task').entries((each) => each);
+}
+
+const tickRow = rowOf<Tick>('a tick', { schedule: column.text(), at: column.number, isManual: column.flag });
+
+const ATTEMPT_FIELDS = 10;
+
+function attemptRow(of: Attempt, format: number): Row {
+  const { attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error } = of;
+  const row = [attempt, agent, incarnation, fencingToken, assignedAt, startedAt, endedAt, end, loss, error];
+  if (format >= 3) row.push(of.attemptToken);
+  return of.blame === undefined ? row : [...row, of.blame];
+}
+
+function attemptIn(row: unknown, format: number): Attempt {
+  const length = ATTEMPT_FIELDS + (format >= 3 ? 1 : 0);
+  const hasBlame = format >= 4 && Array.isArray(row) && row.length > length;
+  const fields = Fields.row(row, length + Number(hasBlame), 'an attempt');
+  const attempt = {
+    attempt: fields.count(),
+    agent: fields.text() as AgentId,
+    incarnation: fields.text() as Incarnation,
+    fencingToken: fields.count(),
+    attemptToken: 0,
+    assignedAt: fields.number(),
+    startedAt: fields.numberOrNull(),
+    endedAt: fields.numberOrNull(),
+    end: fields.textOrNull() as AttemptEnd | null,
+    loss: fields.textOrNull() as Loss | null,
+    error: fields.orNull(errorIn),
+  };
+  attempt.attemptToken = format >= 3 ? fields.count() : attempt.fencingToken;
+  return hasBlame ? Object.assign(attempt, { blame: fields.entries((value) => value) }) : attempt;
+}
+
+function errorIn(value: unknown): TaskError {
+  const field = Fields.named(value, 'an error');
+  field('message').text();
+  return value as TaskError;
+}
+
+const MEMBER_FIELDS = 12;
+
+export function memberRow(member: Member): Row {
+  const { id, incarnation, profile, status, since, joinedAt, apart, completed, sharedUntil } = member;
+  const [held, lingering, lost] = [[...member.held], [...member.lingering], [...member.lost]];
+  const work = [held, lingering, apart, lost, completed, sharedUntil];
+  return [id, incarnation, profile, status, since, joinedAt, ...work];
+}
+
+export function memberIn(row: unknown): Member {
+  const fields = Fields.row(row, MEMBER_FIELDS, 'a member');
+  return {
+    id: fields.text() as AgentId,
+    incarnation: fields.text() as Incarnation,
+    profile: profileIn(fields.any()),
+    status: fields.oneOf(memberStatuses),
+    since: fields.number(),
+    joinedAt: fields.number(),
+    held: new Set(fields.texts<TaskId>()),
+    lingering: new Set(fields.texts()),
+    apart: fields.textOrNull() as TaskId | null,
+    lost: new Set(fields.texts()),
+    completed: fields.count(),
+    sharedUntil: fields.number(),
+  };
+}
+
+function profileIn(value: unknown): Profile {
+  const field = Fields.named(value, 'a profile');
+  const { encoding } = value as Profile;
+  return {
+    capabilities: field('capabilities').texts(),
+    priority: field('priority').number(),
+    slots: field('slots').count(),
+    electable: field('electable').flag(),
+    labels: field('labels').entries((text, name) => {
+      if (typeof text !== 'string') throw broken(`label ${name} is not a string`);
+      return text;
+    }),
+    handles: field('handles').texts(),
+    ...(encoding === undefined ? {} : { encoding: field('encoding').oneOf(encodings) }),
+  };
+}
+
+export function rememberedRow([key, remembered]: readonly [string, Remembered]): Row {
+  const { digest, expiresAt, tasks, proposal, windowMs, receipts } = remembered;
+  const row = [key, digest, expiresAt, tasks, proposal];
+  if (receipts !== undefined) return [...row, windowMs ?? null, receipts.map(receiptRow.write)];
+  return windowMs === undefined ? row : [...row, windowMs];
+}
+
+const receiptRow = rowOf<MessageReceipt>('a receipt', {
+  id: column.text(),
+  number: column.count,
+  isStarted: column.flag,
+});
+
+/** Format 3 may append the window, and after it the receipts. */
+export function rememberedIn(row: unknown): [string, Remembered] {
+  const length = Array.isArray(row) ? Math.min(7, Math.max(5, row.length)) : 5;
+  const fields = Fields.row(row, length, 'a request key');
+  const key = fields.text();
+  const remembered: { -readonly [Name in keyof Remembered]: Remembered[Name] } = {
+    digest: fields.text(),
+    expiresAt: fields.number(),
+    tasks: fields.list(runItemIn),
+    proposal: fields.textOrNull() as ProposalId | null,
+  };
+  const windowMs = length > 5 ? fields.numberOrNull() : null;
+  if (windowMs !== null) remembered.windowMs = windowMs;
+  if (length > 6) remembered.receipts = fields.list(receiptRow.read);
+  return [key, remembered];
+}
+
+function runItemIn(item: unknown): TaskId | number {
+  if (typeof item !== 'string' && !Number.isInteger(item))
+    throw broken('a request key refers to an invalid task id');
+  return item as TaskId | number;
+}
+
+export function removedRow([incarnation, { id, expiresAt }]: readonly [Incarnation, Removed]): Row {
+  return [incarnation, id, expiresAt];
+}
+
+export function removedIn(row: unknown): [Incarnation, Removed] {
+  const fields = Fields.row(row, 3, 'a removed process');
+  const incarnation = fields.text() as Incarnation;
+  return [incarnation, { id: fields.text() as AgentId, expiresAt: fields.number() }];
+}
+
+export function leadershipIn(value: unknown): Leadership {
+  const field = Fields.named(value, 'a leader');
+  return { id: field('id').text() as AgentId, incarnation: field('incarnation').text() as Incarnation };
+}
+
+export function termRow({ term, leader, sequence, startedAt, cause, vacancyMs }: Term): Row {
+  return [term, leader, sequence, startedAt, cause, vacancyMs];
+}
+
+export function termIn(row: unknown): Term {
+  const fields = Fields.row(row, 6, 'a term');
+  return {
+    term: fields.count(),
+    leader: fields.text() as AgentId,
+    sequence: fields.count(),
+    startedAt: fields.number(),
+    cause: fields.text() as ElectionCause,
+    vacancyMs: fields.number(),
+  };
+}

@@ -1,0 +1,213 @@
+/**
+ * Converts the fleet's state to plain data and back, so that a process need not replay the whole ledger. Maps and sets become
+ * lists in iteration order, because later decisions depend on that order. A snapshot shares no mutable data with the state that it
+ * was taken from or is restored to.
+ *
+ * Each ledger format has one snapshot version, and a snapshot is written in the format of its state: in format 2 it must have
+ * exactly the shape that release 0.2.0 reads. An unknown version is refused.
+ */
+import { measured, type Records } from '../base/bytes.ts';
+import { isKeptAsFailed } from '../base/ended-tasks.ts';
+import type { Candidate, ElectionCause, HandoverReason } from '../base/events.ts';
+import { broken, Fields } from '../base/fields.ts';
+import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-numbers.ts';
+import { NewerFormat } from '../formats/format.ts';
+import { IdMap, IdSet } from '../base/id-map.ts';
+import type { AgentId, TaskId } from '../base/ids.ts';
+import { linkKeys } from '../keys/key-lifetimes.ts';
+import { indexRuns } from '../schedules/open-runs.ts';
+import { restoreFeatureState, saveFeatureState } from './models.ts';
+import {
+  leadershipIn,
+  memberIn,
+  memberRow,
+  rememberedIn,
+  rememberedRow,
+  removedIn,
+  removedRow,
+  taskIn,
+  taskRow,
+  termIn,
+  termRow,
+} from './snapshot-rows.ts';
+import { emptyState, isEnded, isGate, type Counts, type FleetState } from '../base/state.ts';
+
+/** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3, and so on. */
+const VERSION_OFFSET = 4;
+
+/** Plain data: arrays, objects, primitives and user-supplied values. */
+export type Snapshot = Readonly<ReturnType<typeof snapshotOf>>;
+
+/** Every field of the state must be saved, unless it follows from the others. `failed` is saved from format 3 on. */
+type SnapshotFields = Record<
+  | Exclude<keyof FleetState, 'format' | 'keysByWork' | 'keysByRecipient' | 'openRuns' | 'bytes' | 'failed'>
+  | 'v'
+  | 'lastHash',
+  unknown
+>;
+
+export interface Restored {
+  readonly state: FleetState;
+  readonly lastHash: string;
+}
+
+/** `state` must be between two entries. `lastHash` is the hash of the bytes of its last entry. */
+export function snapshotOf(state: FleetState, { lastHash }: { readonly lastHash: string }) {
+  const format = Math.max(state.format, FORMAT_BASE);
+  // These fields keep the places that they have in version 6.
+  const { proposalsCreated, proposals, pauses, decided, ...features } = saveFeatureState(state, format);
+  return {
+    v: format + VERSION_OFFSET,
+    genesis: state.genesis,
+    sequence: state.sequence,
+    term: state.term,
+    at: state.at,
+    /** SHA-256 in hex. It must equal the next entry's `previous`. */
+    lastHash,
+    fencingToken: state.fencingToken,
+    leader: state.leader,
+    handover: state.handover,
+    previousLeader: state.previousLeader,
+    previousHandover: state.previousHandover,
+    leaderSince: state.leaderSince,
+    lastElection: state.lastElection,
+    terms: state.terms.map(termRow),
+    tasksCreated: state.tasksCreated,
+    proposalsCreated,
+    members: Array.from(state.members.values(), memberRow),
+    removed: Array.from(state.removed, removedRow),
+    tasks: Array.from(state.tasks.values(), (task) => taskRow(task, state.format)),
+    proposals,
+    pauses,
+    requests: Array.from(state.requests, rememberedRow),
+    keys: Array.from(state.keys, rememberedRow),
+    ended: [...state.ended],
+    ...(state.format >= 3 ? { failed: [...state.failed] } : {}),
+    decided,
+    counts: plainCounts(state.counts, format),
+    ...features,
+  } satisfies SnapshotFields;
+}
+
+/** Throws `LEDGER_BROKEN` when the value is not a snapshot of a known version, or contradicts itself. */
+export function restore(value: unknown): Restored {
+  const field = Fields.named(value, 'it');
+  const version = field('v').count();
+  const format = version - VERSION_OFFSET;
+  if (format > FORMAT_LATEST) throw new NewerFormat(`a snapshot of version ${version}`);
+  if (format < FORMAT_BASE) throw broken(`its version is ${version}, which no release reads`);
+  const lastHash = field('lastHash').text();
+  const records = stateIn(field, format);
+  checkReferences(records);
+  linkKeys(records);
+  indexRuns(records);
+  return { state: { ...records, bytes: measured(records) }, lastHash };
+}
+
+function stateIn(field: (name: keyof Snapshot) => Fields, format: number): Records {
+  return {
+    genesis: field('genesis').text(),
+    format,
+    sequence: field('sequence').count(),
+    term: field('term').count(),
+    at: field('at').number(),
+    fencingToken: field('fencingToken').count(),
+    leader: field('leader').orNull(leadershipIn),
+    handover: field('handover').textOrNull() as HandoverReason | null,
+    previousLeader: field('previousLeader').orNull(leadershipIn),
+    previousHandover: field('previousHandover').textOrNull() as HandoverReason | null,
+    leaderSince: field('leaderSince').number(),
+    lastElection: field('lastElection').orNull(electionIn),
+    terms: field('terms').list(termIn),
+    tasksCreated: field('tasksCreated').count(),
+    members: new Map(
+      field('members')
+        .list(memberIn)
+        .map((member) => [member.id, member]),
+    ),
+    removed: new Map(field('removed').list(removedIn)),
+    tasks: new IdMap(
+      field('tasks')
+        .list((row) => taskIn(row, format))
+        .map((task) => [task.spec.id, task]),
+    ),
+    requests: new Map(field('requests').list(rememberedIn)),
+    keys: new Map(field('keys').list(rememberedIn)),
+    keysByWork: new IdMap(),
+    keysByRecipient: new Map(),
+    openRuns: new Map(),
+    ended: new IdSet(field('ended').texts<TaskId>()),
+    failed: new IdSet(format >= 3 ? field('failed').texts<TaskId>() : []),
+    ...restoreFeatureState(field, format),
+    counts: countsIn(field('counts').any(), format),
+  };
+}
+
+function electionIn(value: unknown): NonNullable<FleetState['lastElection']> {
+  const field = Fields.named(value, 'the last election');
+  const cause = field('cause').text() as ElectionCause;
+  return {
+    cause,
+    candidates: field('candidates').list(candidateIn),
+    durationMs: field('durationMs').number(),
+  };
+}
+
+function candidateIn(value: unknown): Candidate {
+  const field = Fields.named(value, 'a candidate');
+  return { id: field('id').text() as AgentId, score: field('score').number() };
+}
+
+/** Copies the counts, with maps as lists of pairs. */
+function plainCounts(counts: Counts, format: number): Readonly<Record<string, unknown>> {
+  const { tasks, tasksByType, proposals, outcomes, decisions, ...numbers } = counts;
+  const { suspended: _, ...released } = tasks;
+  return {
+    ...numbers,
+    tasks: format >= 3 ? { ...tasks } : released,
+    tasksByType: [...tasksByType],
+    proposals: { ...proposals },
+    outcomes: { ...outcomes },
+    decisions: { ...decisions },
+  };
+}
+
+/** Uses the empty state as a template: each count is a number, a record of numbers, or a map. */
+function countsIn(value: unknown, format: number): Counts {
+  const template = Object.entries(emptyState().counts) as [string, unknown][];
+  const field = Fields.named(value, 'the counts');
+  const read = template.map(([name, like]) => {
+    if (typeof like === 'number') return [name, field(name).count()];
+    if (like instanceof Map) return [name, new Map(field(name).list(typeCountIn))];
+    const part = Fields.named(field(name).any(), `the counts of ${name}`);
+    const countOf = (each: string): number => (format < 3 && each === 'suspended' ? 0 : part(each).count());
+    return [name, Object.fromEntries(Object.keys(like as object).map((each) => [each, countOf(each)]))];
+  });
+  return Object.fromEntries(read) as Counts;
+}
+
+function typeCountIn(row: unknown): [string, number] {
+  const fields = Fields.row(row, 2, 'the count of a type');
+  return [fields.text(), fields.count()];
+}
+
+/** Checks that every referenced record exists, and that the retention queues match the ended records. */
+function checkReferences(state: Records): void {
+  const { members, tasks, proposals, ended, decided, counts } = state;
+  for (const { id, held } of members.values())
+    for (const task of held)
+      if (!tasks.has(task)) throw broken(`${id} holds task ${task}, which does not exist`);
+  for (const id of [...ended, ...state.failed]) {
+    const task = tasks.get(id);
+    if (task === undefined || !isEnded(task)) throw broken(`task ${id} is wrongly listed as ended`);
+    if (ended.has(id) === isKeptAsFailed(state, task)) throw broken(`task ${id} is in the wrong list`);
+  }
+  for (const id of decided) {
+    const proposal = proposals.get(id);
+    const isOver = proposal !== undefined && proposal.decidedAt !== null && !isGate(state, proposal);
+    if (!isOver) throw broken(`proposal ${id} is wrongly listed as decided`);
+  }
+  const { completed, failed, cancelled } = counts.tasks;
+  if (ended.size + state.failed.size !== completed + failed + cancelled)
+    throw broken(`the list of ended tasks is incomplete`);
+}

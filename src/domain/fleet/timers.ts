@@ -1,0 +1,201 @@
+/**
+ * The leader's index of timers in ledger time. Deadlines are data in the state, so the index is rebuilt when a term starts. Each
+ * task, member and record of a feature has at most one timer, which is removed when it no longer applies.
+ */
+import { keptProposals, type RetentionSettings } from '../retention/decide-drops.ts';
+import { KeyedHeap } from '../../lib/heap.ts';
+import { memberOf, taskOf, type LedgerEvent } from '../base/events.ts';
+import type { TimerSource } from '../base/feature.ts';
+import { timerSources } from './features.ts';
+import { HUNG_RETRY_WAIT_MS, waitsAfterTimeout } from '../placement/hung-retries.ts';
+import type { AgentId, ProposalId, TaskId } from '../base/ids.ts';
+import { RetentionWatch } from '../settings/retention.ts';
+import type { Settings } from '../settings/settings.ts';
+import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
+import { keptFailedTasks, keptTasks } from '../retention/task-retention.ts';
+import { openRunsOf } from '../schedules/open-runs.ts';
+import { expiryOf } from '../tasks/expiry.ts';
+import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
+import { roomWaitOf } from '../capacity/room-wait.ts';
+
+export type Timer =
+  | { readonly kind: 'task.due'; readonly at: number; readonly id: TaskId }
+  | { readonly kind: 'task.timeout'; readonly at: number; readonly id: TaskId; readonly attempt: number }
+  | { readonly kind: 'task.hungRetry'; readonly at: number; readonly id: TaskId }
+  | { readonly kind: 'task.expiry'; readonly at: number; readonly id: TaskId }
+  | { readonly kind: 'member.forget'; readonly at: number; readonly id: AgentId }
+  | { readonly kind: 'feature'; readonly at: number; readonly source: string; readonly id: string }
+  | { readonly kind: Drop; readonly at: number };
+type Drop = 'tasks.drop' | 'failedTasks.drop' | 'proposals.drop';
+
+export type TimerSettings = RetentionSettings & Pick<Settings, 'forgetMembersMs'>;
+
+/** `key` identifies the record that owns the timer. */
+interface Pending {
+  readonly key: string;
+  readonly timer: Timer;
+}
+
+type ChangedBy = Partial<Record<string, 'all' | ((event: LedgerEvent) => string | null)>>;
+
+export class Timers {
+  readonly #heap = new KeyedHeap<Pending>((a, b) => a.timer.at < b.timer.at);
+  readonly #state: FleetState;
+  readonly #settings: TimerSettings;
+  readonly #ended: RetentionWatch<TaskId>;
+  readonly #failed: RetentionWatch<TaskId>;
+  readonly #decided: RetentionWatch<ProposalId>;
+
+  constructor(state: FleetState, settings: TimerSettings, isAwaited?: (id: TaskId) => boolean) {
+    this.#state = state;
+    this.#settings = settings;
+    this.#ended = new RetentionWatch(() => keptTasks(state, settings, isAwaited));
+    this.#failed = new RetentionWatch(() => keptFailedTasks(state, settings, isAwaited));
+    this.#decided = new RetentionWatch(() => keptProposals(state, settings));
+    for (const task of state.tasks.values()) this.#watchTask(task);
+    for (const source of timerSources) for (const id of source.ids(state)) this.#watchRecord(source, id);
+    for (const id of state.members.keys()) this.#watchMember(id);
+  }
+
+  /** Call after the event has been applied. */
+  observe(event: LedgerEvent): void {
+    switch (event.type) {
+      case 'task.submitted':
+        if (event.task.notBefore !== null || (event.task.options?.expiresMs ?? event.task.tick) !== undefined)
+          this.#watchTask(this.#state.tasks.get(event.task.id));
+        break;
+      case 'task.assigned':
+        if (event.attempt > 1) this.#watchTask(this.#state.tasks.get(event.id));
+        break;
+      case 'schedule.set':
+      case 'clock.read':
+        // Both can move the latest start of a tick's task.
+        for (const name of event.type === 'schedule.set' ? [event.id] : this.#state.openRuns.keys())
+          for (const task of openRunsOf(this.#state, name)) this.#watchTask(task);
+        this.#watchChanged(event);
+        break;
+      case 'format.raised':
+        for (const task of this.#state.tasks.values()) this.#watchTask(task);
+        break;
+      case 'task.failed':
+      case 'task.completed':
+      case 'task.cancelled':
+        this.#set(event.id, null);
+        for (const source of timerSources)
+          this.#watchRecord(source, source.changedByEnd?.(this.#state, event.id) ?? null);
+        break;
+      case 'tasks.dropped':
+        this.#ended.dropped(event.ids.length);
+        this.#failed.dropped(event.ids.length);
+        break;
+      default:
+        this.#watchChanged(event);
+    }
+  }
+
+  /** Ledger time of the next timer; null when there is none. */
+  nextAt(): number | null {
+    const at = Math.min(
+      this.#heap.peek()?.timer.at ?? Infinity,
+      this.#ended.nextAt() ?? Infinity,
+      this.#failed.nextAt() ?? Infinity,
+      this.#decided.nextAt() ?? Infinity,
+    );
+    return at === Infinity ? null : at;
+  }
+
+  /** Removes and returns the earliest due timer, with drops last, or null. The caller must decide a returned drop. */
+  takeDue(now: number): Timer | null {
+    const next = this.#heap.peek();
+    if (next !== undefined && next.timer.at <= now) {
+      const { key, timer } = next;
+      this.#set(key, this.#repeatOf(timer, now));
+      return timer;
+    }
+    return (
+      takeDrop(this.#ended, 'tasks.drop', now) ??
+      takeDrop(this.#failed, 'failedTasks.drop', now) ??
+      takeDrop(this.#decided, 'proposals.drop', now)
+    );
+  }
+
+  /** The timer that replaces a due one, until an event changes it. */
+  #repeatOf(timer: Timer, now: number): Timer | null {
+    if (timer.kind === 'feature') {
+      const retryMs = timerSources.find(({ name }) => name === timer.source)?.retryMs;
+      return retryMs === undefined ? null : { ...timer, at: now + retryMs };
+    }
+    if (timer.kind === 'task.due') {
+      // No event follows if the task still waits for its name.
+      const due = this.#state.tasks.get(timer.id);
+      return due === undefined ? null : orExpiry(this.#state, due, null);
+    }
+    // The slots may all hang later: check again until the task is assigned or has ended.
+    const task = timer.kind === 'task.hungRetry' ? this.#state.tasks.get(timer.id) : undefined;
+    return task === undefined
+      ? null
+      : orExpiry(this.#state, task, { ...timer, at: now + HUNG_RETRY_WAIT_MS });
+  }
+
+  /** Recomputes the timer of each record that the event changed. */
+  #watchChanged(event: LedgerEvent): void {
+    const [task, member] = [taskOf(event), memberOf(event)];
+    if (task !== null) this.#watchTask(this.#state.tasks.get(task));
+    if (member !== null) this.#watchMember(member);
+    for (const source of timerSources) {
+      const idOf = (source.changedBy as ChangedBy)[event.type];
+      if (idOf === 'all') for (const id of source.ids(this.#state)) this.#watchRecord(source, id);
+      else if (idOf !== undefined) this.#watchRecord(source, idOf(event));
+    }
+  }
+
+  #watchTask(task: Task | undefined): void {
+    if (task !== undefined) this.#set(task.spec.id, orExpiry(this.#state, task, timerOf(task, this.#state)));
+  }
+
+  #watchRecord(source: TimerSource, id: string | null): void {
+    if (id === null) return;
+    const at = source.dueAt(this.#state, id);
+    this.#set(`${source.name} ${id}`, at === null ? null : { kind: 'feature', at, source: source.name, id });
+  }
+
+  #watchMember(id: AgentId): void {
+    const member = this.#state.members.get(id);
+    const isGone = member?.status === 'left' || member?.status === 'dead';
+    const at = (member?.since ?? 0) + this.#settings.forgetMembersMs;
+    this.#set(`member ${id}`, isGone ? { kind: 'member.forget', at, id } : null);
+  }
+
+  #set(key: string, timer: Timer | null): void {
+    if (timer === null) this.#heap.remove(key);
+    else this.#heap.set({ key, timer });
+  }
+}
+
+/** The task's expiry or the deadline of its cleanup, unless `timer` comes before it. */
+function orExpiry(state: FleetState, task: Task, timer: Timer | null): Timer | null {
+  const at = expiryOf(state, task) ?? cleanupDeadlineOf(task);
+  return at === null || (timer !== null && timer.at < at)
+    ? timer
+    : { kind: 'task.expiry', at, id: task.spec.id };
+}
+
+function timerOf(task: Task, { at: now, format }: FleetState): Timer | null {
+  const { id, runTimeoutMs } = task.spec;
+  if ((task.status === 'scheduled' || task.status === 'suspended') && task.dueAt !== null)
+    return roomWaitOf(task) === null ? { kind: 'task.due', at: task.dueAt, id } : null;
+  if (runTimeoutMs === null) return null;
+  const attempt = currentAttempt(task);
+  if (format >= 3 && waitsAfterTimeout(task))
+    return { kind: 'task.hungRetry', at: (attempt?.endedAt ?? now) + HUNG_RETRY_WAIT_MS, id };
+  if (task.status !== 'running' && (format < 3 || task.status !== 'cancelling')) return null;
+  const startedAt = attempt?.startedAt ?? attempt?.assignedAt ?? now;
+  return { kind: 'task.timeout', at: startedAt + runTimeoutMs, id, attempt: task.attempt };
+}
+
+function takeDrop<Id>(watch: RetentionWatch<Id>, kind: Drop, now: number): Timer | null {
+  const at = watch.nextAt();
+  if (at === null || at > now) return null;
+  watch.take(now);
+  return { kind, at };
+}

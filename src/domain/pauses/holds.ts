@@ -1,0 +1,71 @@
+/** Which limit holds a pending task, for explanations. */
+import { duration } from '../../lib/duration.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { pauseOfTask } from './pauses.ts';
+import { ruleText, type FleetLimit } from '../limits/limits-model.ts';
+import { limitsOf, roomAtIn, startedIn } from '../limits/limits.ts';
+import { RunningCounts } from '../limits/running-counts.ts';
+import { costOf, countedScopeOf, scopesOf } from '../limits/scopes.ts';
+
+export interface Hold {
+  /** The limit's name. */
+  readonly name: string;
+  /** What is full: the name, or the task's group if the limit is that of a kind. */
+  readonly scope: string;
+  /** The part of the limit that has no room. */
+  readonly kind: 'running' | 'starts';
+  readonly used: number;
+  readonly max: number;
+  /** Ledger time at which the window has room, or null for `running`, which has room when a handler returns. */
+  readonly roomAt: number | null;
+}
+
+/**
+ * The limits without room for the task, the one that holds it longest first. `ahead` are pending tasks that go first: one of them
+ * may have reserved a window for its cost.
+ */
+export function holdsOf(state: FleetState, task: Task, now: number, ahead: readonly Task[] = []): Hold[] {
+  const limits = limitsOf(state, task.spec);
+  if (limits.length === 0) return [];
+  const counts = new RunningCounts(state);
+  const holds: Hold[] = [];
+  for (const limit of limits) {
+    const { name, running, rate } = limit;
+    const scope = countedScopeOf(name, task.spec);
+    if (running !== null && counts.in(scope) >= running)
+      holds.push({ name, scope, kind: 'running', used: counts.in(scope), max: running, roomAt: null });
+    if (rate === null) continue;
+    const reserver = ahead.find(
+      ({ spec }) => scopesOf(spec).includes(scope) && pauseOfTask(state, spec) === undefined,
+    );
+    const cost = Math.min(rate.starts, Math.max(costOf(task.spec), costOf((reserver ?? task).spec)));
+    const roomAt = roomAtIn(limit, scope, now, cost);
+    if (roomAt > now)
+      holds.push({
+        name,
+        scope,
+        kind: 'starts',
+        used: startedIn(limit, scope, now),
+        max: rate.starts,
+        roomAt,
+      });
+  }
+  return holds.sort((a, b) => (b.roomAt ?? now) - (a.roomAt ?? now));
+}
+
+/** Completes "waits: …". */
+export function holdText({ limits }: FleetState, task: Task, hold: Hold, now: number): string {
+  const { name, scope, used, roomAt } = hold;
+  const { running, rate } = limits.get(name) as FleetLimit;
+  const who = scope === name ? '' : ` by ${scope}`;
+  if (roomAt === null)
+    return `the limit ${name} of ${ruleText({ running, rate: null })} is reached${who}, with ${used} running; there is room when ${used > hold.max ? `${used - hold.max + 1} of them end` : 'one of them ends'}`;
+  const cost = costOf(task.spec);
+  const need =
+    used + cost <= hold.max
+      ? ', and a more costly task goes first'
+      : cost === 1
+        ? ''
+        : `, and this task costs ${cost}`;
+  return `the limit ${name} of ${ruleText({ running: null, rate })} is reached${who}, with ${used} used${need}; there is room in ${duration(roomAt - now)}`;
+}

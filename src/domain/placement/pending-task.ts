@@ -1,0 +1,96 @@
+/** What a pending task requires of an agent, and the order of pending tasks. `queues.ts` indexes them. */
+import { declinersOf, neededVersion, ranVersion, type Versioned } from '../versions/task-versions.ts';
+import { FIRST_VERSION } from '../versions/versions.ts';
+import type { DurableData } from '../workflows/workflow-state.ts';
+import type { TaskSpec } from '../base/events.ts';
+import { maxPayloadFor } from './message-size.ts';
+import type { Attempt } from '../base/state.ts';
+import { featuresFor, type AgentFeature } from '../formats/agent-features.ts';
+import { hasReservedKey } from '../../lib/reserved-keys.ts';
+
+/** What placement reads of a task's durable state. */
+type Kept = Pick<DurableData, 'journaled' | 'cleanupMs'> & Versioned['durable'];
+
+/** The feature that an agent needs to continue from this state, if any. */
+function durableFeatureOf(durable: Kept | undefined): 'durable' | 'journal' | null {
+  if (durable === undefined) return null;
+  return durable.journaled > 0 || durable.cleanupMs !== undefined ? 'journal' : 'durable';
+}
+
+export interface Waiting extends Versioned {
+  readonly spec: TaskSpec;
+  readonly durable?: Kept;
+  readonly ordinal: number;
+  readonly status: string;
+  readonly attempts: readonly (Pick<Attempt, 'loss' | 'startedAt'> & Partial<Attempt>)[];
+}
+
+export interface Requirement {
+  readonly type: string;
+  readonly capabilities: readonly string[];
+  /** The `max_payload` that the agent's server needs. Absent if any will do. */
+  readonly maxPayload?: number;
+  /** The features that the agent must have announced. Absent if none. */
+  readonly features?: readonly AgentFeature[];
+  /** The only agent that may take the task. Absent if any may. */
+  readonly agent?: string;
+  /** The version of the type that the agent needs. Absent if any will do. */
+  readonly version?: number;
+  /** A version above the first has run the task, so an agent that announces none cannot take it. */
+  readonly needsAnnounced?: true;
+  /** The incarnations that did not know its stored state: see `other-code.ts`. Absent if none. */
+  readonly decliners?: readonly string[];
+}
+
+/** The parts of a task from which its requirement can change. */
+type Changing = Versioned & { readonly durable?: Kept };
+
+/** Whether `a` is to be placed before `b`, leaving aside the turns of groups. */
+export function goesFirst(a: Waiting, b: Waiting): boolean {
+  return a.spec.priority === b.spec.priority ? a.ordinal < b.ordinal : a.spec.priority > b.spec.priority;
+}
+
+/** What a task asks of the agent that runs it. */
+export function requirementOf(task: Changing & Pick<Waiting, 'spec'>): Requirement {
+  const { spec, durable } = task;
+  const [version, decliners] = [neededVersion(task), declinersOf(task)];
+  const features = featuresFor(spec.type, spec.payload);
+  const feature = durableFeatureOf(durable);
+  if (feature !== null) features.push(feature);
+  const requirement = {
+    type: spec.type,
+    capabilities: spec.requiredCapabilities,
+    ...(features.length === 0 ? {} : { features }),
+    ...(spec.options?.agent === undefined ? {} : { agent: spec.options.agent }),
+    ...(version > FIRST_VERSION && { version }),
+    ...(ranVersion(task) > FIRST_VERSION && { needsAnnounced: true as const }),
+    ...(decliners.length > 0 && { decliners }),
+  };
+  const maxPayload = maxPayloadFor(spec);
+  return maxPayload === 0 ? requirement : { ...requirement, maxPayload };
+}
+
+/** The part of the signature that can change while the task is pending. Empty for a plain task. */
+export function variantOf(task: Changing): string {
+  const { spec, durable, versions } = task;
+  if ((durable ?? versions ?? spec.options) === undefined) return '';
+  const [feature, version, decliners] = [durableFeatureOf(durable), neededVersion(task), declinersOf(task)];
+  const featured = feature === null ? '' : `>${feature}`;
+  const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
+  const versioned = version === FIRST_VERSION ? featured : `${featured}>v${version}${announced}`;
+  return decliners.length === 0 ? versioned : `${versioned}>not ${decliners.join()}`;
+}
+
+/** Equal for equal requirements. */
+export function signatureOf(
+  task: Changing & { readonly spec: Pick<TaskSpec, 'type' | 'requiredCapabilities'> & Partial<TaskSpec> },
+): string {
+  const { spec } = task;
+  const maxPayload = maxPayloadFor(spec);
+  const sized = maxPayload === 0 ? spec.type : `${spec.type}>${maxPayload}`;
+  const keyed = hasReservedKey(spec.payload) ? `${sized}>anyKeys` : sized;
+  const agent = spec.options?.agent;
+  const featured = keyed + variantOf(task);
+  const type = agent === undefined ? featured : `${featured}=${agent}`;
+  return spec.requiredCapabilities.length === 0 ? type : `${type} ${spec.requiredCapabilities.join(' ')}`;
+}

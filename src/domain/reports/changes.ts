@@ -1,0 +1,357 @@
+/** The changes that an attempt reports, and the checks that they must pass before any of them is applied. */
+import { refusalOfVersions } from '../versions/decide-versions.ts';
+import { requireFormat } from '../formats/format.ts';
+import { liveKey } from '../keys/key-lifetimes.ts';
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import type { TaskId } from '../base/ids.ts';
+import { LARGE_VALUE_HINT } from '../base/large-values.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import type { ReportedChart } from '../statecharts/statecharts-model.ts';
+import type { TaskRequest } from '../tasks/create-task.ts';
+import { refusalOf, type ProposalRequest } from '../votes/decide-proposals.ts';
+import {
+  LEVELS_MAX,
+  OPEN_CHILDREN_MAX,
+  SAVED_BYTES_MAX,
+  SAVED_VALUES_MAX,
+  TOO_MANY_VALUES,
+  UNREAD_STARTS_MAX,
+} from '../base/workflow-bounds.ts';
+import { shortfallOf, shortfallText } from '../capacity/capacity.ts';
+import { namesakeOf, refusalOfName } from '../tasks/decide-names.ts';
+import {
+  deliveriesOf,
+  mailboxLimitOf,
+  versionFieldsOf,
+  type Address,
+  type AddressedLetter,
+  type Letter,
+} from '../tasks/decide-send.ts';
+import {
+  contentBytes,
+  emptyDurable,
+  isEnd,
+  isStopping,
+  type Child,
+  type DurableData,
+  type StoredMessage,
+} from '../workflows/workflow-state.ts';
+import type { NamedValue } from '../workflows/workflows-model.ts';
+import { holderOf, nameKeyOf } from '../workflows/names.ts';
+import { keyLimitOf } from '../keys/request-keys.ts';
+import { keyedIn, planOf } from '../tasks/submit-task.ts';
+
+export interface ChildRequest {
+  readonly key: string;
+  readonly task: TaskRequest;
+  /** No priority was given. */
+  readonly inheritsPriority: boolean;
+  readonly cancellable?: false;
+}
+
+export interface Send extends Letter {
+  readonly to: Address | { readonly child: string };
+}
+
+/** Validated. No two values have the same name. */
+export interface TaskChanges {
+  readonly values: readonly NamedValue[];
+  readonly read: readonly number[];
+  readonly cancel: readonly string[];
+  readonly children: readonly ChildRequest[];
+  readonly votes: readonly {
+    readonly key: string;
+    readonly proposal: ProposalRequest;
+    readonly cancellable?: false;
+  }[];
+  /** Tasks without a parent. */
+  readonly starts?: readonly ChildRequest[];
+  readonly sends: readonly Send[];
+  readonly note?: string;
+  readonly states?: readonly string[];
+  readonly chart?: ReportedChart;
+  readonly successor?: { readonly payload: unknown };
+  readonly cleanupMs?: number;
+  readonly isCancelSeen?: true;
+  /** Number of the latest message that the attempt has fetched. */
+  readonly shown?: number;
+}
+
+export const noChanges: TaskChanges = {
+  values: [],
+  read: [],
+  cancel: [],
+  children: [],
+  votes: [],
+  sends: [],
+};
+
+/** What the changes remove from a task. */
+export interface Removals {
+  /** The messages in `read` that the attempt was shown and that are still unread. */
+  readonly read: readonly StoredMessage[];
+  /** The children in `cancel` that the task has, unless their end is in `read`. */
+  readonly cancelled: readonly Child[];
+}
+
+const noRemovals: Removals = { read: [], cancelled: [] };
+const empty: Readonly<DurableData> = emptyDurable();
+
+export function removalsOf({ durable = empty }: Task, changes: TaskChanges): Removals {
+  if (changes.read.length + changes.cancel.length === 0) return noRemovals;
+  const shown = Math.max(durable.shown, changes.shown ?? 0);
+  const numbers = new Set(changes.read.filter((number) => number <= shown));
+  const named = [...new Set(changes.cancel)].flatMap((key) => durable.children.get(key) ?? []);
+  return {
+    read: [...numbers].flatMap((number) => durable.mailbox.get(number) ?? []),
+    cancelled: named.filter(({ message }) => message === null || !numbers.has(message)),
+  };
+}
+
+/** Why the attempt cannot continue or suspend with these changes, or null. Call it last, since it may raise the format. */
+export function refusalOfChanges(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
+  const removals = removalsOf(task, changes);
+  return (
+    refusalOfValues(task, changes, removals) ??
+    refusalOfChildren(context, task, changes, removals) ??
+    refusalOfStarts(context, task, changes, true) ??
+    refusalOfSends(context, task, changes, true) ??
+    refusalOfGrowth(context, task, changes, removals) ??
+    requireFormatOf(context, changes)
+  );
+}
+
+function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusal | null {
+  const { values, shown, children, votes, sends } = changes;
+  const field = (['starts', 'successor', 'cleanupMs'] as const).find((each) => changes[each] !== undefined);
+  if (field !== undefined) return requireFormat(context, 4, `a report with ${field}`);
+  if ([...children, ...votes].some(({ cancellable }) => cancellable === false))
+    return requireFormat(context, 4, 'a child or vote that is not cancellable');
+  const refusal = refusalOfVersions(context, [
+    ...children.map(({ task }) => task.options),
+    ...versionFieldsOf(sends),
+  ]);
+  if (refusal !== null) return refusal;
+  return shown !== undefined || values.some(({ journal }) => journal !== undefined)
+    ? requireFormat(context, 4, 'a workflow that records the order of its steps')
+    : requireFormat(context, 3, 'a task that saves or waits');
+}
+
+/** The part of the changes that goes with a result. No limit refuses a result, so values that do not fit are left out. */
+export function finalChangesOf(task: Task, changes: TaskChanges): TaskChanges {
+  const fits = refusalOfValues(task, changes, removalsOf(task, changes)) === null;
+  return { ...changes, values: fits ? changes.values : [], children: [], votes: [] };
+}
+
+/** Like `refusalOfChanges`, for what `finalChangesOf` returned. */
+export function refusalOfFinal(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
+  return (
+    refusalOfStarts(context, task, changes, false) ??
+    refusalOfSends(context, task, changes, false) ??
+    requireFormatOf(context, changes)
+  );
+}
+
+/** By how much the changes grow `DurableData.savedBytes`. */
+function savedGrowthOf(
+  { durable = empty }: Task,
+  { values }: TaskChanges,
+  { read, cancelled }: Removals,
+): number {
+  let bytes = 0;
+  for (const { name, value } of values)
+    bytes += valueBytes(value) - valueBytes(durable.saved.get(name)?.value);
+  const dropped = cancelled.flatMap(({ message }) => durable.mailbox.get(message ?? 0) ?? []);
+  for (const message of [...read, ...dropped]) if (message.kind !== 'sent') bytes -= contentBytes(message);
+  return bytes;
+}
+
+function refusalOfValues(task: Task, changes: TaskChanges, removals: Removals): Refusal | null {
+  const { saved, savedBytes } = task.durable ?? empty;
+  const count = saved.size + changes.values.filter(({ name }) => !saved.has(name)).length;
+  if (count > SAVED_VALUES_MAX) return refused('TOO_LARGE', TOO_MANY_VALUES);
+  const growth = savedGrowthOf(task, changes, removals);
+  if (growth <= 0 || savedBytes + growth <= SAVED_BYTES_MAX) return null;
+  return refused(
+    'TOO_LARGE',
+    `the task's saved values and unread results would have ${savedBytes + growth} bytes; the limit is ${SAVED_BYTES_MAX}; ${LARGE_VALUE_HINT}`,
+  );
+}
+
+function refusalOfChildren(
+  context: DecisionContext,
+  task: Task,
+  changes: TaskChanges,
+  removals: Removals,
+): Refusal | null {
+  const { children, votes } = changes;
+  if (children.length + votes.length === 0) return null;
+  const durable = task.durable ?? empty;
+  if (children.length > 0 && (task.spec.parent?.level ?? 0) >= LEVELS_MAX)
+    return refused(
+      'TOO_LARGE',
+      `a task has at most ${LEVELS_MAX} levels of descendants; submit deeper work as a task of its own`,
+    );
+  const cancelled = removals.cancelled.filter(({ status }) => status === 'open');
+  const open = durable.open - cancelled.length + children.length + votes.length;
+  if (open > OPEN_CHILDREN_MAX)
+    return refused(
+      'TOO_LARGE',
+      `a task has at most ${OPEN_CHILDREN_MAX} open children and votes, this one would have ${open}; start them in batches`,
+    );
+  const freed = new Set([...removals.read.filter(isEnd), ...removals.cancelled].map(({ key }) => key));
+  const keys = new Set<string>();
+  for (const { key } of [...children, ...votes]) {
+    if (keys.has(key) || (durable.children.has(key) && !freed.has(key)))
+      return refused('CONFLICT', `the task already has a child or vote with the key ${key}`);
+    keys.add(key);
+  }
+  const approvals = children.flatMap((child) => child.task.approval ?? []);
+  return (
+    refusalOfDuplicates(context, task, children, new Set(cancelled.map(({ id }) => id))) ??
+    refusalOf(context, [...approvals, ...votes.map(({ proposal }) => proposal)])
+  );
+}
+
+/** A child is always a new task, so it cannot have the key or the name of another. It may wait for the name of one that is being cancelled. */
+function refusalOfDuplicates(
+  { state, at }: DecisionContext,
+  parent: Task,
+  children: readonly ChildRequest[],
+  cancelled: ReadonlySet<string>,
+): Refusal | null {
+  const [keys, names] = [new Set<string>(), new Set<string>()];
+  for (const { key, task } of children) {
+    const { idempotencyKey, type, options } = task;
+    if (idempotencyKey !== null) {
+      const known = liveKey(state, idempotencyKey, at);
+      const isUsed =
+        known !== undefined && !isEarlierRun(state.tasks.get(known.tasks[0] as TaskId), parent, key);
+      if (keys.has(idempotencyKey) || isUsed)
+        return refused(
+          'CONFLICT',
+          `child ${key} must be a new task, but its idempotency key ${idempotencyKey} is in use`,
+        );
+      keys.add(idempotencyKey);
+    }
+    if (options?.name === undefined) continue;
+    const holder = namesakeOf(state, task);
+    const isLeaving = holder !== undefined && (isStopping(holder) || cancelled.has(holder.spec.id));
+    if (
+      names.has(nameKeyOf(type, options.name)) ||
+      (holder !== undefined && !(isLeaving && task.approval === null))
+    )
+      return refused(
+        'CONFLICT',
+        `child ${key} must be a new task, but another task is named ${options.name}`,
+      );
+    names.add(nameKeyOf(type, options.name));
+    if (options.replaces === true && isNamedAbove(state, parent, task))
+      return refused(
+        'CONFLICT',
+        `child ${key} would wait for ever for the name ${options.name}, which its own ancestor holds; give it another name`,
+      );
+    const refusal = isEarlierRun(holderOf(state, task), parent, key) ? null : refusalOfName(state, task);
+    if (refusal !== null) return refusal;
+  }
+  return null;
+}
+
+/** Whether the task is the child that a retry with `skip`, `from` or `fresh` has discarded, and that is now submitted again. */
+function isEarlierRun(task: Task | undefined, parent: Task, key: string): boolean {
+  const { id, key: earlierKey } = task?.spec.parent ?? {};
+  return id === parent.spec.id && earlierKey === key && parent.durable?.children.has(key) !== true;
+}
+
+/** Whether the task, or an open ancestor of it, holds the request's name. */
+function isNamedAbove(state: FleetState, task: Task | undefined, request: TaskRequest): boolean {
+  if (task === undefined || isEnded(task)) return false;
+  const { parent } = task.spec;
+  if (holderOf(state, request) === task) return true;
+  return parent !== undefined && isNamedAbove(state, state.tasks.get(parent.id), request);
+}
+
+/** Keys and names behave as in a client's submit. */
+function refusalOfStarts(
+  context: DecisionContext,
+  { durable = empty }: Task,
+  { starts, read }: TaskChanges,
+  hasLimits: boolean,
+): Refusal | null {
+  if (starts === undefined) return null;
+  const numbers = new Set(read);
+  const unread = [...durable.mailbox.values()].filter(
+    ({ kind, number }) => kind === 'started' && !numbers.has(number),
+  );
+  if (unread.length + starts.length > UNREAD_STARTS_MAX)
+    return refused(
+      'TOO_LARGE',
+      `a task starts at most ${UNREAD_STARTS_MAX} tasks before it reads their ids; start them in batches`,
+    );
+  const plan = planOf(
+    context,
+    starts.map(({ task }) => task),
+  );
+  if (plan.kind === 'refused') return plan;
+  const { created, namesakes } = plan.value;
+  const keyed = keyedIn(created) + keyedIn(namesakes);
+  const limit = hasLimits && keyed > 0 ? keyLimitOf(context, {}, keyed) : null;
+  if (limit !== null) return refused('LIMIT_REACHED', limit);
+  return refusalOf(
+    context,
+    created.flatMap(({ approval }) => approval ?? []),
+  );
+}
+
+/** A task belongs to the trace of the one that starts it, unless it has its own. */
+export function withTraceOf({ traceparent, options }: Task['spec'], task: TaskRequest): TaskRequest {
+  if (traceparent === undefined || task.traceparent !== undefined) return task;
+  const tracestate = options?.tracestate;
+  return {
+    ...task,
+    traceparent,
+    ...(tracestate !== undefined && { options: { tracestate, ...task.options } }),
+  };
+}
+
+/** The sends with children addressed by id. Those to a key that has no open child are left out. */
+export function lettersOf({ durable, spec }: Task, sends: readonly Send[]): AddressedLetter[] {
+  return sends.flatMap(({ to, ...letter }) => {
+    if (!('child' in to)) return { to, ...letter, start: letter.start && withTraceOf(spec, letter.start) };
+    const child = durable?.children.get(to.child);
+    return child?.status === 'open' && child.kind === 'child'
+      ? { to: { id: child.id as TaskId }, ...letter }
+      : [];
+  });
+}
+
+function refusalOfSends(
+  context: DecisionContext,
+  task: Task,
+  { sends }: TaskChanges,
+  hasLimits: boolean,
+): Refusal | null {
+  if (sends.length === 0) return null;
+  const found = deliveriesOf(context.state, lettersOf(task, sends));
+  if (found.kind === 'refused') return found;
+  const limit = hasLimits ? mailboxLimitOf(found.value) : null;
+  return limit === null ? null : refused('LIMIT_REACHED', limit);
+}
+
+/** Changes that make the fleet keep no more than before are never refused. */
+function refusalOfGrowth(
+  context: DecisionContext,
+  task: Task,
+  changes: TaskChanges,
+  removals: Removals,
+): Refusal | null {
+  const { children, votes, sends, starts = [] } = changes;
+  const tasks = children.length + starts.length + sends.filter(({ start }) => start !== null).length;
+  let growth = savedGrowthOf(task, changes, removals);
+  for (const message of removals.read) if (message.kind === 'sent') growth -= contentBytes(message);
+  if (growth <= 0 && tasks + votes.length + sends.length === 0) return null;
+  const lack = shortfallOf(context, task, tasks > 0);
+  if (lack === null || context.roomQueue?.admits(task, lack, tasks > 0, context.at) === true) return null;
+  return refused('LIMIT_REACHED', shortfallText(context, lack));
+}

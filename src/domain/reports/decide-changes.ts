@@ -1,0 +1,87 @@
+/** Emits the changes of a report. They have passed the checks in `changes.ts`, and all go into one entry. */
+import { inheritedVersion } from '../versions/decide-versions.ts';
+import { FIRST_VERSION } from '../versions/versions.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { EventOf } from '../base/events.ts';
+import { given } from '../base/fields.ts';
+import type { Task } from '../base/state.ts';
+import { decideChart } from '../statecharts/decide-statecharts.ts';
+import type { TaskRequest } from '../tasks/create-task.ts';
+import { openProposal } from '../votes/decide-proposals.ts';
+import { lettersOf, removalsOf, withTraceOf, type ChildRequest, type TaskChanges } from './changes.ts';
+import { cancelOrphan } from '../tasks/decide-follow-ups.ts';
+import { createReplacing } from '../tasks/decide-names.ts';
+import { store } from '../tasks/decide-send.ts';
+import { submitOne } from '../tasks/submit-task.ts';
+
+/** `commit` is given if the attempt continues. */
+export function emitChanges(
+  context: DecisionContext,
+  task: Task,
+  changes: TaskChanges,
+  commit?: number,
+): void {
+  const { id } = task.spec;
+  if (changes.chart !== undefined) decideChart(context, task.spec.type, changes.chart);
+  const { read, cancelled } = removalsOf(task, changes);
+  const votes = changes.votes.map(({ proposal, ...vote }) => ({
+    ...vote,
+    id: openProposal(context, proposal, null).id,
+  }));
+  const fields: Omit<EventOf<'task.saved'>, 'type' | 'id' | 'attempt'> = given({
+    commit,
+    values: unlessEmpty(changes.values),
+    read: unlessEmpty(read.map(({ number }) => number)),
+    cancel: unlessEmpty(cancelled.map(({ key }) => key)),
+    votes: unlessEmpty(votes),
+    note: changes.note,
+    states: changes.states,
+    cleanupMs: changes.cleanupMs === task.durable?.cleanupMs ? undefined : changes.cleanupMs,
+    shown: shownOf(task, changes),
+  });
+  if (Object.keys(fields).length > 0)
+    context.emit(Object.assign({ type: 'task.saved', id, attempt: task.attempt } as const, fields));
+  for (const child of cancelled) if (context.state.orphans.has(child.id)) cancelOrphan(context, child.id);
+  for (const child of changes.children) createReplacing(context, childRequestOf(task, child));
+  if (changes.starts !== undefined) {
+    const started = changes.starts.map((each) => ({
+      key: each.key,
+      id: submitOne(context, requestOf(task, each)),
+    }));
+    context.emit({ type: 'task.saved', id, attempt: task.attempt, started });
+  }
+  for (const letter of lettersOf(task, changes.sends)) store(context, letter, { from: id });
+}
+
+/** Undefined unless the attempt has fetched further messages. */
+function shownOf({ durable }: Task, { shown = 0 }: TaskChanges): number | undefined {
+  const latest = Math.min(shown, durable?.numbered ?? 0);
+  return latest > (durable?.shown ?? 0) ? latest : undefined;
+}
+
+function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
+  return list.length === 0 ? undefined : list;
+}
+
+function childRequestOf(parent: Task, child: ChildRequest): TaskRequest {
+  const { id, parent: above } = parent.spec;
+  const { key, cancellable } = child;
+  const level = (above?.level ?? 0) + 1;
+  return { ...requestOf(parent, child), parent: { id, key, level, ...given({ cancellable }) } };
+}
+
+/** A task inherits the priority, group and trace of the one that starts it, unless it has its own. */
+function requestOf(starter: Task, { task, inheritsPriority }: ChildRequest): TaskRequest {
+  const { spec } = starter;
+  const version = inheritedVersion(starter, task.type);
+  const options = {
+    ...given({ group: spec.options?.group }),
+    ...(version > FIRST_VERSION && { minVersion: version }),
+    ...task.options,
+  };
+  return withTraceOf(spec, {
+    ...task,
+    priority: inheritsPriority ? spec.priority : task.priority,
+    ...(Object.keys(options).length === 0 ? {} : { options }),
+  });
+}

@@ -1,0 +1,213 @@
+/** Decisions on agents' reports about their attempts. */
+import { leaveToOtherCode, takeBackForVersion } from '../versions/decide-versions.ts';
+import { assertNever, present } from '../../lib/assert.ts';
+import type { DecisionContext, Refusal } from '../base/decision.ts';
+import type { Blame, TaskError } from '../base/events.ts';
+import type { AgentId, TaskId } from '../base/ids.ts';
+import { requireFormat } from '../formats/format.ts';
+import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from '../base/state.ts';
+import { fail, interrupt, start, takeBack } from '../tasks/decide-attempts.ts';
+import { isResumable, type Reporter } from './late-results.ts';
+import { defer, type Deferral } from './retry-later.ts';
+import { finalChangesOf, noChanges, refusalOfChanges, refusalOfFinal, type TaskChanges } from './changes.ts';
+import { emitChanges } from './decide-changes.ts';
+import type { WakeCondition } from '../workflows/workflows-model.ts';
+import { endCancelled, endCompleted } from '../tasks/end-task.ts';
+import { endCleanup } from '../tasks/cleanup.ts';
+import { endContinued } from './decide-successor.ts';
+import { roomWaitOf } from '../capacity/room-wait.ts';
+
+export type Report = { readonly id: TaskId; readonly attempt: number } & (
+  | { readonly kind: 'started'; /** Time since the start. Default 0. */ readonly agoMs?: number }
+  | { readonly kind: 'completed'; readonly result: unknown; readonly changes?: TaskChanges }
+  | { readonly kind: 'saved'; readonly commit: number; readonly changes: TaskChanges }
+  | { readonly kind: 'suspended'; readonly wake: WakeCondition; readonly changes?: TaskChanges }
+  | {
+      readonly kind: 'failed';
+      readonly error: TaskError;
+      readonly isFinal: boolean;
+      readonly retryLater?: Deferral;
+      readonly blame?: Blame;
+    }
+  | { readonly kind: 'returned'; readonly needsVersion?: number }
+  | { readonly kind: 'late'; readonly step: string }
+);
+
+type ReportOf<Kind extends Report['kind']> = Extract<Report, { readonly kind: Kind }>;
+
+/**
+ * `stale`: the agent no longer owns the attempt, and must abort its handler. After a refusal, nothing of the report was applied and
+ * the attempt continues.
+ */
+export type ReportAnswer = 'recorded' | 'stale' | Refusal;
+
+/** Handles an agent's report on one of its attempts. A repeated report gets the same answer. */
+export function decideReport(context: DecisionContext, from: Reporter, report: Report): ReportAnswer {
+  const task = context.state.tasks.get(report.id);
+  const attempt = task?.attempts.findLast((each) => each.attempt === report.attempt);
+  if (task === undefined || attempt === undefined) return releaseForgotten(context, from, report);
+  if (attempt.agent !== from.agent || attempt.incarnation !== from.incarnation) return 'stale';
+  if (report.kind === 'saved') return save(context, task, attempt, report);
+  if (report.kind === 'late') return noteLateBranch(context, task, report);
+  if (report.kind === 'returned' && holdsResults(task, attempt)) {
+    context.emit({ type: 'task.due', id: report.id });
+    return 'recorded';
+  }
+  if (attempt.end === null) return record(context, task, report) ?? 'recorded';
+  return afterTheEnd(context, attempt, report);
+}
+
+/** Ends the task's attempt if that can be resumed, and otherwise returns null. The agent may have been declared dead. */
+export function recordLateEnd(context: DecisionContext, from: Reporter, report: Report): ReportAnswer | null {
+  const task = context.state.tasks.get(report.id);
+  if (task === undefined || !isResumable(context.state, from, report)) return null;
+  if (report.kind === 'completed') return complete(context, task, report) ?? 'recorded';
+  return report.kind === 'suspended' ? (suspend(context, task, report) ?? 'recorded') : null;
+}
+
+function record(
+  context: DecisionContext,
+  task: Task,
+  report: Exclude<Report, ReportOf<'saved' | 'late'>>,
+): Refusal | null {
+  if (task.status === 'cancelling') {
+    if (report.kind !== 'started') endCancelled(context, task);
+    return null;
+  }
+  switch (report.kind) {
+    case 'started':
+      if (task.status === 'assigned') start(context, task, context.at - (report.agoMs ?? 0));
+      return null;
+    case 'completed':
+      return complete(context, task, report);
+    case 'suspended':
+      return suspend(context, task, report);
+    case 'failed': {
+      const { error, retryLater, blame } = report;
+      const isFinal = report.isFinal || blame?.isStored === true;
+      if (leaveToOtherCode(context, task, error)) return null;
+      const failure =
+        retryLater === undefined || isFinal ? { error } : defer(context, task, retryLater, error);
+      const isLast = isFinal || task.durable?.cleanup !== undefined;
+      if (failure === null) return null;
+      const isKept = blame !== undefined && requireFormat(context, 4, 'blame') === null;
+      fail(context, task, { end: 'failed', isFinal: isLast, ...failure, ...(isKept && { blame }) });
+      return null;
+    }
+    case 'returned':
+      if (!takeBackForVersion(context, task, report.needsVersion)) handBack(context, task);
+      return null;
+    default:
+      return assertNever(report);
+  }
+}
+
+/** Whether the task waits for the results that this attempt's agent holds. The agent reports `returned` when it holds no more. */
+function holdsResults(task: Task, { attempt }: Attempt): boolean {
+  return task.attempt === attempt && roomWaitOf(task) === 'held';
+}
+
+/** An attempt that can be resumed may save too: `stale` would abort a handler whose result is still wanted. */
+function save(
+  context: DecisionContext,
+  task: Task,
+  attempt: Attempt,
+  report: ReportOf<'saved'>,
+): ReportAnswer {
+  const isOwned =
+    attempt.end === null ? task.status !== 'cancelling' : isResumable(context.state, attempt, report);
+  if (!isOwned && !holdsResults(task, attempt)) return 'stale';
+  if (report.commit <= (task.durable?.commit ?? 0)) return 'recorded';
+  const refusal = refusalOfChanges(context, task, report.changes);
+  if (refusal === null) emitChanges(context, task, report.changes, report.commit);
+  return refusal ?? 'recorded';
+}
+
+/** A branch of a suspended attempt has reached a step. Later attempts may have begun and suspended since, and missed it too. */
+function noteLateBranch(context: DecisionContext, task: Task, { id, step }: ReportOf<'late'>): ReportAnswer {
+  if (isEnded(task) || task.durable === undefined) return 'recorded';
+  const refusal = requireFormat(context, 4, `step ${step}, which follows other I/O beside a wait,`);
+  if (refusal === null) context.emit({ type: 'task.saved', id, attempt: task.attempt, late: step });
+  return refusal ?? 'recorded';
+}
+
+function suspend(context: DecisionContext, task: Task, report: ReportOf<'suspended'>): Refusal | null {
+  const { id, attempt, wake } = report;
+  const { note, ...changes } = report.changes ?? noChanges;
+  const refusal = refusalOfChanges(context, task, changes);
+  if (refusal !== null) return refusal;
+  resumeIfLate(context, task);
+  emitChanges(context, task, changes);
+  const isUntold = task.durable?.cleanup?.attempt === attempt && changes.isCancelSeen !== true;
+  context.emit({
+    type: 'task.suspended',
+    id,
+    attempt,
+    wake,
+    ...(note !== undefined && { note }),
+    ...(isUntold && { missedCleanup: true }),
+  });
+  return null;
+}
+
+function complete(context: DecisionContext, task: Task, report: ReportOf<'completed'>): Refusal | null {
+  const changes = report.changes === undefined ? null : finalChangesOf(task, report.changes);
+  const refusal = changes === null ? null : refusalOfFinal(context, task, changes);
+  if (refusal !== null) return refusal;
+  resumeIfLate(context, task);
+  if (changes !== null) emitChanges(context, task, changes);
+  const cleanup = task.durable?.cleanup;
+  if (cleanup !== undefined) endCleanup(context, task, cleanup, { end: 'failed', lingers: false });
+  else if (changes?.successor === undefined) endCompleted(context, task, report.result);
+  else endContinued(context, task, report.result, changes.successor.payload);
+  return null;
+}
+
+function resumeIfLate(context: DecisionContext, { spec, status, attempt }: Task): void {
+  if (status === 'pending') context.emit({ type: 'task.attemptResumed', id: spec.id, attempt });
+}
+
+/** The agent has reported that it did not run the attempt to its end. */
+function handBack(context: DecisionContext, task: Task): void {
+  const { agent } = present(currentAttempt(task), 'attempt of task ', task.spec.id);
+  if (context.state.members.get(agent)?.status === 'draining') takeBack(context, task);
+  else interrupt(context, task, `agent ${agent} returned the task unfinished`);
+}
+
+function afterTheEnd(context: DecisionContext, attempt: Attempt, report: Report): ReportAnswer {
+  const { agent } = attempt;
+  const late = recordLateEnd(context, attempt, report);
+  if (late !== null) return late;
+  // `stale` would abort a handler whose result is still wanted.
+  if (report.kind === 'started' && isResumable(context.state, attempt, report)) return 'recorded';
+  if (lingers(context, agent, report)) {
+    const answer = release(context, agent, report);
+    // The agent was declared dead: its slot is freed, but the reported outcome is too late.
+    return attempt.end === 'lost' ? 'stale' : answer;
+  }
+  return isRepeat(attempt, report) ? 'recorded' : 'stale';
+}
+
+/** The task or this attempt is no longer retained, but its handler may still hold a slot. */
+function releaseForgotten(context: DecisionContext, from: Reporter, report: Report): ReportAnswer {
+  const { agent, incarnation } = from;
+  if (context.state.members.get(agent)?.incarnation !== incarnation) return 'stale';
+  return lingers(context, agent, report) ? release(context, agent, report) : 'stale';
+}
+
+function lingers({ state }: DecisionContext, agent: AgentId, { id, attempt }: Report): boolean {
+  return state.members.get(agent)?.lingering.has(attemptKey(id, attempt)) === true;
+}
+
+/** The handler that outlived its attempt has returned. */
+function release(context: DecisionContext, agent: AgentId, { id, attempt, kind }: Report): ReportAnswer {
+  if (kind === 'started' || kind === 'saved' || kind === 'late') return 'stale';
+  context.emit({ type: 'attempt.released', id, attempt, agent });
+  return 'recorded';
+}
+
+/** Whether this report ended the attempt, or freed its slot afterwards. */
+function isRepeat({ end }: Attempt, { kind }: Report): boolean {
+  if (kind === 'started') return false;
+  return end === kind || end === 'cancelled' || end === 'timedOut';
+}

@@ -1,0 +1,39 @@
+/**
+ * Attempts that the leader gave up although their handler went on. Until a later attempt is assigned, such an attempt can be
+ * resumed, and its result is recorded (format 3).
+ *
+ * The leader never aborts an attempt that can be resumed: a handler may return a partial result when its signal is aborted.
+ */
+import type { TaskId } from '../base/ids.ts';
+import { currentAttempt, partsOfKey, type Attempt, type FleetState } from '../base/state.ts';
+
+interface AttemptId {
+  readonly id: TaskId;
+  readonly attempt: number;
+}
+
+/** The process that ran an attempt. */
+export type Reporter = Pick<Attempt, 'agent' | 'incarnation'>;
+
+/** Whether this process's attempt was interrupted, has not been aborted, and is still the latest of a task that waits. */
+export function isResumable(state: FleetState, from: Reporter, { id, attempt }: AttemptId): boolean {
+  const task = state.tasks.get(id);
+  // No interruptions: the fleet was in format 2, or the task failed and was retried by hand.
+  if (task?.status !== 'pending' || task.attempt !== attempt || task.interruptions === 0) return false;
+  const latest = currentAttempt(task);
+  if (latest?.agent !== from.agent || latest.incarnation !== from.incarnation) return false;
+  // A hand-back by a leaving agent has no error.
+  if ((latest.end !== 'lost' && latest.end !== 'returned') || latest.error === null) return false;
+  const member = state.members.get(from.agent);
+  if (member?.incarnation !== from.incarnation || member.status === 'left') return false;
+  // An agent that joins again is told to abort whatever was not resumed then.
+  return (latest.endedAt ?? 0) > member.joinedAt;
+}
+
+/** The attempts among `keys` that continue when their agent joins again: those that are known to have started. */
+export function resumableOf(state: FleetState, from: Reporter, keys: readonly string[]): AttemptId[] {
+  return keys.map(partsOfKey).filter((each) => {
+    const startedAt = state.tasks.get(each.id)?.attempts.at(-1)?.startedAt ?? null;
+    return startedAt !== null && isResumable(state, from, each);
+  });
+}

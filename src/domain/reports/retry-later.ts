@@ -1,0 +1,68 @@
+/** A handler's request to run its task again later, without using a retry. */
+import { truncated } from '../../lib/cut-text.ts';
+import { requireFormat } from '../formats/format.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { TaskError } from '../base/events.ts';
+import type { Task } from '../base/state.ts';
+import { ownPauseNames, pauseUntil } from '../pauses/timed-pauses.ts';
+import { RETRY_LATER, roomWaitNames, type RoomWait } from '../capacity/room-wait.ts';
+
+/** A task keeps 100 attempts and may be deferred in all of them, so their errors are short. */
+const MESSAGE_LENGTH_MAX = 255;
+
+export interface Deferral {
+  readonly afterMs: number;
+  /** Work to pause for the same time. */
+  readonly pause?: string;
+  /** The agent holds results of steps that the fleet had no room for. */
+  readonly isHeld?: boolean;
+}
+
+/** An attempt that could not be deferred counts as failed. `delayMs` replaces the backoff. */
+interface NotDeferred {
+  readonly error: TaskError;
+  readonly delayMs?: number;
+}
+
+/** Ends the current attempt and schedules the next. Returns null if it did, and otherwise how to fail the attempt. */
+export function defer(
+  context: DecisionContext,
+  task: Task,
+  { afterMs, pause, isHeld }: Deferral,
+  error: TaskError,
+): NotDeferred | null {
+  const names = ownPauseNames(task.spec);
+  if (pause !== undefined && !names.includes(pause)) {
+    const allowed = truncated(names.join(', '), MESSAGE_LENGTH_MAX);
+    const message = `the pause of RetryLater must be one of the task's own (${allowed}), not ${pause}`;
+    return { error: { ...error, message, code: 'INVALID' } };
+  }
+  const delayMs = Math.max(0, Math.round(afterMs));
+  const refusal = requireFormat(context, 3, 'RetryLater');
+  if (refusal !== null) {
+    const message = `${truncated(error.message, MESSAGE_LENGTH_MAX)}; this used a retry: ${refusal.problem.message}`;
+    return { error: { ...error, message }, delayMs };
+  }
+  const { id } = task.spec;
+  const retryAt = context.at + delayMs;
+  const message = truncated(error.message, MESSAGE_LENGTH_MAX);
+  const wait = error.code === 'LIMIT_REACHED' ? roomWaitFor(context, task, isHeld === true) : undefined;
+  context.emit({
+    type: 'task.attemptFailed',
+    id,
+    attempt: task.attempt,
+    end: 'failed',
+    error: { message, code: RETRY_LATER, ...(wait !== undefined && { name: roomWaitNames[wait] }) },
+    retryAt,
+    lingers: false,
+    isDeferred: true,
+  });
+  if (pause !== undefined) pauseUntil(context, pause, retryAt, `task ${id}: ${message}`);
+  return null;
+}
+
+/** What the task waits for instead of a time, if the fleet had no room for its changes. */
+function roomWaitFor(context: DecisionContext, task: Task, isHeld: boolean): RoomWait | undefined {
+  if (isHeld && requireFormat(context, 4, 'a held result') === null) return 'held';
+  return context.roomQueue?.refusedFor(task.spec.id);
+}

@@ -1,0 +1,65 @@
+/**
+ * Graceful cancellation. A task that has stored `cleanupMs` keeps its status and its attempts when it is cancelled or expires. However
+ * it then ends, the outcome is that of the cause: `cancelled`, or `failed` with the error of the expiry.
+ */
+import { duration } from '../../lib/duration.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { EventOf, TaskError } from '../base/events.ts';
+import { given } from '../base/fields.ts';
+import type { Task } from '../base/state.ts';
+import { endAtOnce, isActive } from './end-task.ts';
+import { cancelDescendants } from '../workflows/descendants.ts';
+import type { Cleanup, CleanupCause } from '../workflows/lifetime-model.ts';
+import { roomWaitOf } from '../capacity/room-wait.ts';
+
+type Failure = Omit<EventOf<'task.failed'>, 'type' | 'id'>;
+
+/** How the last attempt of a cleanup ended. `error` is absent if the handler returned. */
+type Ending = Omit<Failure, 'error'> & { readonly error?: TaskError };
+
+/** The `name` of the error that a handler gets for the cancellation. Ending with it is the normal way. */
+const CANCELLED = 'Cancelled';
+
+export function beginCleanup(context: DecisionContext, task: Task, cause: CleanupCause): void {
+  const { id } = task.spec;
+  context.emit({ type: 'task.cleanupStarted', id, ...cause });
+  // The cleanup must know of the steps that have run, so held results are stored first.
+  if (task.status === 'scheduled' && roomWaitOf(task) !== 'held') context.emit({ type: 'task.due', id });
+}
+
+/** Ledger time by which the task's cleanup ends, or null if it is not cleaning up. */
+export function cleanupDeadlineOf({ durable, endedAt }: Task): number | null {
+  if (durable?.cleanup === undefined || endedAt !== null) return null;
+  return durable.cleanup.at + (durable.cleanupMs ?? 0);
+}
+
+/** Ends the task if its cleanup has taken too long, and says whether it did. */
+export function endCleanupIfDue(context: DecisionContext, task: Task): boolean {
+  const { cleanup, cleanupMs = 0 } = task.durable ?? {};
+  if (cleanup === undefined || (cleanupDeadlineOf(task) ?? Infinity) > context.at) return false;
+  const error = { message: `its cleanup did not end within ${duration(cleanupMs)} (cleanupMs)` };
+  const lingers = isActive(task);
+  endCleanup(context, task, cleanup, { end: lingers ? 'timedOut' : null, error, lingers });
+  return true;
+}
+
+/** Ends a task that gets no further attempt. */
+export function endFailed(context: DecisionContext, task: Task, failure: Failure): void {
+  const cleanup = task.durable?.cleanup;
+  if (cleanup === undefined) context.emit({ type: 'task.failed', id: task.spec.id, ...failure });
+  else endCleanup(context, task, cleanup, failure);
+}
+
+export function endCleanup(context: DecisionContext, task: Task, cleanup: Cleanup, ending: Ending): void {
+  const { expiry, by, reason } = cleanup;
+  const problem = ending.error?.name === CANCELLED ? undefined : ending.error;
+  if (expiry === undefined) {
+    endAtOnce(context, task, given({ by, reason, error: problem, lingers: ending.lingers || undefined }));
+    return;
+  }
+  const { message, name, code } = problem ?? {};
+  const error =
+    message === undefined ? expiry : { ...expiry, causes: [{ message, ...given({ name, code }) }] };
+  context.emit({ type: 'task.failed', id: task.spec.id, ...ending, error });
+  cancelDescendants(context, task);
+}

@@ -1,0 +1,46 @@
+/** Decides what earlier events have left to do: cancelling orphans and waking tasks. The state lists both, so a new leader continues. */
+import { present } from '../../lib/assert.ts';
+import type { DecisionContext } from '../base/decision.ts';
+import type { ProposalId, TaskId } from '../base/ids.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import { cancelOpen } from './cancel-task.ts';
+import { withdrawProposal } from '../votes/decide-proposals.ts';
+import { isEnd, wakingMessage } from '../workflows/workflow-state.ts';
+import type { WakeCause } from '../workflows/workflows-model.ts';
+import { lacksItsName } from '../workflows/names.ts';
+
+export function hasFollowUps({ orphans, waking }: FleetState): boolean {
+  return orphans.size + waking.size > 0;
+}
+
+/** `room` returns how many more events fit into the open entry. Both sets may grow during the iteration, which then visits the additions. */
+export function decideFollowUps(context: DecisionContext, room: () => number): void {
+  const { orphans, waking, tasks } = context.state;
+  for (const id of orphans) {
+    if (room() <= 0) return;
+    cancelOrphan(context, id);
+  }
+  for (const id of waking) {
+    if (room() <= 0) return;
+    context.emit({ type: 'task.woken', id, cause: causeOf(present(tasks.get(id), 'task ', id)) });
+  }
+}
+
+export function cancelOrphan(context: DecisionContext, id: TaskId | ProposalId): void {
+  const task = context.state.tasks.get(id as TaskId);
+  if (task === undefined) withdrawProposal(context, id as ProposalId);
+  else cancelOpen(context, task, { reason: 'its parent no longer waits for it' });
+}
+
+/** Wakes a suspended task whose time has come, unless it still waits for its name. */
+export function wakeIfDue(context: DecisionContext, task: Task): void {
+  if ((task.dueAt ?? Infinity) > context.at || lacksItsName(context.state, task)) return;
+  context.emit({ type: 'task.woken', id: task.spec.id, cause: 'time' });
+}
+
+function causeOf({ attempt, durable }: Task): WakeCause {
+  if (attempt === 0 || durable === undefined) return 'name';
+  const message = wakingMessage(durable);
+  if (message === undefined) return durable.cleanup?.attempt === attempt ? 'cleanup' : 'time';
+  return isEnd(message) ? 'child' : 'message';
+}

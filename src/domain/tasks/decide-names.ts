@@ -1,0 +1,41 @@
+/** Submits a task that may have a name: it finds the holder, replaces it, or waits for its end. */
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import type { TaskId } from '../base/ids.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { createTask, notBeforeOf, type TaskRequest } from './create-task.ts';
+import { emitCancelled } from './end-task.ts';
+import { failedHolderText, holderOf, nameRecordOf } from '../workflows/names.ts';
+
+/** The open task that a submit returns instead of creating this one. */
+export function namesakeOf(state: FleetState, request: TaskRequest): Task | undefined {
+  const holder = request.options?.replaces === true ? undefined : holderOf(state, request);
+  return holder === undefined || isEnded(holder) ? undefined : holder;
+}
+
+export function refusalOfName(state: FleetState, request: TaskRequest): Refusal | null {
+  const holder = request.options?.replaces === true ? undefined : holderOf(state, request);
+  return holder?.status === 'failed' ? refused('CONFLICT', failedHolderText(holder)) : null;
+}
+
+/** Creates the task. An open holder of its name is cancelled if it has not begun, and otherwise awaited. */
+export function createReplacing(context: DecisionContext, request: TaskRequest): TaskId {
+  const { state, at } = context;
+  const record = nameRecordOf(state, request);
+  const holder = holderOf(state, request);
+  if (record === undefined || holder === undefined || isEnded(holder))
+    return createTask(context, bounded(request, at, at));
+  const hasBegun = holder.attempt > 0 || holder.durable?.predecessor !== undefined;
+  const queued = hasBegun ? ({ isQueued: true } as const) : {};
+  const waiting = record.next === null ? undefined : state.tasks.get(record.next);
+  const replaced = hasBegun ? waiting : holder;
+  if (replaced === undefined) return createTask(context, bounded(request, at, at), queued);
+  emitCancelled(context, replaced, { reason: 'replaced by a task of the same name' });
+  const { burstAt } = record;
+  return createTask(context, bounded(request, at, burstAt), { ...queued, burstAt });
+}
+
+/** Shortens the delay so that it ends at most `maxDelayMs` after `burstAt`. */
+function bounded(request: TaskRequest, at: number, burstAt: number): TaskRequest {
+  const latest = burstAt + (request.options?.maxDelayMs ?? Infinity);
+  return (notBeforeOf(request, at) ?? at) > latest ? { ...request, delayMs: null, runAt: latest } : request;
+}

@@ -1,0 +1,214 @@
+/** Decisions about messages to tasks, from clients and from other tasks. */
+import { inheritedVersion, refusalOfVersions } from '../versions/decide-versions.ts';
+import { askedVersion, FIRST_VERSION, VERSIONS_FORMAT, type VersionFields } from '../versions/versions.ts';
+import { requireFormat } from '../formats/format.ts';
+import { keyLimitOf, rememberedKey, repeatOf, type NamedRequest } from '../keys/request-keys.ts';
+import {
+  accepted,
+  refused,
+  refusedLastingly,
+  type DecisionContext,
+  type Refusal,
+  type Verdict,
+} from '../base/decision.ts';
+import { given } from '../base/fields.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { MessageReceipt } from '../base/request-fields.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { createTask, tasksLimitOf, type TaskRequest } from './create-task.ts';
+import { noTask } from './missing-task.ts';
+import { UNREAD_BYTES_MAX, UNREAD_MAX } from '../base/workflow-bounds.ts';
+import { messageLimitOf, newWorkLimitOf } from '../capacity/capacity.ts';
+import { wakesFor } from '../workflows/workflow-state.ts';
+import {
+  failedHolderText,
+  holderOf,
+  lacksItsName,
+  latestNamed,
+  nameKeyOf,
+  noNamedTask,
+} from '../workflows/names.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
+import { latestOf } from '../workflows/chains.ts';
+import { hasChildTasks } from '../capacity/reserve.ts';
+
+export type Address = { readonly id: TaskId } | { readonly type: string; readonly name: string };
+
+/** A validated message. */
+export interface Letter extends VersionFields {
+  readonly type: string | null;
+  /** In its stored form. */
+  readonly data: unknown;
+  /** The task to start if nothing holds the name, which is in its options. */
+  readonly start: TaskRequest | null;
+  /** `start` applies only if no task of the name is kept. */
+  readonly once?: true;
+}
+
+export interface AddressedLetter extends Letter {
+  readonly to: Address;
+}
+
+/** Stores a client's messages in order, all or none. A repeat gets the first receipts. */
+export function decideSend(
+  context: DecisionContext,
+  request: NamedRequest,
+  letters: readonly AddressedLetter[],
+): Verdict<readonly MessageReceipt[]> {
+  const repeat = repeatOf(context, request);
+  if (repeat !== undefined) {
+    if ('kind' in repeat) return repeat;
+    if (repeat.receipts !== undefined) return accepted(repeat.receipts);
+    return refused('CONFLICT', `key ${request.key} was already used for a request that is not a message`);
+  }
+  const found = deliveriesOf(context.state, letters);
+  if (found.kind === 'refused') return found;
+  const full = mailboxLimitOf(found.value.filter((delivery) => !mayDrainSoon(context, delivery)));
+  if (full !== null) return refusedLastingly(full);
+  const starts = found.value.filter(({ task }) => task === null).length;
+  const limit =
+    (starts === 0 ? context.refusalOfNew?.() : newWorkLimitOf(context)) ??
+    roomLimitOf(context, found.value) ??
+    keyLimitOf(context, request) ??
+    mailboxLimitOf(found.value) ??
+    (starts === 0 ? null : tasksLimitOf(context, starts));
+  if (limit !== null) return refused('LIMIT_REACHED', limit);
+  const refusal =
+    refusalOfVersions(context, versionFieldsOf(letters)) ?? requireFormat(context, 3, 'a message to a task');
+  if (refusal !== null) return refusal;
+  // Below format 4 the key still holds for its window, so a refusal is no reason to reject the message.
+  if (request.isIdempotency === true) requireFormat(context, 4, 'the key of a message');
+  const sender = given({ by: context.asked?.by });
+  const receipts = letters.flatMap((letter) => store(context, letter, sender) ?? []);
+  context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: [], receipts });
+  return accepted(receipts);
+}
+
+/** The versions that the letters ask for, for themselves and for the tasks that they may start. */
+export function versionFieldsOf(letters: readonly Letter[]): (VersionFields | undefined)[] {
+  return letters.flatMap((letter) => [letter, letter.start?.options]);
+}
+
+/** What a list of letters adds to one mailbox. `task` is null if it is yet to start. */
+interface Delivery {
+  readonly task: Task | null;
+  /** The type of the first letter. */
+  readonly type: string | null;
+  count: number;
+  bytes: number;
+}
+
+/** Refuses if a letter has no recipient. A letter may go to a task that an earlier one starts. */
+export function deliveriesOf(state: FleetState, letters: readonly AddressedLetter[]): Verdict<Delivery[]> {
+  const deliveries = new Map<Task | string, Delivery>();
+  for (const letter of letters) {
+    const name = 'id' in letter.to ? '' : nameKeyOf(letter.to.type, letter.to.name);
+    const found = deliveries.has(name) ? accepted(null) : recipientOf(state, letter);
+    if (found.kind === 'refused') return found;
+    const task = found.value;
+    const delivery = getOrMake(deliveries, task ?? name, () => ({
+      task,
+      type: letter.type,
+      count: 0,
+      bytes: 0,
+    }));
+    delivery.count += 1;
+    delivery.bytes += valueBytes(letter.data) + valueBytes(letter.start);
+  }
+  return accepted([...deliveries.values()]);
+}
+
+/** The open task at this address, or null if the letter starts it. */
+function recipientOf(state: FleetState, letter: AddressedLetter): Verdict<Task | null> {
+  const { to, start, once } = letter;
+  const task = taskAt(state, letter);
+  if (task === undefined) return start === null ? noRecipient(state, to) : accepted(null);
+  if (!isEnded(task)) return accepted(task);
+  const keepsName =
+    task.status === 'failed' && task.spec.options?.name !== undefined && !lacksItsName(state, task);
+  if (keepsName && once !== true) return refused('CONFLICT', failedHolderText(task));
+  return refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
+}
+
+function taskAt(state: FleetState, { to, once }: AddressedLetter): Task | undefined {
+  if ('id' in to) return latestOf(state, to.id);
+  const { type, name } = to;
+  return once === true ? latestNamed(state, type, name) : holderOf(state, { type, options: { name } });
+}
+
+function noRecipient(state: FleetState, to: Address): Refusal {
+  if ('id' in to) return refused('NOT_FOUND', noTask(to.id, state));
+  return refused('NOT_FOUND', `${noNamedTask(to.type, to.name)} and open; send with orStart to start one`);
+}
+
+/** Longer than a call waits by default. */
+const SOON_MS = 30_000;
+
+/** Whether the delivery could fit into the mailbox soon, without another request that wakes or starts the task. */
+function mayDrainSoon({ state, at }: DecisionContext, { task, count, bytes }: Delivery): boolean {
+  if (task === null || count > UNREAD_MAX || bytes > UNREAD_BYTES_MAX) return false;
+  if (task.status !== 'suspended' && task.status !== 'scheduled') return true;
+  const isWoken = state.waking.has(task.spec.id) || hasChildTasks(task) || lacksItsName(state, task);
+  return isWoken || (task.dueAt ?? Infinity) <= at + SOON_MS;
+}
+
+/** Why a full fleet cannot take a delivery, or null. A task awaits it if it has read all others, or if it wakes the task. */
+function roomLimitOf(context: DecisionContext, deliveries: readonly Delivery[]): string | null {
+  for (const { task, type, bytes } of deliveries) {
+    const { sent = 0, wake = null } = task?.durable ?? {};
+    const limit = messageLimitOf(context, bytes, sent === 0 || (wake !== null && wakesFor(wake, type)));
+    if (limit !== null) return limit;
+  }
+  return null;
+}
+
+/** Why a mailbox cannot take its delivery, or null. */
+export function mailboxLimitOf(deliveries: readonly Delivery[]): string | null {
+  for (const { task, count, bytes } of deliveries) {
+    const { sent = 0, sentBytes = 0 } = task?.durable ?? {};
+    if (sent + count <= UNREAD_MAX && sentBytes + bytes <= UNREAD_BYTES_MAX) continue;
+    const who = task === null ? 'the new task' : `task ${task.spec.id}`;
+    return `${who} has ${sent} unread messages of ${sentBytes} bytes, and the limit is ${UNREAD_MAX} messages or ${UNREAD_BYTES_MAX} bytes; send again when it has read some`;
+  }
+  return null;
+}
+
+/** Stores a letter that `deliveriesOf` has accepted. Returns null if its recipient has ended since. */
+export function store(
+  context: DecisionContext,
+  letter: AddressedLetter,
+  sender: { readonly from?: TaskId; readonly by?: string },
+): MessageReceipt | null {
+  const found = recipientOf(context.state, letter);
+  if (found.kind === 'refused') return null;
+  const task = found.value;
+  const { type, data, start, once } = letter;
+  const id = task?.spec.id ?? createTask(context, start as TaskRequest);
+  const number = (context.state.tasks.get(id)?.durable?.numbered ?? 0) + 1;
+  const restart = task === null || start === null || once === true ? {} : { start };
+  const version = versionOf(context.state, letter, id, sender.from);
+  context.emit({
+    type: 'task.messaged',
+    id,
+    number,
+    messageType: type,
+    data,
+    ...restart,
+    ...version,
+    ...sender,
+  });
+  return { id, number, isStarted: task === null };
+}
+
+function versionOf(
+  { format, tasks }: FleetState,
+  letter: Letter,
+  to: TaskId,
+  from?: TaskId,
+): { version?: number } {
+  if (format < VERSIONS_FORMAT) return {};
+  const inherited = inheritedVersion(from && tasks.get(from), tasks.get(to)?.spec.type ?? '');
+  const version = Math.max(askedVersion(letter), inherited);
+  return version > FIRST_VERSION ? { version } : {};
+}

@@ -1,0 +1,172 @@
+/**
+ * How the start and the end of a task or vote change other tasks: its parent, its children and the tasks of its name. These are
+ * effects of `apply`, so that no decision that ends a task can forget them, and a child's result is written to the ledger only once.
+ * What needs an event of its own is left in `waking` and `orphans` for `decide-follow-ups.ts`.
+ */
+import { assert, present } from '../../lib/assert.ts';
+import { truncated } from '../../lib/cut-text.ts';
+import type { EventOf, TaskError, TaskSpec } from '../base/events.ts';
+import { LARGE_VALUE_HINT } from '../base/large-values.ts';
+import type { EndStatus, FleetState, Task } from '../base/state.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { abandonChildren, addChild, changeDurable, deliver } from './apply-workflow.ts';
+import { ballotsWithin } from './ask-ballots.ts';
+import { SAVED_BYTES_MAX } from '../base/workflow-bounds.ts';
+import {
+  addMessage,
+  messagesToPassOn,
+  removeMessage,
+  setChild,
+  type ChildMessage,
+  type DurableData,
+  type VoteMessage,
+} from './workflow-state.ts';
+import { holderOf, nameKeyOf, nameRecordOf } from './names.ts';
+import { given } from '../base/fields.ts';
+import { dropChain } from './chains.ts';
+
+/** Length of a child's error message if its parent has no room for the whole error. */
+const SHORT_ERROR_LENGTH = 200;
+
+export function hasRelations({ spec, durable }: Task): boolean {
+  return durable !== undefined || spec.parent !== undefined || spec.options?.name !== undefined;
+}
+
+/** The spec of a task that the unread messages of its predecessor start. */
+export function restartedSpec(state: FleetState, spec: TaskSpec): TaskSpec {
+  const previous = state.tasks.get(present(nameRecordOf(state, spec), 'name of task ', spec.id).latest);
+  const [first] = messagesToPassOn(previous?.durable);
+  return { ...spec, payload: present(first?.start, 'message that starts task ', spec.id).payload };
+}
+
+/** Call when the task has been added to the state. */
+export function relateNew(state: FleetState, task: Task, event: EventOf<'task.submitted'>): void {
+  const { id, type, parent, options } = task.spec;
+  if (parent !== undefined)
+    changeDurable(state, present(state.tasks.get(parent.id), 'parent ', parent.id), (durable) => {
+      addChild(durable, {
+        key: parent.key,
+        kind: 'child',
+        id,
+        type,
+        ...given({ cancellable: parent.cancellable }),
+      });
+    });
+  if (options?.name === undefined) return;
+  const key = nameKeyOf(type, options.name);
+  const record = state.names.get(key);
+  const burstAt = event.burstAt ?? state.at;
+  if (event.isQueued === true) {
+    assert(record?.next === null, 'a task waits for a name that is free, or for which another waits');
+    state.names.set(key, { ...record, next: id, burstAt });
+    return;
+  }
+  assert((holderOf(state, task.spec)?.status ?? 'failed') === 'failed', 'two open tasks have one name');
+  state.names.set(key, { key, latest: id, next: null, burstAt });
+  const previous = record === undefined ? undefined : state.tasks.get(record.latest);
+  if (previous !== undefined) succeed(state, previous, task, event.isRestart === true);
+}
+
+/** Call when the task has ended and is in its retention queue. */
+export function relateEnded(state: FleetState, task: Task): void {
+  const { id, parent } = task.spec;
+  if (parent !== undefined) {
+    state.orphans.delete(id);
+    tellParent(state, task);
+  }
+  // A failed task may be retried, and then still wants its children.
+  if (task.status !== 'failed') abandonChildren(state, task);
+  const record = nameRecordOf(state, task.spec);
+  if (record?.next === id) state.names.set(record.key, { ...record, next: null });
+  if (record?.latest !== id || record.next === null) return;
+  const next = present(state.tasks.get(record.next), 'task ', record.next);
+  state.names.set(record.key, { ...record, latest: record.next, next: null });
+  succeed(state, task, next, false);
+  if ((next.dueAt ?? 0) <= state.at) state.waking.add(record.next);
+}
+
+/** Puts the end of this task into its parent's mailbox. */
+export function tellParent(state: FleetState, task: Task): void {
+  const { id, parent } = task.spec;
+  if (parent !== undefined)
+    tellOwner(state, parent.id, parent.key, id, (durable) => endOfChild(task, durable));
+}
+
+/** Call before the task is dropped. */
+export function relateDropped(state: FleetState, task: Task): void {
+  abandonChildren(state, task);
+  dropChain(state, task);
+  const record = nameRecordOf(state, task.spec);
+  if (record?.latest === task.spec.id) state.names.delete(record.key);
+}
+
+export function relateDecided(state: FleetState, { id, outcome }: EventOf<'proposal.decided'>): void {
+  const owner = state.voteOwners.get(id);
+  if (owner === undefined) return;
+  state.voteOwners.delete(id);
+  state.orphans.delete(id);
+  tellOwner(state, owner.task, owner.key, id, ({ savedBytes }) => {
+    const end = { kind: 'vote', id, status: outcome } as const;
+    if (state.format < 4) return end;
+    const proposal = present(state.proposals.get(id), 'proposal ', id);
+    return { ...end, ballots: ballotsWithin(proposal, SAVED_BYTES_MAX - savedBytes) };
+  });
+}
+
+type End<Message> = Omit<Message, 'number' | 'at' | 'key'>;
+
+/** Tells nothing if the owner gave the child up, or has been told before: a failed child that is retried ends twice. */
+function tellOwner(
+  state: FleetState,
+  ownerId: Task['spec']['id'],
+  key: string,
+  id: string,
+  endOf: (durable: DurableData) => End<ChildMessage> | End<VoteMessage>,
+): void {
+  const owner = state.tasks.get(ownerId);
+  const child = owner?.durable?.children.get(key);
+  if (owner === undefined || child?.id !== id || child.status !== 'open') return;
+  changeDurable(state, owner, (durable) => {
+    const message = { ...endOf(durable), number: durable.numbered + 1, at: state.at, key };
+    setChild(durable, { ...child, status: message.status, message: message.number });
+    deliver(state, ownerId, durable, message);
+  });
+}
+
+function endOfChild(
+  { spec: { id }, status, result, error }: Task,
+  { savedBytes }: DurableData,
+): End<ChildMessage> {
+  const end = { kind: 'child', id, status: status as EndStatus } as const;
+  // A task that is full can still learn of results as small as `null`.
+  const room = Math.max(SHORT_ERROR_LENGTH, SAVED_BYTES_MAX - savedBytes);
+  if (error !== null) return { ...end, error: errorWithin(error, room) };
+  if (status !== 'completed') return end;
+  if (valueBytes(result) <= room) return { ...end, result };
+  const message = `the result of task ${id} would take its parent past ${SAVED_BYTES_MAX} bytes; ${LARGE_VALUE_HINT}`;
+  return { ...end, status: 'failed', error: { message, code: 'TOO_LARGE' } };
+}
+
+function errorWithin({ message, name, code, causes }: TaskError, room: number): TaskError {
+  const kind = { ...(name === undefined ? {} : { name }), ...(code === undefined ? {} : { code }) };
+  const whole = { message, ...kind, ...(causes === undefined ? {} : { causes }) };
+  return valueBytes(whole) <= room ? whole : { message: truncated(message, SHORT_ERROR_LENGTH), ...kind };
+}
+
+/** The name has passed from a task that has ended. The unread messages that were sent with `orStart` go with it. */
+function succeed(state: FleetState, previous: Task, next: Task, isRestart: boolean): void {
+  abandonChildren(state, previous);
+  const messages = messagesToPassOn(previous.durable);
+  if (messages.length === 0) return;
+  changeDurable(state, previous, (durable) => {
+    for (const message of messages) removeMessage(durable, message);
+    durable.passedOn += messages.length;
+  });
+  changeDurable(state, next, (durable) => {
+    messages.forEach((message, i) => {
+      // A message starts at most one task. Otherwise a handler that reads nothing would be started for ever.
+      const { start: _, ...starter } = message;
+      addMessage(durable, { ...(isRestart && i === 0 ? starter : message), number: durable.numbered + 1 });
+    });
+  });
+}

@@ -1,0 +1,140 @@
+/** How events change a task's saved values, mailbox and children. */
+import { assert, present } from '../../lib/assert.ts';
+import type { EventOf } from '../base/events.ts';
+import type { TaskId } from '../base/ids.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { addGrowth } from '../base/ended-tasks.ts';
+import { SUSPENDED_ATTEMPTS_KEPT } from '../base/workflow-bounds.ts';
+import {
+  addMessage,
+  durableBytes,
+  emptyDurable,
+  isStopping,
+  removeMessage,
+  retireChild,
+  setChild,
+  setValue,
+  wakes,
+  wakingMessage,
+  type Child,
+  type DurableData,
+  type StoredMessage,
+} from './workflow-state.ts';
+
+/** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
+export function changeDurable(state: FleetState, task: Task, change: (durable: DurableData) => void): void {
+  const before = task.durable === undefined ? 0 : durableBytes(task.durable);
+  const durable = (task.durable ??= emptyDurable());
+  change(durable);
+  addGrowth(state, task, durableBytes(durable) - before);
+}
+
+export function applySaved(state: FleetState, event: EventOf<'task.saved'>): void {
+  const { id, values = [], read = [], cancel = [], votes = [], started = [] } = event;
+  const task = present(state.tasks.get(id), 'task ', id);
+  assert(!isEnded(task) && task.attempt === event.attempt, 'only the latest attempt of an open task saves');
+  changeDurable(state, task, (durable) => {
+    for (const value of values) {
+      // A new step is progress, so steps do not share one count of retries.
+      if (state.format >= 4 && value.kind === 'step' && durable.saved.get(value.name)?.kind !== 'step')
+        task.failures = 0;
+      // On Node 20, a spread with an added field gives each value a hidden class of its own.
+      setValue(durable, Object.assign({ at: state.at }, value));
+    }
+    durable.shown = event.shown ?? durable.shown;
+    if (event.late !== undefined) {
+      durable.late = { name: event.late, attempt: task.attempt };
+      if (task.status === 'suspended') state.waking.add(id);
+    }
+    for (const number of read)
+      removeMessage(durable, present(durable.mailbox.get(number), 'unread message of task ', id));
+    for (const key of cancel) giveUp(state, durable, present(durable.children.get(key), 'child ', key));
+    for (const vote of votes) {
+      const { key, id: proposal } = vote;
+      const { type } = present(state.proposals.get(proposal), 'proposal ', proposal).spec;
+      addChild(durable, { ...vote, kind: 'vote', type });
+      state.voteOwners.set(proposal, { proposal, task: id, key });
+    }
+    for (const each of started)
+      addMessage(durable, { kind: 'started', number: durable.numbered + 1, at: state.at, ...each });
+    if (event.cleanupMs !== undefined) durable.cleanupMs = event.cleanupMs;
+    durable.commit = event.commit ?? durable.commit;
+    durable.note = event.note ?? durable.note;
+    durable.states = event.states ?? durable.states;
+  });
+}
+
+export function addChild(durable: DurableData, child: Omit<Child, 'status' | 'message'>): void {
+  assert(!durable.children.has(child.key), 'a task has two children with one key');
+  setChild(durable, { ...child, status: 'open', message: null });
+}
+
+export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>): void {
+  const { id, number, messageType: type, data, start, version } = event;
+  const task = present(state.tasks.get(id), 'task ', id);
+  assert(!isEnded(task), 'a message is sent to a task that has ended');
+  const message = {
+    kind: 'sent',
+    number,
+    at: state.at,
+    type,
+    data,
+    ...(version !== undefined && { version }),
+  } as const;
+  changeDurable(state, task, (durable) => {
+    assert(number === durable.numbered + 1, 'the numbers of messages have a gap');
+    deliver(state, id, durable, start === undefined ? message : { ...message, start });
+  });
+}
+
+export function deliver(state: FleetState, id: TaskId, durable: DurableData, message: StoredMessage): void {
+  addMessage(durable, message);
+  if (wakes(durable, message)) state.waking.add(id);
+}
+
+/** Call when the attempt has ended. A task that suspends has made progress, so its earlier failures and losses are forgotten. */
+export function suspend(state: FleetState, task: Task, event: EventOf<'task.suspended'>): void {
+  const { wake, note, missedCleanup = false } = event;
+  task.failures = task.interruptions = task.falseDeaths = 0;
+  if (task.attempts.length > SUSPENDED_ATTEMPTS_KEPT)
+    task.attempts = task.attempts.slice(-SUSPENDED_ATTEMPTS_KEPT);
+  for (const attempt of task.attempts) if (attempt.loss !== null) attempt.loss = 'excused';
+  task.dueAt = wake.at ?? null;
+  const durable = (task.durable ??= emptyDurable());
+  durable.wake = wake;
+  durable.note = note ?? null;
+  if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
+  const isDue = (wake.at ?? Infinity) <= state.at || durable.late !== undefined || missedCleanup;
+  if (isDue || wakingMessage(durable) !== undefined) state.waking.add(task.spec.id);
+}
+
+/** Call when the task leaves the status `suspended`. */
+export function endSuspension(state: FleetState, task: Task): void {
+  state.waking.delete(task.spec.id);
+  task.dueAt = null;
+  if (task.durable !== undefined) task.durable.wake = task.durable.note = null;
+}
+
+/** The `name` of the error of a task that failed because its children did. */
+export const CHILD_FAILED = 'ChildFailed';
+
+/** Leaves the task's open children and votes for the leader to cancel. */
+export function abandonChildren(state: FleetState, task: Task): void {
+  if (task.durable === undefined || task.durable.open === 0) return;
+  changeDurable(state, task, (durable) => {
+    for (const child of durable.children.values()) if (child.status === 'open') giveUp(state, durable, child);
+  });
+}
+
+/** Frees the child's key. The task will not hear of its end. */
+export function giveUp(state: FleetState, durable: DurableData, child: Child): void {
+  if (child.message !== null) {
+    removeMessage(durable, present(durable.mailbox.get(child.message), 'end of child ', child.key));
+    return;
+  }
+  const ended: Child = { ...child, status: child.kind === 'vote' ? 'withdrawn' : 'cancelled' };
+  setChild(durable, ended);
+  retireChild(durable, ended);
+  const task = state.tasks.get(child.id as TaskId);
+  if (task === undefined || !isStopping(task)) state.orphans.add(child.id);
+}

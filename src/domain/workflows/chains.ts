@@ -1,0 +1,40 @@
+/** Looks up the latest task of a chain, which every earlier id of the chain addresses. */
+import { chainOf, parseTaskId, type TaskId } from '../base/ids.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import type { Chain } from './lifetime-model.ts';
+
+type ChainState = Pick<FleetState, 'tasks' | 'chains' | 'genesis'>;
+
+/** The task with this id or, if it was continued, its latest successor. Undefined if that is not kept. */
+export function latestOf(state: ChainState, id: TaskId): Task | undefined {
+  const task = state.tasks.get(id);
+  if (task !== undefined && task.durable?.successor === undefined) return task;
+  const chain = chainWith(state, id);
+  return chain === undefined ? undefined : state.tasks.get(chain.latest);
+}
+
+/** The task with this id or, once that has been dropped, its latest successor. */
+export function keptOrLatest(state: ChainState, id: TaskId): Task | undefined {
+  return state.tasks.get(id) ?? latestOf(state, id);
+}
+
+/** The id of `latestOf`, or the given one if there is no such task. */
+export function latestIdOf(state: ChainState, id: TaskId): TaskId {
+  return state.chains.size === 0 ? id : (latestOf(state, id)?.spec.id ?? id);
+}
+
+/** The same for all ids of a chain. */
+export function firstIdOf(state: ChainState, id: TaskId): TaskId {
+  return chainWith(state, id)?.first ?? id;
+}
+
+/** Call before the task is dropped. */
+export function dropChain({ chains }: ChainState, { spec, durable }: Task): void {
+  if (durable?.predecessor !== undefined && durable.successor === undefined) chains.delete(chainOf(spec.id));
+}
+
+function chainWith({ chains, genesis }: ChainState, id: TaskId): Chain | undefined {
+  const ordinal = chains.size === 0 ? undefined : parseTaskId(id, genesis)?.ordinal;
+  const chain = ordinal === undefined ? undefined : chains.get(ordinal);
+  return chain !== undefined && chain.first <= id && id <= chain.latest ? chain : undefined;
+}

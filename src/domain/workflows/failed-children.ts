@@ -1,0 +1,48 @@
+/**
+ * How a failed child stands to its parent. Until the parent goes on with the failure, the child's end stays unread in its mailbox,
+ * and a retry of the child can still take that end back.
+ */
+import { latestOf } from './chains.ts';
+import { currentAttempt, isEnded, type FleetState, type Task } from '../base/state.ts';
+import type { ChildMessage } from './workflow-state.ts';
+import { lacksItsName } from './names.ts';
+
+/** The unread ends of the task's children that failed or were cancelled, and have not been retried since. */
+export function unreadFailuresOf(state: FleetState, { durable }: Task): ChildMessage[] {
+  return [...(durable?.mailbox.values() ?? [])].filter(
+    (each): each is ChildMessage =>
+      each.kind === 'child' && each.status !== 'completed' && !isOutdated(state, each),
+  );
+}
+
+/** Whether the child has been retried since this end. */
+export function isOutdated(state: FleetState, end: ChildMessage): boolean {
+  const child = end.status === 'failed' ? latestOf(state, end.id) : undefined;
+  return child !== undefined && (child.endedAt ?? Infinity) > end.at;
+}
+
+/** Whether a handler may be acting on the task's messages. One whose attempt was given up may still be running. */
+export function mayBeRunning(task: Task): boolean {
+  const end = currentAttempt(task)?.end;
+  const isGivenUp =
+    task.status === 'pending' && task.interruptions > 0 && (end === 'lost' || end === 'returned');
+  return end === null || isGivenUp;
+}
+
+/** Why the result of this failed task might not reach its parent after a retry. Null if it would, or if there is no parent. */
+export function whyUnwanted(state: FleetState, { spec }: Task): string | null {
+  if (spec.parent === undefined) return null;
+  const parent = state.tasks.get(spec.parent.id);
+  const who = `its parent ${spec.parent.id}`;
+  if (parent === undefined) return `${who} has ended`;
+  const { status, durable } = parent;
+  if (status === 'cancelling') return `${who} is being cancelled`;
+  if (isEnded(parent) && status !== 'failed') return `${who} is ${status}`;
+  if (durable?.cleanup !== undefined) return `${who} was cancelled or has expired`;
+  if (durable?.children.get(spec.parent.key)?.id !== spec.id) return `${who} has gone on without it`;
+  if (mayBeRunning(parent)) return `${who} is running, and may go on with its failure`;
+  if (status !== 'failed') return null;
+  if (lacksItsName(state, parent)) return `${who} has failed and was replaced`;
+  const above = whyUnwanted(state, parent);
+  return above === null ? null : `${who} has failed, and ${above}`;
+}

@@ -1,0 +1,51 @@
+/** How the events of a task's cleanup and of its descendants are applied, and the invariants of cleanups and chains. */
+import { assert, present } from '../../lib/assert.ts';
+import { changeDurable } from './apply-workflow.ts';
+import type { Feature, InvariantCheck } from '../base/feature.ts';
+import type { EventOf } from '../base/events.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { latestOf } from './chains.ts';
+import { abandonDescendants } from './descendants.ts';
+
+export const lifetimeFeature: Feature<'lifetime'> = {
+  apply: {
+    'task.cleanupStarted': applyCleanupStarted,
+    'task.descendantsCancelled': (state, { id }) =>
+      abandonDescendants(state, present(state.tasks.get(id), 'task ', id)),
+  },
+  checkState: (state, check) => {
+    for (const task of state.tasks.values()) checkTask(state, task, check);
+    for (const { first, latest } of state.chains.values())
+      check(state.tasks.has(latest), `the latest successor ${latest} of task ${first} does not exist`);
+  },
+  checkChanges: (state, check, { tasks }) => {
+    for (const id of tasks) {
+      const task = state.tasks.get(id);
+      if (task !== undefined) checkTask(state, task, check);
+    }
+  },
+};
+
+function applyCleanupStarted(state: FleetState, event: EventOf<'task.cleanupStarted'>): void {
+  const { type: _, id, ...cause } = event;
+  const task = present(state.tasks.get(id), 'task ', id);
+  assert(!isEnded(task) && task.durable?.cleanup === undefined, 'only an open task cleans up, and only once');
+  changeDurable(state, task, (durable) => {
+    durable.cleanup = { ...cause, at: state.at, sequence: state.sequence, attempt: task.attempt };
+  });
+  task.changed = state.sequence;
+  state.orphans.delete(id);
+  abandonDescendants(state, task, ({ cancellable }) => cancellable !== false);
+  if (task.status === 'suspended') state.waking.add(id);
+}
+
+function checkTask(state: FleetState, task: Task, check: InvariantCheck): void {
+  const { spec, status, durable } = task;
+  if (durable === undefined) return;
+  const what = `task ${spec.id} (${status})`;
+  const { cleanup, predecessor, successor } = durable;
+  check(cleanup === undefined || status !== 'completed', `${what}: was cancelled or has expired`);
+  check(successor === undefined || status === 'completed', `${what}: has a successor`);
+  if (predecessor !== undefined && successor === undefined)
+    check(latestOf(state, predecessor) === task, `${what}: is not found by the id of its predecessor`);
+}

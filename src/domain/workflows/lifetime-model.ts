@@ -1,0 +1,54 @@
+/** The events and state of tasks that continue in a successor, clean up after a cancellation, or cancel what they left running. */
+import { defineModel } from '../base/feature-model.ts';
+import { column, rowOf } from '../base/rows.ts';
+import { recordMap } from '../base/state-parts.ts';
+import { chainOf, type TaskId } from '../base/ids.ts';
+import type { Asked } from '../base/request-fields.ts';
+
+/** Why a task is cleaning up. */
+export interface CleanupCause extends Asked {
+  /** Only if it has expired: the error with which it will fail. */
+  readonly expiry?: { readonly message: string; readonly code: string };
+}
+
+export interface Cleanup extends CleanupCause {
+  /** Ledger time and sequence of the entry that began it. */
+  readonly at: number;
+  readonly sequence: number;
+  /** The latest attempt at that time. Later ones learn of it from their assignment. */
+  readonly attempt: number;
+}
+
+/** Neither changes the task's status. */
+export interface LifetimeEvents {
+  /** A task with `cleanupMs` was cancelled or has expired. Its descendants are cancelled, and it goes on until its handler ends. */
+  'task.cleanupStarted': { readonly id: TaskId } & CleanupCause;
+  /** The children and votes that an ended task left open are cancelled, and so are those of its failed descendants. */
+  'task.descendantsCancelled': { readonly id: TaskId } & Asked;
+}
+
+/** A task and its successors. The record is kept as long as the latest task. */
+export interface Chain {
+  readonly first: TaskId;
+  readonly latest: TaskId;
+}
+
+export interface LifetimeState {
+  /** By `chainOf` any of their ids. */
+  readonly chains: Map<number, Chain>;
+}
+
+export const lifetimeModel = defineModel<LifetimeEvents, LifetimeState>()({
+  format: 4,
+  events: {
+    'task.cleanupStarted': { about: 'task', kind: 'task.cleanupStarted' },
+    'task.descendantsCancelled': { about: 'task', kind: 'task.descendantsCancelled' },
+  },
+  state: {
+    chains: recordMap({
+      keyOf: ({ first }) => chainOf(first),
+      row: rowOf<Chain>('a chain of tasks', { first: column.text(), latest: column.text() }),
+      copy: 'shared',
+    }),
+  },
+});

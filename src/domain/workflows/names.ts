@@ -1,0 +1,42 @@
+/** Looks up tasks by their name. At most one task of a type holds a name: an open one, or a failed one that may still be retried. */
+import type { TaskSpec } from '../base/events.ts';
+import type { FleetState, Task } from '../base/state.ts';
+import type { NameRecord } from './workflows-model.ts';
+
+type Named = Pick<TaskSpec, 'type' | 'options'>;
+type NameState = Pick<FleetState, 'names' | 'tasks'>;
+
+/** A type has no spaces, so the key is unambiguous. */
+export function nameKeyOf(type: string, name: string): string {
+  return `${type} ${name}`;
+}
+
+export function nameRecordOf({ names }: NameState, { type, options }: Named): NameRecord | undefined {
+  return options?.name === undefined ? undefined : names.get(nameKeyOf(type, options.name));
+}
+
+/** The task that holds the name or, if none does, the last that held it and is still kept. */
+export function latestNamed({ names, tasks }: NameState, type: string, name: string): Task | undefined {
+  const record = names.get(nameKeyOf(type, name));
+  return record === undefined ? undefined : tasks.get(record.latest);
+}
+
+/** The task that holds the name of this task or request, if it has a name. */
+export function holderOf(state: NameState, { type, options }: Named): Task | undefined {
+  const task = options?.name === undefined ? undefined : latestNamed(state, type, options.name);
+  return task?.status === 'completed' || task?.status === 'cancelled' ? undefined : task;
+}
+
+/** Whether the task has a name that it does not hold: it waits for the holder's end, or it was replaced. */
+export function lacksItsName(state: NameState, { spec }: Task): boolean {
+  return spec.options?.name !== undefined && nameRecordOf(state, spec)?.latest !== spec.id;
+}
+
+export function noNamedTask(type: string, name: string): string {
+  return `no task of type ${type} is named ${name}`;
+}
+
+/** Why a failed task's name cannot be used, and the remedies. */
+export function failedHolderText({ spec }: Task): string {
+  return `task ${spec.id} has failed and keeps the name ${spec.options?.name ?? ''}: retry it, or submit a task with that name and replaces`;
+}

@@ -1,0 +1,82 @@
+/** The kinds of step. The SDK, the outline, the command and the console all follow this table. */
+import { counted } from '../../lib/counted.ts';
+import { isRecord } from '../base/fields.ts';
+
+/** A saved record as a reader has it. Any task may save other shapes, so none is trusted. */
+export interface ShownRecord {
+  /** Null if it is too long for a preview. */
+  readonly value: unknown;
+  /** The value as JSON, or its beginning. */
+  readonly line: string;
+  readonly isOpen: boolean;
+  /** It has no journal entry, as in release 0.3.0. */
+  readonly isEarlier: boolean;
+  /** A leading numeric field, which a preview has too. */
+  readonly numberIn: (field: 'count') => number | null;
+}
+
+interface StepKindRow {
+  /** Whether the task can suspend for it. */
+  readonly isWait: boolean;
+  /** What becomes of it if it is open when the handler returns. */
+  readonly atReturn: 'finished' | 'finishedIfUnawaited' | 'withdrawn';
+  /** Its result, in one line. */
+  readonly summary: (record: ShownRecord) => string;
+}
+
+const nothing = (): string => '';
+
+function textIn(value: unknown, field: string): string {
+  const text = isRecord(value) ? value[field] : undefined;
+  return typeof text === 'string' ? text : '';
+}
+
+export const stepKinds = {
+  step: {
+    isWait: false,
+    atReturn: 'finishedIfUnawaited',
+    summary: ({ isOpen, value, line }) => (isOpen ? textIn(value, 'error') : line),
+  },
+  sleep: { isWait: true, atReturn: 'withdrawn', summary: nothing },
+  call: {
+    isWait: true,
+    atReturn: 'finishedIfUnawaited',
+    summary: ({ numberIn }) => counted(numberIn('count') ?? 0, 'task'),
+  },
+  ask: {
+    isWait: true,
+    atReturn: 'withdrawn',
+    summary: ({ value, line }) => textIn(value, 'status') || (/"status":"(\w+)"/.exec(line)?.[1] ?? ''),
+  },
+  receive: { isWait: true, atReturn: 'withdrawn', summary: receiveSummary },
+  start: { isWait: false, atReturn: 'finished', summary: ({ value }) => textIn(value, 'id') },
+  send: { isWait: false, atReturn: 'finished', summary: nothing },
+} as const satisfies Record<string, StepKindRow>;
+
+export type StepKind = keyof typeof stepKinds;
+
+export function isStepKind(kind: string | null | undefined): kind is StepKind {
+  return Object.hasOwn(stepKinds, kind ?? '');
+}
+
+/** The kinds of the other values that steps save. */
+export const recordKinds = {
+  /** A step that has begun and not ended: its tries so far. */
+  try: 'try',
+  /** A failure that the handler has gone on from. */
+  failure: 'failure',
+  /** Outcomes or a message that do not fit into the step's own record. */
+  part: 'part',
+} as const;
+
+export function failureName(step: string, use: number): string {
+  return `${step} (failure ${use})`;
+}
+
+function receiveSummary({ value, line, isOpen, isEarlier }: ShownRecord): string {
+  if (isOpen) return '';
+  if (!isEarlier) return line;
+  if (!isRecord(value)) return line.replace(/^\{"message":/, '');
+  if (value['isTimedOut'] === true) return 'timed out';
+  return 'part' in value ? 'a large message' : JSON.stringify(value['message'] ?? null);
+}

@@ -1,0 +1,248 @@
+/**
+ * Arranges a task's saved values as steps with times, and its children by the step that started them. The command, MCP and the
+ * console share it. The records that it reads are written in `src/sdk/steps/`; any task may save other shapes, so none is trusted.
+ */
+import { getOrMake } from '../../lib/get-or-make.ts';
+import { isRecord } from '../base/fields.ts';
+import type { JournalMark } from './workflows-model.ts';
+import { isStepKind, recordKinds, stepKinds } from './step-kinds.ts';
+
+/** Enough of a value for one line, and for the leading fields of a wait's record. */
+export const OUTLINE_PREVIEW_LENGTH = 200;
+
+interface Valued {
+  readonly value: unknown;
+  readonly preview?: { readonly text: string };
+}
+
+interface Saved extends Valued {
+  readonly name: string;
+  readonly kind: string | null;
+  readonly at: number;
+  readonly tookMs: number | null;
+  /** Absent, like the next fields, in a record without a journal entry. */
+  readonly startedAt?: number | undefined;
+  readonly endedAt?: number | null | undefined;
+  readonly tries?: number | undefined;
+  readonly step?: string | undefined;
+  readonly mark?: JournalMark | undefined;
+}
+
+interface Owner {
+  readonly status: string;
+  readonly endedAt: number | null;
+}
+
+/** `woken`: the task runs again, and saves the end of the wait with its next step. `unfinished`: the task ended first. */
+export const stepStates = ['done', 'failed', 'waiting', 'woken', 'unfinished'] as const;
+
+export interface WorkflowStep {
+  readonly name: string;
+  readonly kind: string;
+  readonly isWait: boolean;
+  readonly state: (typeof stepStates)[number];
+  /** Ledger time. For a finished `ask` or `receive` without a journal entry, it is an estimate. */
+  readonly startedAt: number;
+  /** So far, unless it is done. Null for a value that has no duration. */
+  readonly tookMs: number | null;
+  /** Its result, in one line. */
+  readonly summary: string;
+}
+
+const markTexts: Readonly<Record<JournalMark, string>> = {
+  timedOut: 'timed out',
+  cancelled: 'cancelled',
+  withdrawn: 'withdrawn',
+  refused: 'refused by its schema',
+  dropped: 'left open by the handler',
+  dormant: 'no longer asked for',
+};
+
+function isWait(kind: string | null): boolean {
+  return isStepKind(kind) && stepKinds[kind].isWait;
+}
+
+/** In the order of their first save, without the parts that hold large values. */
+export function stepsOf(saved: readonly Saved[], owner: Owner, now: number): WorkflowStep[] {
+  const steps: WorkflowStep[] = [];
+  const failed = new Set(
+    saved.flatMap(({ kind, step, startedAt }) =>
+      kind === recordKinds.failure ? `${startedAt ?? 0} ${step ?? ''}` : [],
+    ),
+  );
+  // The record of a step's tries stays behind when its failure is stored.
+  const isShown = ({ kind, name, startedAt }: Saved): boolean =>
+    kind !== recordKinds.part && !(kind === recordKinds.try && failed.has(`${startedAt ?? 0} ${name}`));
+  for (const each of saved.filter(isShown).toReversed()) {
+    const kind =
+      each.kind === recordKinds.try || each.kind === recordKinds.failure ? 'step' : (each.kind ?? 'save');
+    const times = timesOf(each, owner, { now: owner.endedAt ?? now, nextAt: steps.at(-1)?.startedAt });
+    const isOpen = times.state !== 'done' && times.state !== 'failed';
+    steps.push({
+      name: each.name,
+      kind,
+      isWait: isWait(kind),
+      ...times,
+      summary: summaryOf(each, kind, isOpen),
+    });
+  }
+  return steps.toReversed();
+}
+
+function timesOf(
+  saved: Saved,
+  { status, endedAt }: Owner,
+  { now, nextAt = Infinity }: { readonly now: number; readonly nextAt: number | undefined },
+): Pick<WorkflowStep, 'state' | 'startedAt' | 'tookMs'> {
+  const { kind, at, tookMs } = saved;
+  const open = (startedAt: number): ReturnType<typeof timesOf> => ({
+    state: endedAt !== null ? 'unfinished' : status === 'suspended' ? 'waiting' : 'woken',
+    startedAt,
+    tookMs: Math.max(0, now - startedAt),
+  });
+  if (saved.startedAt !== undefined) {
+    const { startedAt, mark } = saved;
+    if (mark === 'dropped' || mark === 'dormant') return { state: 'unfinished', startedAt, tookMs: null };
+    const hasFailed =
+      kind === recordKinds.failure ||
+      mark === 'refused' ||
+      (kind === 'call' && valueLine(saved).includes('"failure":{"id"'));
+    const state = mark === 'cancelled' || mark === 'withdrawn' ? 'unfinished' : hasFailed ? 'failed' : 'done';
+    if (saved.endedAt !== null) return { state, startedAt, tookMs };
+    // The end of a sleep is saved only with the next step.
+    if (kind !== 'sleep') return open(startedAt);
+  }
+  if (kind === 'sleep' && tookMs !== null) {
+    const until = numberIn(saved, 'until') ?? at + tookMs;
+    const startedAt = until - tookMs;
+    return until > now ? open(startedAt) : { state: 'done', startedAt, tookMs };
+  }
+  if (!isWait(kind)) return { state: 'done', startedAt: at - (tookMs ?? 0), tookMs };
+  const since = numberIn(saved, 'since');
+  if (tookMs === null) return open(since ?? at);
+  // The end of a wait is saved with the next step, which may have run for long.
+  return { state: 'done', startedAt: since ?? Math.min(at, nextAt) - tookMs, tookMs };
+}
+
+function summaryOf(saved: Saved, kind: string, isOpen: boolean): string {
+  const { value, mark, tries = 0 } = saved;
+  const line = valueLine(saved);
+  if (mark !== undefined && mark !== 'refused') return markTexts[mark];
+  const record = {
+    value,
+    line,
+    isOpen,
+    isEarlier: saved.startedAt === undefined,
+    numberIn: (field: 'count') => numberIn(saved, field),
+  };
+  const result =
+    saved.kind === recordKinds.failure
+      ? failureLine(line)
+      : isStepKind(kind)
+        ? stepKinds[kind].summary(record)
+        : line;
+  const notes = [
+    mark === undefined ? '' : markTexts[mark],
+    tries > (isOpen ? 0 : 1) ? `${tries} ${tries === 1 ? 'try' : 'tries'}` : '',
+    result,
+  ];
+  return notes.filter((each) => each !== '').join(': ');
+}
+
+/** A stored error's message comes early in its record, so a preview has its beginning. */
+function failureLine(line: string): string {
+  const text = /"message":"((?:[^"\\\p{Cc}]|\\u[\da-f]{4}|\\["\\/bfnrt])*)/u.exec(line)?.[1];
+  return text === undefined ? line : (JSON.parse(`"${text}"`) as string);
+}
+
+/** A value as JSON, or its preview. Empty for null. */
+export function valueLine({ value, preview }: Valued): string {
+  if (preview !== undefined) return `${preview.text}…`;
+  return value === null || value === undefined ? '' : JSON.stringify(value);
+}
+
+/** A numeric field of a wait's record. These fields come first, so a preview has them too. */
+function numberIn(
+  { value, preview }: Valued,
+  field: 'since' | 'until' | 'count' | 'submitted',
+): number | null {
+  const text = preview === undefined ? undefined : new RegExp(`"${field}":([\\d.]+)`).exec(preview.text)?.[1];
+  const found = isRecord(value) ? value[field] : Number(text);
+  return typeof found === 'number' && Number.isFinite(found) ? found : null;
+}
+
+interface Child {
+  readonly key: string;
+  readonly status: string;
+}
+
+export interface ChildGroup<Member> {
+  readonly name: string;
+  /** In the order of the list that `call` was given. */
+  readonly members: readonly Member[];
+  readonly byStatus: Readonly<Record<string, number>>;
+  /** Children that the step has submitted and the task no longer lists. */
+  readonly unlisted: number;
+}
+
+/** Groups the keys `name[0]`, `name[1]` … under `name`, in the order of the steps. */
+export function childGroupsOf<Member extends Child>(
+  children: readonly Member[],
+  saved: readonly (Valued & Pick<Saved, 'name' | 'kind'>)[],
+): ChildGroup<Member>[] {
+  const steps = new Map(saved.map((each) => [each.name, each]));
+  const groups = new Map<string, { readonly index: number; readonly child: Member }[]>();
+  for (const { name, kind } of saved) if (kind === 'call' || kind === 'ask') groups.set(name, []);
+  for (const child of children) {
+    const indexed = groups.has(child.key) ? null : /^(.+)\[(\d+)\]$/s.exec(child.key);
+    getOrMake(groups, indexed?.[1] ?? child.key, () => []).push({ index: Number(indexed?.[2] ?? 0), child });
+  }
+  return [...groups]
+    .filter(([, listed]) => listed.length > 0)
+    .map(([name, listed]) => {
+      const members = listed.toSorted((a, b) => a.index - b.index).map(({ child }) => child);
+      const step = steps.get(name);
+      const submitted = step?.kind === 'call' ? (numberIn(step, 'submitted') ?? 0) : 0;
+      return {
+        name,
+        members,
+        byStatus: byStatusOf(members),
+        unlisted: Math.max(0, submitted - members.length),
+      };
+    });
+}
+
+export function byStatusOf(children: readonly Child[]): Record<string, number> {
+  const counts: Record<string, number> = {};
+  for (const { status } of children) counts[status] = (counts[status] ?? 0) + 1;
+  return counts;
+}
+
+const urgency: Readonly<Record<string, number>> = { failed: 0, cancelled: 2, completed: 3 };
+
+/** At most `count` children, in their order. Failed ones are chosen first, then open ones. */
+export function notableOf<Member extends Child>(children: readonly Member[], count: number): Member[] {
+  const ranked = children.toSorted((a, b) => (urgency[a.status] ?? 1) - (urgency[b.status] ?? 1));
+  const chosen = new Set(ranked.slice(0, count));
+  return children.filter((child) => chosen.has(child));
+}
+
+/** Leaves out the ends of children, which are shown with the children. A failed task keeps the first, since a retry can discard it. */
+export function listedMessages<Message extends { readonly kind: string }>(workflow: {
+  readonly status: string;
+  readonly messages: readonly Message[];
+}): Message[] {
+  const { status, messages } = workflow;
+  return messages.filter(({ kind }, index) => kind === 'sent' || (index === 0 && status === 'failed'));
+}
+
+/** `closed`, `end of scan[3]`, `decision on may` */
+export function messageLabel(message: {
+  readonly kind: string;
+  readonly type: string | null;
+  readonly key: string | null;
+}): string {
+  const { kind, type, key } = message;
+  if (kind === 'sent') return type ?? 'no type';
+  return `${kind === 'vote' ? 'decision on' : 'end of'} ${key ?? ''}`;
+}

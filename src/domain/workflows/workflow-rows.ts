@@ -1,0 +1,86 @@
+/** The snapshot row of a task's durable state. It omits the totals, which follow from the rest. */
+import { column, rowOf, type Column, type RowCodec } from '../base/rows.ts';
+import type { Parent } from '../base/events.ts';
+import { Fields } from '../base/fields.ts';
+import { endStatuses, proposalStatuses } from '../base/statuses.ts';
+import {
+  totalsOf,
+  type Child,
+  type DurableData,
+  type StoredValue,
+  type StoredMessage,
+  type Totals,
+} from './workflow-state.ts';
+
+export const parentRow = rowOf<Parent>('a parent', {
+  id: column.text(),
+  key: column.text(),
+  level: column.count,
+  cancellable: column.added(),
+});
+
+const valueRow = rowOf<StoredValue>('a saved value', {
+  name: column.text(),
+  value: column.opaque(),
+  kind: column.optionalText,
+  tookMs: { write: (ms) => ms ?? null, read: (fields) => fields.numberOrNull() ?? undefined },
+  at: column.number,
+  journal: column.added(),
+});
+
+const childRow = rowOf<Child>('a child', {
+  key: column.text(),
+  kind: column.oneOf(['child', 'vote']),
+  id: column.text(),
+  type: column.text(),
+  status: column.oneOf([...endStatuses, ...proposalStatuses]),
+  message: column.numberOrNull,
+  cancellable: column.added(),
+});
+
+/** Messages are immutable and of several shapes, so they are stored as they are. */
+function messageIn(value: unknown): StoredMessage {
+  const field = Fields.named(value, 'a message');
+  field('kind').oneOf(['sent', 'child', 'vote', 'started']);
+  field('number').count();
+  field('at').number();
+  return value as StoredMessage;
+}
+
+function mapColumn<Key, T>(
+  keyOf: (record: T) => Key,
+  { write, read }: { readonly write: (record: T) => unknown; readonly read: (row: unknown) => T },
+): Column<Map<Key, T>> {
+  return {
+    write: (records) => Array.from(records.values(), (record) => write(record)),
+    read: (fields) => new Map(fields.list(read).map((record) => [keyOf(record), record])),
+  };
+}
+
+const storedRow = rowOf<Omit<DurableData, keyof Totals>>('the durable state of a task', {
+  saved: mapColumn(({ name }) => name, valueRow),
+  mailbox: mapColumn(({ number }: StoredMessage) => number, { write: (message) => message, read: messageIn }),
+  children: mapColumn(({ key }) => key, childRow),
+  past: column.rows(childRow),
+  numbered: column.count,
+  shown: column.count,
+  commit: column.count,
+  passedOn: column.count,
+  wokenAt: column.number,
+  wake: column.opaque(),
+  note: column.textOrNull(),
+  states: column.texts,
+  late: column.added(),
+  cleanupMs: column.added(),
+  cleanup: column.added(),
+  predecessor: column.added(),
+  successor: column.added(),
+});
+
+export const durableRow: RowCodec<DurableData> = {
+  write: storedRow.write,
+  read: (row) => {
+    const stored = storedRow.read(row);
+    return Object.assign(stored, totalsOf(stored));
+  },
+};

@@ -1,0 +1,329 @@
+/**
+ * What a task that waits keeps between its attempts: saved values, a mailbox and children. The functions here are the only ones that
+ * change the three collections. Each keeps the totals up to date in constant time.
+ */
+import type { TaskError } from '../base/events.ts';
+import type { ProposalId, TaskId } from '../base/ids.ts';
+import type { endStatuses } from '../base/statuses.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import type { ProposalOutcome } from '../base/proposal.ts';
+import type { StoredBallot } from './ask-ballots.ts';
+import { ENDED_CHILDREN_KEPT } from '../base/workflow-bounds.ts';
+import type { JournalEntry, NamedValue, Start, WakeCondition } from './workflows-model.ts';
+import type { Cleanup } from './lifetime-model.ts';
+
+export interface StoredValue extends NamedValue {
+  /** Ledger time at which it was saved. */
+  readonly at: number;
+}
+
+interface Stored {
+  /** From 1 within a task. */
+  readonly number: number;
+  /** Ledger time at which it was first stored. */
+  readonly at: number;
+}
+
+export interface SentMessage extends Stored {
+  readonly kind: 'sent';
+  readonly type: string | null;
+  readonly data: unknown;
+  readonly start?: Start;
+  /** The sender's version of the task's type, if it is above 1. Format 4. */
+  readonly version?: number;
+}
+
+export interface ChildMessage extends Stored {
+  readonly kind: 'child';
+  readonly key: string;
+  readonly id: TaskId;
+  readonly status: (typeof endStatuses)[number];
+  readonly result?: unknown;
+  readonly error?: TaskError;
+}
+
+export interface VoteMessage extends Stored {
+  readonly kind: 'vote';
+  readonly key: string;
+  readonly id: ProposalId;
+  readonly status: ProposalOutcome;
+  /** Format 4. */
+  readonly ballots?: readonly StoredBallot[];
+}
+
+/** The id of a task that was started without a parent. */
+export interface StartedMessage extends Stored {
+  readonly kind: 'started';
+  readonly key: string;
+  readonly id: TaskId;
+}
+
+export type StoredMessage = SentMessage | ChildMessage | VoteMessage | StartedMessage;
+
+/** Whether the message reports the end of a child or vote. */
+export function isEnd(message: StoredMessage): message is ChildMessage | VoteMessage {
+  return message.kind === 'child' || message.kind === 'vote';
+}
+
+/** A child task or a vote. */
+export interface Child {
+  readonly key: string;
+  readonly kind: 'child' | 'vote';
+  readonly id: TaskId | ProposalId;
+  readonly type: string;
+  readonly status: 'open' | ChildMessage['status'] | ProposalOutcome;
+  /** Number of the message that reports its end, or null if there is none. */
+  readonly message: number | null;
+  /** It is not cancelled when the task begins to clean up. Format 4. */
+  readonly cancellable?: false;
+}
+
+/** Totals that follow from the collections. */
+export interface Totals {
+  /** Bytes of the saved values, and of the results and errors in unread messages. */
+  savedBytes: number;
+  /** Unread messages that were sent. */
+  sent: number;
+  sentBytes: number;
+  /** Open children and votes. */
+  open: number;
+  /** Saved values that have a `journal`, and `started` messages. */
+  journaled: number;
+  /** Unread messages that have a `version`. */
+  versioned: number;
+  /** Bytes of names, keys and fixed fields. */
+  otherBytes: number;
+}
+
+/** The records in the collections are immutable. */
+export interface DurableData extends Totals {
+  readonly saved: Map<string, StoredValue>;
+  /** Unread messages by number, in ledger order. */
+  readonly mailbox: Map<number, StoredMessage>;
+  /** By key: the children and votes that are open, or whose end is unread. */
+  readonly children: Map<string, Child>;
+  /** The latest of the others, oldest first. */
+  past: readonly Child[];
+  /** Number of the latest message. */
+  numbered: number;
+  /** Number of the latest message that the latest attempt is shown. */
+  shown: number;
+  /** The latest attempt's last recorded commit, or 0. */
+  commit: number;
+  /** Unread messages that went to the next task of its name. */
+  passedOn: number;
+  /** Ledger time at which it was last woken, or 0. */
+  wokenAt: number;
+  /** Null unless the task is suspended. */
+  wake: WakeCondition | null;
+  note: string | null;
+  states: readonly string[];
+  /** A step that a branch reached too late, and the latest attempt at that time. The attempt after that one waits for it. Format 4. */
+  late?: { readonly name: string; readonly attempt: number };
+  /** How long the task may clean up when it is cancelled or expires. Format 4, like the fields below. */
+  cleanupMs?: number;
+  /** Set from the start of its cleanup. */
+  cleanup?: Cleanup;
+  /** The task that it continues, and the one that continues it. */
+  predecessor?: TaskId;
+  successor?: TaskId;
+}
+
+/** Fixed overhead in a snapshot. */
+const DURABLE_BYTES = 40;
+const VALUE_BYTES = 30;
+const JOURNAL_BYTES = 60;
+const MESSAGE_BYTES = 50;
+const CHILD_BYTES = 50;
+
+const none: readonly never[] = [];
+
+export function emptyDurable(): DurableData {
+  return {
+    saved: new Map(),
+    mailbox: new Map(),
+    children: new Map(),
+    past: none,
+    numbered: 0,
+    shown: 0,
+    commit: 0,
+    passedOn: 0,
+    wokenAt: 0,
+    wake: null,
+    note: null,
+    states: none,
+    savedBytes: 0,
+    sent: 0,
+    sentBytes: 0,
+    open: 0,
+    journaled: 0,
+    versioned: 0,
+    otherBytes: 0,
+  };
+}
+
+export function copyOfDurable(durable: DurableData): DurableData {
+  const { saved, mailbox, children } = durable;
+  return { ...durable, saved: new Map(saved), mailbox: new Map(mailbox), children: new Map(children) };
+}
+
+export function durableBytes(durable: DurableData): number {
+  const { savedBytes, sentBytes, otherBytes, wake, note, states, cleanup, predecessor, successor } = durable;
+  const lifetime = valueBytes(cleanup) + valueBytes(predecessor) + valueBytes(successor);
+  const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states);
+  return DURABLE_BYTES + savedBytes + sentBytes + otherBytes + standing + lifetime;
+}
+
+/** Whether an open task has been told to end: its handler must stop, or it is cleaning up. */
+export function isStopping(task: { readonly status: string; readonly durable?: DurableData }): boolean {
+  return task.status === 'cancelling' || task.durable?.cleanup !== undefined;
+}
+
+/** Messages that were sent to the task and that it has not read. */
+export function unreadOf(durable: DurableData | undefined): number {
+  return durable === undefined ? 0 : durable.sent + durable.passedOn;
+}
+
+/** Bytes of the values in a message. */
+export function contentBytes(message: StoredMessage): number {
+  if (message.kind === 'sent') return valueBytes(message.data) + valueBytes(message.start);
+  if (message.kind === 'child') return valueBytes(message.result) + valueBytes(message.error);
+  return message.kind === 'vote' && message.ballots !== undefined ? valueBytes(message.ballots) : 0;
+}
+
+export function setValue(durable: DurableData, value: StoredValue): void {
+  const before = durable.saved.get(value.name);
+  if (before !== undefined) countValue(durable, before, -1);
+  durable.saved.set(value.name, value);
+  countValue(durable, value, 1);
+}
+
+export function removeValue(durable: DurableData, value: StoredValue): void {
+  durable.saved.delete(value.name);
+  countValue(durable, value, -1);
+}
+
+export function addMessage(durable: DurableData, message: StoredMessage): void {
+  durable.mailbox.set(message.number, message);
+  durable.numbered = message.number;
+  countMessage(durable, message, 1);
+}
+
+/** Makes messages unread again. Agents report their numbers, so one that the task never had, or still has, is ignored. */
+export function restoreMessages(durable: DurableData, messages: readonly SentMessage[]): void {
+  if (messages.length === 0) return;
+  const { mailbox, numbered } = durable;
+  for (const message of messages) {
+    if (message.number < 1 || message.number > numbered || mailbox.has(message.number)) continue;
+    mailbox.set(message.number, message);
+    countMessage(durable, message, 1);
+  }
+  const sorted = [...mailbox.values()].sort((a, b) => a.number - b.number);
+  mailbox.clear();
+  for (const message of sorted) mailbox.set(message.number, message);
+}
+
+/** Takes back the unread end of a child. */
+export function reopenChild(durable: DurableData, child: Child, end: ChildMessage): void {
+  durable.mailbox.delete(end.number);
+  countMessage(durable, end, -1);
+  setChild(durable, { ...child, status: 'open', message: null });
+}
+
+/** Removes a message. If it reports an end, the key is free again. */
+export function removeMessage(durable: DurableData, message: StoredMessage): void {
+  durable.mailbox.delete(message.number);
+  countMessage(durable, message, -1);
+  const child = isEnd(message) ? durable.children.get(message.key) : undefined;
+  if (child !== undefined) retireChild(durable, child);
+}
+
+/** Lowers the version of the unread messages that have a higher one. */
+export function lowerMessages({ mailbox }: DurableData, version: number): void {
+  for (const message of mailbox.values())
+    if (message.kind === 'sent' && (message.version ?? 0) > version)
+      mailbox.set(message.number, { ...message, version });
+}
+
+export function setChild(durable: DurableData, child: Child): void {
+  const before = durable.children.get(child.key);
+  if (before !== undefined) countChild(durable, before, -1);
+  durable.children.set(child.key, child);
+  countChild(durable, child, 1);
+}
+
+/** Moves a child that is no longer open to `past`. */
+export function retireChild(durable: DurableData, child: Child): void {
+  durable.children.delete(child.key);
+  const [oldest] = durable.past;
+  if (oldest !== undefined && durable.past.length >= ENDED_CHILDREN_KEPT) countChild(durable, oldest, -1);
+  durable.past = [...durable.past.slice(1 - ENDED_CHILDREN_KEPT), child];
+}
+
+/** Recomputes the totals from the collections. */
+export function totalsOf({ saved, mailbox, children, past }: Omit<DurableData, keyof Totals>): Totals {
+  const totals = { savedBytes: 0, sent: 0, sentBytes: 0, open: 0, journaled: 0, versioned: 0, otherBytes: 0 };
+  for (const value of saved.values()) countValue(totals, value, 1);
+  for (const message of mailbox.values()) countMessage(totals, message, 1);
+  for (const child of children.values()) countChild(totals, child, 1);
+  for (const child of past) countChild(totals, child, 1);
+  return totals;
+}
+
+type Sign = 1 | -1;
+
+function countValue(totals: Totals, { name, value, journal }: StoredValue, sign: Sign): void {
+  totals.savedBytes += sign * valueBytes(value);
+  totals.otherBytes += sign * (VALUE_BYTES + valueBytes(name) + journalBytes(journal));
+  if (journal !== undefined) totals.journaled += sign;
+}
+
+export function journalBytes(journal: JournalEntry | undefined): number {
+  if (journal === undefined) return 0;
+  const { of, beside, message } = journal;
+  const read = message === undefined ? 0 : MESSAGE_BYTES + valueBytes(message.type);
+  return JOURNAL_BYTES + valueBytes(of) + valueBytes(beside) + read;
+}
+
+function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void {
+  const isSent = message.kind === 'sent';
+  totals[isSent ? 'sentBytes' : 'savedBytes'] += sign * contentBytes(message);
+  totals.otherBytes += sign * (MESSAGE_BYTES + valueBytes(isSent ? message.type : message.key));
+  if (isSent) totals.sent += sign;
+  if (message.kind === 'started') totals.journaled += sign;
+  if (isSent && message.version !== undefined) totals.versioned += sign;
+}
+
+function countChild(totals: Totals, { key, type, status }: Child, sign: Sign): void {
+  totals.otherBytes += sign * (CHILD_BYTES + valueBytes(key) + type.length);
+  if (status === 'open') totals.open += sign;
+}
+
+/** Whether this message is a reason to wake the task now. */
+export function wakes({ wake, open }: DurableData, message: StoredMessage): boolean {
+  if (wake === null) return false;
+  if (message.kind === 'started') return true;
+  const { children = 'any' } = wake;
+  if (message.kind !== 'sent') return children === 'any' || (children === 'all' && open === 0);
+  return wakesFor(wake, message.type);
+}
+
+/** Whether a sent message of this type meets the condition. */
+export function wakesFor({ messages = 'any' }: WakeCondition, type: string | null): boolean {
+  return messages === 'any' || (type !== null && messages.includes(type));
+}
+
+/** The first message that wakes the task among those that its latest attempt was not shown. */
+export function wakingMessage(durable: DurableData): StoredMessage | undefined {
+  for (let number = durable.shown + 1; number <= durable.numbered; number += 1) {
+    const message = durable.mailbox.get(number);
+    if (message !== undefined && wakes(durable, message)) return message;
+  }
+  return undefined;
+}
+
+/** The unread messages that go to the next task of the same name, oldest first. */
+export function messagesToPassOn(durable: DurableData | undefined): SentMessage[] {
+  const messages = [...(durable?.mailbox.values() ?? [])];
+  return messages.filter((each): each is SentMessage => each.kind === 'sent' && each.start !== undefined);
+}

@@ -1,0 +1,183 @@
+/**
+ * The events of tasks that wait, and the part of their state that is not in a task. What a task saved and was sent is in
+ * `Task.durable` (`durable.ts`).
+ */
+import { defineModel } from '../base/feature-model.ts';
+import { column, rowOf } from '../base/rows.ts';
+import { orderedSet, recordMap } from '../base/state-parts.ts';
+import type { ProposalId, TaskId } from '../base/ids.ts';
+
+/** What wakes a suspended task. Only messages that its last attempt was not shown count. */
+export interface WakeCondition {
+  /** Ledger time. */
+  readonly at?: number;
+  /** Sent messages, by their type. Default `any`. */
+  readonly messages?: 'any' | readonly string[];
+  /** The ends of children and votes. Default `any`; `all` waits until none is open. */
+  readonly children?: 'any' | 'all' | 'none';
+}
+
+export interface NamedValue {
+  readonly name: string;
+  /** In its stored form, which the domain treats as opaque. */
+  readonly value: unknown;
+  readonly kind?: string;
+  readonly tookMs?: number;
+  /** Format 4. */
+  readonly journal?: JournalEntry;
+}
+
+/** A saved value's place in the history of its workflow, which replay and repair follow. */
+export interface JournalEntry {
+  /** The highest `order` that the handler had been given when the work began. */
+  readonly after: number;
+  /** Position of the work's end among the task's ends, from 1. There may be gaps. Absent while the work is open. */
+  readonly order?: number;
+  /** The step that this failure, part or inner step belongs to. */
+  readonly of?: string;
+  /** The sent message that the work has read. The value is its data. */
+  readonly message?: { readonly number: number; readonly at: number; readonly type: string | null };
+  /** Ledger time. */
+  readonly startedAt?: number;
+  /** Only if the step was tried more than once, or is to be. */
+  readonly tries?: number;
+  /** The oldest step that was still running at this end. */
+  readonly beside?: string;
+  /** The step ran inside the one that `of` names. */
+  readonly isInner?: true;
+  /** The result holds stored errors. */
+  readonly hasErrors?: true;
+  /** Why the work has no result. */
+  readonly mark?: JournalMark;
+}
+
+/**
+ * - `timedOut`, `cancelled`, `withdrawn`: a wait ended by its timeout, the task's cancellation or its signal.
+ * - `refused`: the schema refused the message or result.
+ * - `dropped`: it was still open when the handler returned.
+ * - `dormant`: the handler no longer asks for this open wait.
+ */
+export type JournalMark = (typeof journalMarks)[number];
+export const journalMarks = ['timedOut', 'cancelled', 'withdrawn', 'refused', 'dropped', 'dormant'] as const;
+
+/** A `TaskRequest`, from which a message starts a task. Only its payload is read when events are applied. */
+export interface Start {
+  readonly payload: unknown;
+}
+
+/** `name`: the task waited for the previous holder of its name. `cleanup`: it was cancelled or has expired. */
+export type WakeCause = (typeof wakeCauses)[number];
+export const wakeCauses = ['time', 'message', 'child', 'name', 'cleanup'] as const;
+
+type OfAttempt = { readonly id: TaskId; readonly attempt: number };
+
+export interface DurableEvents {
+  /** The changes of one report that concern the task itself. Its children and messages follow in the same entry. */
+  'task.saved': OfAttempt & {
+    /** Only if the attempt continues. */
+    readonly commit?: number;
+    readonly values?: readonly NamedValue[];
+    /** Numbers of the messages that were read. */
+    readonly read?: readonly number[];
+    /** Keys of the children and votes that the task gives up. */
+    readonly cancel?: readonly string[];
+    /** The proposals that were just opened for the task. */
+    readonly votes?: readonly {
+      readonly key: string;
+      readonly id: ProposalId;
+      readonly cancellable?: false;
+    }[];
+    /** The tasks that were just submitted for it without a parent. Each becomes a message. Format 4. */
+    readonly started?: readonly { readonly key: string; readonly id: TaskId }[];
+    /** Format 4. */
+    readonly cleanupMs?: number;
+    readonly note?: string;
+    readonly states?: readonly string[];
+    /** The attempt has fetched the messages up to this number, so they count as shown. Format 4. */
+    readonly shown?: number;
+    /** A branch reached this step after the attempt had suspended. The task wakes, and then waits for it. Format 4. */
+    readonly late?: string;
+  };
+  'task.suspended': OfAttempt & {
+    readonly wake: WakeCondition;
+    readonly note?: string;
+    /** The task began to clean up during this attempt, which did not learn of it. Format 4. */
+    readonly missedCleanup?: true;
+  };
+  'task.woken': { readonly id: TaskId; readonly cause: WakeCause };
+  /** A message was sent to the task. The ends of children and votes become messages without an event. */
+  'task.messaged': {
+    readonly id: TaskId;
+    readonly number: number;
+    readonly messageType: string | null;
+    readonly data: unknown;
+    /** If the task ends without reading the message, this starts its successor. */
+    readonly start?: Start;
+    /** The sender's version of the task's type, if it is above 1. Format 4. */
+    readonly version?: number;
+    /** The task that sent it, or the client's name if that is known. */
+    readonly from?: TaskId;
+    readonly by?: string;
+  };
+}
+
+/** The tasks of one type and name. */
+export interface NameRecord {
+  /** `nameKeyOf` the type and the name. */
+  readonly key: string;
+  /** The latest task to get the name. It holds the name until it completes or is cancelled. */
+  readonly latest: TaskId;
+  /** The task that waits for the holder's end. */
+  readonly next: TaskId | null;
+  /** When the first of the tasks was submitted that have replaced each other without beginning. */
+  readonly burstAt: number;
+}
+
+interface VoteOwner {
+  readonly proposal: ProposalId;
+  readonly task: TaskId;
+  readonly key: string;
+}
+
+export interface DurableState {
+  readonly names: Map<string, NameRecord>;
+  /** The open proposals whose decision a task awaits. */
+  readonly voteOwners: Map<ProposalId, VoteOwner>;
+  /** Suspended tasks that have a reason to wake. The leader wakes them before it sends its next entry. */
+  readonly waking: Set<TaskId>;
+  /** Open children and votes that their parent no longer wants. The leader cancels them likewise, over as many entries as it takes. */
+  readonly orphans: Set<TaskId | ProposalId>;
+}
+
+export const durableModel = defineModel<DurableEvents, DurableState>()({
+  format: 3,
+  events: {
+    'task.saved': { about: 'task', kind: 'task.saved' },
+    'task.suspended': { about: 'task', kind: 'task.suspended' },
+    'task.woken': { about: 'task', kind: 'task.woken' },
+    'task.messaged': { about: 'task', kind: 'task.messaged' },
+  },
+  state: {
+    names: recordMap({
+      keyOf: ({ key }) => key,
+      row: rowOf<NameRecord>('a name', {
+        key: column.text(),
+        latest: column.text(),
+        next: column.textOrNull(),
+        burstAt: column.number,
+      }),
+      copy: 'shared',
+    }),
+    voteOwners: recordMap({
+      keyOf: ({ proposal }) => proposal,
+      row: rowOf<VoteOwner>('the owner of a vote', {
+        proposal: column.text(),
+        task: column.text(),
+        key: column.text(),
+      }),
+      copy: 'shared',
+    }),
+    waking: orderedSet(),
+    orphans: orderedSet(),
+  },
+});

@@ -1,0 +1,346 @@
+/** Implements `DurableAttempt` for one running attempt, and holds back its last report until its commits are answered. */
+import { FIRST_VERSION, versionIn, type TypeVersions } from '../../domain/versions/versions.ts';
+import { ConclaveError, type Problem } from '../../domain/base/errors.ts';
+import { isStepKind, recordKinds } from '../../domain/workflows/step-kinds.ts';
+import type { Blame } from '../../domain/base/events.ts';
+import type { Clock, Random } from '../../ports.ts';
+import type { Cancellation, Changes, DurablePage, Message, Wake } from '../../wire/messages/workflows.ts';
+import { NEWS_CURSOR } from '../../wire/messages/workflows.ts';
+import { unpacked } from '../../wire/encoding/packed.ts';
+import type { AgentOutput, TryEnd } from '../output/agent-output.ts';
+import { CommitQueue } from './commit-queue.ts';
+import type { DurableAttempt, Interruption, SavedValue, Supervisor } from './workflow-attempt.ts';
+import type { HeldResults } from './held-results.ts';
+import { checkedWake, packedChanges } from './packed-changes.ts';
+import { fetchPages, type PageFetcherOptions } from './page-fetcher.ts';
+import type { AgentReport } from './reports.ts';
+import type { DurableControl, RunningAttempt } from './running-attempt.ts';
+import type { Shortage } from './shortage.ts';
+
+/** One object serves all attempts of an agent. */
+export interface DurableHost extends PageFetcherOptions {
+  readonly changesBytesMax: number;
+  readonly shortage: Shortage;
+  readonly output: Pick<AgentOutput, 'write' | 'addToLogTail' | 'settleWithheld' | 'tryEnded' | 'checkpoint'>;
+  readonly random: Random;
+  readonly held: HeldResults;
+  readonly versions?: TypeVersions;
+  /** This process's own estimate of ledger time, if it follows the ledger. */
+  readonly ledgerNow: () => number | null;
+  /** Time since the leader acknowledged that this agent is leaving; negative if it is not. */
+  readonly drainedMs: () => number;
+  readonly report: (report: AgentReport) => void;
+  /** Sends the attempt's last report and frees its slot. */
+  readonly end: (report: AgentReport) => void;
+  /** The report for a handler that threw this. */
+  readonly failure: (running: RunningAttempt, thrown: unknown) => AgentReport;
+}
+
+/** Pause before a commit is sent again that the leader refused for the time being. */
+const REFUSAL_RETRY_MS = 1_000;
+/** Longest time that a failure waits for steps that are still running, so that their results are not lost. */
+const UNFINISHED_MS_MAX = 10_000;
+/** A leaving agent starts steps for this long, so that short workflows finish. The rest of its grace is for the steps that run. */
+const HAND_BACK_AFTER_MS = 1_000;
+
+export class Durable implements DurableAttempt, DurableControl {
+  readonly at: number;
+  readonly generation: number;
+  readonly saved = new Map<string, SavedValue>();
+  readonly messages: Message[] = [];
+  readonly open = new Set<string>();
+  readonly version: number;
+  readonly startVersion: number;
+  readonly isLowered: boolean;
+  readonly charts: readonly string[];
+  readonly shown: number;
+  readonly late: string | null;
+  readonly format: number;
+  readonly reachableFormat: number;
+  readonly changesBytesMax: number;
+  isReplaying = false;
+  isEnding = false;
+  supervisor: Supervisor | null = null;
+  writer: DurableAttempt['writer'] = null;
+  runningSteps: DurableAttempt['runningSteps'] = null;
+  cancellation: Cancellation | null;
+  onCancellation: DurableAttempt['onCancellation'] = null;
+  readonly #running: RunningAttempt;
+  readonly #host: DurableHost;
+  readonly #commits: CommitQueue;
+  /** Ledger time when the attempt was accepted. */
+  readonly #acceptedAt: number;
+  readonly #ledgerClock: Clock;
+  #completion: Changes | null = null;
+  #blame: Blame | null = null;
+  /** The last report, while it waits for commits. */
+  #last: AgentReport | null = null;
+
+  constructor(running: RunningAttempt, host: DurableHost) {
+    const { id, attempt, assignment, sentAt } = running;
+    this.#running = running;
+    this.#host = host;
+    this.version = versionIn(host.versions, assignment.type);
+    this.startVersion = assignment.startVersion ?? FIRST_VERSION;
+    this.isLowered = assignment.isLowered === true;
+    this.charts = assignment.charts ?? [];
+    this.shown = assignment.durable?.shown ?? 0;
+    this.late = assignment.durable?.late ?? null;
+    this.format = running.formats.format ?? 0;
+    this.reachableFormat = running.formats.reachableFormat ?? this.format;
+    this.cancellation = assignment.durable?.cancellation ?? null;
+    this.changesBytesMax = host.changesBytesMax;
+    // A 0.2.0 leader sends no time. It also refuses every commit, so the wall clock is never stored.
+    this.#acceptedAt = assignment.durable?.now ?? sentAt ?? host.clock.wallNow();
+    this.#ledgerClock = host.clock.ledgerClock ?? host.clock;
+    this.at = assignment.durable?.at ?? this.#acceptedAt;
+    this.generation = assignment.durable?.generation ?? 0;
+    this.#commits = new CommitQueue({
+      shortage: host.shortage,
+      bytesMax: host.changesBytesMax,
+      saved: this.saved,
+      send: (commit, changes, output) =>
+        host.report({ kind: 'saved', id, attempt, commit, changes, ...(output && { output }) }),
+      retry: (again) => host.clock.setTimeout(again, REFUSAL_RETRY_MS),
+      onEmpty: () => this.#sendLast(),
+    });
+  }
+
+  load(input: DurablePage, run: () => void): void {
+    const running = this.#running;
+    const { id, attempt } = running;
+    this.#take(input);
+    if (input.next === undefined) {
+      run();
+      return;
+    }
+    fetchPages(this.#host, {
+      running,
+      cursor: input.next,
+      onPage: (page) => this.#take(page),
+      onDone: (isComplete) => (isComplete ? run() : this.#end({ kind: 'returned', id, attempt })),
+      onError: (error) => void this.fail(error),
+    });
+  }
+
+  #take({ saved, messages, open }: DurablePage): void {
+    for (const each of saved) {
+      this.saved.set(each.name, { ...each, value: unpacked(each.value), stored: each.value });
+      this.isReplaying ||= isStepKind(each.kind) || Object.hasOwn(recordKinds, each.kind ?? '');
+    }
+    for (const message of messages) this.messages.push(unpackedMessage(message));
+    for (const key of open) this.open.add(key);
+  }
+
+  fetchMessages(after: number): ReturnType<DurableAttempt['fetchMessages']> {
+    const news = { messages: [] as Message[], at: this.at };
+    return new Promise((resolve) => {
+      fetchPages(this.#host, {
+        running: this.#running,
+        cursor: `${NEWS_CURSOR}${after}`,
+        onPage: ({ messages }, now) => {
+          for (const message of messages) news.messages.push(unpackedMessage(message));
+          news.at = now ?? news.at;
+        },
+        // After a cancellation or a time limit, the handler still runs its `finally` blocks.
+        onDone: (isComplete) =>
+          isComplete || this.interruption?.isVisible === true ? resolve(news) : void this.handBack(),
+        onError: (error) => void this.fail(error),
+      });
+    });
+  }
+
+  reportLate(step: string): void {
+    const { id, attempt } = this.#running;
+    if (this.format > 0) this.#host.report({ kind: 'late', id, attempt, step });
+  }
+
+  now(): number {
+    // Both estimates lag, the first by as long as the assignment took to arrive.
+    const estimate = this.#acceptedAt + this.#ledgerClock.now() - this.#running.startedOnLedgerClock;
+    return Math.ceil(Math.max(this.at, estimate, this.#host.ledgerNow() ?? 0));
+  }
+
+  async commit(changes: Changes, isBarrier = false): Promise<void> {
+    const checkpoint = this.#host.output.checkpoint(this.#running);
+    try {
+      await this.#commits.add(packedChanges(changes), checkpoint?.output, isBarrier);
+    } catch (error) {
+      checkpoint?.undo();
+      throw error;
+    }
+  }
+
+  suspend(changes: Changes, wake: Wake): Promise<never> {
+    const { id, attempt } = this.#running;
+    try {
+      this.#end({ kind: 'suspended', id, attempt, changes: packedChanges(changes), wake: checkedWake(wake) });
+    } catch (error) {
+      return this.fail(error);
+    }
+    return forever();
+  }
+
+  completeWith(changes: Changes): void {
+    this.#completion = Object.keys(changes).length === 0 ? null : changes;
+  }
+
+  fail(error: unknown, blame?: Blame): Promise<never> {
+    if (this.isEnding) return forever();
+    if (blame !== undefined) this.blame(blame);
+    this.handlerEnded(this.#host.failure(this.#running, error));
+    return forever();
+  }
+
+  blame(blame: Blame): void {
+    // An empty blame tells the leader that none of the messages is at fault.
+    if (this.format > 0 && Object.keys(blame).length + this.messages.length > 0) this.#blame = blame;
+  }
+
+  get shouldHandBack(): boolean {
+    return this.#host.drainedMs() >= HAND_BACK_AFTER_MS;
+  }
+
+  handBack(): Promise<never> {
+    const { id, attempt } = this.#running;
+    this.handlerEnded({ kind: 'returned', id, attempt });
+    return forever();
+  }
+
+  settleWithheld(isNew: boolean): void {
+    this.#host.output.settleWithheld(this.#running, isNew && this.#running.isRevoked !== true);
+  }
+
+  tryEnded(token: object, end: TryEnd): void {
+    this.#host.output.tryEnded(this.#running, token, end);
+  }
+
+  get interruption(): Interruption | null {
+    return this.#running.interruption ?? null;
+  }
+
+  renewSignal(reason: Error): void {
+    const { abort, interruption } = this.#running;
+    if (interruption === undefined) this.#running.abort = null;
+    abort?.abort(reason);
+  }
+
+  afterMicrotasks(run: () => void): void {
+    const { clock } = this.#host;
+    if (clock.afterMicrotasks === undefined) clock.setTimeout(run, 0);
+    else clock.afterMicrotasks(run);
+  }
+
+  setTimer(ms: number, which: 'ledger' | 'local', run: () => void): () => void {
+    const clock = which === 'ledger' ? this.#ledgerClock : this.#host.clock;
+    const timer = clock.setTimeout(run, Math.max(0, ms));
+    return () => clock.clearTimeout(timer);
+  }
+
+  chance(): number {
+    return this.#host.random.next();
+  }
+
+  handlerEnded(report: AgentReport | null): void {
+    if (this.isEnding) return;
+    if (report === null) {
+      this.isEnding = true;
+      this.#commits.close(ended);
+      return;
+    }
+    if (report.kind === 'completed') {
+      this.#end(this.#withCompletion(report));
+      return;
+    }
+    const unfinished = this.interruption === null ? (this.supervisor?.unfinished() ?? null) : null;
+    if (unfinished === null) this.#end(report);
+    else this.#endAfter(unfinished, report);
+  }
+
+  answered(refusal: Problem | null): void {
+    this.#commits.answered(refusal);
+  }
+
+  cancelled(cancellation: Cancellation): void {
+    if (this.cancellation !== null) return;
+    this.cancellation = cancellation;
+    if (!this.isEnding) this.onCancellation?.();
+  }
+
+  close(reason: string): void {
+    this.#commits.close(
+      new ConclaveError('CONFLICT', `attempt ${this.#running.attempt} cannot save: ${reason}`),
+    );
+  }
+
+  #withCompletion(report: AgentReport & { readonly kind: 'completed' }): AgentReport {
+    if (this.#completion === null) return report;
+    try {
+      return { ...report, changes: packedChanges(this.#completion) };
+    } catch (error) {
+      return this.#host.failure(this.#running, error);
+    }
+  }
+
+  #endAfter(unfinished: Promise<void>, report: AgentReport): void {
+    const { clock } = this.#host;
+    this.isEnding = true;
+    const { signal } = (this.#running.abort ??= new AbortController());
+    let isOver = false;
+    const end = (): void => {
+      if (isOver) return;
+      isOver = true;
+      clock.clearTimeout(timer);
+      this.#hold(report);
+    };
+    const timer = clock.setTimeout(end, UNFINISHED_MS_MAX);
+    signal.addEventListener('abort', end);
+    unfinished.then(end, end);
+  }
+
+  #end(report: AgentReport): void {
+    if (this.isEnding) return;
+    this.isEnding = true;
+    this.#hold(report);
+  }
+
+  #hold(report: AgentReport): void {
+    const blame = this.#blame;
+    this.#last =
+      report.kind === 'failed' && blame !== null
+        ? { ...report, blame, isFinal: report.isFinal || blame.isStored === true }
+        : report;
+    if (this.#commits.isEmpty) this.#sendLast();
+  }
+
+  #sendLast(): void {
+    const report = this.#last;
+    if (report === null) return;
+    this.#last = null;
+    this.#commits.close(ended);
+    this.#host.end(this.#host.held.keep(report, this.#commits.unstored));
+    if (report.kind === 'completed' || (report.kind !== 'suspended' && this.supervisor === null)) return;
+    const reason = report.kind === 'suspended' ? suspended : ended;
+    this.#running.leftBecause = reason;
+    this.supervisor?.ended(reason);
+    this.#running.abort?.abort(reason);
+  }
+}
+
+/** Shared, because creating an error for every attempt would cost more than its commits. */
+const ended = new ConclaveError('CONFLICT', 'the attempt has ended, so it cannot save');
+const suspended = Object.assign(new Error('the task has suspended, and continues in another attempt'), {
+  name: 'Suspended',
+});
+
+/** A new promise each time: a shared one would keep every suspended handler in memory. */
+function forever(): Promise<never> {
+  return new Promise(() => undefined);
+}
+
+function unpackedMessage(message: Message): Message {
+  if (message.kind === 'sent') return { ...message, data: unpacked(message.data) };
+  return message.kind === 'child' && message.status === 'completed'
+    ? { ...message, result: unpacked(message.result ?? null) }
+    : message;
+}

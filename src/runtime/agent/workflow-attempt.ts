@@ -1,0 +1,135 @@
+/**
+ * The primitive under steps and statecharts: what an attempt was given, and how it saves and suspends. Values are plain here; the
+ * runtime checks and packs them.
+ */
+import type { JournalEntry } from '../../domain/workflows/workflows-model.ts';
+import type { Blame } from '../../domain/base/events.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import type { Cancellation, Changes, Message, Wake } from '../../wire/messages/workflows.ts';
+import type { TryEnd } from '../output/agent-output.ts';
+
+export interface SavedValue {
+  readonly value: unknown;
+  readonly kind?: string;
+  readonly journal?: JournalEntry;
+  /** The packed form, which a change to `value` does not affect. */
+  readonly stored: unknown;
+}
+
+/** The layer that runs a handler's steps, and so decides what the handler's end means. */
+export interface Supervisor {
+  /** Resolves with the task's result once the work that the handler left is done. Never settles if the attempt ends otherwise. */
+  returned(result: unknown): Promise<unknown>;
+  /** Must fail the attempt, unless it has ended. */
+  threw(thrown: unknown): void;
+  /** A failure or a hand-back is reported only when the returned work has settled, or after ten seconds. */
+  unfinished(): Promise<void> | null;
+  /** See `DurableAttempt.interruption`. */
+  aborted(reason: Error): void;
+  /** Nothing more of the attempt can be stored. */
+  ended(reason: Error): void;
+}
+
+/** Why the runtime has aborted an attempt's signal. */
+export interface Interruption {
+  readonly reason: Error;
+  /** The task was cancelled or ran too long, which its handler may see. Otherwise its agent is leaving, or has lost it. */
+  readonly isVisible: boolean;
+}
+
+/** `saved`, `messages` and `open` describe the task at the assignment. The attempt's own commits do not change them. */
+export interface DurableAttempt {
+  /** Ledger time of the assignment. Every message stored before it is in `messages`. */
+  readonly at: number;
+  /** Estimated ledger time, never before `at`. */
+  now(): number;
+  /** How often the task was retried with `from` or `fresh`. Steps that run again then get new keys. */
+  readonly generation: number;
+  readonly saved: ReadonlyMap<string, SavedValue>;
+  /** Unread messages, in ledger order. */
+  readonly messages: readonly Message[];
+  /** Number of the latest message that it is shown, read or not. */
+  readonly shown: number;
+  /** The later unread messages, and the ledger time up to which there are no others. Never settles if the attempt ends first. */
+  fetchMessages(after: number): Promise<{ readonly messages: readonly Message[]; readonly at: number }>;
+  /** The fleet's ledger format, or 0 if its leader runs release 0.3.0 or an earlier one. */
+  readonly format: number;
+  /** The format to which a commit could raise the fleet. */
+  readonly reachableFormat: number;
+  /** What an earlier attempt passed to `reportLate`, if this one must wait for it. */
+  readonly late: string | null;
+  /** Wakes the task after this attempt has suspended it, because a branch has reached a step since. */
+  reportLate(step: string): void;
+  /** Keys of the open children and votes. */
+  readonly open: ReadonlySet<string>;
+  /** This agent's version of the task's type. */
+  readonly version: number;
+  /** The version that first ran the task. */
+  readonly startVersion: number;
+  /** An operator has lowered the task's version, so this agent may continue from what a higher one stored. */
+  readonly isLowered: boolean;
+  /** Digests of the stored statecharts of the task's type. */
+  readonly charts: readonly string[];
+  /**
+   * Resolves when the ledger has the changes. Rejects with `INVALID`, `TOO_LARGE` or another refusal, with `CONFLICT` if the attempt
+   * is stale, and with `RetryLater` if a temporary refusal persists. `isBarrier`: later commits must not be stored without this one.
+   * After its `RetryLater` they get the same, and results of steps are held together with it.
+   */
+  commit(changes: Changes, isBarrier?: boolean): Promise<void>;
+  /** Ends the attempt and frees its slot. Never settles. A refusal fails the attempt with its error. */
+  suspend(changes: Changes, wake: Wake): Promise<never>;
+  /** Sets the changes that are stored with the result when the handler returns. */
+  completeWith(changes: Changes): void;
+  /** Ends the attempt as if the handler had thrown `error`, where the handler cannot catch it. Never settles. */
+  fail(error: unknown, blame?: Blame): Promise<never>;
+  /** Says what is at fault, for a handler that is about to throw. */
+  blame(blame: Blame): void;
+  /** The agent is leaving, and a step that starts now might not be saved in time. */
+  readonly shouldHandBack: boolean;
+  /** Ends the attempt without using a retry, so that another agent continues. Never settles. */
+  handBack(): Promise<never>;
+  readonly interruption: Interruption | null;
+  /** Aborts the handler's signal, and gives the context a new one. */
+  renewSignal(reason: Error): void;
+  /** See `Clock.afterMicrotasks`. */
+  afterMicrotasks(run: () => void): void;
+  /** Returns the function that stops the timer. A simulation skips idle time only on the ledger's clock. */
+  setTimer(ms: number, clock: 'ledger' | 'local', run: () => void): () => void;
+  /** A random number in [0, 1). */
+  chance(): number;
+  /** The handler has returned, thrown, suspended or failed. Nothing more may begin. */
+  readonly isEnding: boolean;
+  /** How many bytes of values and payloads one report can safely carry. A single value may be larger. */
+  readonly changesBytesMax: number;
+  supervisor: Supervisor | null;
+  /** Set once a task with `cleanupMs` is cleaning up: from the assignment, or when the leader's notice arrives. */
+  readonly cancellation: Cancellation | null;
+  /** Called when `cancellation` is set during the attempt. The runtime does not abort the handler's signal for it. */
+  onCancellation: (() => void) | null;
+  /** True while saved steps remain to be replayed. Output from outside a step is withheld then. */
+  isReplaying: boolean;
+  /** Publishes the withheld output if it `isNew`, and otherwise discards it because readers have it from an earlier attempt. */
+  settleWithheld(isNew: boolean): void;
+  /** Returns the token of the step's try that the calling code runs in, or null outside steps. */
+  writer: (() => object | null) | null;
+  /**
+   * `saved`: call just before the commit that stores the step's result or failure. `withdrawn`: the try failed and the step will be
+   * tried again, so readers discard its output. A try that never gets `saved` runs again in the next attempt.
+   */
+  tryEnded(token: object, end: TryEnd): void;
+  /** Returns the names of the steps that are running, for heartbeats. */
+  runningSteps: (() => readonly string[]) | null;
+}
+
+/** The same symbol in every copy of this package. */
+export const durableKey: unique symbol = Symbol.for('conclave.durable');
+
+/** The attempt behind a handler's second argument. It is created on first use. */
+export function durableOf(context: object): DurableAttempt {
+  const open = (context as { readonly [durableKey]?: () => DurableAttempt })[durableKey];
+  if (open !== undefined) return open();
+  throw new ConclaveError(
+    'INVALID',
+    'this handler needs the context that its agent passed; a wrapper must hand it on whole, as in { ...context }',
+  );
+}

@@ -1,0 +1,74 @@
+/** Builds the assignment of an attempt from its task. */
+import { emptyDurable } from '../../../domain/workflows/workflow-state.ts';
+import { given } from '../../../domain/base/fields.ts';
+import type { Attempt, FleetState, Task } from '../../../domain/base/state.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import { knownDigests } from '../../../domain/statecharts/decide-statecharts.ts';
+import type { Format } from '../../../wire/encoding/codec.ts';
+import { isLongPayload, type Assignment } from '../../../wire/messages/work.ts';
+import { encodedFor } from '../../../wire/encoding/packed.ts';
+import { pageOf } from './workflow-pages.ts';
+import type { DurableData } from '../../../domain/workflows/workflow-state.ts';
+import type { Cancellation } from '../../../wire/messages/workflows.ts';
+
+/** One work message while it is being composed. */
+export interface Draft {
+  readonly format: Format;
+  readonly state: FleetState;
+  /** Ledger time. */
+  readonly now: number;
+  /** Estimated size that one assignment with durable state may have, and that all of them may exceed only by the last. */
+  readonly bytesMax: number;
+  bytes: number;
+  /** The agent takes long payloads from its replica (`src/runtime/agent/replicated-payloads.ts`). */
+  readonly omitsPayloads: boolean;
+}
+
+/** `later`: the message has no room for this task's durable state. */
+export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assignment | 'later' {
+  const { spec, generation, versions } = task;
+  // A task that has saved nothing needs its generation too.
+  const durable = task.durable ?? (generation === undefined ? undefined : emptyDurable());
+  if (durable !== undefined && draft.bytes > draft.bytesMax) return 'later';
+  const { id, type, payload, target, priority, runTimeoutMs, traceparent, options } = spec;
+  const { format, now } = draft;
+  const isOmitted = draft.omitsPayloads && isLongPayload(payload);
+  const assignment: Assignment = {
+    id,
+    attempt: attempt.attempt,
+    fencingToken: attempt.fencingToken,
+    attemptToken: attempt.attemptToken,
+    type,
+    payload: isOmitted ? null : encodedFor(format, payload),
+    target,
+    priority,
+  };
+  if (isOmitted) assignment.isPayloadOmitted = true;
+  if (runTimeoutMs !== null) assignment.isTimed = true;
+  if (spec.tick !== undefined) assignment.tick = spec.tick;
+  if (traceparent !== undefined)
+    Object.assign(assignment, given({ traceparent, tracestate: options?.tracestate }));
+  if (options?.name !== undefined) assignment.name = options.name;
+  if (options?.group !== undefined) assignment.group = options.group;
+  if (spec.parent !== undefined) assignment.parent = spec.parent.id;
+  if (versions !== undefined) {
+    assignment.version = versions.ran;
+    if (versions.start !== null) assignment.startVersion = versions.start;
+    if (versions.loweredTo !== null) assignment.isLowered = true;
+  }
+  const charts = knownDigests(draft.state, type, now);
+  if (charts !== undefined) assignment.charts = charts;
+  if (durable === undefined) return assignment;
+  const payloadBytes = valueBytes(payload);
+  const { page, bytes } = pageOf(durable, { format, bytesMax: draft.bytesMax - payloadBytes });
+  draft.bytes += payloadBytes + bytes;
+  const { shown, late } = durable;
+  const cancellation = cancellationOf(durable);
+  const input = { at: attempt.assignedAt, now, shown, ...page, ...given({ generation, cancellation }) };
+  return Object.assign(assignment, { durable: late === undefined ? input : { ...input, late: late.name } });
+}
+
+/** What an agent is told of a task that is cleaning up. */
+export function cancellationOf({ cleanup }: DurableData): Cancellation | undefined {
+  return cleanup === undefined ? undefined : { at: cleanup.at, isExpiry: cleanup.expiry !== undefined };
+}

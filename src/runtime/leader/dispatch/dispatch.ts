@@ -1,0 +1,272 @@
+/**
+ * Sends the leader's messages to agents: assignments, aborts, notices of cleanups, vote requests and probes. Work is derived from committed state and
+ * resent until acknowledged, so a new leader only has to derive it again. Duplicates are harmless, because every item names its
+ * attempt and every message its target incarnation.
+ */
+import type { AttemptEnd, LedgerEvent } from '../../../domain/base/events.ts';
+import { isElector } from '../../../domain/votes/decide-proposals.ts';
+import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
+import { waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
+import { attemptKey, currentAttempt, isPresent, type Member } from '../../../domain/base/state.ts';
+import { contentTypes, encode, type Format } from '../../../wire/encoding/codec.ts';
+import {
+  NOT_ASSIGNED,
+  type InboxMessage,
+  type InboxReply,
+  type WorkMessage,
+} from '../../../wire/messages/work.ts';
+import type { Liveness } from '../watches/liveness.ts';
+import { askInbox, RESEND_MS, type InboxCaller, type InboxOutcome } from '../../messaging/inbox-call.ts';
+import { acknowledge, needsNotice, type Outbox } from './work-items.ts';
+import { composeWork, type ComposeOptions } from './work-message.ts';
+
+export interface DispatchOptions extends InboxCaller, Omit<ComposeOptions, 'bus'> {
+  /** Notified of how each inbox responds. */
+  readonly liveness: Pick<Liveness, 'answered' | 'unanswered' | 'unreachable'>;
+  /** An agent replied with a higher term, so ours may be over. */
+  readonly onHigherTerm: () => void;
+}
+
+const headers = { 'Content-Type': contentTypes.json };
+
+export class Dispatch {
+  readonly #options: DispatchOptions;
+  readonly #boxes = new Map<AgentId, Outbox>();
+  readonly #ready = new Set<AgentId>();
+  /** Agents being emptied for a task that must run alone. It is sent once nothing else runs there. */
+  readonly #emptied = new Set<AgentId>();
+  readonly #expected = new Map<TaskId, number>();
+  #isStopped = false;
+
+  constructor(options: DispatchOptions) {
+    this.#options = options;
+    for (const member of options.state.members.values()) this.#derive(member);
+    for (const proposal of options.state.proposals.values()) {
+      if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);
+    }
+  }
+
+  /** A committed event. Call `flush` after the last one of an entry. */
+  observe(event: LedgerEvent, sequence = Infinity): void {
+    switch (event.type) {
+      case 'task.assigned':
+        if (this.#expected.get(event.id) === event.attempt) this.#expected.delete(event.id);
+        this.#box(event.agent).assign.set(event.id, event.attempt);
+        break;
+      case 'member.joined':
+        this.#askForVotesOf(event.id);
+        this.#abortSurvivors(event.id);
+        break;
+      case 'task.cancelling':
+        this.#abortCurrent(event.id, 'cancelled');
+        break;
+      case 'task.cleanupStarted':
+        this.#tellCleanup(event.id);
+        break;
+      case 'task.attemptResumed':
+        // A cleanup that began later is told when its own event is committed.
+        if ((this.#options.state.tasks.get(event.id)?.durable?.cleanup?.sequence ?? Infinity) <= sequence)
+          this.#tellCleanup(event.id);
+        break;
+      case 'task.attemptFailed':
+      case 'task.failed':
+        if (event.lingers) this.#abortEnded(event.id, event.end);
+        break;
+      case 'proposal.opened':
+        this.#askForVotes(event.proposal.id);
+        break;
+      case 'member.left':
+      case 'member.died':
+        this.#boxes.delete(event.id);
+        break;
+      case 'member.removed':
+        this.tellUnknown(event.id, event.incarnation);
+        break;
+      default:
+        break;
+    }
+  }
+
+  /** Tells the agent to stop this attempt's handler. */
+  abort(agent: AgentId, attempt: { readonly id: string; readonly attempt: number }, reason: string): void {
+    this.#box(agent).abort.set(attemptKey(attempt.id, attempt.attempt), reason);
+  }
+
+  /** Tells an incarnation that it is not a member and must rejoin. Not retried: its next heartbeat triggers this again. */
+  tellUnknown(agent: AgentId, incarnation: string): void {
+    const { bus, subjects, term } = this.#options;
+    const none = { assign: [], abort: [], vote: [] };
+    const message: WorkMessage = { kind: 'work', term, to: incarnation, ...none, isUnknown: true };
+    bus.publish({ subject: subjects.inbox(agent), data: encode(message, 'json'), headers });
+  }
+
+  /** Notes an assignment that is decided but not yet committed. */
+  expect(task: TaskId, attempt: number): void {
+    this.#expected.set(task, attempt);
+  }
+
+  /** Whether the agent has acknowledged the assignment. */
+  isDelivered(agent: AgentId, task: TaskId): boolean {
+    return !this.#expected.has(task) && this.#boxes.get(agent)?.assign.has(task) !== true;
+  }
+
+  /** Whether the assignment is committed but not yet acknowledged. */
+  isUndelivered(agent: AgentId, task: TaskId): boolean {
+    return this.#boxes.get(agent)?.assign.has(task) === true;
+  }
+
+  /** Call when the agent has announced its maximum payload. Items held back until then go out with the next `flush`. */
+  release(id: AgentId): void {
+    if (this.#boxes.has(id)) this.#ready.add(id);
+  }
+
+  flush(): void {
+    for (const id of this.#emptied) this.#ready.add(id);
+    this.#emptied.clear();
+    for (const id of this.#ready) this.#send(id);
+    this.#ready.clear();
+  }
+
+  /** Asks an agent whether it is alive, and as which incarnation. */
+  probe(id: AgentId, timeoutMs: number, done: (outcome: InboxOutcome) => void): void {
+    const message: InboxMessage = { kind: 'probe', term: this.#options.term };
+    const format = this.#formatOf(id);
+    askInbox(this.#options, { id, data: encode(message, format), format, timeoutMs }, (outcome) => {
+      if (!this.#isStopped) done(outcome);
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#boxes.clear();
+    this.#expected.clear();
+  }
+
+  #derive(member: Member): void {
+    if (!isPresent(member)) return;
+    for (const id of member.held) {
+      const task = this.#options.state.tasks.get(id);
+      if (task?.status === 'assigned') this.#box(member.id).assign.set(id, task.attempt);
+      if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');
+      this.#tellCleanup(id);
+    }
+    for (const key of member.lingering) this.#box(member.id).abort.set(key, 'its attempt is over');
+  }
+
+  /** Call only when the start of the task's cleanup, if there is one, is committed. */
+  #tellCleanup(id: TaskId): void {
+    const task = this.#options.state.tasks.get(id);
+    const attempt = task === undefined ? undefined : currentAttempt(task);
+    if (attempt?.end === null && needsNotice(task)) this.#box(attempt.agent).cleanup.set(id, attempt.attempt);
+  }
+
+  /** Aborts the handlers still running on a member that was declared dead and has rejoined. */
+  #abortSurvivors(id: AgentId): void {
+    for (const key of this.#options.state.members.get(id)?.lingering ?? [])
+      this.#box(id).abort.set(key, NOT_ASSIGNED);
+  }
+
+  #abortCurrent(id: TaskId, reason: string): void {
+    const task = this.#options.state.tasks.get(id);
+    const attempt = task === undefined ? undefined : currentAttempt(task);
+    if (attempt === undefined) return;
+    const lingering = this.#options.state.members.get(attempt.agent)?.lingering;
+    if (attempt.end === null || lingering?.has(attemptKey(id, attempt.attempt)) === true)
+      this.abort(attempt.agent, { id, attempt: attempt.attempt }, reason);
+  }
+
+  /** Aborts the attempt that the event ended. The state may already hold a later attempt, or have dropped the task. */
+  #abortEnded(id: TaskId, end: AttemptEnd | null): void {
+    const task = this.#options.state.tasks.get(id);
+    if (task === undefined) this.#abortLingering(id);
+    const attempt = task?.attempts.findLast((each) => each.end === end);
+    if (attempt !== undefined) this.abort(attempt.agent, { id, attempt: attempt.attempt }, 'ran too long');
+  }
+
+  #askForVotes(id: ProposalId): void {
+    const proposal = this.#options.state.proposals.get(id);
+    if (proposal === undefined) return;
+    const { electorate, outsiders } = proposal.spec;
+    for (const voter of electorate) {
+      const member = this.#options.state.members.get(voter.id as AgentId);
+      if (member === undefined || !isPresent(member) || proposal.ballots.has(voter.id)) continue;
+      if (!outsiders.includes(voter.id)) this.#box(member.id).vote.set(id, null);
+    }
+  }
+
+  /** Aborts any remaining handlers of a task that has been dropped. */
+  #abortLingering(id: TaskId): void {
+    for (const member of this.#options.state.members.values()) {
+      for (const key of member.lingering) {
+        if (key.startsWith(`${id}/`)) this.#box(member.id).abort.set(key, 'ran too long');
+      }
+    }
+  }
+
+  /** A rejoining agent is asked again, because its outbox was deleted when it left or died. */
+  #askForVotesOf(id: AgentId): void {
+    for (const { status, spec, ballots } of this.#options.state.proposals.values()) {
+      if (status !== 'open' || ballots.has(id) || !isElector(spec, id)) continue;
+      this.#box(id).vote.set(spec.id, null);
+    }
+  }
+
+  #box(id: AgentId): Outbox {
+    this.#ready.add(id);
+    let box = this.#boxes.get(id);
+    if (box === undefined) {
+      box = { assign: new Map(), abort: new Map(), cleanup: new Map(), vote: new Map(), isBusy: false };
+      this.#boxes.set(id, box);
+    }
+    return box;
+  }
+
+  #send(id: AgentId): void {
+    const box = this.#boxes.get(id);
+    if (box === undefined || box.isBusy || this.#isStopped) return;
+    const { state } = this.#options;
+    const member = state.members.get(id);
+    if (member === undefined || !isPresent(member)) return;
+    if (waitingAloneOn(state, member) !== null) this.#emptied.add(id);
+    const composed = composeWork(this.#options, member, box);
+    if (composed === null) return;
+    box.isBusy = true;
+    const { clock } = this.#options;
+    const { message, data, format } = composed;
+    const sentAt = clock.now();
+    const onLateReply = (reply: InboxReply): void => {
+      if (this.#boxes.get(id) === box) this.#settled(id, box, message, { kind: 'reply', reply });
+    };
+    askInbox(this.#options, { id, data, format, timeoutMs: RESEND_MS, onLateReply }, (outcome) => {
+      if (this.#isStopped || this.#boxes.get(id) !== box) return;
+      box.isBusy = false;
+      if (outcome.kind === 'timeout') this.#options.liveness.unanswered(id, sentAt);
+      if (this.#settled(id, box, message, outcome)) {
+        this.#send(id);
+        return;
+      }
+      clock.setTimeout(() => {
+        this.#send(id);
+      }, RESEND_MS / 4);
+    });
+  }
+
+  /** The encoding that the agent requested when it joined. */
+  #formatOf(id: AgentId): Format {
+    return this.#options.state.members.get(id)?.profile.encoding ?? 'json';
+  }
+
+  /** Processes the outcome of a send. Returns true if the agent replied, so that the next message can follow. */
+  #settled(id: AgentId, box: Outbox, message: WorkMessage, outcome: InboxOutcome): boolean {
+    if (outcome.kind === 'noResponders') this.#options.liveness.unreachable(id);
+    if (outcome.kind !== 'reply') return false;
+    const { reply } = outcome;
+    if (reply.term > this.#options.term) this.#options.onHigherTerm();
+    if (reply.incarnation !== message.to) return false;
+    if (reply.hasPayloads !== undefined) box.payloadHolder = reply.hasPayloads ? message.to : null;
+    if (reply.hasPayloads !== false || !message.assign.some((each) => each.isPayloadOmitted))
+      acknowledge(box, message);
+    this.#options.liveness.answered(id);
+    return true;
+  }
+}

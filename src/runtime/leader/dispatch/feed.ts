@@ -1,0 +1,108 @@
+/**
+ * Publishes committed events as JSON on `conclave.<fleet>.event.<kind>`, batched by kind and entry. Delivery is at most once: a
+ * consumer that must not miss anything reads the ledger or queries the leader. `public-events.ts` defines the content.
+ */
+import type { Entry } from '../../../domain/base/events.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import type { Bus, Clock } from '../../../ports.ts';
+import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
+import { HEADER_BYTES } from '../../messaging/respond.ts';
+import type { Subjects } from '../../../wire/subjects.ts';
+import { PublicEvents } from '../../reads/public-events.ts';
+import { hasReservedKey } from '../../../lib/reserved-keys.ts';
+
+/** Maximum items per message. */
+const ITEMS_MAX = 500;
+/** In an entry with more events than this, kinds known to have no subscriber are skipped. */
+const UNSUBSCRIBED_MAX = 20;
+/** A message of this size finds out whether its kind has a subscriber, however few items it has. */
+const ASKING_BYTES_MIN = 16_384;
+/** How long a kind is skipped after a no-responders reply. A new subscriber can miss events for this long. */
+const SILENCE_MS = 250;
+const headers = { 'Content-Type': contentTypes.json };
+
+interface Position {
+  readonly sequence: number;
+  readonly term: number;
+  readonly at: number;
+}
+
+interface Group {
+  readonly items: unknown[];
+  /** Each item's index among the entry's events. The sequence and the index together identify an event. */
+  readonly indexes: number[];
+}
+
+export class Feed {
+  readonly #bus: Bus;
+  readonly #subjects: Subjects;
+  readonly #clock: Clock;
+  readonly #publicEvents: PublicEvents;
+  /** By kind: when to check again for subscribers. */
+  readonly #silentUntil = new Map<string, number>();
+
+  /** `state` must be at the term-start, which is the first entry to publish. */
+  constructor(options: { bus: Bus; clock: Clock; subjects: Subjects; state: FleetState }) {
+    this.#clock = options.clock;
+    this.#bus = options.bus;
+    this.#subjects = options.subjects;
+    this.#publicEvents = new PublicEvents(() => options.state);
+  }
+
+  publish(entry: Entry, sequence: number): void {
+    const groups = new Map<string, Group>();
+    const now = this.#clock.now();
+    const isLarge = entry.events.length > UNSUBSCRIBED_MAX;
+    const isHeard = (kind: string): boolean => !isLarge || (this.#silentUntil.get(kind) ?? 0) <= now;
+    this.#publicEvents.tell(entry, isHeard).forEach((told, index) => {
+      if (told === null) return;
+      const { kind, item } = told;
+      const group = groups.get(kind) ?? { items: [], indexes: [] };
+      group.items.push(item);
+      group.indexes.push(index);
+      groups.set(kind, group);
+    });
+    for (const [kind, group] of groups) this.#send(kind, group, { sequence, term: entry.term, at: entry.at });
+  }
+
+  #send(kind: string, { items, indexes }: Group, where: Position): void {
+    const { sequence, term, at } = where;
+    for (let from = 0; from < items.length; from += ITEMS_MAX) {
+      const to = from + ITEMS_MAX;
+      const body = {
+        kind,
+        sequence,
+        term,
+        at,
+        indexes: indexes.slice(from, to),
+        items: items.slice(from, to),
+      };
+      const json = JSON.stringify(body);
+      // A 0.2.0 subscriber drops a message that has a reserved key, so such an event must not take others with it.
+      if (body.items.length > 1 && hasReservedKey(json)) {
+        body.indexes.forEach((index, i) => {
+          this.#send(kind, { items: [body.items[i]], indexes: [index] }, where);
+        });
+        continue;
+      }
+      const data = Buffer.from(json);
+      const isTooLarge = data.length + HEADER_BYTES > this.#bus.payloadBytesMax;
+      const message = {
+        subject: this.#subjects.event(kind),
+        data: isTooLarge
+          ? encode({ kind, ...where, isTruncated: true, indexes: [], items: [] }, 'json')
+          : data,
+        headers,
+      };
+      if (items.length <= UNSUBSCRIBED_MAX && data.length < ASKING_BYTES_MIN) this.#bus.publish(message);
+      // Sent as a request only so that the broker reports when there is no subscriber. No reply is expected.
+      else
+        this.#bus.request(
+          { ...message, timeoutMs: SILENCE_MS, timeoutMsMax: SILENCE_MS },
+          ({ kind: outcome }) => {
+            if (outcome === 'noResponders') this.#silentUntil.set(kind, this.#clock.now() + SILENCE_MS);
+          },
+        );
+    }
+  }
+}

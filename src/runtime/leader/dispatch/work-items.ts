@@ -1,0 +1,119 @@
+/** An agent's outbox: chooses the items of one message, and removes them once they are acknowledged. */
+import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
+import { RECEIVABLE_BYTES } from '../../../domain/placement/message-size.ts';
+import { attemptKey, type FleetState, type Task } from '../../../domain/base/state.ts';
+import type { VoteRequest, WorkMessage } from '../../../wire/messages/work.ts';
+import { HEADER_BYTES } from '../../messaging/respond.ts';
+import { storedBytes } from '../../../wire/encoding/packed.ts';
+import { featuresFor } from '../../../domain/formats/agent-features.ts';
+import { cancellationOf } from './assignments.ts';
+
+/** What one agent has yet to acknowledge. */
+export interface Outbox {
+  /** The committed attempt number by task. The speculative state may already hold a later one. */
+  readonly assign: Map<TaskId, number>;
+  /** Abort reason by `task/attempt`. */
+  readonly abort: Map<string, string>;
+  /** The attempt to tell, by task, of a cleanup whose start is committed. */
+  readonly cleanup: Map<TaskId, number>;
+  readonly vote: Map<ProposalId, null>;
+  isBusy: boolean;
+  /** The incarnation that last replied `hasPayloads: true`. */
+  payloadHolder?: string | null;
+}
+
+/** Maximum items per message. */
+export const ITEMS_MAX = 256;
+/** An assignment without its payload. */
+const ASSIGNMENT_BYTES = 100;
+
+/** Estimates how many items fit into a message that starts with these tasks, so that large payloads are encoded only once. */
+export function likelyToFit(
+  state: FleetState,
+  assigned: ReadonlyMap<TaskId, unknown>,
+  bytesMax: number,
+): number {
+  let count = 0;
+  let bytes = 0;
+  for (const id of assigned.keys()) {
+    bytes += ASSIGNMENT_BYTES + (state.tasks.get(id)?.valueBytes ?? 0);
+    if (bytes > bytesMax) return Math.max(1, count);
+    count += 1;
+    if (count === ITEMS_MAX) break;
+  }
+  return ITEMS_MAX;
+}
+
+/** Composes up to `itemsMax` items. Entries that compose to null are deleted; those that compose to `later` are skipped. */
+export function take<K, V, T>(
+  box: Map<K, V>,
+  itemsMax: number,
+  compose: (entry: readonly [K, V]) => T | 'later' | null,
+): T[] {
+  const items: T[] = [];
+  for (const entry of box) {
+    if (items.length >= itemsMax) break;
+    const item = compose(entry);
+    if (item === null) box.delete(entry[0]);
+    else if (item !== 'later') items.push(item);
+  }
+  return items;
+}
+
+export function acknowledge(box: Outbox, { assign, abort, vote, cleanup = [] }: WorkMessage): void {
+  for (const { id, attempt } of cleanup)
+    if (box.cleanup.get(id as TaskId) === attempt) box.cleanup.delete(id as TaskId);
+  for (const { id, attempt } of assign)
+    if (box.assign.get(id as TaskId) === attempt) box.assign.delete(id as TaskId);
+  for (const { id, attempt } of abort) box.abort.delete(attemptKey(id, attempt));
+  for (const { id } of vote) box.vote.delete(id as ProposalId);
+}
+
+/** Whether the task began to clean up after its latest attempt was assigned. */
+export function needsNotice(task: Task | undefined): boolean {
+  return task?.durable?.cleanup !== undefined && task.durable.cleanup.attempt === task.attempt;
+}
+
+/** The notices for one message. None goes before its assignment, since an agent ignores one for an attempt that it lacks. */
+export function takeNotices(
+  state: FleetState,
+  box: Outbox,
+  assign: WorkMessage['assign'],
+  itemsMax: number,
+): NonNullable<WorkMessage['cleanup']> {
+  return take(box.cleanup, itemsMax, ([id, attempt]) => {
+    const durable = state.tasks.get(id)?.durable;
+    const cancellation = durable === undefined ? undefined : cancellationOf(durable);
+    if (cancellation === undefined) return null;
+    const isEarly = box.assign.has(id) && !assign.some((each) => each.id === id);
+    return isEarly ? 'later' : { id, attempt, ...cancellation };
+  });
+}
+
+/** An agent is not asked for a vote that it cannot receive. `maxPayload` and `features` are null until its first heartbeat. */
+export function receivableVote(
+  vote: VoteRequest | null,
+  maxPayload: number | null,
+  features: readonly string[] | null,
+): VoteRequest | 'later' | null {
+  if (vote === null) return null;
+  const json = JSON.stringify(vote);
+  const fits = storedBytes(json) + 2 * HEADER_BYTES <= (maxPayload ?? RECEIVABLE_BYTES);
+  if (fits && featuresFor(vote.type, json).every((each) => features?.includes(each) === true)) return vote;
+  return maxPayload === null ? 'later' : null;
+}
+
+/** Null if the agent's vote is no longer needed. */
+export function voteRequest(state: FleetState, agent: AgentId, id: ProposalId): VoteRequest | null {
+  const proposal = state.proposals.get(id);
+  if (proposal?.status !== 'open' || proposal.ballots.has(agent)) return null;
+  const { type, description, data, proposer, deadlineAt } = proposal.spec;
+  return {
+    id,
+    type,
+    description,
+    data: data ?? null,
+    proposer,
+    deadlineMs: deadlineAt - state.at,
+  };
+}

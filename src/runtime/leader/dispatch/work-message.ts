@@ -1,0 +1,123 @@
+/** Composes one work message from an agent's outbox. */
+import { agentFeatures, type FeaturesOf } from '../../../domain/formats/agent-features.ts';
+import { FORMAT_LATEST } from '../../../domain/base/format-numbers.ts';
+import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
+import { currentAttempt, partsOfKey, type FleetState, type Member } from '../../../domain/base/state.ts';
+import {
+  maxPayloadFor,
+  RECEIVABLE_BYTES,
+  type MaxPayloadOf,
+} from '../../../domain/placement/message-size.ts';
+import type { Settings } from '../../../domain/settings/settings.ts';
+import { waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
+import { encode, encodeWithin, type Encoded } from '../../../wire/encoding/codec.ts';
+import type { Assignment, WorkMessage } from '../../../wire/messages/work.ts';
+import type { InboxCaller } from '../../messaging/inbox-call.ts';
+import { HEADER_BYTES } from '../../messaging/respond.ts';
+import { assignmentOf, type Draft } from './assignments.ts';
+import {
+  ITEMS_MAX,
+  likelyToFit,
+  needsNotice,
+  receivableVote,
+  take,
+  takeNotices,
+  voteRequest,
+  type Outbox,
+} from './work-items.ts';
+
+export interface ComposeOptions extends Pick<InboxCaller, 'bus'> {
+  readonly settings: Settings;
+  readonly state: FleetState;
+  readonly term: number;
+  /** Default: the state's time. */
+  readonly ledgerNow?: () => number;
+  /** Default: every agent can receive every message. */
+  readonly maxPayloadOf?: MaxPayloadOf;
+  /** Default: every agent has every feature. */
+  readonly featuresOf?: FeaturesOf;
+  /** Default: the fleet's format. */
+  readonly reachableFormat?: () => number;
+}
+
+interface Composed extends Encoded {
+  readonly message: WorkMessage;
+}
+
+const unlimited: MaxPayloadOf = () => Infinity;
+
+/** Composes as much of the outbox as fits into one message. */
+export function composeWork(options: ComposeOptions, member: Member, box: Outbox): Composed | null {
+  const { bus, settings, state, maxPayloadOf = unlimited } = options;
+  const format = member.profile.encoding ?? 'json';
+  const bytesMax = Math.min(bus.payloadBytesMax, maxPayloadOf(member) ?? RECEIVABLE_BYTES) - HEADER_BYTES;
+  const now = options.ledgerNow?.() ?? state.at;
+  const bytesGoal = Math.min(settings.entryBytesMax, bytesMax);
+  const omitsPayloads = format === 'columns' && box.payloadHolder === member.incarnation;
+  const likely = omitsPayloads ? ITEMS_MAX : likelyToFit(state, box.assign, bytesGoal);
+  for (let itemsMax = likely; ; itemsMax = Math.ceil(itemsMax / 4)) {
+    const draft = { format, state, now, omitsPayloads, bytesMax: bytesMax / 4, bytes: 0 };
+    const message = compose(options, member, box, { itemsMax, draft });
+    if (message === null) return null;
+    if (itemsMax === 1) return { message, ...encodeWithin(message, format, bytesMax) };
+    const data = encode(message, format);
+    if (data.length <= bytesGoal) return { message, data, format };
+  }
+}
+
+/** Composes one message from the outbox items that are still valid, or returns null if there are none. */
+function compose(
+  options: ComposeOptions,
+  member: Member,
+  box: Outbox,
+  { itemsMax, draft }: { readonly itemsMax: number; readonly draft: Draft },
+): WorkMessage | null {
+  const { state, term, maxPayloadOf = unlimited, featuresOf = () => agentFeatures } = options;
+  const { id } = member;
+  const later = waitingAloneOn(state, member)?.spec.id;
+  const maxPayload = maxPayloadOf(member);
+  const mustWait = (task: TaskId): boolean =>
+    task === later ||
+    // The assignment would show a cleanup whose start is not committed yet.
+    (needsNotice(state.tasks.get(task)) && !box.cleanup.has(task)) ||
+    maxPayloadFor(state.tasks.get(task)?.spec ?? {}) > (maxPayload ?? RECEIVABLE_BYTES);
+  const vote = take(box.vote, itemsMax, ([each]) =>
+    receivableVote(voteRequest(state, id, each), maxPayload, featuresOf(member)),
+  );
+  const assign = take(box.assign, itemsMax - vote.length, ([task, attempt]) => {
+    const assignment = currentAssignment(id, task, attempt, draft);
+    return assignment !== null && mustWait(task) ? 'later' : assignment;
+  });
+  const abort = [...box.abort].slice(0, itemsMax).map(([key, reason]) => ({ ...partsOfKey(key), reason }));
+  const cleanup = takeNotices(state, box, assign, itemsMax);
+  if (assign.length + abort.length + vote.length + cleanup.length === 0) return null;
+  const message: WorkMessage = {
+    kind: 'work',
+    term,
+    to: member.incarnation,
+    assign,
+    abort,
+    vote,
+    isUnknown: false,
+  };
+  if (cleanup.length > 0) message.cleanup = cleanup;
+  if (assign.length === 0) return message;
+  message.at = draft.now;
+  message.format = state.format;
+  const reachable = state.format < FORMAT_LATEST ? options.reachableFormat?.() : undefined;
+  if (reachable !== undefined) message.reachableFormat = reachable;
+  return message;
+}
+
+function currentAssignment(
+  agent: AgentId,
+  id: TaskId,
+  attemptNumber: number,
+  draft: Draft,
+): Assignment | 'later' | null {
+  const task = draft.state.tasks.get(id);
+  const attempt = task === undefined ? undefined : currentAttempt(task);
+  if (task?.status !== 'assigned' || attempt?.agent !== agent || attempt.attempt !== attemptNumber)
+    return null;
+  return assignmentOf(task, attempt, draft);
+}

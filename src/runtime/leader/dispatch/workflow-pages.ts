@@ -1,0 +1,113 @@
+/**
+ * What an attempt is given of its task's durable state, in pages. Until the attempt reports, nothing that it is shown can change, so
+ * a cursor is a position in the three lists taken together.
+ */
+import {
+  contentBytes,
+  journalBytes,
+  type DurableData,
+  type StoredValue,
+  type StoredMessage,
+} from '../../../domain/workflows/workflow-state.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import type { Format } from '../../../wire/encoding/codec.ts';
+import { NEWS_CURSOR, type DurablePage, type Message } from '../../../wire/messages/workflows.ts';
+import { encodedFor } from '../../../wire/encoding/packed.ts';
+
+/** Upper bound of an item's size without its name and value. */
+const ITEM_BYTES = 140;
+
+export interface PageOptions {
+  readonly format: Format;
+  /** Estimated size at which the page ends. Escaping can double it. */
+  readonly bytesMax: number;
+  /** Absent for the page in an assignment, which may be empty. Any other has at least one item. */
+  readonly from?: number;
+}
+
+export function pageOf(
+  durable: DurableData,
+  { format, bytesMax, from }: PageOptions,
+): { readonly page: DurablePage; readonly bytes: number } {
+  const page = {
+    saved: [] as DurablePage['saved'][number][],
+    messages: [] as Message[],
+    open: [] as string[],
+  };
+  let [position, bytes] = [0, 0];
+  for (const item of itemsOf(durable)) {
+    if (position >= (from ?? 0)) {
+      const size = ITEM_BYTES + sizeOf(item);
+      if (bytes + size > bytesMax && position !== from)
+        return { page: { ...page, next: String(position) }, bytes };
+      bytes += size;
+      if (typeof item === 'string') page.open.push(item);
+      else if ('number' in item) page.messages.push(messageFor(format, item));
+      else
+        page.saved.push({
+          name: item.name,
+          value: encodedFor(format, item.value),
+          ...(item.kind !== undefined && { kind: item.kind }),
+          ...(item.journal !== undefined && { journal: item.journal }),
+        });
+    }
+    position += 1;
+  }
+  return { page, bytes };
+}
+
+/** The unread messages after a number, for an attempt that waits for them while a step runs. They end before one that needs more than `version`. */
+export function newsOf(
+  durable: DurableData | undefined,
+  { format, bytesMax, from }: Required<PageOptions>,
+  version: number,
+): DurablePage {
+  const page = { saved: [], messages: [] as Message[], open: [] };
+  let bytes = 0;
+  for (let number = from + 1; number <= (durable?.numbered ?? 0); number += 1) {
+    const message = durable?.mailbox.get(number);
+    if (message === undefined) continue;
+    if (message.kind === 'sent' && (message.version ?? 0) > version) break;
+    bytes += ITEM_BYTES + sizeOf(message);
+    if (bytes > bytesMax && page.messages.length > 0) return { ...page, next: `${NEWS_CURSOR}${number - 1}` };
+    page.messages.push(messageFor(format, message));
+  }
+  return page;
+}
+
+type Item = StoredValue | StoredMessage | string;
+
+/** The saved values, the messages that the attempt is shown, and the keys of the children whose end it is not shown. */
+function* itemsOf({ saved, mailbox, children, shown }: DurableData): Iterable<Item> {
+  yield* saved.values();
+  for (const message of mailbox.values()) {
+    if (message.number > shown) break;
+    yield message;
+  }
+  for (const { key, message } of children.values()) if ((message ?? Infinity) > shown) yield key;
+}
+
+function sizeOf(item: Item): number {
+  if (typeof item === 'string') return valueBytes(item);
+  if (!('number' in item)) return valueBytes(item.name) + valueBytes(item.value) + journalBytes(item.journal);
+  return item.kind === 'sent'
+    ? valueBytes(item.type) + valueBytes(item.data)
+    : valueBytes(item.key) + contentBytes(item);
+}
+
+function messageFor(format: Format, message: StoredMessage): Message {
+  switch (message.kind) {
+    case 'sent': {
+      const { kind, number, at, type, data } = message;
+      return { kind, number, at, type, data: encodedFor(format, data) };
+    }
+    case 'child':
+      return message.result === undefined
+        ? message
+        : { ...message, result: encodedFor(format, message.result) };
+    case 'started':
+      return message;
+    case 'vote':
+      return { ...message, approved: message.status === 'approved' };
+  }
+}

@@ -1,0 +1,32 @@
+/**
+ * Admission control for every request to a leader: the reply subject must be permitted, and the sender must be within its rate
+ * limit. A request over the limit is counted and refused, or dropped silently if the sender is far over it.
+ */
+import { problem } from '../../../domain/base/errors.ts';
+import type { AgentId } from '../../../domain/base/ids.ts';
+import type { Incoming } from '../../../ports.ts';
+import { RateLimiter, type RateLimits } from '../../messaging/rate-limiter.ts';
+import type { Leader } from '../leader.ts';
+import { mayAnswer } from '../../messaging/respond.ts';
+
+/** `from` is the requesting agent, or null for a client or an unknown sender. */
+export type Admission = (message: Incoming, from: AgentId | null, look: () => void) => void;
+
+export function openAdmission(leader: Leader, limits: RateLimits): Admission {
+  const { clock, rejections } = leader.options;
+  const rateLimiter = new RateLimiter(clock, limits);
+  const tooMuch = problem('LIMIT_REACHED', 'rate limit exceeded; retry later');
+  return (message, from, look) => {
+    const sender = from ?? askerOf(message);
+    const hearing = rateLimiter.take(sender);
+    if (hearing !== 'hear') rejections.count(message.subject, tooMuch);
+    if (hearing === 'ignore' || !mayAnswer(message, from, leader.options)) return;
+    if (hearing === 'hear') rateLimiter.charge(sender, look);
+    else leader.requestQueue.refuse(message, tooMuch);
+  };
+}
+
+/** Identifies a client by the prefix that its reply subjects share: `_INBOX.x` for `_INBOX.x.1` and `_INBOX.x.2`. */
+function askerOf({ replyTo }: Incoming): string | null {
+  return replyTo === null ? null : replyTo.slice(0, replyTo.lastIndexOf('.'));
+}

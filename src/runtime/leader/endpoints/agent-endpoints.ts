@@ -1,0 +1,180 @@
+/**
+ * The leader's endpoints for agents: join, drain, leave, report and ballot. The sender is taken from the subject, and every reply
+ * waits until its entry is committed.
+ */
+import { accepted, refused } from '../../../domain/base/decision.ts';
+import { decideBallot } from '../../../domain/votes/decide-proposals.ts';
+import {
+  decideDrain,
+  decideJoin,
+  decideLeave,
+  holderToProbe,
+  type HolderVerdict,
+  type JoinRequest,
+  type ProbedHolder,
+} from '../../../domain/members/decide-members.ts';
+import { problem } from '../../../domain/base/errors.ts';
+import type { Profile } from '../../../domain/base/events.ts';
+import type { AgentId, Incarnation, ProposalId } from '../../../domain/base/ids.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/large-values.ts';
+import { presentMember } from '../../../domain/base/state.ts';
+import type { Incoming, Subscription } from '../../../ports.ts';
+import type { JoinReply } from '../../../wire/messages/answers.ts';
+import {
+  validatorFor,
+  validatorForEither,
+  type Admitted,
+  type MessageValidator,
+} from '../../../wire/validation/validator.ts';
+import { BallotSchema, type BallotMessage } from '../../../wire/messages/votes.ts';
+import { JoinSchema, type JoinMessage } from '../../../wire/messages/members.ts';
+import { ReportSchema } from '../../../wire/messages/work.ts';
+import type { AgentOperation } from '../../../wire/subjects.ts';
+import { openAdmission } from './admission.ts';
+import type { Leader } from '../leader.ts';
+import { bytesOfSurvivors } from '../requests/request-bytes.ts';
+import type { Request } from '../requests/request-queue.ts';
+import { nameRules } from '../../../lib/parse/name.ts';
+import { FetchSchema } from '../../../wire/messages/workflows.ts';
+import { fetchPage, report } from './report-endpoint.ts';
+
+const joinValidator = validatorFor(JoinSchema);
+const reportValidator = validatorForEither('fetch', validatorFor(FetchSchema), validatorFor(ReportSchema));
+const ballotValidator = validatorFor(BallotSchema);
+
+/** The answer when the last token of the subject is not an agent's id. */
+const nobody = problem('INVALID', `the subject names no agent: an id is ${nameRules.id.allowed}`);
+
+export function openAgentEndpoints(leader: Leader): Subscription[] {
+  const { bus, subjects, settings } = leader.options;
+  const enter = openAdmission(leader, { perSecondMax: settings.agentRequestsPerSecondMax });
+  const serve = <T>(
+    operation: AgentOperation,
+    validator: MessageValidator<T>,
+    handle: (leader: Leader, from: AgentId, body: T, message: Incoming) => void,
+  ) =>
+    bus.subscribe(subjects.agent(operation, '*'), (message) => {
+      const from = subjects.senderOf(message.subject);
+      enter(message, from, () => {
+        const admitted = admit(validator, message, settings.entryBytesMax);
+        if (admitted.kind === 'ok' && from !== null) handle(leader, from, admitted.value, message);
+        else leader.requestQueue.reject(message, admitted.kind === 'bad' ? admitted.problem : nobody);
+      });
+    });
+  return [
+    serve('join', joinValidator, join),
+    serve('report', reportValidator, (_, from, body, message) => {
+      if ('fetch' in body) fetchPage(leader, from, body, message);
+      else report(leader, from, body, message);
+    }),
+    serve('ballot', ballotValidator, ballot),
+  ];
+}
+
+/** Limits the message size, because everything decided for one request must fit into one entry. */
+function admit<T>(
+  validator: MessageValidator<T>,
+  { data, headers }: Incoming,
+  bytesMax: number,
+): Admitted<T> {
+  if (data.length <= bytesMax) return validator.admit(data, headers);
+  return {
+    kind: 'bad',
+    problem: problem(
+      'TOO_LARGE',
+      `a message is at most ${bytesMax} bytes, this one has ${data.length}; ${LARGE_VALUE_HINT}`,
+    ),
+  };
+}
+
+function join(leader: Leader, id: AgentId, body: JoinMessage, message: Incoming): void {
+  const incarnation = body.incarnation as Incarnation;
+  // The agent acts on these replies, so `isRefusal` makes the leader confirm that it still leads before sending them.
+  const answer = (decide: Request<unknown>['decide']): void => {
+    const bytes = message.data.length + bytesOfSurvivors(leader.state.members.get(id));
+    leader.requestQueue.decide(message, { bytes, decide, view: () => joined(leader), isRefusal: () => true });
+  };
+  switch (body.kind) {
+    case 'join': {
+      const request: JoinRequest = { id, incarnation, profile: normal(body.profile) };
+      if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);
+      probeHolder(leader, request, (holder) => answer((context) => decideJoin(context, request, holder)));
+      break;
+    }
+    case 'drain':
+      answer((context) =>
+        presentMember(leader.state, { id, incarnation }) === undefined
+          ? accepted(null)
+          : decideDrain(context, id),
+      );
+      break;
+    case 'leave':
+      answer((context) => decideLeave(context, { id, incarnation }));
+      break;
+  }
+}
+
+function joined(leader: Leader): JoinReply {
+  const { author, ledgerNow } = leader.options;
+  const { heartbeatIntervalMs } = leader.directives;
+  return { term: author.term, heartbeatIntervalMs, ledgerAt: ledgerNow() };
+}
+
+/** Checks whether the process that currently holds the id is alive. */
+function probeHolder(
+  leader: Leader,
+  request: JoinRequest,
+  found: (holder: ProbedHolder | null) => void,
+): void {
+  const holder = holderToProbe(leader.context(), request);
+  if (holder === null) {
+    found(null);
+    return;
+  }
+  const { incarnation, joinedAt } = holder;
+  const done = (verdict: HolderVerdict): void => {
+    found({ incarnation, verdict });
+  };
+  leader.dispatch.probe(request.id, leader.options.settings.probeIntervalMs, (outcome) => {
+    // An agent that has just joined may not have opened its inbox yet.
+    const isNew = leader.context().at - joinedAt < leader.options.settings.unreachableMs;
+    if (outcome.kind === 'noResponders') done(isNew ? 'silent' : 'gone');
+    else if (outcome.kind !== 'reply') done('silent');
+    else if (outcome.reply.incarnation === incarnation) done('alive');
+    else if (outcome.reply.incarnation !== request.incarnation) done('gone');
+    // The joining process answered the probe, which says nothing about the holder. The failure detector will decide.
+    else if (request.incarnation !== leader.options.author.incarnation) done('silent');
+    // The joining process is this leader, so judge the holder by its heartbeats.
+    else done(hearsayOf(leader, request.id, incarnation));
+  });
+}
+
+/** Judges the holder by its heartbeats: a live agent sends at least one in two intervals. */
+function hearsayOf(leader: Leader, id: AgentId, incarnation: Incarnation): HolderVerdict {
+  const { roster, clock } = leader.options;
+  const heartbeat = roster.get(id);
+  const lately = 2 * (heartbeat?.intervalMs ?? leader.directives.heartbeatIntervalMs);
+  if (heartbeat?.incarnation === incarnation && clock.now() - heartbeat.heardAt < lately) return 'alive';
+  return roster.listeningMs < lately ? 'silent' : 'gone';
+}
+
+/** Sorts and deduplicates the lists, so that equal profiles compare equal. */
+function normal(profile: Profile): Profile {
+  const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
+  const { priority, slots, electable, labels, encoding } = profile;
+  const lists = { capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
+  return { ...lists, priority, slots, electable, labels, ...(encoding === undefined ? {} : { encoding }) };
+}
+
+function ballot(leader: Leader, voter: AgentId, body: BallotMessage, message: Incoming): void {
+  const { decision, reason = null } = body;
+  leader.requestQueue.decide(message, {
+    decide: (context) => {
+      // The voter was removed or forgotten, so no proposal is waiting for its ballot.
+      if (!context.state.members.has(voter)) return refused('NOT_A_MEMBER', 'join first');
+      const proposal = body.proposal as ProposalId;
+      return decideBallot(context, { proposal, voter, by: 'agent', decision, reason });
+    },
+    view: () => ({ term: leader.options.author.term }),
+  });
+}

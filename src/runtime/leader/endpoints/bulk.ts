@@ -1,0 +1,52 @@
+/** The leader's side of a bulk change: counts the matching tasks, or changes the next batch and reports whether more remain. */
+import { BULK_STEP_MAX, decideBulk, type BulkChange } from '../../../domain/tasks/decide-bulk.ts';
+import { accepted } from '../../../domain/base/decision.ts';
+import { ConclaveError, problemOf } from '../../../domain/base/errors.ts';
+import { withTimes } from '../../../domain/tasks/filters.ts';
+import type { Incoming } from '../../../ports.ts';
+import type { BulkAnswer } from '../../../wire/operations.ts';
+import type { BulkMessage } from '../../../wire/messages/tasks.ts';
+import type { Leader } from '../leader.ts';
+import { wrongSelection, type Selection } from '../../reads/selection.ts';
+import { nameOf } from '../requests/submission.ts';
+
+/** Upper bound of one task's size in an entry: its id twice, plus the event names. */
+const TASK_BYTES = 250;
+
+export function changeMany(leader: Leader, body: BulkMessage, message: Incoming, change: BulkChange): void {
+  const { requestQueue, queries, options } = leader;
+  const { before = leader.state.sequence } = body;
+  let selection: Selection;
+  try {
+    selection = withTimes({ ...body, before }, options.ledgerNow());
+  } catch (error) {
+    if (!(error instanceof ConclaveError)) throw error;
+    requestQueue.reject(message, problemOf(error));
+    return;
+  }
+  const selected = queries.selected(selection, change);
+  const wrong = wrongSelection(body, change) ?? selected.oversizedSearch();
+  if (wrong !== null) {
+    requestQueue.reject(message, wrong);
+    return;
+  }
+  const answer = (count: number, isDone: boolean): BulkAnswer => {
+    const skipped = isDone ? selected.skipped() : 0;
+    return { count, before, isDone, ...(skipped > 0 && { skipped }) };
+  };
+  if (body.dryRun === true) {
+    requestQueue.read(message, () => answer(selected.count(), true), false);
+    return;
+  }
+  const name = nameOf(body, message.data, () => options.random.id());
+  requestQueue.decide<BulkAnswer>(message, {
+    bytes: BULK_STEP_MAX * TASK_BYTES,
+    decide: (context) => {
+      const verdict = decideBulk(context, name, { change, find: selected.next });
+      return verdict.kind === 'refused'
+        ? verdict
+        : accepted(answer(verdict.value, verdict.value < BULK_STEP_MAX));
+    },
+    view: (value) => value,
+  });
+}

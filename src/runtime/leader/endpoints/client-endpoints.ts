@@ -1,0 +1,335 @@
+/**
+ * The leader's endpoints for clients, served as the micro service `conclave-api-<fleet>`. Only the leader answers, and clients
+ * retry until it does. While there is no leader, standbys answer `status` and `trigger` (`leaderless-endpoints.ts`).
+ */
+import { lowerVersion } from './lower-version.ts';
+import { withFormat1ProposalKey } from '../../../compat/format-1/keys.ts';
+import { accepted, type DecisionContext, type Verdict } from '../../../domain/base/decision.ts';
+import { noAgent } from '../../../domain/members/decide-members.ts';
+import {
+  decideBallot,
+  decidePropose,
+  noProposal,
+  type BallotRequest,
+} from '../../../domain/votes/decide-proposals.ts';
+import { decideRetry } from '../../../domain/tasks/decide-retry.ts';
+import { decideCancel, decideOnce } from '../../../domain/tasks/decide-tasks.ts';
+import { ConclaveError, invalid, problem, problemOf } from '../../../domain/base/errors.ts';
+import { ledgerTrouble } from '../../../domain/health/health.ts';
+import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/large-values.ts';
+import { noTask, wasDropped } from '../../../domain/tasks/missing-task.ts';
+import { isEnded, type FleetState } from '../../../domain/base/state.ts';
+import { adminCommands, type AdminCommandName } from '../../../wire/admin-commands.ts';
+import type { Endpoint, Incoming } from '../../../ports.ts';
+import { validatorFor, type MessageValidator } from '../../../wire/validation/validator.ts';
+import { BallotSchema, type BallotMessage, type ProposeMessage } from '../../../wire/messages/votes.ts';
+import type { ChangeMessage } from '../../../wire/messages/fields.ts';
+import type { AdminMessage, LowerMessage } from '../../../wire/messages/admin.ts';
+import { packed, storedBytes } from '../../../wire/encoding/packed.ts';
+import {
+  operationNames,
+  requestValidator,
+  type OperationName,
+  type RequestOf,
+} from '../../../wire/operations.ts';
+import { changeMany } from './bulk.ts';
+import { wrongDeciders } from '../requests/deciders.ts';
+import { openAdmission } from './admission.ts';
+import type { Leader } from '../leader.ts';
+import { fitting, fittingOutcomes, fittingProposal, fittingTask, type Limit } from '../requests/fitting.ts';
+import { bytesOfProposals } from '../requests/request-bytes.ts';
+import { nameOf, proposalRequest } from '../requests/submission.ts';
+import { answerFormat } from '../../messaging/respond.ts';
+import { outcomeView } from '../../reads/views.ts';
+import { normalizePerson } from '../../../lib/parse/name.ts';
+import { changeLimit, listLimits } from './limit-requests.ts';
+import { submit } from './submit-endpoint.ts';
+import { runSchedule, setSchedule } from './schedule-requests.ts';
+import { send } from './send-endpoint.ts';
+import { latestIdOf, latestOf } from '../../../domain/workflows/chains.ts';
+import { endStatuses, isOneOf } from '../../../domain/base/statuses.ts';
+
+type Handler<Body> = (leader: Leader, body: Body, message: Incoming) => void;
+
+const nobody = problem(
+  'INVALID',
+  'the subject names no person: percent-encode each byte of the name other than A-Z a-z 0-9 _ -, as in alice%40example%2Ecom',
+);
+
+/** Milliseconds per second that the leader may spend on all clients together, which leaves time for agents. */
+const CLIENTS_MS_MAX = 800;
+/** A larger request is refused before it is decoded, unless `entryBytesMax` allows it. */
+const REQUEST_BYTES_MAX = 1_048_576;
+const tooManyWait = problem('LIMIT_REACHED', 'too many clients are waiting for outcomes; retry later');
+
+const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Handler<RequestOf<V>> } = {
+  submit,
+  task: one(({ queries }, id, limit, { preview, latest = false }) => {
+    const whole = queries.task(id, preview, { latest });
+    return whole === null ? null : fittingTask(whole, limit);
+  }, noTask),
+  tasks: list(({ queries }, filter, limit) => {
+    const page = queries.tasks(filter, fitting(limit));
+    return { ...page, tasks: page.tasks.map((each) => fittingTask(each, limit)) };
+  }),
+  failures: list(({ queries }, query, limit) => queries.failures(query, fitting(limit))),
+  types: list(({ queries }, query) => queries.types(query)),
+  explain: one(({ queries }, id) => queries.explain(id), noTask),
+  outcomes,
+  cancel,
+  retry,
+  send,
+  workflow: list(({ queries }, query, limit) => queries.workflow(query, fitting(limit))),
+  propose,
+  proposal: one(({ queries }, id, limit) => {
+    const whole = queries.proposal(id);
+    return whole === null ? null : fittingProposal(whole, limit);
+  }, noProposal),
+  proposals: list(({ queries }, filter, limit) => {
+    const page = queries.proposals(filter, fitting(limit));
+    return { ...page, proposals: page.proposals.map((each) => fittingProposal(each, limit)) };
+  }),
+  vote: (leader, ballot, message) => {
+    vote(leader, { ...ballot, by: 'client' }, message);
+  },
+  agent: one(({ queries }, id) => queries.agent(id), noAgent),
+  agents: list(({ queries }, filter, limit) => queries.agents(filter, fitting(limit))),
+  status: (leader, { terms = false }, message) => {
+    const { queries, committer, requestQueue } = leader;
+    const view = (): object => (terms ? { ...queries.status(), terms: queries.terms() } : queries.status());
+    // A read waits for uncommitted entries, so it would hang for as long as the ledger fault lasts.
+    const why = ledgerTrouble(leader.stoppedBy);
+    if (why === null || committer.isSettled) requestQueue.read(message, view, false);
+    else requestQueue.refuse(message, problem('NO_LEADER', why));
+  },
+  limit: changeLimit,
+  limits: listLimits,
+  schedule: setSchedule,
+  schedules: list(({ queries }, query, limit) => queries.schedules(query, fitting(limit))),
+  runSchedule,
+  statecharts: list(({ queries }, query) => ({ statecharts: queries.statecharts(query) })),
+  barrier: (leader, _, message) => {
+    leader.requestQueue.read(message, () => ({}), true);
+  },
+  trigger: (leader, _, message) => {
+    const { term } = leader.options.author;
+    leader.afterHandover(() => {
+      leader.requestQueue.answer(message, { term });
+    });
+    leader.resign('trigger', message);
+  },
+};
+
+const requestValidators = new Map(
+  operationNames.map((operation) => [operation, requestValidator(operation)]),
+);
+const ballotValidator = validatorFor(BallotSchema);
+
+/** One endpoint per operation, plus one for people's ballots, on which each person has their own subject. */
+export function clientEndpoints(leader: Leader): Endpoint[] {
+  const { subjects, settings } = leader.options;
+  const enter = openAdmission(leader, {
+    perSecondMax: settings.clientRequestsPerSecondMax,
+    busyMsMax: CLIENTS_MS_MAX,
+  });
+  const bytesMax = Math.max(REQUEST_BYTES_MAX, settings.entryBytesMax);
+  const endpoint = (
+    { name, subject }: Pick<Endpoint, 'name' | 'subject'>,
+    validator: MessageValidator<unknown> | null,
+    handle: (body: unknown, message: Incoming) => void,
+  ): Endpoint => ({
+    name,
+    subject,
+    handle: (message) => {
+      enter(message, null, () => {
+        if (message.data.length > bytesMax) {
+          const text = `the request has ${message.data.length} bytes; the limit is ${bytesMax}; ${LARGE_VALUE_HINT}`;
+          leader.requestQueue.reject(message, problem('TOO_LARGE', text));
+          return;
+        }
+        const admitted = validator?.admit(message.data, message.headers) ?? { kind: 'ok', value: null };
+        if (admitted.kind === 'ok') handle(admitted.value, message);
+        else leader.requestQueue.reject(message, admitted.problem);
+      });
+    },
+  });
+  const ofOperation = (operation: OperationName): Endpoint =>
+    endpoint(
+      { name: operation, subject: subjects.api(operation) },
+      requestValidators.get(operation) ?? null,
+      (body, message) => {
+        if (operation === 'resume' && 'version' in (body as object))
+          lowerVersion(leader, body as LowerMessage, message);
+        else if (isAdminCommand(operation)) order(leader, operation, body as AdminMessage, message);
+        else handlers[operation](leader, body as never, message);
+      },
+    );
+  return [
+    ...operationNames.map(ofOperation),
+    endpoint({ name: 'person', subject: subjects.people }, ballotValidator, (ballot, message) => {
+      const voter = subjects.personOf(message.subject);
+      if (voter === null) leader.requestQueue.refuse(message, nobody);
+      else vote(leader, { ...(ballot as BallotMessage), voter, by: 'person' }, message);
+    }),
+  ];
+}
+
+function isAdminCommand(operation: OperationName): operation is AdminCommandName {
+  return operation in adminCommands;
+}
+
+function order(leader: Leader, operation: AdminCommandName, body: AdminMessage, message: Incoming): void {
+  const { id } = body;
+  const why = body.reason === undefined ? {} : { reason: body.reason };
+  const decide = (context: DecisionContext): Verdict<null> =>
+    adminCommands[operation].decide({ ...context, asked: { ...context.asked, ...why } }, id as AgentId);
+  // Without a key a retry is decided again. Most admin commands are idempotent.
+  if (body.key === undefined) leader.requestQueue.decide(message, { decide, view: () => ({ id }) });
+  else change(leader, message, body, { tasks: [], decide, again: () => null });
+}
+
+function cancel(leader: Leader, body: RequestOf<'cancel'>, message: Incoming): void {
+  if ('id' in body) {
+    const id = body.id as TaskId;
+    change(leader, message, body, {
+      tasks: [id],
+      decide: (context) => decideCancel(context, id, body),
+      again: () => ({
+        status: latestOf(leader.state, id)?.status === 'cancelled' ? 'cancelled' : 'cancelling',
+      }),
+    });
+  } else changeMany(leader, body, message, 'cancel');
+}
+
+function retry(leader: Leader, body: RequestOf<'retry'>, message: Incoming): void {
+  if ('id' in body) {
+    const id = body.id as TaskId;
+    const decide = (context: DecisionContext): Verdict<object | null> => {
+      const verdict = decideRetry(context, latestIdOf(context.state, id), body);
+      if (verdict.kind === 'refused') return verdict;
+      return accepted(verdict.value.length === 0 ? null : { warnings: verdict.value });
+    };
+    change(leader, message, body, { tasks: [id], decide, again: () => null });
+  } else changeMany(leader, body, message, 'retry');
+}
+
+/** Decides a change once per request key, and replies with the id and the decision's result. */
+function change<T extends object | null>(
+  leader: Leader,
+  message: Incoming,
+  body: ChangeMessage,
+  of: {
+    readonly tasks: readonly TaskId[];
+    readonly decide: (context: DecisionContext) => Verdict<T>;
+    readonly again: () => T;
+  },
+): void {
+  const name = nameOf(body, message.data, () => leader.options.random.id());
+  leader.requestQueue.decide<T>(message, {
+    decide: (context) => decideOnce(context, name, { ...of, decide: () => of.decide(context) }),
+    view: (value) => ({ id: body.id, ...value }),
+  });
+}
+
+function propose(leader: Leader, body: ProposeMessage, message: Incoming): void {
+  const { payloadBytesMax } = leader.options.settings;
+  // Some voters receive JSON, which can be six times as long as MessagePack.
+  const bytes = Math.max(message.data.length, storedBytes(packed(body.data)));
+  if (bytes > payloadBytesMax) {
+    leader.requestQueue.refuse(
+      message,
+      problem(
+        'TOO_LARGE',
+        `a proposal is at most ${payloadBytesMax} bytes, this one has ${bytes}; ${LARGE_VALUE_HINT}`,
+      ),
+    );
+    return;
+  }
+  const fields = wrongDeciders(body);
+  if (fields.length > 0) {
+    leader.requestQueue.reject(message, invalid(fields));
+    return;
+  }
+  const request = proposalRequest(body);
+  const name = nameOf(body, message.data, () => leader.options.random.id());
+  leader.retention.makeRoom(0);
+  leader.requestQueue.decide(message, {
+    bytes: bytesOfProposals([request], leader.state),
+    decide: (context) => decidePropose(context, request, withFormat1ProposalKey(context, name, body)),
+    view: (id) => ({ id }),
+  });
+}
+
+/** Casts a ballot for an outside voter named in a client's request, or for the person named by the subject. */
+function vote(
+  leader: Leader,
+  ballot: BallotMessage & Pick<BallotRequest, 'voter' | 'by'>,
+  message: Incoming,
+): void {
+  const { proposal, decision, reason = null } = ballot;
+  const voter = normalizePerson(ballot.voter);
+  leader.requestQueue.decide(message, {
+    decide: (context) =>
+      decideBallot(context, { ...ballot, proposal: proposal as ProposalId, voter, reason }),
+    view: () => ({ proposal, voter, decision }),
+  });
+}
+
+/** With `waitMs`, waits up to that long for one of the tasks to end. Without it, returns their current status. */
+function outcomes(leader: Leader, body: RequestOf<'outcomes'>, message: Incoming): void {
+  const ids = body.ids as TaskId[];
+  const { waitMs = null } = body;
+  const { state, waits, requestQueue, retention } = leader;
+  if (waitMs !== null) retention.awaited.add(message, ids, waitMs);
+  const asked = ids.map((id) => ({ id, task: latestOf(state, id) }));
+  // Reporting a task as unknown requires a consistent read, which confirms that this leader still leads.
+  const areAllShown = waitMs === null || asked.some(({ task }) => task === undefined);
+  const shown = areAllShown ? asked : asked.filter(({ task }) => task !== undefined && isEnded(task));
+  if (waitMs === null || shown.length > 0 || ids.length === 0) {
+    const view = (): object => {
+      const format = answerFormat(message);
+      // The read may have been held back, and the task continued meanwhile.
+      const views = shown.map(({ id, task }) =>
+        task === undefined ? null : Object.assign(outcomeView(latestOf(state, id) ?? task, format), { id }),
+      );
+      const sent = fittingOutcomes(views, requestQueue.limitFor(message), format);
+      const ended = shown
+        .slice(0, sent.length)
+        .flatMap(({ id }, i) => (isOneOf(endStatuses, views[i]?.status ?? '') ? id : []));
+      retention.awaited.delivered(message, ended);
+      if (!sent.includes(null)) return { outcomes: sent };
+      return { outcomes: sent, dropped: ids.slice(0, sent.length).filter((id) => wasDropped(state, id)) };
+    };
+    requestQueue.read(message, view, areAllShown);
+  } else if (waits.isFull) requestQueue.refuse(message, tooManyWait);
+  else waits.add(message, [...new Set(ids)], waitMs);
+}
+
+/** A handler that looks up one item by id, or replies `NOT_FOUND`. */
+function one<Body extends { readonly id: string }>(
+  find: (leader: Leader, id: string, limit: Limit, body: Body) => object | null,
+  missing: (id: string, state: FleetState) => string,
+): Handler<Body> {
+  return (leader, body, message) => {
+    const { id } = body;
+    const { requestQueue } = leader;
+    const value = find(leader, id, requestQueue.limitFor(message), body);
+    if (value === null) requestQueue.refuseLater(message, problem('NOT_FOUND', missing(id, leader.state)));
+    else requestQueue.read(message, () => value, false);
+  };
+}
+
+/** A handler that replies with a page, or with the error that `page` throws. */
+function list<Filter>(page: (leader: Leader, filter: Filter, limit: Limit) => object): Handler<Filter> {
+  return (leader, filter, message) => {
+    try {
+      const value = page(leader, filter, leader.requestQueue.limitFor(message));
+      leader.requestQueue.read(message, () => value, false);
+    } catch (error) {
+      if (!(error instanceof ConclaveError)) throw error;
+      if (error.code === 'NOT_FOUND') leader.requestQueue.refuseLater(message, problemOf(error));
+      else leader.requestQueue.refuse(message, problemOf(error));
+    }
+  };
+}

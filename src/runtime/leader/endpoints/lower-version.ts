@@ -1,0 +1,31 @@
+/** Handles an operator's request to lower the version that tasks need. It shares the subject of `resume`. */
+import type { TaskId } from '../../../domain/base/ids.ts';
+import {
+  decideLowering,
+  LOWERED_MAX,
+  refusalOfLowering,
+  tasksAbove,
+} from '../../../domain/versions/decide-versions.ts';
+import type { Incoming } from '../../../ports.ts';
+import type { LowerMessage } from '../../../wire/messages/admin.ts';
+import type { Leader } from '../leader.ts';
+
+export function lowerVersion({ requestQueue, state }: Leader, body: LowerMessage, message: Incoming): void {
+  const { type, version, dryRun, reason } = body;
+  const lowering = { type, version, task: body.task as TaskId | undefined };
+  if (dryRun === true) {
+    const refusal = refusalOfLowering(state, lowering);
+    const view = () => ({ count: [...tasksAbove(state, lowering)].length, isDone: true });
+    if (refusal === null) requestQueue.read(message, view, false);
+    else requestQueue.refuseLater(message, refusal.problem);
+    return;
+  }
+  requestQueue.decide<number>(message, {
+    decide: (context) =>
+      decideLowering(
+        reason === undefined ? context : { ...context, asked: { ...context.asked, reason } },
+        lowering,
+      ),
+    view: (count) => ({ count, isDone: count < LOWERED_MAX }),
+  });
+}

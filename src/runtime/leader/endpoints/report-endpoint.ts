@@ -1,0 +1,204 @@
+/** Handles what agents send on their report subject: reports on attempts, and requests for the rest of an attempt's input. */
+import { ranVersion } from '../../../domain/versions/task-versions.ts';
+import type { TaskChanges } from '../../../domain/reports/changes.ts';
+import { accepted, refused, type Refusal, type Verdict } from '../../../domain/base/decision.ts';
+import { ConclaveError, invalid, invalidField, problem, problemOf } from '../../../domain/base/errors.ts';
+import type { AgentId, Incarnation, TaskId } from '../../../domain/base/ids.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/large-values.ts';
+import { currentAttempt, presentMember } from '../../../domain/base/state.ts';
+import {
+  decideReport,
+  recordLateEnd,
+  type Report,
+  type ReportAnswer,
+} from '../../../domain/reports/decide-reports.ts';
+import { isResumable } from '../../../domain/reports/late-results.ts';
+import type { Incoming } from '../../../ports.ts';
+import type { ReportReply } from '../../../wire/messages/answers.ts';
+import { encode, formatOf, type Format } from '../../../wire/encoding/codec.ts';
+import {
+  NEWS_CURSOR,
+  type Changes,
+  type FetchMessage,
+  type FetchReply,
+} from '../../../wire/messages/workflows.ts';
+import type { ReportMessage } from '../../../wire/messages/work.ts';
+import { storedBytes, storedFrom } from '../../../wire/encoding/packed.ts';
+import { announcedMaxPayload } from '../../heartbeats/max-payload.ts';
+import { answerFormat } from '../../messaging/respond.ts';
+import { newsOf, pageOf } from '../dispatch/workflow-pages.ts';
+import type { Leader } from '../leader.ts';
+import { bytesOfChanges, inheritedBytesOf, readChanges } from '../requests/read-changes.ts';
+import { DEFERRAL_BYTES } from '../requests/request-bytes.ts';
+import { entryBytesMaxOf } from '../requests/request-queue.ts';
+import { needsNotice } from '../dispatch/work-items.ts';
+import { recordOutput, reportedOutputBytes } from '../../../domain/output/record-output.ts';
+
+type WireReport = ReportMessage['reports'][number];
+
+/** A report in the domain's form, with an upper bound of its size in an entry. Invalid changes make it a refusal. */
+interface Read {
+  readonly report: Report | Refusal;
+  readonly bytes: number;
+}
+
+export function report(leader: Leader, agent: AgentId, body: ReportMessage, message: Incoming): void {
+  const from = { agent, incarnation: body.incarnation as Incarnation };
+  const format = formatOf(message.data, message.headers);
+  let [bytes, resultBytes, hasChanges] = [0, 0, false];
+  const reports = body.reports.map((each): Read => {
+    let read = withoutChanges(leader, agent, each, format);
+    if (each.kind === 'completed') resultBytes += read.bytes;
+    if ('output' in each) read = { ...read, bytes: read.bytes + reportedOutputBytes(each.output) };
+    if ('changes' in each) {
+      read = withChanges(leader, read, each.changes, message);
+      hasChanges = true;
+    }
+    bytes += read.bytes;
+    return read;
+  });
+  const { entryBytesMax } = leader.options.settings;
+  if (resultBytes > entryBytesMax) {
+    const what = `results are at most ${entryBytesMax} bytes of JSON together, these are ${resultBytes}; ${LARGE_VALUE_HINT}`;
+    leader.requestQueue.refuse(message, problem('TOO_LARGE', what));
+    return;
+  }
+  leader.requestQueue.decide(message, {
+    // Changes can take much more space than in the message, so each report is then admitted on its own.
+    bytes: hasChanges ? 0 : bytes,
+    events: hasChanges ? 0 : reports.length,
+    decide: (context): Verdict<readonly ReportAnswer[]> => {
+      const mayBreak = hasChanges || (context.excessBytes ?? 0) > 0;
+      const isMember =
+        presentMember(leader.state, { id: agent, incarnation: from.incarnation }) !== undefined;
+      const answers = reports.map(({ report: each, bytes: size }) => {
+        if (each.kind === 'refused') return each;
+        if (mayBreak) context.mayBreak?.(size);
+        // Record the results of a former member now: by the time it has rejoined, their tasks may have other attempts.
+        const answer = isMember
+          ? decideReport(context, from, each)
+          : (recordLateEnd(context, from, each) ?? 'stale');
+        if (answer === 'recorded') recordOutput(context, each);
+        return answer;
+      });
+      return isMember ? accepted(answers) : refused('NOT_A_MEMBER', 'join first');
+    },
+    view: (answers) => replyOf(leader.options.author.term, answers),
+    isRefusal: (answers) => answers.some((each) => each !== 'recorded'),
+  });
+}
+
+function replyOf(term: number, answers: readonly ReportAnswer[]): ReportReply {
+  if (answers.every((each) => typeof each === 'string')) return { term, answers };
+  return {
+    term,
+    answers: answers.map((each) => (typeof each === 'string' ? each : 'refused')),
+    refusals: answers.flatMap((each, index) => (typeof each === 'string' ? [] : { index, ...each.problem })),
+  };
+}
+
+/** `withChanges` replaces the changes, which are still as they were sent. */
+function withoutChanges({ options }: Leader, agent: AgentId, sent: WireReport, format: Format): Read {
+  const each = sent as Report;
+  if (each.kind === 'completed') {
+    // Measure the stored size: as JSON, a result can be six times as long as in MessagePack.
+    const result = storedFrom(each.result, format);
+    return {
+      report: result === each.result ? each : { ...each, result },
+      bytes: storedBytes(result),
+    };
+  }
+  if (each.kind === 'suspended') return { report: each, bytes: encode(each.wake, 'msgpack').length };
+  if (each.kind === 'late') return { report: each, bytes: storedBytes(each.step) };
+  if (each.kind !== 'failed') return { report: each, bytes: 0 };
+  const { id, attempt, error } = each;
+  options.log.debug({ task: id, attempt, agent, err: error }, 'an attempt failed');
+  // A deferral may add a pause, or the reason why it was not granted.
+  const bytes =
+    encode([error, each.blame ?? null], 'msgpack').length +
+    (each.retryLater === undefined ? 0 : DEFERRAL_BYTES);
+  return { report: each, bytes };
+}
+
+function withChanges(leader: Leader, read: Read, sent: Changes, message: Incoming): Read {
+  const { settings, bus } = leader.options;
+  const each = read.report as Report;
+  // An agent cannot budget for what children inherit, so that counts only against the size of a NATS message.
+  const inherited = inheritedBytesOf(leader.state.tasks.get(each.id), sent);
+  const bytesMax = entryBytesMaxOf({ entryBytesMax: settings.entryBytesMax + inherited }, bus);
+  const sized = (changes: TaskChanges): Read => ({
+    report: { ...each, changes } as Report,
+    bytes: read.bytes + inherited + bytesOfChanges(changes, leader.state),
+  });
+  try {
+    if (sent.successor !== undefined && each.kind !== 'completed')
+      throw invalidField('changes.successor', 'goes only with a report of the kind completed');
+    const changes = readChanges(sent, each.id, { message, settings });
+    const whole = sized(changes);
+    if (whole.bytes <= bytesMax) return whole;
+    // Nothing is refused for a chart, which a later report brings again.
+    const { chart, ...withoutChart } = sent;
+    if (chart !== undefined) return withChanges(leader, read, withoutChart, message);
+    // A result is not refused for values that no attempt will read.
+    const lean = each.kind === 'completed' ? sized({ ...changes, values: [] }) : whole;
+    if (
+      lean.bytes <= bytesMax ||
+      (each.kind === 'completed' &&
+        changes.sends.length === 0 &&
+        (changes.starts ?? changes.successor) === undefined)
+    )
+      return lean;
+    const what = `these changes take ${lean.bytes} bytes in the ledger, and one entry has at most ${bytesMax} (entryBytesMax); report them in smaller parts`;
+    return { report: refused('TOO_LARGE', what), bytes: 0 };
+  } catch (error) {
+    if (!(error instanceof ConclaveError)) throw error;
+    return { report: { kind: 'refused', problem: problemOf(error) }, bytes: 0 };
+  }
+}
+
+export function fetchPage(
+  leader: Leader,
+  agent: AgentId,
+  { incarnation, fetch }: FetchMessage,
+  message: Incoming,
+): void {
+  const { requestQueue, state, options } = leader;
+  const isNews = fetch.cursor.startsWith(NEWS_CURSOR);
+  const position = fetch.cursor.slice(isNews ? NEWS_CURSOR.length : 0);
+  if (!/^\d{1,9}$/.test(position)) {
+    requestQueue.reject(
+      message,
+      invalid([{ field: 'fetch.cursor', message: 'is not the `next` of a page' }]),
+    );
+    return;
+  }
+  const id = fetch.id as TaskId;
+  const task = state.tasks.get(id);
+  const member = state.members.get(agent);
+  const attempt = task === undefined ? undefined : currentAttempt(task);
+  const isOwned =
+    attempt?.attempt === fetch.attempt &&
+    attempt.agent === agent &&
+    attempt.incarnation === incarnation &&
+    (attempt.end === null || isResumable(state, attempt, { id, attempt: fetch.attempt }));
+  // The start of a cleanup gives up children, which shifts the pages. The next attempt gets them whole.
+  const durable = isOwned && !needsNotice(task) ? task?.durable : undefined;
+  const maxPayload = (member === undefined ? null : announcedMaxPayload(options.roster)(member)) ?? Infinity;
+  const bytesMax = Math.min(requestQueue.limitFor(message).answerBytesMax, maxPayload) / 3;
+  const { term } = options.author;
+  const wanted = { format: answerFormat(message), bytesMax, from: Number(position) };
+  if (isNews && isOwned) {
+    const news = (): FetchReply => ({
+      term,
+      page: newsOf(task?.durable, wanted, ranVersion(task ?? {})),
+      now: leader.committer.at,
+    });
+    requestQueue.read(message, news, false);
+    return;
+  }
+  const view = (): FetchReply => ({
+    term,
+    page: durable === undefined ? null : pageOf(durable, wanted).page,
+  });
+  requestQueue.read(message, view, durable === undefined);
+}

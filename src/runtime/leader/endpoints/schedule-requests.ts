@@ -1,0 +1,144 @@
+/** The leader's handlers for setting, removing and running schedules. */
+import { askedVersion, FIRST_VERSION } from '../../../domain/versions/versions.ts';
+import { repeatOf, keyLimitOf, rememberedKey } from '../../../domain/keys/request-keys.ts';
+import { accepted, refused, type DecisionContext } from '../../../domain/base/decision.ts';
+import { invalid, type FieldProblem } from '../../../domain/base/errors.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import { decideRun, decideSchedule, isUnchanged } from '../../../domain/schedules/decide-schedules.ts';
+import {
+  SCHEDULE_PREFIX,
+  singleUseOptions,
+  type ScheduleDefinition,
+  type Timing,
+} from '../../../domain/schedules/schedule.ts';
+import { decideOnce, type TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
+import { parseCron } from '../../../lib/parse/cron.ts';
+import type { Incoming } from '../../../ports.ts';
+import { digestOfValue } from '../../../wire/encoding/digest.ts';
+import type { Admitted } from '../../../wire/validation/validator.ts';
+import type { RunScheduleMessage, ScheduleMessage } from '../../../wire/messages/schedules.ts';
+import { scheduleView } from '../../reads/schedule-views.ts';
+import type { Leader } from '../leader.ts';
+import { bytesOfTasks } from '../requests/request-bytes.ts';
+import { digestOfTask, nameOf, readNestedTask } from '../requests/submission.ts';
+
+/** Upper bound on the size of a definition without its task. */
+const DEFINITION_BYTES = 2_000;
+
+export function setSchedule(leader: Leader, body: ScheduleMessage, message: Incoming): void {
+  const { name } = body;
+  const read = definitionOf(leader, body, message);
+  if (read.kind === 'bad') {
+    leader.requestQueue.reject(message, read.problem);
+    return;
+  }
+  const definition = read.value;
+  const request = nameOf(body, message.data, () => leader.options.random.id());
+  leader.requestQueue.decide(message, {
+    bytes: DEFINITION_BYTES + (definition === null ? 0 : bytesOfTasks([definition.task], leader.state)),
+    decide: (context) => {
+      const decide = () => decideSchedule(withReason(context, body), name, definition);
+      // Every process may declare the schedule at its start, so a repeat writes nothing, not even a request key.
+      const verdict = isUnchanged(context, name, definition)
+        ? accepted(null)
+        : decideOnce(context, request, { tasks: [], decide, again: () => null });
+      if (verdict.kind === 'refused') return verdict;
+      // Built now, because the state may be ahead of the ledger when the reply is sent.
+      const schedule = context.state.schedules.get(name);
+      return accepted(schedule === undefined ? null : scheduleView(context.state, schedule, context.at));
+    },
+    view: (schedule) => ({ name, schedule }),
+  });
+}
+
+export function runSchedule(leader: Leader, body: RunScheduleMessage, message: Incoming): void {
+  const request = nameOf(body, message.data, () => leader.options.random.id());
+  leader.retention.makeRoom(1);
+  leader.requestQueue.decide<unknown>(message, {
+    decide: (context) => {
+      const repeat = repeatOf(context, request);
+      if (repeat !== undefined) return 'kind' in repeat ? repeat : accepted(repeat.tasks[0]);
+      const limit = keyLimitOf(context, request);
+      if (limit !== null) return refused('LIMIT_REACHED', limit);
+      const task = decideRun(withReason(context, body), body.name);
+      if (task.kind === 'accepted')
+        context.emit({
+          type: 'request.accepted',
+          request: rememberedKey(context, request),
+          tasks: [task.value],
+        });
+      return task;
+    },
+    view: (id) => ({ id }),
+  });
+}
+
+function withReason(context: DecisionContext, { reason }: { readonly reason?: string }): DecisionContext {
+  return reason === undefined ? context : { ...context, asked: { ...context.asked, reason } };
+}
+
+/** Null for a removal. */
+function definitionOf(
+  { options }: Leader,
+  body: ScheduleMessage,
+  message: Incoming,
+): Admitted<(ScheduleDefinition & { readonly task: TaskRequest }) | null> {
+  const fields = wrongFields(body);
+  if (fields.length > 0) return { kind: 'bad', problem: invalid(fields) };
+  if (body.task === undefined) return { kind: 'ok', value: null };
+  const task = readNestedTask(body.task, message, {
+    settings: options.settings,
+    proposer: () => SCHEDULE_PREFIX + body.name,
+  });
+  if (task.kind === 'bad') return task;
+  const { overlap = false, lateMs = null } = body;
+  const timing = timingOf(body);
+  if ('field' in timing) return { kind: 'bad', problem: invalid([timing]) };
+  // A deployment or a rollback that changes only the version must still replace the schedule.
+  const asked = askedVersion(task.value.options);
+  const version = asked === FIRST_VERSION ? undefined : asked;
+  const digest = digestOfValue({ timing, overlap, lateMs, version, task: digestOfTask(task.value) });
+  return {
+    kind: 'ok',
+    value: { timing, overlap, lateMs, task: task.value, bytes: valueBytes(task.value), digest },
+  };
+}
+
+function timingOf({ cron = '', timezone, everyMs }: ScheduleMessage): Timing | FieldProblem {
+  if (everyMs !== undefined) return { everyMs };
+  const parsed = parseCron(cron);
+  if (!parsed.ok) return { field: 'cron', message: parsed.message };
+  const inCron = parsed.value.timezone;
+  if (inCron !== null && timezone !== undefined && inCron !== timezone)
+    return { field: 'timezone', message: `differs from ${inCron}, which cron names` };
+  return { cron: parsed.value.cron, timezone: inCron ?? timezone ?? 'UTC' };
+}
+
+/** Validates the combination of fields. The schema has checked each on its own. */
+function wrongFields({
+  name: _,
+  key: __,
+  reason: ___,
+  remove,
+  ...definition
+}: ScheduleMessage): FieldProblem[] {
+  const { cron, timezone, everyMs, task } = definition;
+  const rules: (readonly [isWrong: boolean, field: string, message: string])[] =
+    remove === true
+      ? [[Object.keys(definition).length > 0, 'remove', 'cannot be combined with a new definition']]
+      : [
+          [task === undefined, 'task', 'is required'],
+          [cron === undefined && everyMs === undefined, 'cron', 'is required, unless an interval is given'],
+          [cron !== undefined && everyMs !== undefined, 'everyMs', 'cannot be combined with cron'],
+          [timezone !== undefined && cron === undefined, 'timezone', 'applies only to cron'],
+          ...singleUseOptions.map(
+            (option) =>
+              [
+                task?.[option] !== undefined,
+                `task.${option}`,
+                'cannot be used in a schedule, which submits a new task at each tick',
+              ] as const,
+          ),
+        ];
+  return rules.filter(([isWrong]) => isWrong).map(([, field, message]) => ({ field, message }));
+}

@@ -1,0 +1,59 @@
+/** Handles a client's message to a task, or a list of them. */
+import { decideSend, type AddressedLetter } from '../../../domain/tasks/decide-send.ts';
+import type { NamedRequest } from '../../../domain/keys/request-keys.ts';
+import { ConclaveError, invalidFields, problemOf } from '../../../domain/base/errors.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import type { Incoming } from '../../../ports.ts';
+import { digestOfValue } from '../../../wire/encoding/digest.ts';
+import type { RequestOf } from '../../../wire/operations.ts';
+import { unpacked } from '../../../wire/encoding/packed.ts';
+import type { SendMessage } from '../../../wire/messages/send.ts';
+import { wrongAddress } from '../../reads/workflow-views.ts';
+import type { Leader } from '../leader.ts';
+import { bytesOfLetter, checkSize, readLetter } from '../requests/read-changes.ts';
+import { entryBytesMaxOf } from '../requests/request-queue.ts';
+import { nameOf } from '../requests/submission.ts';
+import { firstIdOf } from '../../../domain/workflows/chains.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import { holderOf } from '../../../domain/workflows/names.ts';
+
+export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
+  const { settings, bus, random } = leader.options;
+  const read = (sent: SendMessage, at: string): AddressedLetter => {
+    const fields = wrongAddress(sent).map((each) => ({ ...each, field: at + each.field }));
+    if (fields.length > 0) throw invalidFields(fields);
+    const { id, type = '', name = '' } = sent;
+    const to = id === undefined ? { type, name } : { id: id as TaskId };
+    return { to, ...readLetter({ ...sent, to }, at, { message, settings }) };
+  };
+  let letters: AddressedLetter[];
+  let bytes = 0;
+  try {
+    letters =
+      'messages' in body ? body.messages.map((each, i) => read(each, `messages.${i}.`)) : [read(body, '')];
+    for (const letter of letters) bytes += bytesOfLetter(letter, leader.state);
+    checkSize('the request', bytes, entryBytesMaxOf(settings, bus));
+  } catch (error) {
+    if (!(error instanceof ConclaveError)) throw error;
+    leader.requestQueue.reject(message, problemOf(error));
+    return;
+  }
+  const request =
+    'idempotencyKey' in body
+      ? keyedRequest(leader.state, body.idempotencyKey, letters[0] as AddressedLetter)
+      : nameOf(body, message.data, () => random.id());
+  const starts = letters.filter(({ start }) => start !== null && holderOf(leader.state, start) === undefined);
+  if (starts.length > 0) leader.retention.makeRoom(starts.length);
+  leader.requestQueue.decide(message, {
+    bytes,
+    decide: (context) => decideSend(context, request, letters),
+    view: (receipts) => ('messages' in body ? { receipts } : receipts[0]),
+  });
+}
+
+/** An idempotency key belongs to its address, so one event can be sent to many tasks under one key. A task's successors share its address. */
+function keyedRequest(state: FleetState, idempotencyKey: string, letter: AddressedLetter): NamedRequest {
+  const to = 'id' in letter.to ? { id: firstIdOf(state, letter.to.id) } : letter.to;
+  const key = `${idempotencyKey} to ${'id' in to ? to.id : `${to.type} ${to.name}`}`;
+  return { key, digest: digestOfValue({ to, message: unpacked(letter.data) }), isIdempotency: true };
+}

@@ -1,0 +1,192 @@
+/** Validates the changes in a report and the messages in a request, and converts their values to the stored form. */
+import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX, SENDS_MAX } from '../../../domain/base/workflow-bounds.ts';
+import type { ChildRequest, Send, TaskChanges } from '../../../domain/reports/changes.ts';
+import type { Letter } from '../../../domain/tasks/decide-send.ts';
+import { journalBytes } from '../../../domain/workflows/workflow-state.ts';
+import { ConclaveError, errorOf, invalidField, invalidFields, renamed } from '../../../domain/base/errors.ts';
+import { given, isRecord } from '../../../domain/base/fields.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/large-values.ts';
+import type { FleetState, Task } from '../../../domain/base/state.ts';
+import { valueBytes } from '../../../domain/base/value-bytes.ts';
+import type { Settings } from '../../../domain/settings/settings.ts';
+import { CHART_EVENTS_MAX } from '../../../domain/statecharts/decide-statecharts.ts';
+import type { TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
+import type { ProposalRequest } from '../../../domain/votes/decide-proposals.ts';
+import type { Incoming } from '../../../ports.ts';
+import { encode, formatOf } from '../../../wire/encoding/codec.ts';
+import type { Changes } from '../../../wire/messages/workflows.ts';
+import type { TaskMessage } from '../../../wire/messages/submit.ts';
+import type { ProposeMessage } from '../../../wire/messages/votes.ts';
+import { packed, storedBytes, storedFrom, unpacked } from '../../../wire/encoding/packed.ts';
+import { EVENT_BYTES } from '../committer.ts';
+import { wrongDeciders } from './deciders.ts';
+import { bytesOfProposals, bytesOfTasks } from './request-bytes.ts';
+import { proposalRequest, readNestedTask } from './submission.ts';
+
+/** The request being read. Every function here throws `INVALID` or `TOO_LARGE`. */
+interface Reading {
+  readonly message: Incoming;
+  readonly settings: Settings;
+}
+
+type WireSend = NonNullable<Changes['sends']>[number];
+type Addressed = Pick<WireSend, 'message' | 'orStart' | 'minVersion' | 'machineVersion'> & {
+  readonly to: object;
+  readonly once?: boolean;
+};
+
+/** The statechart library's own events, such as its timers, have types with this prefix. */
+const RESERVED_PREFIX = 'xstate.';
+/** Upper bound of the fields around a value, or of a child's link to its parent, without the name or key. */
+const ITEM_BYTES = 60;
+/** Upper bound of a field's name and framing. */
+const FIELD_BYTES = 25;
+
+export function readChanges(changes: Changes, id: TaskId, source: Reading): TaskChanges {
+  const {
+    values = [],
+    read = [],
+    cancel = [],
+    children = [],
+    votes = [],
+    sends = [],
+    starts = [],
+    successor,
+    cleanupMs,
+    isCancelSeen,
+    note,
+    states,
+  } = changes;
+  if (sends.length > SENDS_MAX)
+    throw new ConclaveError(
+      'TOO_LARGE',
+      `one report sends at most ${SENDS_MAX} messages, this one has ${sends.length}`,
+    );
+  const format = formatOf(source.message.data, source.message.headers);
+  const stored = values.map((each) => {
+    const value = storedFrom(each.value, format);
+    checkSize(`the value ${each.name}`, storedBytes(value), SAVED_VALUE_BYTES_MAX);
+    return { ...each, value };
+  });
+  const proposer = `task:${id}`;
+  const tasksOf = (list: typeof children, field: string): ChildRequest[] =>
+    list.map(({ task, ...others }, i) => ({
+      ...others,
+      task: readTask(task as TaskMessage, `${field}.${i}.task`, proposer, source),
+      inheritsPriority: task.priority === undefined,
+    }));
+  const payload = successor === undefined ? undefined : storedFrom(successor.payload, format);
+  if (payload !== undefined)
+    checkSize("the successor's payload", storedBytes(payload), source.settings.payloadBytesMax);
+  return {
+    values: stored.length > 1 ? [...new Map(stored.map((each) => [each.name, each])).values()] : stored,
+    read,
+    cancel,
+    children: tasksOf(children, 'children'),
+    votes: votes.map(({ proposal, ...others }, i) => ({
+      ...others,
+      proposal: readProposal({ proposer, ...(proposal as ProposeMessage) }, `votes.${i}.proposal.`, source),
+    })),
+    sends: sends.map((send, i): Send => ({
+      to: send.to as Send['to'],
+      ...readLetter(send, `sends.${i}.`, source),
+    })),
+    ...(starts.length > 0 && { starts: tasksOf(starts, 'starts') }),
+    ...(payload !== undefined && { successor: { payload } }),
+    ...given({ cleanupMs, isCancelSeen, note, states, chart: changes.chart, shown: changes.shown }),
+  };
+}
+
+/** `at` is the prefix for field names in errors. */
+export function readLetter(sent: Addressed, at: string, source: Reading): Letter {
+  const { to, message, orStart, once, minVersion, machineVersion } = sent;
+  const versions = given({ minVersion, machineVersion });
+  const data = storedFrom(message, formatOf(source.message.data, source.message.headers));
+  checkSize('the message', storedBytes(data), source.settings.payloadBytesMax);
+  const value = unpacked(data);
+  const type = isRecord(value) && typeof value['type'] === 'string' ? value['type'] : null;
+  if (type?.startsWith(RESERVED_PREFIX) === true)
+    throw invalidField(
+      `${at}message.type`,
+      `must not start with ${RESERVED_PREFIX}, which is reserved for a statechart's own events`,
+    );
+  if ((type?.length ?? 0) > NAME_LENGTH_MAX)
+    throw invalidField(`${at}message.type`, `must have at most ${NAME_LENGTH_MAX} characters`);
+  if (orStart === undefined && once === true) throw invalidField(`${at}once`, 'requires orStart');
+  if (orStart === undefined) return { type, data, ...versions, start: null };
+  if (!('name' in to))
+    throw invalidField(`${at}orStart`, 'requires type and name: only a name can be started');
+  const start = readTask({ ...orStart, ...to } as TaskMessage, `${at}orStart`, '', source);
+  return { type, data, ...versions, start, ...(once === true && { once }) };
+}
+
+/** Upper bound of the size that the changes take in an entry. */
+export function bytesOfChanges(changes: TaskChanges, state: FleetState): number {
+  const { values, read, cancel, votes, sends, note, states, starts = [], successor } = changes;
+  const children = [...changes.children, ...starts];
+  let bytes = EVENT_BYTES + valueBytes(read) + valueBytes(note) + valueBytes(states);
+  for (const { name, value, journal } of values)
+    bytes += ITEM_BYTES + valueBytes(name) + 2 * journalBytes(journal) + storedBytes(value as string);
+  if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * EVENT_BYTES + valueBytes(changes.chart);
+  if (successor !== undefined) bytes += storedBytes(successor.payload as string);
+  for (const key of cancel) bytes += EVENT_BYTES + valueBytes(key);
+  for (const { key } of [...children, ...votes]) bytes += EVENT_BYTES + ITEM_BYTES + valueBytes(key);
+  for (const send of sends) bytes += bytesOfLetter(send, state);
+  const proposals = votes.map(({ proposal }) => proposal);
+  return (
+    bytes +
+    bytesOfTasks(
+      children.map(({ task }) => task),
+      state,
+    ) +
+    (votes.length === 0 ? 0 : bytesOfProposals(proposals, state))
+  );
+}
+
+/** Upper bound of what new tasks inherit of this one: each its group, trace and version, and a successor everything but the payload. */
+export function inheritedBytesOf(
+  task: Task | undefined,
+  { children, starts, sends = [], successor }: Changes,
+): number {
+  if (task === undefined) return 0;
+  const { traceparent, options } = task.spec;
+  const texts = [traceparent, options?.tracestate, options?.group].filter((text) => text !== undefined);
+  const versionBytes = task.versions === undefined ? 0 : 2 * FIELD_BYTES;
+  const each = texts.reduce((sum, text) => sum + FIELD_BYTES + storedBytes(text), versionBytes);
+  const started = sends.filter(({ orStart }) => orStart !== undefined).length;
+  const bytes = ((children?.length ?? 0) + (starts?.length ?? 0) + started) * each;
+  if (successor === undefined) return bytes;
+  return bytes + versionBytes + EVENT_BYTES + encode({ ...task.spec, payload: null }, 'msgpack').length;
+}
+
+export function bytesOfLetter({ type, data, start }: Letter, state: FleetState): number {
+  const startBytes = start === null ? 0 : EVENT_BYTES + bytesOfTasks([start], state);
+  return EVENT_BYTES + FIELD_BYTES + valueBytes(type) + storedBytes(data as string) + startBytes;
+}
+
+function readTask(
+  task: TaskMessage,
+  field: string,
+  proposer: string,
+  { message, settings }: Reading,
+): TaskRequest {
+  const read = readNestedTask(task, message, { settings, proposer: () => proposer });
+  if (read.kind === 'ok') return read.value;
+  throw renamed(errorOf(read.problem), (name) => name.replace(/^task/, field));
+}
+
+function readProposal(proposal: ProposeMessage, at: string, { settings }: Reading): ProposalRequest {
+  const fields = wrongDeciders(proposal, at);
+  if (fields.length > 0) throw invalidFields(fields);
+  checkSize("the vote's data", storedBytes(packed(proposal.data)), settings.payloadBytesMax);
+  return proposalRequest(proposal);
+}
+
+export function checkSize(what: string, bytes: number, bytesMax: number): void {
+  if (bytes > bytesMax)
+    throw new ConclaveError(
+      'TOO_LARGE',
+      `${what} has ${bytes} bytes; the limit is ${bytesMax}; ${LARGE_VALUE_HINT}`,
+    );
+}

@@ -1,0 +1,216 @@
+/**
+ * Decides the leader's requests, and sends each reply only once the events that it depends on are committed (I11). The number and
+ * size of waiting requests are bounded; excess requests are refused at once. `settle` briefly holds new requests so that the
+ * state equals the ledger's.
+ */
+import type { DecisionContext, Verdict } from '../../../domain/base/decision.ts';
+import { problem, type Problem } from '../../../domain/base/errors.ts';
+import type { Incoming } from '../../../ports.ts';
+import type { Encoded } from '../../../wire/encoding/codec.ts';
+import { MAX_PAYLOAD_HEADER } from '../../../wire/messages/headers.ts';
+import { EVENT_BYTES, type Committer } from '../committer.ts';
+import { answerTo, HEADER_BYTES, refuse, send, type ReplyPosition } from '../../messaging/respond.ts';
+import type { Dependencies } from '../../messaging/dependencies.ts';
+import { isOlderClient, withoutSuspended } from '../../../compat/older-client.ts';
+
+export interface Request<T> {
+  readonly decide: (context: DecisionContext) => Verdict<T>;
+  readonly view: (value: T) => unknown;
+  /** Upper bound of its size in an entry. Default: the message length. */
+  readonly bytes?: number;
+  /** Number of events that it may emit, if that is large. */
+  readonly events?: number;
+  /** Whether the reply makes the caller stop something. Such a reply waits for a fresh append, which confirms leadership. */
+  readonly isRefusal?: (value: T) => boolean;
+}
+
+/** `resigning`: nothing new is decided, and no further append can confirm leadership. `over`: nothing is answered. */
+export type Phase = 'leading' | 'resigning' | 'over';
+
+/** What requests need of the leader. */
+export interface AnsweringLeader {
+  readonly options: Pick<Dependencies, 'bus' | 'rejections'>;
+  readonly committer: Committer;
+  readonly phase: Phase;
+  readonly position: ReplyPosition;
+  /** The context for deciding this request. */
+  context(message: Incoming, excessBytes: number): DecisionContext;
+  /** Calls `run`, and ends the term if it throws. */
+  guard(what: string, run: () => void): void;
+}
+
+/** Maximum requests held during `settle`. Further ones are processed, so the state does not settle this time. */
+const HELD_MAX = 10_000;
+/** Maximum requests waiting for a commit. Further ones are refused. */
+const WAITING_MAX = 20_000;
+/** Maximum size of the waiting requests and their replies. Requests held during `settle` have the same limit. */
+const WAITING_BYTES_MAX = 67_108_864;
+/** Upper bound of an entry's size without its events, including one request key. */
+const ENTRY_BYTES = 2_000;
+const tooMuchWaits = problem('LIMIT_REACHED', 'too many requests are waiting for the ledger; retry later');
+
+/** The most that the events of one decision may take. */
+export function entryBytesMaxOf(
+  settings: { readonly entryBytesMax: number },
+  bus: { readonly payloadBytesMax: number },
+): number {
+  return Math.min(settings.entryBytesMax, bus.payloadBytesMax - ENTRY_BYTES);
+}
+
+export class RequestQueue {
+  readonly #leader: AnsweringLeader;
+  /** Requests held during `settle`; null at other times. */
+  #held: (() => void)[] | null = null;
+  #heldBytes = 0;
+  #waiting = 0;
+  #waitingBytes = 0;
+
+  constructor(leader: AnsweringLeader) {
+    this.#leader = leader;
+  }
+
+  /** While true, decisions that can wait must be deferred. */
+  get isSettling(): boolean {
+    return this.#held !== null;
+  }
+
+  /** The largest reply that both the leader's server and the sender's server will carry. */
+  limitFor({ headers }: Incoming): { readonly answerBytesMax: number } {
+    const announced = Number(headers[MAX_PAYLOAD_HEADER]);
+    const bytesMax = Math.min(this.#leader.options.bus.payloadBytesMax, announced > 0 ? announced : Infinity);
+    return { answerBytesMax: bytesMax - HEADER_BYTES };
+  }
+
+  /** Decides a request, and replies once its entry is committed. */
+  decide<T>(message: Incoming, request: Request<T>): void {
+    const { committer, phase, options } = this.#leader;
+    const { length: bytes } = message.data;
+    const again = (): void => {
+      this.decide(message, request);
+    };
+    if (phase !== 'leading' || this.#hold(bytes, again)) return;
+    if (committer.isFull || this.#isFull) {
+      this.refuse(message, tooMuchWaits);
+      return;
+    }
+    this.#leader.guard('request', () => {
+      const { bytes: stored = bytes, events = 0 } = request;
+      committer.admit(stored, events);
+      const excessBytes = ENTRY_BYTES + stored + events * EVENT_BYTES - options.bus.payloadBytesMax;
+      const verdict = request.decide(this.#leader.context(message, excessBytes));
+      if (verdict.kind === 'refused') {
+        this.refuseLater(message, verdict.problem);
+        return;
+      }
+      this.#wait(bytes, request.isRefusal?.(verdict.value) === true, () => {
+        this.answer(message, request.view(verdict.value));
+      });
+    });
+  }
+
+  /** Replies to a read once everything that it shows is committed. `isConsistent` also confirms leadership first. */
+  read(message: Incoming, view: () => unknown, isConsistent: boolean): void {
+    const { phase } = this.#leader;
+    if (phase === 'over' || (isConsistent && phase === 'resigning')) return;
+    const again = (): void => {
+      this.read(message, view, isConsistent);
+    };
+    if (this.#hold(message.data.length, again)) return;
+    if (this.#isFull) {
+      this.refuse(message, tooMuchWaits);
+      return;
+    }
+    const value = isOlderClient(message.headers) ? withoutSuspended(view()) : view();
+    const encoded = answerTo(message, value, this.limitFor(message).answerBytesMax);
+    this.#wait(message.data.length + encoded.data.length, isConsistent, () => {
+      this.#send(message, encoded);
+    });
+  }
+
+  /** Refuses after confirming leadership with an append. Use it for refusals that may make the caller give up. */
+  refuseLater(message: Incoming, refusal: Problem): void {
+    if (this.#isFull) {
+      this.refuse(message, tooMuchWaits);
+      return;
+    }
+    this.#wait(message.data.length, true, () => {
+      this.refuse(message, refusal);
+    });
+  }
+
+  /** Replies immediately. Everything that the reply depends on must already be committed. */
+  answer(message: Incoming, value: unknown): void {
+    this.#send(message, answerTo(message, value, this.limitFor(message).answerBytesMax));
+  }
+
+  /** Refuses immediately. Use it when the refusal does not depend on the fleet's state. */
+  refuse(message: Incoming, refusal: Problem): void {
+    refuse(message, refusal, this.#leader.position);
+  }
+
+  /** Like `refuse`, and counts the message as rejected. */
+  reject(message: Incoming, wrong: Problem): void {
+    this.#leader.options.rejections.count(message.subject, wrong);
+    this.refuse(message, wrong);
+  }
+
+  /**
+   * Calls `run` once everything applied is committed, holding new requests until then. Without this pause, a busy leader's state
+   * would always be ahead of the ledger.
+   */
+  settle(run: () => void): void {
+    const { committer, phase } = this.#leader;
+    if (this.#held !== null || phase === 'over') return;
+    this.#held = [];
+    committer.afterCommit(() => {
+      try {
+        run();
+      } finally {
+        const held = this.#held ?? [];
+        this.#held = null;
+        this.#heldBytes = 0;
+        for (const each of held) each();
+        committer.poke();
+      }
+    });
+  }
+
+  get #isFull(): boolean {
+    return this.#waiting >= WAITING_MAX || this.#waitingBytes >= WAITING_BYTES_MAX;
+  }
+
+  #send(message: Incoming, encoded: Encoded): void {
+    const { length } = encoded.data;
+    if (length <= this.limitFor(message).answerBytesMax) send(message, encoded, this.#leader.position);
+    else
+      this.refuse(
+        message,
+        problem(
+          'TOO_LARGE',
+          `the answer has ${length} bytes, too many for NATS: use the HTTP API, or raise max_payload`,
+        ),
+      );
+  }
+
+  #wait(bytes: number, isFresh: boolean, run: () => void): void {
+    const { committer } = this.#leader;
+    this.#waiting += 1;
+    this.#waitingBytes += bytes;
+    const ready = (): void => {
+      this.#waiting -= 1;
+      this.#waitingBytes -= bytes;
+      run();
+    };
+    if (isFresh) committer.afterFreshCommit(ready);
+    else committer.afterCommit(ready);
+  }
+
+  /** Returns true if the request was held. */
+  #hold(bytes: number, run: () => void): boolean {
+    if (this.#held === null || this.#held.length >= HELD_MAX) return false;
+    if (this.#heldBytes >= WAITING_BYTES_MAX) return false;
+    this.#held.push(run);
+    this.#heldBytes += bytes;
+    return true;
+  }
+}

@@ -1,0 +1,217 @@
+/** Parses and validates a submit request before anything is decided. The body is one task, or a list under `tasks`. */
+import type { ProposalRequest } from '../../../domain/votes/decide-proposals.ts';
+import type { SubmitRequest, TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
+import type { NamedRequest } from '../../../domain/keys/request-keys.ts';
+import {
+  invalid,
+  problem,
+  problemOf,
+  PROBLEMS_MAX,
+  type FieldProblem,
+  type Problem,
+} from '../../../domain/base/errors.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/large-values.ts';
+import type { Settings } from '../../../domain/settings/settings.ts';
+import type { Incoming } from '../../../ports.ts';
+import { decode, formatOf, type Format } from '../../../wire/encoding/codec.ts';
+import { digestOf, digestOfValue } from '../../../wire/encoding/digest.ts';
+import { validatorFor, type Admitted } from '../../../wire/validation/validator.ts';
+import { SubmitManySchema, TaskSchema, type TaskMessage } from '../../../wire/messages/submit.ts';
+import type { ProposeMessage } from '../../../wire/messages/votes.ts';
+import { storedBytes, storedFrom, unpacked } from '../../../wire/encoding/packed.ts';
+import { decidersOf } from './deciders.ts';
+import { identifyingOptions, storedOptionsIn } from '../../../domain/tasks/stored-options.ts';
+import { normalizePerson } from '../../../lib/parse/name.ts';
+import { parseTime } from '../../../domain/tasks/run-at.ts';
+import { roundTaskDurations } from '../../../wire/messages/durations.ts';
+import { taskConflicts } from './task-conflicts.ts';
+
+export interface Submission {
+  readonly request: SubmitRequest;
+  /** The request was a list, so the reply is a list of ids. */
+  readonly isMany: boolean;
+  /** Each task is to be submitted once for every able agent. */
+  readonly toEach: boolean;
+  /** Task `i` as it was sent, with its payload decoded. */
+  readonly sent: (i: number) => TaskMessage;
+}
+
+export interface SubmissionOptions {
+  readonly settings: Pick<Settings, 'entryBytesMax' | 'payloadBytesMax' | 'submitTasksMax'>;
+  /** Generates a key for a request that has none. */
+  readonly key: () => string;
+  /** The submitter's name, recorded as the proposer of task approvals. Not called for other tasks. */
+  readonly proposer: () => string;
+}
+
+/** Stands for the agent until the task is expanded, so that a key's digest does not depend on which agents are alive. */
+const EACH_AGENT = '*';
+
+const one = validatorFor(TaskSchema);
+const many = validatorFor(SubmitManySchema);
+
+export function readSubmission(message: Incoming, options: SubmissionOptions): Admitted<Submission> {
+  const { data, headers } = message;
+  const { entryBytesMax } = options.settings;
+  if (data.length > entryBytesMax)
+    return { kind: 'bad', problem: tooLarge('a submit', entryBytesMax, data.length) };
+  let body: unknown;
+  try {
+    body = decode(data, headers);
+  } catch (error) {
+    return { kind: 'bad', problem: problemOf(error) };
+  }
+  const isMany = typeof body === 'object' && body !== null && 'tasks' in body;
+  const admitted = isMany ? many.check(body) : one.check(body);
+  if (admitted.kind === 'bad') return admitted;
+  const list = 'tasks' in admitted.value ? admitted.value : { tasks: [admitted.value] };
+  const fields: FieldProblem[] = [];
+  const toEach = 'toEach' in list && list.toEach;
+  list.tasks.forEach((task, i) => {
+    roundTaskDurations(task);
+    for (const { field, message } of taskConflicts(task, toEach))
+      fields.push({ field: isMany ? `tasks.${i}.${field}` : field, message });
+  });
+  if (fields.length > 0) return { kind: 'bad', problem: invalid(fields.slice(0, PROBLEMS_MAX)) };
+  const format = formatOf(data, headers);
+  const tasks = list.tasks.map((task) =>
+    taskRequest(toEach ? { ...task, agent: EACH_AGENT } : task, format, options.proposer),
+  );
+  const wrong = limitsOf(tasks, options.settings);
+  if (wrong !== null) return { kind: 'bad', problem: wrong };
+  const said = 'idempotencyKey' in list ? { ...list, toEach: undefined, tasks: tasks.map(comparable) } : list;
+  const sent = (i: number): TaskMessage => {
+    const task = list.tasks[i] as TaskMessage;
+    return task.payload === undefined ? task : { ...task, payload: unpacked(tasks[i]?.payload) };
+  };
+  return {
+    kind: 'ok',
+    value: { request: Object.assign(nameOf(said, data, options.key), { tasks }), isMany, toEach, sent },
+  };
+}
+
+/** Reads the field `task` of another request, whose schema has validated it. */
+export function readNestedTask(
+  task: TaskMessage,
+  { data, headers }: Incoming,
+  { settings, proposer }: Omit<SubmissionOptions, 'key'>,
+): Admitted<TaskRequest> {
+  roundTaskDurations(task);
+  const fields = taskConflicts(task, false).map(({ field, message }) => ({
+    field: `task.${field}`,
+    message,
+  }));
+  if (fields.length > 0) return { kind: 'bad', problem: invalid(fields) };
+  const request = taskRequest(task, formatOf(data, headers), proposer);
+  const bytes = storedBytes(request.payload as string);
+  if (bytes <= settings.payloadBytesMax) return { kind: 'ok', value: request };
+  return { kind: 'bad', problem: tooLarge('the payload', settings.payloadBytesMax, bytes) };
+}
+
+/** The key and digest that identify retries. With an idempotency key the digest covers values, since the bytes may differ. */
+export function nameOf(
+  body: { readonly key?: string; readonly idempotencyKey?: string },
+  data: Uint8Array,
+  freshKey: () => string,
+): NamedRequest {
+  if (body.idempotencyKey === undefined) return { key: body.key ?? freshKey(), digest: digestOf(data) };
+  const { key: _, idempotencyKey, ...rest } = body;
+  return { key: idempotencyKey, digest: digestOfValue(rest), isIdempotency: true };
+}
+
+export function limitsOf(
+  tasks: readonly TaskRequest[],
+  { entryBytesMax, payloadBytesMax, submitTasksMax }: SubmissionOptions['settings'],
+): Problem | null {
+  if (tasks.length > submitTasksMax) {
+    return problem('TOO_LARGE', `a submit has at most ${submitTasksMax} tasks, this one has ${tasks.length}`);
+  }
+  let total = 0;
+  for (const [i, task] of tasks.entries()) {
+    const size = storedBytes(task.payload as string);
+    total += size;
+    if (size > payloadBytesMax) return tooLarge(`the payload of task ${i}`, payloadBytesMax, size);
+  }
+  return total > entryBytesMax ? tooLarge('a submit', entryBytesMax, total) : null;
+}
+
+function tooLarge(what: string, bytesMax: number, bytes: number): Problem {
+  return problem('TOO_LARGE', `${what} has ${bytes} bytes; the limit is ${bytesMax}; ${LARGE_VALUE_HINT}`);
+}
+
+function taskRequest(task: TaskMessage, format: Format, proposer: () => string): TaskRequest {
+  const { traceparent } = task;
+  const options = storedOptionsIn(task);
+  const request = inFull(task, format, proposer);
+  if (traceparent !== undefined) Object.assign(request, { traceparent });
+  const runAt = task.runAt === undefined ? undefined : parseTime(task.runAt);
+  if (runAt?.ok === true) Object.assign(request, { runAt: runAt.value });
+  if (options !== undefined) Object.assign(request, { options });
+  return task.idempotencyKey === undefined ? request : { ...request, digest: digestOfTask(request) };
+}
+
+export function digestOfTask(task: TaskRequest): string {
+  return digestOfValue(comparable(task));
+}
+
+/** Equal to the digest that `readSubmission` gives a list with an idempotency key. */
+export function digestOfBatch(tasks: readonly TaskRequest[]): string {
+  return digestOfValue({ tasks: tasks.map(comparable) });
+}
+
+/** A form that is equal for equal tasks, regardless of encoding, trace context and `runAt`. A digest ignores undefined fields. */
+function comparable({ digest: _, traceparent: __, approval, options, ...request }: TaskRequest): object {
+  return {
+    ...request,
+    runAt: undefined,
+    payload: unpacked(request.payload),
+    approval: approval === null ? null : { ...approval, proposer: '' },
+    options: options === undefined ? undefined : identifyingOptions(options),
+  };
+}
+
+/** Fills in defaults and sorts unordered lists. */
+function inFull(task: TaskMessage, format: Format, proposer: () => string): TaskRequest {
+  const payload = storedFrom(task.payload, format);
+  return {
+    digest: '',
+    type: task.type,
+    payload,
+    priority: task.priority ?? 5,
+    requiredCapabilities: inOrder(task.requiredCapabilities),
+    target: task.target ?? null,
+    maxRetries: task.maxRetries ?? null,
+    runTimeoutMs: task.runTimeoutMs ?? null,
+    delayMs: task.delayMs ?? null,
+    idempotencyKey: task.idempotencyKey ?? null,
+    approval: task.approval === undefined ? null : approvalRequest(task, unpacked(payload), proposer()),
+  };
+}
+
+const none: readonly string[] = [];
+
+function inOrder(names: readonly string[] = none): readonly string[] {
+  return names.length === 0 ? none : [...new Set(names)].sort();
+}
+
+function approvalRequest(task: TaskMessage, payload: unknown, proposer: string): ProposalRequest {
+  const { type = 'task_approval', description = `may a task of type ${task.type} run?` } =
+    task.approval ?? {};
+  const data = { type: task.type, target: task.target ?? null, payload };
+  return proposalRequest({ ...task.approval, type, description, data, proposer });
+}
+
+/** Fills in defaults. The message must already be validated. */
+export function proposalRequest(body: ProposeMessage): ProposalRequest {
+  return {
+    type: body.type,
+    description: body.description ?? '',
+    data: body.data ?? null,
+    proposer: normalizePerson(body.proposer ?? 'client'),
+    quorum: body.quorum ?? null,
+    timeoutMs: body.timeoutMs ?? null,
+    weighting: body.weighting ?? 'equal',
+    voters: [...new Set(body.voters?.map(normalizePerson))],
+    ...decidersOf(body),
+  };
+}

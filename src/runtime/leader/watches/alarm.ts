@@ -1,0 +1,53 @@
+/** Wakes the leader when the state's next timer is due in ledger time. `decideTimer` decides what a due timer does. */
+import type { FleetState } from '../../../domain/base/state.ts';
+import { Timers, type Timer } from '../../../domain/fleet/timers.ts';
+import type { LedgerEvent } from '../../../domain/base/events.ts';
+import type { TaskId } from '../../../domain/base/ids.ts';
+import type { LeaderOptions } from '../options.ts';
+import { Timeout } from '../../messaging/timeout.ts';
+
+export interface AlarmOptions extends Pick<LeaderOptions, 'clock' | 'settings' | 'ledgerNow'> {
+  readonly state: FleetState;
+  /** Ledger time of the open entry. Timers due by then can be decided in that entry. */
+  readonly openAt: () => number;
+  readonly isAwaited: (id: TaskId) => boolean;
+  /** Called when a timer may be due. */
+  readonly onRing: () => void;
+}
+
+export class Alarm {
+  readonly #options: AlarmOptions;
+  readonly #timers: Timers;
+  readonly #timer: Timeout;
+  #ringsAt = Infinity;
+
+  constructor(options: AlarmOptions) {
+    this.#options = options;
+    this.#timer = new Timeout(options.clock.ledgerClock ?? options.clock);
+    this.#timers = new Timers(options.state, options.settings, options.isAwaited);
+  }
+
+  observe(event: LedgerEvent): void {
+    this.#timers.observe(event);
+  }
+
+  /** Removes and returns one timer that is due at the open entry's time. */
+  takeDue(): Timer | null {
+    return this.#timers.takeDue(this.#options.openAt());
+  }
+
+  /** Arms the alarm for the state's next timer. */
+  set(): void {
+    const { ledgerNow, openAt, onRing } = this.#options;
+    const at = this.#timers.nextAt();
+    if (at === null || (this.#timer.isSet && this.#ringsAt <= at)) return;
+    // The timer is due, but the open entry predates it. `set` is called again when that entry is committed.
+    if (at <= ledgerNow() && at > openAt()) return;
+    this.#ringsAt = at;
+    this.#timer.set(Math.max(1, at - ledgerNow()), onRing);
+  }
+
+  close(): void {
+    this.#timer.clear();
+  }
+}

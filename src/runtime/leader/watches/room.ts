@@ -1,0 +1,56 @@
+/** The leader's part of waiting for room: it calls the tasks of the room queue, and tells agents what to do with the results they hold. */
+import { capacityOf, type Capacity } from '../../../domain/capacity/fullness.ts';
+import { RoomQueue, type OfferRequest } from '../../../domain/capacity/room-queue.ts';
+import { lastRoomWaitOf } from '../../../domain/capacity/room-wait.ts';
+import type { LedgerEvent } from '../../../domain/base/events.ts';
+import { currentAttempt } from '../../../domain/base/state.ts';
+import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
+import type { WorkMessage } from '../../../wire/messages/work.ts';
+import type { LeaderOptions } from '../options.ts';
+import type { Reconciler } from '../dispatch/reconcile.ts';
+
+type CallingLeader = Reconciler & { readonly options: LeaderOptions };
+
+const headers = { 'Content-Type': contentTypes.json };
+
+export class LeaderRoom {
+  readonly queue: RoomQueue;
+  readonly #leader: CallingLeader;
+
+  constructor(leader: CallingLeader) {
+    this.#leader = leader;
+    this.queue = new RoomQueue({ state: leader.state, settings: leader.options.settings });
+  }
+
+  get capacity(): Capacity {
+    return capacityOf(this.#leader.state, this.#leader.options.settings, this.queue.size);
+  }
+
+  /** Call before placement. */
+  call(): void {
+    if (this.queue.isIdle) return;
+    const requests = this.queue.call(this.#leader.context());
+    if (requests.length === 0) return;
+    this.#leader.committer.afterCommit(() => {
+      for (const request of requests) this.#ask(request);
+    });
+  }
+
+  /** A committed event. An agent forgets the results that it holds for a task that has ended without them. */
+  committed(event: LedgerEvent): void {
+    if (event.type !== 'task.cancelled' && event.type !== 'task.failed') return;
+    const task = this.#leader.state.tasks.get(event.id);
+    const last = task !== undefined && lastRoomWaitOf(task) === 'held' ? currentAttempt(task) : undefined;
+    if (last !== undefined)
+      this.#leader.dispatch.abort(last.agent, { id: event.id, attempt: last.attempt }, 'its task has ended');
+  }
+
+  /** Not resent: the queue asks again. */
+  #ask({ agent, incarnation, id, attempt }: OfferRequest): void {
+    const { bus, subjects, author } = this.#leader.options;
+    const none = { assign: [], abort: [], vote: [], isUnknown: false };
+    const offer = [{ id, attempt }];
+    const message: WorkMessage = { kind: 'work', term: author.term, to: incarnation, ...none, offer };
+    bus.publish({ subject: subjects.inbox(agent), data: encode(message, 'json'), headers });
+  }
+}

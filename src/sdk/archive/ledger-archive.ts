@@ -1,0 +1,28 @@
+/** Opens a fleet's ledger on NATS for replay and verification. Creates no stream. */
+import { openNatsPorts } from '../../nats/ports.ts';
+import { realRandom } from '../../nats/random.ts';
+import { LedgerSource } from '../../runtime/reads/past/ledger-source.ts';
+import { addressOf } from '../connect.ts';
+import { defaultLog } from '../options/log.ts';
+import { checkLedgerWay, type ConnectOptions } from '../options/options.ts';
+
+/** Opens the ledger for the duration of `use`, which receives null if the fleet has no ledger yet. */
+export async function withArchive<T>(
+  options: Omit<ConnectOptions, 'settings'>,
+  use: (archive: LedgerSource | null) => Promise<T>,
+): Promise<T> {
+  checkLedgerWay(options);
+  const log = options.log ?? defaultLog('archive');
+  const ports = await openNatsPorts({
+    ...addressOf(options, { role: 'archive', id: realRandom.id(), log }),
+    mayCreate: false,
+    acceptsSuperseded: true,
+  });
+  const source = new LedgerSource(ports.ledger, log);
+  try {
+    return await use((await source.exists()) ? source : null);
+  } finally {
+    source.close();
+    await ports.close();
+  }
+}

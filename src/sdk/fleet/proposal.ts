@@ -1,0 +1,93 @@
+/** Client-side proposal types. */
+import type { Decision, Weighting } from '../../domain/base/events.ts';
+import type { ProposalsPage, ProposalView } from '../../wire/views/views.ts';
+import type { PageFilter } from '../options/page.ts';
+
+/** Approval by named people. Each casts their own ballot, and agents cannot outvote them. */
+export interface PeopleInput {
+  /**
+   * Names of up to 256 people who must approve, like `alice@example.com`. Agents then vote only if `agents` is true. Default
+   * none.
+   */
+  readonly people?: readonly string[] | undefined;
+  /** How many of the `people` must approve. A single rejection ends the vote. Default: all. */
+  readonly approvals?: number | undefined;
+  /** Whether the agents must approve in addition to the `people`. Default false if people are named. */
+  readonly agents?: boolean | undefined;
+}
+
+export interface ProposalInput extends PeopleInput {
+  /** Type of the proposal, for the `vote` functions of agents: a name like `deploy.prod`. */
+  readonly type: string;
+  /** Human-readable description, at most 4,096 characters. Default none. */
+  readonly description?: string | undefined;
+  /** What the vote is about, as plain data like a task's payload. Default null. */
+  readonly data?: unknown;
+  /** Name of the proposer, for display. Default `client`. */
+  readonly proposer?: string | undefined;
+  /** Fraction of the total voting weight that must take part. Default: `settings.quorum` (0.5). */
+  readonly quorum?: number | undefined;
+  /** How long the vote stays open. Default: `settings.proposalTimeoutMs` (30 s), or one day if `people` are named. */
+  readonly timeoutMs?: number | undefined;
+  /** How much a vote counts: `equal` (1 each), `health` (0–1) or `priority` (the agent's priority). Default `equal`. */
+  readonly weighting?: Weighting | undefined;
+  /** Names of outside voters, who vote alongside the agents. Any client may vote under these names. Default none. */
+  readonly voters?: readonly string[] | undefined;
+}
+
+interface Ballot {
+  /** The proposal's id. */
+  readonly proposal: string;
+  readonly decision: Decision;
+  /** Kept with the ballot: 1,024 characters at most. */
+  readonly reason?: string | undefined;
+}
+
+/** A `person` ballot is sent on that person's own subject. Any client may send a `voter` ballot for an outside voter. */
+export type BallotInput = (Ballot & { readonly person: string }) | (Ballot & { readonly voter: string });
+
+/** The result of a proposal. The weights cover agents and outside voters; people's ballots are in `proposal.people`. */
+export interface ProposalResult {
+  /** Id of the proposal. */
+  readonly id: string;
+  /** `approved`, `rejected`, `expired` (too few voted in time), or `withdrawn` (its task was cancelled). */
+  readonly status: ProposalView['status'];
+  /** Whether its status is `approved`. */
+  readonly approved: boolean;
+  /** Total weight of the approvals. With equal weighting, this is their number. */
+  readonly approve: number;
+  /** Total weight of the rejections. */
+  readonly reject: number;
+  /** Weight of the abstentions. They count only toward the quorum. */
+  readonly abstain: number;
+  /** Weight of those who have not voted. */
+  readonly notVoted: number;
+  /** `approve` as a share of all votes, 0–1; 0 if there are none. */
+  readonly approvalRate: number;
+  /** The proposal with its ballots, which may be truncated (`isShortened`). */
+  readonly proposal: ProposalView;
+}
+
+/** Filter and pagination for proposals. The default is the oldest 50. */
+export interface ProposalFilter extends PageFilter {
+  /** Status of the proposal. */
+  readonly status?: ProposalView['status'] | undefined;
+}
+
+/** A page of proposals, with overall counts. */
+export type ProposalPage = ProposalsPage;
+
+export function resultFrom(proposal: ProposalView): ProposalResult {
+  const { approve, reject, abstain, notVoted, approvalRate } = proposal.tally;
+  return {
+    id: proposal.id,
+    status: proposal.status,
+    approved: proposal.approved,
+    approve: approve.weight,
+    reject: reject.weight,
+    abstain: abstain.weight,
+    notVoted: notVoted.weight,
+    approvalRate,
+    proposal,
+  };
+}

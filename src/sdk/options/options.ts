@@ -1,0 +1,348 @@
+/** Options of `connectFleet` and `joinFleet`, and their validation. An error names every invalid field and its allowed values. */
+import { listedHandler } from '../tasks/handler-version.ts';
+import { inheritedMembers, warnOfInheritedHandlers } from '../../compat/handler-objects.ts';
+import {
+  effectiveSettings,
+  publicDefaults,
+  warnOfIgnoredSettings,
+  type GivenPublicSettings,
+} from '../../compat/settings.ts';
+import { ownOptions, warnOfForeignOptions } from '../../compat/shared-options.ts';
+import { fsyncPolicies, fsyncSources, type Fsync } from '../../domain/health/durability.ts';
+import { invalidField, invalidFields, type FieldProblem } from '../../domain/base/errors.ts';
+import type { Profile } from '../../domain/base/events.ts';
+import { isRecord, given } from '../../domain/base/fields.ts';
+import type { Settings } from '../../domain/settings/settings.ts';
+import type { BroughtConnections } from '../../nats/connection/connection.ts';
+import type { NatsAuth } from '../../nats/connection/credentials.ts';
+import { refuseWebSocket, serverUrls } from '../../nats/connection/server-urls.ts';
+import type { WorkflowHandler } from '../tasks/handler.ts';
+import type { Inspect } from '../../runtime/messaging/inspect-option.ts';
+import type { Log } from '../../runtime/messaging/log.ts';
+import type { VoteHandler } from '../../runtime/agent/ballots.ts';
+import { validatorFor } from '../../wire/validation/validator.ts';
+import { ProfileSchema } from '../../wire/messages/members.ts';
+import { plain } from '../../wire/encoding/plain.ts';
+import { isReplyPrefix } from '../../wire/subjects.ts';
+import { checkNames, type NamesOf } from '../../wire/validation/unknown-name.ts';
+import type { FleetOptions } from '../fleet/session.ts';
+import { defaultLog } from './log.ts';
+import {
+  addresses,
+  duration,
+  flag,
+  callback,
+  ledgerBytes,
+  logger,
+  observer,
+  positiveNumber,
+} from './option-values.ts';
+import type { OpenTelemetryApi } from '../tasks/tracing.ts';
+import type { WhileLeading } from '../agent/while-leading.ts';
+import type { TaskHandler } from '../tasks/task-type.ts';
+import { isIdName, nameProblem } from '../../lib/parse/name.ts';
+
+export interface ConnectOptions extends NatsAuth, BroughtConnections {
+  /**
+   * Addresses of NATS servers. Default `nats://127.0.0.1:4222`. Credentials in an address (`nats://user:secret@host`) are used if
+   * no others are given.
+   */
+  readonly servers?: string | readonly string[] | undefined;
+  /** Name of the fleet: 1–63 of `A-Za-z0-9_-`. Default `default`. */
+  readonly fleet?: string | undefined;
+  /**
+   * How long a call retries without a leader or a reply. Default 15 s, extended by up to 45 s while an electable agent is present.
+   * A write retries for at most two minutes (`requestWindowMs`) and then throws `TIMEOUT`; it may or may not have taken effect.
+   * Tasks with an `idempotencyKey` are safe to submit again.
+   */
+  readonly timeoutMs?: number | undefined;
+  /** Prefix of reply subjects, if your permissions require one. Default `_INBOX`. */
+  readonly inboxPrefix?: string | undefined;
+  /** JetStream domain of the ledger, if it is not the server's own. */
+  readonly jetstreamDomain?: string | undefined;
+  /**
+   * `always` if your NATS servers have `sync_interval: always`, otherwise `lazy`. Servers do not report this setting, so without
+   * the option the status shows it as unknown.
+   */
+  readonly fsync?: Fsync['policy'] | undefined;
+  /** The source of `fsync`, shown in the status: `started` if this program wrote the server's configuration. Default `asserted`. */
+  readonly fsyncSource?: Fsync['source'] | undefined;
+  /**
+   * The fleet's settings. The leader's timeouts and limits apply, so give every agent the same values. A client's `maxRetries`,
+   * `quorum` and `proposalTimeoutMs` are the defaults for its own requests.
+   */
+  readonly settings?: GivenPublicSettings | undefined;
+  /**
+   * The `@opentelemetry/api` module. Each task then joins the trace in which it is submitted, and its handler runs in that trace.
+   * Default: no tracing.
+   */
+  readonly openTelemetry?: OpenTelemetryApi | undefined;
+  /** A logger like pino. Default: errors and warnings go to standard error as JSON lines. */
+  readonly log?: Log | undefined;
+}
+
+/** `inboxPrefix` is omitted because an agent's reply prefix is fixed: `_INBOX_agent.<fleet>.<id>`. */
+export interface JoinOptions extends Omit<ConnectOptions, 'inboxPrefix'> {
+  /** Id of the agent: 1–63 of `A-Za-z0-9_-`, unique in the fleet. */
+  readonly id: string;
+  /** What the agent can do. A task can require capabilities. Names like `gpu` or `gpu.a100`. Default none. */
+  readonly capabilities?: readonly string[] | undefined;
+  /** Elections prefer agents with a higher priority. Also the agent's weight in votes by priority. Default 0. */
+  readonly priority?: number | undefined;
+  /** How many tasks the agent runs at once. Default 1. */
+  readonly slots?: number | undefined;
+  /** Whether the agent may lead. Default true. */
+  readonly electable?: boolean | undefined;
+  /** Labels shown with the agent. Keys follow the rules for ids; values have up to 255 characters. Default none. */
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  /**
+   * The handlers: a list like `[scan.handle(…)]` (see `defineTask`), or an object with a function for each task type,
+   * whose payloads are `unknown`. `*` handles every other type. A handler may run more than once for a task.
+   */
+  readonly tasks?: readonly TaskHandler[] | Readonly<Record<string, WorkflowHandler>> | undefined;
+  /** Votes on proposals. Without this function the agent abstains. */
+  readonly vote?: VoteHandler | undefined;
+  /**
+   * Called when this agent starts to lead, and aborted through its `signal` when it stops. Calls in one process never overlap. If
+   * it throws, it is called again after a backoff. Default none.
+   */
+  readonly whileLeading?: WhileLeading | undefined;
+  /**
+   * XState's `inspect` option, a function or an observer, for this agent's own statecharts. Events hold no payloads, results or
+   * credentials. Default none.
+   */
+  readonly inspect?: Inspect | undefined;
+  /**
+   * How long to wait for admission while there is no leader, or while another process with this id is unresponsive. Default: no
+   * limit, with a logged warning after 5 s and then every 30 s.
+   */
+  readonly joinTimeoutMs?: number | undefined;
+  /**
+   * Whether this agent creates the ledger if the fleet has none. With `false` it waits for the ledger instead. Use `false` on leaf
+   * nodes, where a broken link would hide the existing ledger. Default true.
+   */
+  readonly createLedger?: boolean | undefined;
+  /** Number of ledger replicas, if this agent creates the ledger. Default 1, or 3 if the account requires it. */
+  readonly replicas?: 1 | 3 | undefined;
+  /**
+   * Byte limit of the ledger, if this agent creates it: at least 16 MiB. JetStream reserves it twice, for the ledger and
+   * for its snapshots. Default 1 GiB, or less if the account has no room. A smaller ledger lowers `keptBytesMax`.
+   */
+  readonly ledgerBytesMax?: number | undefined;
+  /**
+   * Where to place the ledger, if this agent creates it: in a named cluster, or on servers with all of the given tags. Default:
+   * the cluster that this process is connected to.
+   */
+  readonly ledgerPlacement?:
+    | { readonly cluster?: string | undefined; readonly tags?: readonly string[] | undefined }
+    | undefined;
+  /**
+   * Set this if your NATS server uses the permissions in `infra/nats/permissions`. As leader, this agent then replies to each
+   * agent only under that agent's own reply prefix. Default false.
+   */
+  readonly arePrefixesPinned?: boolean | undefined;
+  /**
+   * Whether the agent leaves on SIGTERM, SIGINT and SIGHUP. After the last agent has left, the program has 3 s to finish before
+   * the signal ends the process. A second signal ends it immediately. If your program handles the signal itself, await
+   * `agent.ended` in that handler and then exit. Default true.
+   */
+  readonly handleSignals?: boolean | undefined;
+}
+
+/** Option names, checked against the types by the compiler. A misspelt option is rejected with a suggestion. */
+const address = {
+  servers: addresses,
+  fleet: true,
+  timeoutMs: duration,
+  jetstreamDomain: true,
+  fsync: true,
+  fsyncSource: true,
+  settings: true,
+  openTelemetry: true,
+  log: logger,
+  user: true,
+  pass: true,
+  token: true,
+  creds: true,
+  nkey: true,
+  jwt: true,
+  authenticator: true,
+  tls: true,
+  connection: true,
+  connect: callback,
+};
+
+export const connectNames: NamesOf<ConnectOptions> = { ...address, inboxPrefix: true };
+
+export const joinNames: NamesOf<JoinOptions> = {
+  ...address,
+  id: true,
+  capabilities: true,
+  priority: true,
+  slots: true,
+  electable: true,
+  labels: true,
+  tasks: true,
+  vote: true,
+  whileLeading: callback,
+  inspect: observer,
+  joinTimeoutMs: duration,
+  replicas: true,
+  createLedger: flag,
+  ledgerBytesMax: ledgerBytes,
+  ledgerPlacement: true,
+  arePrefixesPinned: flag,
+  handleSignals: flag,
+};
+
+const clientNames = { ...connectNames, ...joinNames };
+
+const profileValidator = validatorFor(ProfileSchema);
+
+/** Throws `INVALID`. */
+export function profileFrom(options: JoinOptions): Profile {
+  const fields: FieldProblem[] = [];
+  if (typeof options.id !== 'string' || !isIdName(options.id)) {
+    fields.push({ field: 'id', message: nameProblem('id') });
+  }
+  const handlers = handlersIn(options.tasks, fields);
+  if (options.vote !== undefined && typeof options.vote !== 'function') {
+    fields.push({ field: 'vote', message: 'must be a function' });
+  }
+  const capabilities = options.capabilities ?? [];
+  const profile = plain({
+    // Leave a string as it is so that validation rejects it. Spreading would turn it into a list of characters.
+    capabilities: typeof capabilities === 'string' ? capabilities : [...capabilities],
+    priority: options.priority ?? 0,
+    slots: options.slots ?? 1,
+    electable: options.electable ?? true,
+    labels: options.labels ?? {},
+    handles: Object.keys(handlers),
+  }) as Profile;
+  const checked = profileValidator.check(profile);
+  if (checked.kind === 'bad') {
+    const renamed = (checked.problem.fields ?? []).map((each) => ({
+      ...each,
+      field: each.field.replace(/^handles/, 'tasks'),
+    }));
+    fields.push(...renamed);
+  }
+  if (fields.length > 0) throw invalidFields(fields);
+  return { ...profile, capabilities: sorted(profile.capabilities), handles: sorted(profile.handles) };
+}
+
+/** Returns the handlers by task type. Throws `INVALID`. */
+export function handlersOf(tasks: JoinOptions['tasks']): Readonly<Record<string, WorkflowHandler>> {
+  const fields: FieldProblem[] = [];
+  const handlers = handlersIn(tasks, fields);
+  if (fields.length > 0) throw invalidFields(fields);
+  return handlers;
+}
+
+function handlersIn(
+  tasks: JoinOptions['tasks'] = {},
+  fields: FieldProblem[],
+): Readonly<Record<string, WorkflowHandler>> {
+  if (!Array.isArray(tasks)) {
+    if (!isRecord(tasks)) {
+      fields.push({ field: 'tasks', message: 'must be a list of handlers, or an object of them by type' });
+      return {};
+    }
+    for (const [type, handler] of Object.entries(tasks))
+      if (typeof handler !== 'function')
+        fields.push({ field: `tasks.${type}`, message: 'must be a function' });
+    if (Object.keys(tasks).length === 0)
+      for (const type of inheritedMembers(tasks))
+        fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
+    return tasks;
+  }
+  const handlers = new Map<string, WorkflowHandler>();
+  for (const [i, each] of (tasks as readonly unknown[]).entries()) {
+    const field = `tasks.${i}`;
+    if (!isTaskHandler(each)) fields.push({ field, message: "must be the result of a task type's `handle`" });
+    else if (each.version !== undefined && positiveNumber(each.version) !== null)
+      fields.push({ field: `${field}.version`, message: 'must be a whole number, 1 or more' });
+    else if (handlers.has(each.type)) fields.push({ field, message: `is a second handler for ${each.type}` });
+    else handlers.set(each.type, listedHandler(each));
+  }
+  return Object.fromEntries(handlers);
+}
+
+function isTaskHandler(given: unknown): given is TaskHandler {
+  return isRecord(given) && typeof given['type'] === 'string' && typeof given['handler'] === 'function';
+}
+
+/** Throws `INVALID`. */
+export function checkJoin(options: JoinOptions): void {
+  checkConnect(options, joinNames);
+  if (isRecord(options.tasks)) warnOfInheritedHandlers(warningLogOf(options), options.tasks);
+  if (options.ledgerPlacement !== undefined)
+    checkNames(options.ledgerPlacement, { cluster: true, tags: true }, 'ledgerPlacement');
+}
+
+/** `names` lists every accepted option, including any beyond the connection options. Throws `INVALID`. */
+export function checkConnect<T extends Omit<ConnectOptions, 'inboxPrefix'> = ConnectOptions>(
+  options: T & Pick<ConnectOptions, 'inboxPrefix'>,
+  names: NamesOf<T>,
+): void {
+  checkNames(ownOptions(options, names, clientNames), names);
+  if (options.inboxPrefix !== undefined && !isReplyPrefix(options.inboxPrefix))
+    throw invalidField('inboxPrefix', 'must be _INBOX, or start with it');
+  if (options.jetstreamDomain !== undefined && !isDomain(options.jetstreamDomain)) {
+    throw invalidField(
+      'jetstreamDomain',
+      'must be the name of a JetStream domain: no dots, spaces or wildcards',
+    );
+  }
+  checkWord('fsync', options.fsync, fsyncPolicies);
+  checkWord('fsyncSource', options.fsyncSource, fsyncSources);
+  if (options.fleet !== undefined && !isIdName(options.fleet)) throw invalidField('fleet', nameProblem('id'));
+  const log = warningLogOf(options);
+  warnOfForeignOptions(log, options, names);
+  if (isRecord(options.settings)) warnOfIgnoredSettings(log, options.settings);
+}
+
+/** The default logger is made only if there is a warning. */
+function warningLogOf({ log }: Pick<ConnectOptions, 'log'>): Pick<Log, 'warn'> {
+  return log ?? { warn: (fields, message) => defaultLog('client').warn(fields, message) };
+}
+
+/** Returns the settings with defaults filled in. Throws `INVALID`, naming every unknown, invalid or contradictory setting. */
+export function settingsOf(given: GivenPublicSettings = {}): Settings {
+  checkNames(given, publicDefaults, 'settings');
+  return effectiveSettings(given);
+}
+
+function checkWord(field: string, given: string | undefined, words: readonly string[]): void {
+  if (given === undefined || words.includes(given)) return;
+  throw invalidField(field, `must be ${words.join(' or ')}`);
+}
+
+/**
+ * Throws `INVALID` if `connection` is given without `connect` or `servers`. The ledger needs its own connections, which would
+ * otherwise go to the default address on localhost.
+ */
+export function checkLedgerWay({ connection, connect, servers }: ConnectOptions): void {
+  if (connection === undefined || connect !== undefined) return;
+  if (servers !== undefined) {
+    refuseWebSocket(serverUrls(servers).servers);
+    return;
+  }
+  throw invalidField(
+    'connect',
+    'is required with connection (or set servers): the ledger uses a separate connection',
+  );
+}
+
+/** Extracts the options that `Fleet` needs. */
+export function fleetOptionsOf({ timeoutMs, settings = {}, openTelemetry }: ConnectOptions): FleetOptions {
+  return { ...given({ timeoutMs, openTelemetry }), defaults: settings };
+}
+
+function isDomain(text: string): boolean {
+  return /^[^\s.*>]+$/.test(text);
+}
+
+function sorted(names: readonly string[]): string[] {
+  return [...new Set(names)].sort();
+}

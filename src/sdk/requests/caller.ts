@@ -1,0 +1,398 @@
+/**
+ * Sends a request to the current leader and retries until it is answered, permanently refused or timed out. Retries are safe
+ * because every write carries a key. Two kinds of reply are treated as no reply: one from a lower term than already seen, which
+ * comes from a deposed leader, and one that does not match the operation's schema, which is also counted as a rejection.
+ */
+import { withoutVersions } from '../../compat/older-versions.ts';
+import { backoffMs } from '../../lib/backoff.ts';
+import { faultIn } from '../../domain/health/health.ts';
+import { defaultSettings } from '../../domain/settings/settings.ts';
+import {
+  ConclaveError,
+  errorKinds,
+  errorOf,
+  NOT_DONE,
+  problem,
+  type Problem,
+} from '../../domain/base/errors.ts';
+import type { Headers, Ports, RequestOutcome, Subscription, Outgoing } from '../../ports.ts';
+import { answered, type Answered } from '../../runtime/messaging/answered.ts';
+import type { Rejections } from '../../runtime/messaging/rejections.ts';
+import {
+  replyValidator,
+  hasLargeReply,
+  isNew,
+  isRead,
+  type AnswerTo,
+  type OperationName,
+  type RequestBody,
+} from '../../wire/operations.ts';
+import { contentTypes, encode } from '../../wire/encoding/codec.ts';
+import { answerHeaders, MAX_PAYLOAD_HEADER } from '../../wire/messages/headers.ts';
+import type { Subjects } from '../../wire/subjects.ts';
+import { subscribeToEvents } from './event-subscription.ts';
+import { addressed, messageOf } from './request-body.ts';
+import { atCall } from './stack.ts';
+import { simplyWait, type Wait } from './awaiter.ts';
+import { submitForOlderLeader } from '../../compat/older-leader.ts';
+import { addSuspendedCount } from '../../compat/older-leader.ts';
+
+export interface CallerOptions {
+  readonly ports: Pick<Ports, 'bus' | 'clock' | 'random'>;
+  readonly subjects: Subjects;
+  readonly rejections: Rejections;
+  /** How long a call keeps retrying. */
+  readonly timeoutMs: number;
+  /** Extra time to wait for a leader while electable agents exist, for calls without their own timeout. Default 0. */
+  readonly electionPatienceMs?: number;
+  /** How long the fleet remembers a request key; a call is not retried after that. Defaults to the setting's default. */
+  readonly requestWindowMs?: number | undefined;
+  readonly wait?: Wait;
+  /** Returns a locally known reason why the ledger is unusable, or null. */
+  readonly trouble?: () => string | null;
+}
+
+export interface AskOptions {
+  /** How long this call keeps retrying. Default: `CallerOptions.timeoutMs`. */
+  readonly timeoutMs?: number | undefined;
+  /** Default: `CallerOptions.wait`. */
+  readonly wait?: Wait;
+  /** Sent along with the request. */
+  readonly headers?: Headers;
+  /** Give up after `REFUSALS_MAX` tries even on a retryable refusal, unless an earlier try may have succeeded. Default false. */
+  readonly isRefusedSoon?: boolean;
+}
+
+export interface Answer<Value = unknown> {
+  readonly value: Value;
+  /** Term of the leader that answered. */
+  readonly term: number;
+  /** The reply reflects the ledger up to this sequence. A replica that has applied it sees the same effect. */
+  readonly sequence: number;
+}
+
+/** Timeout of one try on a fast network, so that a leader that dies holding the request does not use up the whole deadline. */
+const TRY_MS = 2_000;
+/** Number of tries after which a call with `isRefusedSoon` accepts a refusal. */
+const REFUSALS_MAX = 3;
+/** Each open call beyond this number spreads the retries of refused ones over more time. The leader would ignore a flood of them. */
+const CROWD = 500;
+const CROWD_MS = 1;
+/** Do not retry with less time left than this: the reply would arrive too late and leave the outcome unknown. */
+const LAST_TRY_MS = 100;
+/** Stop retrying this long before the request key may expire, to allow for delivery and queueing delays. */
+const KEY_MARGIN_MS = 5_000;
+/** A recreated ledger restarts at term 1. Accept lower terms once the highest one has not been seen for this long. */
+const TERM_REMEMBERED_MS = 30_000;
+/** Timeout of the status query that diagnoses a missing leader after the call's own deadline has passed. */
+const WHY_MS = 250;
+const contentType = { 'Content-Type': contentTypes.columns };
+
+type Unanswered = Exclude<Answered<Answer>, { readonly kind: 'answer' }>;
+
+/** The state of an unanswered call, across all of its tries. */
+interface Call {
+  readonly operation: OperationName;
+  readonly message: Required<Outgoing>;
+  /** Whether the fleet is certain to still remember the request key, so that a retry is deduplicated. */
+  readonly isKnown: () => boolean;
+  readonly resolve: (answer: Answer) => void;
+  readonly reject: (error: ConclaveError) => void;
+  readonly isRefusedSoon: boolean;
+  /** Number of tries that may have taken effect without a reply, including the one in flight. */
+  triesInDoubt: number;
+  /** Monotonic time at which the call gives up. */
+  deadline: number;
+  /** The limit up to which `deadline` may be extended while an election is expected. */
+  readonly lastDeadline: number;
+  /** A leader answered `status` before the latest try. */
+  hasSeenLeader: boolean;
+  /** Abandons the try in flight. */
+  forget: () => void;
+}
+
+export class Caller {
+  readonly #options: CallerOptions;
+  readonly #elections: Subscription;
+  readonly #calls = new Set<Call>();
+  /** Callbacks that resend the tries in flight when a new leader is elected. */
+  readonly #tries = new Set<() => void>();
+  /** The reason for closing, or null while open. */
+  #end: Problem | null = null;
+  /** The highest term seen in a reply, and when it was last seen. */
+  #term = 0;
+  #termAt = 0;
+
+  constructor(options: CallerOptions) {
+    this.#options = options;
+    const { ports, subjects, rejections } = options;
+    // Anyone can publish this event, so use it only as a hint to resend.
+    this.#elections = subscribeToEvents({ bus: ports.bus, subjects, rejections }, 'leader.elected', () => {
+      for (const again of [...this.#tries]) again();
+    });
+  }
+
+  /** Rejects all pending and future calls with this problem. */
+  close(why: Problem = problem('CLOSED', 'the connection to the fleet was closed')): void {
+    if (this.#end !== null) return;
+    this.#end = why;
+    this.#elections.close();
+    this.#tries.clear();
+    for (const call of [...this.#calls]) {
+      call.forget();
+      call.reject(errorOf({ ...why, message: why.message + fateOf(call) }));
+    }
+  }
+
+  /** The value of the leader's answer. Throws what `ask` throws. */
+  async call<V extends OperationName>(
+    operation: V,
+    body: RequestBody<V>,
+    options: AskOptions = {},
+  ): Promise<AnswerTo<V>> {
+    return (await this.ask(operation, body, options)).value;
+  }
+
+  /**
+   * Returns the leader's reply. Throws:
+   * - `NO_LEADER` if there was no leader before the deadline, or `TIMEOUT` if there was one but it did not reply;
+   * - `NOBODY_ELECTABLE` if no electable agent received a `trigger`;
+   * - `CONFLICT` if the leader is too old for the operation;
+   * - `NO_NATS` if the connection is down;
+   * - `FORBIDDEN` if the broker's permissions deny the operation;
+   * - `INVALID` or `TOO_LARGE`, before sending;
+   * - the problem passed to `close`, or the leader's refusal.
+   *
+   * Whatever its timeout, a call with a key fails with `TIMEOUT` before the key can expire, since a later retry could run twice.
+   */
+  async ask<V extends OperationName>(
+    operation: V,
+    request: RequestBody<V>,
+    options: AskOptions = {},
+  ): Promise<Answer<AnswerTo<V>>> {
+    if (this.#end !== null) throw errorOf(this.#end);
+    const { ports, subjects, electionPatienceMs = 0 } = this.#options;
+    const { wait = this.#options.wait ?? simplyWait } = options;
+    const { subject, body } = addressed(subjects, operation, request);
+    const deadline = ports.clock.now() + (options.timeoutMs ?? this.#options.timeoutMs);
+    const data = messageOf(operation, body, ports.bus.payloadBytesMax);
+    const headers: Record<string, string> = Object.assign({}, options.headers, contentType);
+    headers[MAX_PAYLOAD_HEADER] = String(ports.bus.payloadBytesMax);
+    const answered = new Promise<Answer>((resolve, reject) => {
+      const call: Call = {
+        operation,
+        message: { subject, data, headers },
+        isKnown: 'key' in body ? this.#keyWindow() : () => true,
+        resolve,
+        reject,
+        isRefusedSoon: options.isRefusedSoon === true,
+        triesInDoubt: 0,
+        hasSeenLeader: false,
+        deadline,
+        lastDeadline: deadline + (options.timeoutMs === undefined ? electionPatienceMs : 0),
+        forget: () => undefined,
+      };
+      this.#calls.add(call);
+      this.#try(call, 1);
+    });
+    try {
+      // `#read` validated the reply against the operation's schema.
+      return (await wait(answered)) as Answer<AnswerTo<V>>;
+    } catch (error) {
+      const older =
+        withoutVersions(request, error) ??
+        (operation === 'submit' ? submitForOlderLeader(request, error, ports.clock.wallNow()) : null);
+      if (older !== null) return this.ask(operation, older as RequestBody<V>, options);
+      throw atCall(error);
+    }
+  }
+
+  /** Sends the request, and retries until a reply, a permanent refusal or the deadline. */
+  #try(call: Call, failures: number): void {
+    if (this.#end !== null || !this.#calls.has(call)) return;
+    const { bus, clock, random } = this.#options.ports;
+    const { operation } = call;
+    if (!call.isKnown()) {
+      this.#fail(call, { kind: 'timeout' });
+      return;
+    }
+    const leftMs = Math.max(1, call.deadline - clock.now());
+    const isLargeRead = hasLargeReply(operation);
+    // Back off on large reads: each retry makes the leader resend a reply that may still be in transit.
+    const timeoutMs = Math.min(TRY_MS * (isLargeRead ? 2 ** Math.min(call.triesInDoubt, 2) : 1), leftMs);
+    // The bus extends the timeout of a large request. Leave time to retry a lost one; if it was only slow, its late reply counts.
+    const timeoutMsMax = call.triesInDoubt === 0 && !isLargeRead ? Math.max(timeoutMs, leftMs / 2) : leftMs;
+    const onLateReply = (heard: RequestOutcome): void => {
+      const outcome = this.#read(operation, heard);
+      if (outcome.kind === 'answer' && this.#calls.delete(call)) call.resolve(outcome.value);
+    };
+    call.triesInDoubt += 1;
+    const { subject, data, headers } = call.message;
+    const forget = bus.request({ subject, data, headers, timeoutMs, timeoutMsMax, onLateReply }, (heard) => {
+      this.#tries.delete(again);
+      if (!this.#calls.has(call)) return;
+      const outcome = this.#read(operation, heard);
+      if (outcome.kind === 'answer') {
+        this.#calls.delete(call);
+        call.resolve(outcome.value);
+        return;
+      }
+      if (outcome.kind !== 'timeout' && outcome.kind !== 'unusable') call.triesInDoubt -= 1;
+      const spreadMs = outcome.kind === 'refused' ? Math.max(0, this.#calls.size - CROWD) * CROWD_MS : 0;
+      const chance = random.next();
+      const delay = backoffMs({ failures, baseMs: 50, maxMs: 500, chance }) + chance * spreadMs;
+      const isOver = clock.now() + delay + LAST_TRY_MS >= call.deadline;
+      const mayEnd = call.isRefusedSoon && call.triesInDoubt === 0 && failures >= REFUSALS_MAX;
+      const isFinal = outcome.kind === 'refused' && (mayEnd || !mayPass(outcome.problem));
+      if (isFinal) this.#fail(call, outcome);
+      else if (isOver) this.#giveUp(call, outcome, failures);
+      else clock.setTimeout(() => this.#try(call, failures + 1), delay);
+    });
+    const again = (): void => {
+      forget();
+      this.#tries.delete(again);
+      this.#try(call, failures);
+    };
+    call.forget = forget;
+    // Do not resend `trigger` on `leader.elected`: that event is its result.
+    if (operation !== 'trigger') this.#tries.add(again);
+  }
+
+  /** Returns a check that a key first sent now has not expired. It also uses wall time, which advances during a suspend. */
+  #keyWindow(): () => boolean {
+    const { ports, requestWindowMs = defaultSettings.requestWindowMs } = this.#options;
+    const { clock } = ports;
+    const windowMs = Math.max(requestWindowMs / 2, requestWindowMs - KEY_MARGIN_MS);
+    const [begun, begunWall] = [clock.now(), clock.wallNow()];
+    return () => Math.max(clock.now() - begun, clock.wallNow() - begunWall) < windowMs;
+  }
+
+  /**
+   * Before failing, asks the standbys for the status. If they report a ledger fault, the error names it. If they report none, an
+   * election is likely to finish soon, so the deadline is extended up to `lastDeadline`.
+   */
+  #giveUp(call: Call, outcome: Unanswered, failures: number): void {
+    const { ports, subjects, timeoutMs } = this.#options;
+    const isSilence = outcome.kind === 'noResponders' || outcome.kind === 'timeout';
+    const known = this.#options.trouble?.() ?? null;
+    if (!isSilence || known !== null || call.operation === 'status') {
+      this.#fail(call, outcome, known);
+      return;
+    }
+    const subject = subjects.api('status');
+    const message = { subject, data: encode({}, 'msgpack'), headers: contentType, timeoutMs: WHY_MS };
+    call.forget = ports.bus.request(message, (heard) => {
+      const status = this.#read('status', heard);
+      const trouble =
+        status.kind === 'answer' ? faultIn(status.value.value as AnswerTo<'status'>) : messageIn(status);
+      const isHopeful = status.kind === 'answer' && trouble === null && outcome.kind === 'noResponders';
+      const hasLeader = isHopeful && (status.value.value as AnswerTo<'status'>).hasLeader;
+      if (hasLeader && isNew(call.operation)) this.#checkServed(call, failures);
+      else if (isHopeful && ports.clock.now() < call.lastDeadline) {
+        call.deadline = Math.min(call.lastDeadline, ports.clock.now() + timeoutMs);
+        this.#try(call, failures);
+      } else this.#fail(call, outcome, trouble);
+    });
+  }
+
+  /** There is a leader, but nobody listens on the subject. One more try rules out that the leader has only just started. */
+  #checkServed(call: Call, failures: number): void {
+    const { ports, subjects } = this.#options;
+    if (call.hasSeenLeader) {
+      const message = `the leader does not serve ${call.message.subject}: upgrade all electable agents of fleet ${subjects.fleet} to release 0.3.0, and let their NATS permissions subscribe to that subject`;
+      this.#fail(call, { kind: 'refused', problem: problem('CONFLICT', message) });
+      return;
+    }
+    call.hasSeenLeader = true;
+    call.deadline = ports.clock.now() + WHY_MS;
+    this.#try(call, failures);
+  }
+
+  #fail(call: Call, outcome: Unanswered, trouble: string | null = null): void {
+    this.#calls.delete(call);
+    call.reject(failure(outcome, call, this.#options.subjects.fleet, trouble));
+  }
+
+  #read(operation: OperationName, outcome: RequestOutcome): Answered<Answer> {
+    const { subjects, rejections } = this.#options;
+    // The broker never answers a forbidden publish; it reports it separately.
+    if (outcome.kind === 'timeout' && outcome.why !== undefined)
+      return { kind: 'refused', problem: problem('FORBIDDEN', outcome.why) };
+    const validator = replyValidator(operation);
+    const heard = answered(outcome, { validator, subject: subjects.api(operation), rejections });
+    if (outcome.kind !== 'reply' || heard.kind === 'unusable') return heard as Answered<never>;
+    const term = numberIn(outcome.headers, answerHeaders.term);
+    if (this.#isLate(term)) return { kind: 'timeout' };
+    if (heard.kind !== 'answer') return heard;
+    addSuspendedCount(operation, heard.value);
+    const sequence = numberIn(outcome.headers, answerHeaders.sequence);
+    return { kind: 'answer', value: { value: heard.value, term, sequence } };
+  }
+
+  /** Whether a reply with this term is from a deposed leader. Otherwise records the term. */
+  #isLate(term: number): boolean {
+    const now = this.#options.ports.clock.now();
+    if (term < this.#term && now - this.#termAt < TERM_REMEMBERED_MS) return true;
+    this.#term = term;
+    this.#termAt = now;
+    return false;
+  }
+}
+
+function mayPass({ code, isLasting }: Problem): boolean {
+  return errorKinds[code].isRetryable && isLasting !== true;
+}
+
+function messageIn(outcome: Unanswered): string | null {
+  return outcome.kind === 'refused' ? outcome.problem.message : null;
+}
+
+/** Suffix for an error message that says whether an unanswered write may have taken effect. */
+function fateOf({ operation, triesInDoubt }: Call): string {
+  if (isRead(operation)) return '';
+  return triesInDoubt > 0 ? '; the request may or may not have been applied' : NOT_DONE;
+}
+
+/** Returns 0 if the header is missing or is not a positive integer. */
+function numberIn(headers: Headers, name: string): number {
+  const value = Number(headers[name] ?? 0);
+  return Number.isSafeInteger(value) && value > 0 ? value : 0;
+}
+
+function failure(outcome: Unanswered, call: Call, fleet: string, trouble: string | null): ConclaveError {
+  const { operation } = call;
+  switch (outcome.kind) {
+    case 'refused': {
+      const { code, message } = outcome.problem;
+      // A permission may have been withdrawn after an earlier try.
+      if (code === 'FORBIDDEN' && call.triesInDoubt > 0)
+        return errorOf({ ...outcome.problem, message: message + fateOf(call) });
+      // A retryable refusal does not reveal whether an earlier try took effect, so a write in doubt reports `TIMEOUT`.
+      if (call.triesInDoubt === 0 || isRead(operation) || !mayPass(outcome.problem))
+        return errorOf(outcome.problem);
+      return new ConclaveError('TIMEOUT', message + fateOf(call));
+    }
+    case 'noResponders': {
+      // Standbys also answer `trigger`, so no responders means no electable agent.
+      if (operation === 'trigger') {
+        const message = `fleet ${fleet} has no electable agent: ${trouble ?? 'start one'}`;
+        return new ConclaveError('NOBODY_ELECTABLE', message);
+      }
+      const why = trouble ?? 'is an electable agent running? If one has exited, its log says why';
+      return new ConclaveError('NO_LEADER', `fleet ${fleet} has no leader: ${why}${fateOf(call)}`);
+    }
+    case 'offline':
+      return new ConclaveError('NO_NATS', `the connection to NATS is down${fateOf(call)}`);
+    case 'unusable': {
+      const message = `the reply to ${operation} from fleet ${fleet} is not from a compatible leader: ${outcome.why.message}`;
+      return new ConclaveError('TIMEOUT', message);
+    }
+    case 'timeout': {
+      const why = trouble === null ? '' : `, since ${trouble}`;
+      return new ConclaveError(
+        'TIMEOUT',
+        `timed out waiting for a reply to ${operation} from fleet ${fleet}${why}${fateOf(call)}`,
+      );
+    }
+  }
+}

@@ -1,0 +1,63 @@
+/** Addresses and encodes a request to the leader. */
+import { guardAgainstFormat1Leader } from '../../compat/format-1/leader.ts';
+import { ConclaveError } from '../../domain/base/errors.ts';
+import { isRecord } from '../../domain/base/fields.ts';
+import { LARGE_VALUE_HINT } from '../../domain/base/large-values.ts';
+import { DEPTH_MAX, encode } from '../../wire/encoding/codec.ts';
+import { holdsReservedKey } from '../../lib/reserved-keys.ts';
+import { JsonWriter } from '../../wire/encoding/json-bytes.ts';
+import { packed, packedToSend } from '../../wire/encoding/packed.ts';
+import { plain } from '../../wire/encoding/plain.ts';
+import type { Subjects } from '../../wire/subjects.ts';
+import type { OperationName } from '../../wire/operations.ts';
+import { roundTaskDurations, roundVoteTimeout } from '../../wire/messages/durations.ts';
+
+/** A person's ballot names the person in its subject, where permissions apply. Throws `INVALID` for an invalid name. */
+export function addressed(
+  subjects: Subjects,
+  operation: OperationName,
+  request: object,
+): { readonly subject: string; readonly body: object } {
+  if (operation !== 'vote' || 'voter' in request) return { subject: subjects.api(operation), body: request };
+  const { person, ...body }: { readonly person?: string } = request;
+  return { subject: person === undefined ? subjects.api(operation) : subjects.person(person), body };
+}
+
+/** Throws `INVALID`, listing every field that cannot be serialized, or `TOO_LARGE`. */
+export function messageOf(operation: OperationName, body: object, bytesMax: number): Uint8Array {
+  // The size check in `plain` is an estimate, so it gets slack. The encoded length is checked exactly below.
+  const sent = plain(body, { depthMax: DEPTH_MAX, bytesMax: 4 * bytesMax });
+  const writer = new JsonWriter();
+  if (operation === 'submit') prepareTasks(sent, writer);
+  if (operation === 'schedule' && isRecord(sent)) prepareTasks(sent['task'], writer);
+  if (operation === 'send' && isRecord(sent)) prepareMessage(sent, writer);
+  if (operation === 'propose' && isRecord(sent)) roundVoteTimeout(sent);
+  if (isRecord(sent)) guardAgainstFormat1Leader(sent);
+  const data = encode(sent, 'columns');
+  if (data.length <= bytesMax) return data;
+  throw new ConclaveError(
+    'TOO_LARGE',
+    `the message has ${data.length} bytes; the NATS limit is ${bytesMax}; ${LARGE_VALUE_HINT}`,
+  );
+}
+
+/** Packs the payload and rounds the durations of a copied task, or list of tasks, in place. Malformed tasks are left for the leader to reject. */
+function prepareTasks(copy: unknown, writer: JsonWriter): void {
+  if (!isRecord(copy)) return;
+  const sent: { payload?: unknown; tasks?: unknown } = copy;
+  if (Array.isArray(sent.tasks)) for (const task of sent.tasks) prepareTasks(task, writer);
+  // A 0.2.0 leader would take text with a reserved key for a string. Given the value itself, it refuses it.
+  else if (sent.payload !== undefined && !holdsReservedKey(sent.payload))
+    sent.payload = packedToSend(sent.payload, writer);
+  roundTaskDurations(sent);
+}
+
+function prepareMessage(
+  copy: { message?: unknown; orStart?: unknown; messages?: unknown },
+  writer: JsonWriter,
+): void {
+  if (Array.isArray(copy.messages))
+    for (const each of copy.messages) if (isRecord(each)) prepareMessage(each, writer);
+  if (copy.message !== undefined) copy.message = packed(copy.message);
+  prepareTasks(copy.orStart, writer);
+}

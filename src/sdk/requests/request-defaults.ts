@@ -1,0 +1,45 @@
+/**
+ * Client settings that fill in fields omitted from a submission or proposal. They travel with the request, so they apply whichever
+ * agent leads. Fields that remain unset take the leader's defaults.
+ */
+import { given, isRecord } from '../../domain/base/fields.ts';
+import type { GivenSettings } from '../../domain/settings/settings.ts';
+import { checkObject } from '../../wire/validation/unknown-name.ts';
+import type { PeopleInput, ProposalInput } from '../fleet/proposal.ts';
+import type { TaskInput } from '../tasks/task.ts';
+
+export type RequestDefaults = Pick<
+  GivenSettings,
+  'maxRetries' | 'quorum' | 'proposalTimeoutMs' | 'requestWindowMs'
+>;
+
+export function taskWith(defaults: RequestDefaults, task: TaskInput): TaskInput {
+  // An untyped caller can pass anything. Validation rejects it later and reports its index.
+  if (!isRecord(task)) return task;
+  const { maxRetries } = defaults;
+  const { approval } = task;
+  if (maxRetries === undefined && approval === undefined && task.constructor === Object) return task;
+  return {
+    ...(maxRetries === undefined ? {} : { maxRetries }),
+    ...given(task),
+    type: task.type,
+    ...(!isRecord(approval) ? {} : { approval: { ...votingOf(defaults, approval), ...given(approval) } }),
+  };
+}
+
+export function proposalWith(defaults: RequestDefaults, proposal: ProposalInput): ProposalInput {
+  checkObject(proposal, 'proposal');
+  return { ...votingOf(defaults, proposal), ...given(proposal), type: proposal.type };
+}
+
+/** `quorum` applies only if agents vote. `proposalTimeoutMs` does not apply if people vote: their default is one day. */
+function votingOf(
+  { quorum, proposalTimeoutMs }: RequestDefaults,
+  { people, agents }: PeopleInput = {},
+): Pick<ProposalInput, 'quorum' | 'timeoutMs'> {
+  const hasFleet = people === undefined || agents === true;
+  return {
+    ...(quorum === undefined || !hasFleet ? {} : { quorum }),
+    ...(proposalTimeoutMs === undefined || people !== undefined ? {} : { timeoutMs: proposalTimeoutMs }),
+  };
+}

@@ -1,0 +1,59 @@
+/** The version of a handler's code. It is kept on the function, so that it survives in a record such as `{ order: order.handle().handler }`. */
+import { FIRST_VERSION, type TypeVersion, type TypeVersions } from '../../domain/versions/versions.ts';
+import type { WorkflowHandler } from './handler.ts';
+import { processWide } from './process-wide.ts';
+
+type Code = Omit<TypeVersion, 'type'>;
+
+/** The same symbol in every copy of this package. */
+const codeKey: unique symbol = Symbol.for('conclave.version');
+
+/**
+ * By type, the code of the machine whose handler this process made last. Machines had versions before agents announced them, so a
+ * program may wrap such a handler in a plain function, and its tasks must still reach it.
+ */
+const machines = processWide('machineVersions', () => new Map<string, Code>());
+
+/** Undefined for a plain function. */
+export function codeOf(handler: WorkflowHandler): Code | undefined {
+  return (handler as { readonly [codeKey]?: Code })[codeKey];
+}
+
+/** Leaves `handler` unchanged, since other types may share it. */
+export function withCode<Given extends WorkflowHandler>(handler: Given, code: Code | undefined): Given {
+  if (code === undefined) return handler;
+  const marked = ((task, context) => handler(task, context)) as Given;
+  return Object.assign(marked, { [codeKey]: code });
+}
+
+export function withMachineCode<Given extends WorkflowHandler>(
+  type: string,
+  handler: Given,
+  code: Code,
+): Given {
+  machines.set(type, code);
+  return withCode(handler, code);
+}
+
+/** The handler of an item in a list of `tasks`, with the item's version. */
+export function listedHandler({
+  handler,
+  version,
+}: {
+  handler: WorkflowHandler;
+  version?: number;
+}): WorkflowHandler {
+  const code = codeOf(handler);
+  return version === undefined || version === code?.version
+    ? handler
+    : withCode(handler, { ...code, version });
+}
+
+/** What an agent with these handlers announces. */
+export function versionsOfHandlers(handlers: Readonly<Record<string, WorkflowHandler>>): TypeVersions {
+  return Object.entries(handlers).flatMap(([type, handler]) => {
+    const code = codeOf(handler) ?? machines.get(type);
+    const isDefault = code === undefined || (code.version === FIRST_VERSION && code.digest === undefined);
+    return isDefault ? [] : { type, ...code };
+  });
+}

@@ -1,0 +1,16 @@
+/** A handler as users write it. */
+import type { AttemptContext } from '../../runtime/agent/handler-context.ts';
+import type { AssignedTask, RunningTask } from '../../runtime/agent/running-task.ts';
+import type { StepFunctions, WorkflowFunctions } from '../steps/steps.ts';
+
+/** A handler's second argument. */
+export interface HandlerContext extends AttemptContext, StepFunctions {}
+
+export type Handler = (task: RunningTask, context: HandlerContext) => unknown;
+
+/** The second argument as an agent passes it: with the functions and types that a context built by hand need not have. */
+export interface WorkflowContext<Message = unknown, Payload = unknown>
+  extends AttemptContext, WorkflowFunctions<Message, Payload> {}
+
+/** A handler that uses `start`, `send`, `continueAsNew`, `startVersion`, or a step's `signal`. Every `Handler` is one. */
+export type WorkflowHandler = (task: AssignedTask, context: WorkflowContext) => unknown;

@@ -1,0 +1,57 @@
+/** Client-side types of messages and of tasks that are addressed by name. */
+import type { WorkflowView } from '../../wire/messages/send.ts';
+import type { Receipt, SendOptions, TaskHandle, TaskOptions } from './task.ts';
+
+export interface NamedSendOptions<Input = unknown> extends SendOptions {
+  /**
+   * The payload of a task to start if no task has the name. If the holder ends without reading the message, it goes to such a new
+   * task too. Default: `send` throws `NOT_FOUND` instead.
+   */
+  readonly orStart?: Input | undefined;
+  /**
+   * With `orStart`: starts no second task. If the name's task has ended and is still kept, `send` throws `ALREADY_ENDED`, and a message
+   * that the holder leaves unread starts nothing. Default false.
+   */
+  readonly once?: boolean | undefined;
+  /** Options of the task that `orStart` starts. Default: those of the task type. */
+  readonly startOptions?:
+    | Omit<TaskOptions, 'name' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | 'approval'>
+    | undefined;
+}
+
+/**
+ * A handle for whichever task has a name. Each call looks the name up: it finds the holder or, if the name is free, the last task that
+ * had it and is still kept. Calls throw `NOT_FOUND` if there is neither.
+ */
+export interface NamedHandle<Input = unknown, Result = unknown, Message = unknown> extends Omit<
+  TaskHandle<Result>,
+  'id' | 'send'
+> {
+  /** Type of the task. */
+  readonly type: string;
+  readonly name: string;
+  /** Like `send` of a task's handle. Also throws `NOT_FOUND` if no task holds the name and there is no `orStart`. */
+  send(message: Message, options?: NamedSendOptions<Input>): Promise<Receipt>;
+  /** Returns a handle for the task that the name finds now. */
+  current(): Promise<TaskHandle<Result, Message>>;
+  /** Like `fleet.workflow`. */
+  workflow(options?: WorkflowOptions): Promise<Workflow>;
+}
+
+/** The key of a method with which a task type extends its named handles. It is the same symbol in every copy of this package. */
+export const extendNamed: unique symbol = Symbol.for('conclave.named');
+
+/** A task type whose named handles are of the type `Handle`. `session` is the client's `FleetSession`, which is not public. */
+export interface NamingType<Handle> {
+  [extendNamed](handle: NamedHandle, session: never): Handle;
+}
+
+export interface WorkflowOptions {
+  /** Lists only the saved value of this name, and no messages or children. Default: lists everything. */
+  readonly value?: string | undefined;
+  /** Replaces each value whose JSON text has more characters than this by null and a `preview`. Default: values are whole. */
+  readonly preview?: number | undefined;
+}
+
+/** A task's saved values, unread messages and children, and what it waits for. */
+export type Workflow = Omit<WorkflowView, 'next' | 'totals'>;

@@ -1,0 +1,58 @@
+/**
+ * Support for any library that implements Standard Schema (https://standardschema.dev), such as zod, valibot and arktype. The
+ * interface is declared here from the specification to avoid a dependency.
+ */
+import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../../domain/base/errors.ts';
+import { plain, VALUE_DEPTH_MAX } from '../../wire/encoding/plain.ts';
+
+/** `Input` and `Output` differ only if the schema converts values or fills in defaults. */
+export interface StandardSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly version: 1;
+    readonly vendor: string;
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+type SchemaResult<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | { readonly issues: readonly SchemaIssue[] };
+
+interface SchemaIssue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+/** The upper bound of a NATS message's size. */
+const BYTES_MAX = 64 * 1024 ** 2;
+
+/** The schema itself may be a function, as those of arktype are. */
+export function isStandardSchema(value: unknown): value is StandardSchema {
+  return (
+    ((typeof value === 'object' && value !== null) || typeof value === 'function') && '~standard' in value
+  );
+}
+
+/** Validates a received value and returns the schema's output. Throws `INVALID`, listing the rejected fields. */
+export async function received<Output>(
+  schema: StandardSchema<unknown, Output> | null,
+  value: unknown,
+  field: string,
+): Promise<Output> {
+  // Without a schema the output is `unknown`.
+  if (schema === null) return value as Output;
+  const result = await schema['~standard'].validate(value);
+  if (result.issues === undefined) return result.value;
+  throw invalidFields(result.issues.slice(0, PROBLEMS_MAX).map((issue) => problemIn(issue, field)));
+}
+
+/** Returns the value as the receiver will see it, for schema validation. Throws `INVALID` or `TOO_LARGE` if it cannot be sent. */
+export function asSent(value: unknown, field: string, depthMax = VALUE_DEPTH_MAX): unknown {
+  return plain(value ?? null, { field, depthMax, bytesMax: BYTES_MAX });
+}
+
+function problemIn({ message, path = [] }: SchemaIssue, field: string): FieldProblem {
+  const keys = path.map((each) => String(typeof each === 'object' ? each.key : each));
+  return { field: [field, ...keys].join('.'), message: `does not match its schema: ${message}` };
+}

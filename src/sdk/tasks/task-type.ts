@@ -1,0 +1,298 @@
+/**
+ * Task types shared by submitter and handler. One definition gives the payload and the result both static types and runtime
+ * validation.
+ */
+import {
+  ConclaveError,
+  invalidField,
+  invalidFields,
+  PROBLEMS_MAX,
+  type FieldProblem,
+} from '../../domain/base/errors.ts';
+import { given, isRecord } from '../../domain/base/fields.ts';
+import { FIRST_VERSION, type VersionFields } from '../../domain/versions/versions.ts';
+import type { AssignedTask } from '../../runtime/agent/running-task.ts';
+import { withCode } from './handler-version.ts';
+import { Continuation } from '../steps/continuation.ts';
+import { define } from '../steps/definition.ts';
+import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
+import { positiveNumber } from '../options/option-values.ts';
+import type { Handler, WorkflowContext } from './handler.ts';
+import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
+import { checkNames } from '../../wire/validation/unknown-name.ts';
+import type { EndedView } from '../requests/outcome-poller.ts';
+import { asSent, isStandardSchema, received, type StandardSchema } from './standard-schema.ts';
+import { unpacked } from '../../wire/encoding/packed.ts';
+import { taskType } from './task-type-key.ts';
+import type { TaskInput, TaskOptions, TaskOutcome } from './task.ts';
+import { isTypeName, nameProblem } from '../../lib/parse/name.ts';
+
+export interface TaskTypeOptions<
+  PayloadInput,
+  Payload,
+  ResultInput,
+  Result,
+  MessageInput = unknown,
+  Message = MessageInput,
+> {
+  /**
+   * Schema of the payload. Submitters pass the schema's input, which is sent unchanged; handlers receive its output. Default: any
+   * value, typed `unknown`.
+   */
+  readonly payload?: StandardSchema<PayloadInput, Payload> | undefined;
+  /** Schema of the result. Handlers return its input; `result()` returns its output. Default: any value, typed `unknown`. */
+  readonly result?: StandardSchema<ResultInput, Result> | undefined;
+  /**
+   * Default options for tasks of this type, such as `{ maxRetries: 5, priority: 8 }`, or a function that computes them from the
+   * payload. Options given at submission take precedence. Default none.
+   */
+  readonly defaults?: TaskOptions | ((payload: PayloadInput) => TaskOptions) | undefined;
+  /**
+   * Raise it when earlier code could not continue or understand the tasks of this code. A task goes only to agents with at least the
+   * version that has run it, submitted it or sent it an unread message. Default 1.
+   */
+  readonly version?: number | undefined;
+  /** Schema of the messages that its tasks take. It types and validates `send` and `receive`. Default: any value, typed `unknown`. */
+  readonly messages?: StandardSchema<MessageInput, Message> | undefined;
+  /**
+   * Makes a cancellation or expiry graceful: waits throw `Cancelled`, and the handler has this long to clean up, at most a year. Each step
+   * then costs a second write. Default: the task is cancelled at once.
+   */
+  readonly cleanupMs?: number | undefined;
+}
+
+/** A handler and its task type, for the `tasks` list of `joinFleet`. */
+export interface TaskHandler {
+  /** The name given to `defineTask`. */
+  readonly type: string;
+  readonly handler: Handler;
+  /** The version that the agent announces for the type. Default: that of the type that made `handler`, or 1. */
+  readonly version?: number;
+}
+
+/** A task made by `TaskType.task`. `submit` validates its payload, and its result is typed. */
+export interface TypedTask<Result = unknown> extends TaskInput {
+  readonly [taskType]: TaskType<unknown, unknown, unknown, Result>;
+}
+
+/** A task type, as returned by `defineTask`. */
+export interface TaskType<
+  PayloadInput = unknown,
+  Payload = PayloadInput,
+  ResultInput = unknown,
+  Result = ResultInput,
+  MessageInput = unknown,
+  Message = MessageInput,
+> {
+  /** Name of the type. */
+  readonly type: string;
+  /** Schema of the payload, or null to accept any value. */
+  readonly payload: StandardSchema<PayloadInput, Payload> | null;
+  /** Schema of the result, or null to accept any value. */
+  readonly result: StandardSchema<ResultInput, Result> | null;
+  /** Schema of the messages, or null to accept any value. */
+  readonly messages?: StandardSchema<MessageInput, Message> | null;
+  /** The version given to `defineTask`. Default 1. */
+  readonly version?: number;
+  /** Builds a task for `submit` or `submitMany`. The payload is validated on submission. */
+  task(payload: PayloadInput, options?: TaskOptions): TypedTask<Result>;
+  /**
+   * Builds a handler for the `tasks` option of `joinFleet`. If the payload or the result does not match its schema, the attempt
+   * fails with `INVALID` and is retried like any other failure. A payload can mismatch if its submitter used no schema or another
+   * version.
+   */
+  handle(
+    run: (
+      task: AssignedTask<Payload>,
+      context: WorkflowContext<Message, PayloadInput>,
+    ) => ResultInput | Continuation | Promise<ResultInput | Continuation>,
+  ): TaskHandler;
+}
+
+/**
+ * Defines a task type that submitters and handlers share. `type` is a name like `email.send`. Schemas may come from any Standard
+ * Schema library, and may be asynchronous. Throws `INVALID`.
+ *
+ * ```ts
+ * const scan = defineTask('scan', { payload: z.object({ path: z.string() }), result: z.object({ found: z.number() }) });
+ * await joinFleet({ id: 'ada', tasks: [scan.handle(async ({ payload }) => ({ found: await count(payload.path) }))] });
+ * const { found } = await (await fleet.submit(scan, { path: '/etc' })).result();
+ * ```
+ */
+export function defineTask<
+  PayloadInput = unknown,
+  Payload = PayloadInput,
+  ResultInput = unknown,
+  Result = ResultInput,
+  MessageInput = unknown,
+  Message = MessageInput,
+>(
+  type: string,
+  options: TaskTypeOptions<PayloadInput, Payload, ResultInput, Result, MessageInput, Message> = {},
+): TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message> {
+  checkDefinition(type, options);
+  const { payload = null, result = null, defaults = {}, version = FIRST_VERSION } = options;
+  const { messages, cleanupMs } = options;
+  const forSteps = { messages, cleanupMs: cleanupMs === undefined ? undefined : Math.ceil(cleanupMs) };
+  const definition: TaskType<PayloadInput, Payload, ResultInput, Result, MessageInput, Message> = {
+    type,
+    payload,
+    result,
+    messages: messages ?? null,
+    version,
+    task: (sent, more = {}) => ({
+      ...versionFieldsOf(definition),
+      ...(typeof defaults === 'function' ? defaults(sent) : defaults),
+      ...given(more),
+      type,
+      payload: sent,
+      [taskType]: definition,
+    }),
+    handle: (run) => {
+      if (typeof run !== 'function') throw invalidField('handler', 'must be a function');
+      const handler: Handler = async (task, context) => {
+        const { startVersion = version } = task;
+        const taken = { ...task, startVersion, payload: await received(payload, task.payload, 'payload') };
+        define(context, forSteps);
+        const returned = await run(taken, context as WorkflowContext<Message, PayloadInput>);
+        if (returned instanceof Continuation)
+          await received(payload, structuredClone(returned.payload), 'payload');
+        else if (result !== null) await checkResult(result, returned);
+        return returned;
+      };
+      return { type, handler: withCode(handler, { version }), version };
+    },
+  };
+  return definition;
+}
+
+/** The fields with which a task of this type, or a message to one, asks for its version. None for the first version. */
+export function versionFieldsOf(type: Pick<TaskType, 'version'> | null | undefined): VersionFields {
+  const version = type?.version ?? FIRST_VERSION;
+  if (version <= FIRST_VERSION) return {};
+  return isRecord(type) && 'machine' in type ? { machineVersion: version } : { minVersion: version };
+}
+
+function checkDefinition(type: string, options: object): void {
+  checkNames<TaskTypeOptions<unknown, unknown, unknown, unknown>>(options, {
+    payload: true,
+    result: true,
+    defaults: true,
+    version: positiveNumber,
+    messages: true,
+    cleanupMs: (ms: unknown) =>
+      typeof ms === 'number' && ms > 0 && ms <= YEAR_MS
+        ? null
+        : 'must be a number of milliseconds above 0, up to a year',
+  });
+  const fields: FieldProblem[] = [];
+  if (typeof type !== 'string' || !isTypeName(type))
+    fields.push({ field: 'type', message: nameProblem('type') });
+  for (const field of ['payload', 'result', 'messages'] as const) {
+    const schema = (options as Readonly<Record<string, unknown>>)[field];
+    if (schema !== undefined && !isStandardSchema(schema))
+      fields.push({ field, message: 'must be a Standard Schema, such as a zod, valibot or arktype schema' });
+  }
+  if (fields.length > 0) throw invalidFields(fields);
+}
+
+async function checkResult(schema: StandardSchema, returned: unknown): Promise<void> {
+  const arriving = arrivingAs(returned);
+  if (arriving !== null) await received(schema, arriving.value, 'result');
+}
+
+/** Returns null if the result cannot be serialized. The code that reports the result raises that error. */
+function arrivingAs(returned: unknown): { readonly value: unknown } | null {
+  try {
+    return { value: asSent(returned, 'result') };
+  } catch {
+    return null;
+  }
+}
+
+/** The arguments of `submit` after the task type. The payload is optional only if the type accepts any value. */
+export type PayloadOf<Input> = unknown extends Input
+  ? [payload?: Input, options?: TaskOptions]
+  : [payload: Input, options?: TaskOptions];
+
+export function isTaskType(value: unknown): value is TaskType {
+  return isRecord(value) && typeof value['task'] === 'function' && typeof value['handle'] === 'function';
+}
+
+/** Returns the task's definition, or null for a plain task object. */
+export function typeOf(task: TaskInput | undefined): TaskType | null {
+  return isRecord(task) ? ((task as Partial<TypedTask>)[taskType] ?? null) : null;
+}
+
+/** Strips the reference to the definition before the task is sent. */
+export function untyped(task: TaskInput): TaskInput {
+  if (typeOf(task) === null) return task;
+  const { [taskType]: _, ...sent } = task as TypedTask;
+  return sent;
+}
+
+/** The task as the `orStart` of a message. A task type's defaults may have the omitted fields, but there the address names the task, and the message has the version. */
+export function asStart(
+  task: TaskInput,
+): Omit<TaskInput, 'type' | 'name' | 'replaces' | 'maxDelayMs' | 'idempotencyKey' | keyof VersionFields> {
+  const {
+    type: _,
+    name: _name,
+    replaces: _replaces,
+    maxDelayMs: _ms,
+    idempotencyKey: _key,
+    minVersion: _version,
+    machineVersion: _machineVersion,
+    ...start
+  } = untyped(task);
+  return start;
+}
+
+export function hasSchema(task: TaskInput): boolean {
+  return (typeOf(task)?.payload ?? null) !== null;
+}
+
+/**
+ * Copies the tasks and validates their payloads. The copy is needed because the caller may mutate them during asynchronous
+ * validation. Throws `INVALID`, listing the fields that cannot be serialized or, if there are none, those that a schema rejects.
+ */
+export async function checkedCopies(
+  tasks: readonly TaskInput[],
+  types: readonly (TaskType | null)[],
+): Promise<TaskInput[]> {
+  const copies = asSent(tasks, 'tasks', DEPTH_MAX) as TaskInput[];
+  const fields: FieldProblem[] = [];
+  for (const [i, task] of copies.entries()) {
+    const schema = types[i]?.payload ?? null;
+    const field = `tasks.${i}.payload`;
+    if (schema === null) continue;
+    try {
+      await received(schema, asSent(task.payload, field), field);
+    } catch (error) {
+      if (!(error instanceof ConclaveError) || error.code !== 'INVALID') throw error;
+      fields.push(...error.fields);
+    }
+    if (fields.length >= PROBLEMS_MAX) break;
+  }
+  if (fields.length > 0) throw invalidFields(fields.slice(0, PROBLEMS_MAX));
+  return copies;
+}
+
+/** Converts a received outcome to its public form, unpacking the stored result. */
+export function outcomeOf({ id, agent, attempt, status, result, error, unread }: EndedView): TaskOutcome {
+  const outcome: TaskOutcome =
+    status === 'completed'
+      ? { id, agent, attempt, status, result: unpacked(result) }
+      : { id, agent, attempt, status, ...(error === undefined ? {} : { error }) };
+  return unread === undefined ? outcome : { ...outcome, unread };
+}
+
+/** Like `outcomeOf`, with the result passed through the schema. Throws `INVALID`. */
+export async function checkedOutcomeOf<Result>(
+  ended: EndedView,
+  schema: StandardSchema<unknown, Result>,
+): Promise<TaskOutcome<Result>> {
+  const outcome = outcomeOf(ended);
+  if (outcome.status !== 'completed') return outcome;
+  return { ...outcome, result: await received(schema, outcome.result, 'result') };
+}

@@ -1,0 +1,154 @@
+/** Client-side task types: the input of a submission and the handle that it returns. */
+import type { TaskChoice } from '../../domain/tasks/filters.ts';
+import { errorText } from '../../domain/base/error-text.ts';
+import { ConclaveError, renamed } from '../../domain/base/errors.ts';
+import type { OutcomeView, TasksPage, TaskView } from '../../wire/views/views.ts';
+import type { PageFilter } from '../options/page.ts';
+import type { PeopleInput } from '../fleet/proposal.ts';
+import type { TaskOptionValues } from '../../domain/tasks/options.ts';
+import type { OutputOptions, OutputPiece } from '../../runtime/output/pieces.ts';
+import type { ReceiptView } from '../../wire/messages/send.ts';
+
+export interface TaskInput extends TaskOptionValues {
+  /** Type of the task, which selects the handler: a name like `scan` or `email.send`. */
+  readonly type: string;
+  /** What the handler gets: anything that can be sent as JSON, up to `payloadBytesMax` (256 KiB). Default null. */
+  readonly payload?: unknown;
+  /**
+   * Who must approve the task before it runs: the fleet, or people. A task that is not approved fails with `NOT_APPROVED`.
+   * Default: no approval.
+   */
+  readonly approval?: TaskApproval | undefined;
+}
+
+/** Who must approve a task before it runs. `{}` requests a vote of the agents with the default quorum. */
+export interface TaskApproval extends PeopleInput {
+  /** Type of the proposal, which voters see with the task as its data. Default `task_approval`. */
+  readonly type?: string | undefined;
+  /** The description shown to voters. Default: `may a task of type … run?`. */
+  readonly description?: string | undefined;
+  /** Fraction of the voting weight that must take part. Default: this client's `settings.quorum`, else the leader's (0.5). */
+  readonly quorum?: number | undefined;
+  /**
+   * How long the vote stays open. Default: this client's `settings.proposalTimeoutMs`, else the leader's (30 s); one day if
+   * `people` are named.
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * Deprecated: outside voters, who vote alongside the agents. Prefer `people`. Default none.
+   * @deprecated The agents can outvote them. To require somebody's approval, use `people`.
+   */
+  readonly voters?: readonly string[] | undefined;
+}
+
+/** A task's fields other than its type and payload. */
+export type TaskOptions = Omit<TaskInput, 'type' | 'payload'>;
+
+/** Filter and pagination for tasks. The default is the oldest 50. */
+export interface TaskFilter extends TaskChoice, PageFilter {
+  /** Status of the task. `open` matches every task that has not ended. */
+  readonly status?: TaskView['status'] | 'open' | undefined;
+}
+/** A page of tasks, with overall counts. */
+export type TaskPage = TasksPage;
+
+/** How a task ended: with a result, or without one. */
+export type TaskOutcome<Result = unknown> = CompletedTask<Result> | UnfinishedTask;
+
+interface EndedTask {
+  readonly id: string;
+  /** The agent of the latest attempt, or null if there was none. */
+  readonly agent: string | null;
+  /** Number of the latest attempt, starting at 1; 0 if there was none. */
+  readonly attempt: number;
+  /** Messages that the task was sent and did not read. Absent if there were none. */
+  readonly unread?: number;
+}
+
+export interface CompletedTask<Result = unknown> extends EndedTask {
+  readonly status: 'completed';
+  readonly result: Result;
+  readonly error?: never;
+}
+
+export interface UnfinishedTask extends EndedTask {
+  readonly status: 'failed' | 'cancelled';
+  /** The error of the last attempt, `NOT_APPROVED` or `EXPIRED`. */
+  readonly error?: NonNullable<OutcomeView['error']>;
+  readonly result?: never;
+}
+
+/**
+ * A handle for a submitted task. `assigned`, `outcome` and `result` wait indefinitely, across elections and reconnects. They throw
+ * `NOT_FOUND` if the task does not exist or was dropped, `FORBIDDEN` if access is denied, and `CLOSED` if the client is closed. If the
+ * task was continued with `continueAsNew`, every method but `output` addresses its latest successor.
+ */
+export interface TaskHandle<Result = unknown, Message = unknown> {
+  /** Id of the task. Any process can pass it to `fleet.handle` to get a new handle. */
+  readonly id: string;
+  /** Returns the task's status. Throws `NOT_FOUND`. */
+  status(): Promise<TaskView['status']>;
+  /** Resolves when the task is assigned to an agent. Throws `ALREADY_ENDED` if it ended without being assigned. */
+  assigned(): Promise<{ readonly agent: string; readonly attempt: number }>;
+  /**
+   * Resolves when the task has completed, failed or been cancelled. Throws `INVALID` if the result does not match its schema. With
+   * `{ signal }`, an abort throws the signal's reason, and the task continues.
+   */
+  outcome(options?: ResultOptions): Promise<TaskOutcome<Result>>;
+  /** Like `outcome`, but returns the handler's result. Throws `CONFLICT`, with the reason, if the task failed or was cancelled. */
+  result(options?: ResultOptions): Promise<Result>;
+  /**
+   * What the handler passes to `write` and `log`, in order and from the start, until the task ends. Pieces that are no longer available
+   * become a `gap`, and a failed or lost attempt is followed by a `restart`.
+   */
+  output(options?: OutputOptions): AsyncIterableIterator<OutputPiece>;
+  /** Cancels the task, like `fleet.cancel`. */
+  cancel(options?: CancelOptions): Promise<'cancelled' | 'cancelling'>;
+  /** Sends the task a message, like `fleet.send`. Throws `INVALID` if it does not match the type's `messages`. */
+  send(message: Message, options?: SendOptions): Promise<Receipt>;
+}
+
+export interface CancelOptions {
+  /** Ends the task now, without waiting for its cleanup or for its handler to stop. Default false. */
+  readonly force?: boolean | undefined;
+}
+
+export interface ResultOptions {
+  /** Stops waiting: the call throws the signal's reason, and the task continues. Default: it waits until the task ends. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface SendOptions {
+  /** A message to the same address with the same key is stored once, until an hour (`idempotencyWindowMs`) after its recipient has ended. Default none. */
+  readonly idempotencyKey?: string | undefined;
+}
+
+/** The reply to `send`: the task that got the message, the message's number there, and whether it started the task. */
+export type Receipt = ReceiptView;
+
+/** What a retry discards of a task that waits. */
+export interface RetryOptions {
+  /** Discards its saved values and cancels its open children, so that it starts from the beginning. Default false. */
+  readonly fresh?: boolean | undefined;
+  /**
+   * Forgets the step of this name and all that ended after it, and continues there. Those steps get new keys, their children are
+   * cancelled, and their messages are unread again. The task may also be suspended. Default: after its last saved step.
+   */
+  readonly from?: string | undefined;
+  /** Drops the message that made it fail. After `ChildFailed`, submits again the children that cannot be retried. Default false. */
+  readonly skip?: boolean | undefined;
+  /** Gets each warning, for example that the task's parent no longer waits for it. Default: the fleet's log gets them. */
+  readonly onWarning?: ((warning: string) => void) | undefined;
+}
+
+/** Strips the `tasks.0` prefix from the error's field paths, since the caller submitted a single task. */
+export function asOfOne(error: unknown): unknown {
+  return renamed(error, (field) => field.replace(/^tasks\.0\.?/, '') || 'task');
+}
+
+/** Returns the result. Throws `CONFLICT` if the task failed or was cancelled. */
+export function resultOf<Result>(outcome: TaskOutcome<Result>): Result {
+  if (outcome.status === 'completed') return outcome.result;
+  const { id, status, error } = outcome;
+  throw new ConclaveError('CONFLICT', `task ${id} is ${status}: ${errorText(error)}`, { cause: error });
+}

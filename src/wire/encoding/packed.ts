@@ -1,0 +1,81 @@
+/**
+ * Payloads and results are stored as JSON text, written by their producer and parsed by their consumer. The leader, the ledger
+ * and the replicas carry the text unparsed, which saves a fifth of the time of a task with a small object. Our own processes also
+ * send the text (format `columns`); all others send and receive plain values.
+ */
+import type { Encoding } from '../../domain/base/events.ts';
+import { plain, VALUE_DEPTH_MAX } from './plain.ts';
+import { hasReservedKey } from '../../lib/reserved-keys.ts';
+import { hasLongString, JsonWriter } from './json-bytes.ts';
+import { ESCAPED_BYTES_MAX, forwardedBytesMax, NUMBER_BYTES_MAX } from './json-growth.ts';
+
+/** A value sent on its own may nest as deeply as a message with a list of values. */
+const DEPTH_MAX = VALUE_DEPTH_MAX + 3;
+/** Text is stored unparsed only if it cannot exceed this size when forwarded as JSON. */
+const UNREAD_BYTES_MAX = 262_144;
+
+/** `value` must be plain data or undefined. */
+export function packed(value: unknown): string {
+  return value === undefined || value === null ? 'null' : JSON.stringify(value);
+}
+
+/**
+ * Like `packed`, for a value that only goes into a message in `columns`. Text with long strings is returned in UTF-8: in the memory
+ * of `writer`, or by default as a copy.
+ */
+export function packedToSend(value: unknown, writer?: JsonWriter): string | Uint8Array {
+  if (!hasLongString(value)) return packed(value);
+  return writer?.bytesOf(value) ?? Buffer.from(new JsonWriter().bytesOf(value));
+}
+
+/** Parses stored text. Invalid text is returned unchanged, so that no stored value can make a reader throw. */
+export function unpacked(stored: unknown): unknown {
+  if (typeof stored !== 'string') return stored;
+  if (stored === 'null') return null;
+  try {
+    return plain(JSON.parse(stored), { depthMax: DEPTH_MAX, bytesMax: Infinity });
+  } catch {
+    return stored;
+  }
+}
+
+/** Converts a message's value to its stored form. Text that could grow too long is re-encoded, so limits see its real size. */
+export function storedFrom(said: unknown, format: Encoding): string {
+  if (format !== 'columns' || typeof said !== 'string') return packed(said);
+  if (!mayGrowTooLong(said)) return said;
+  // Valid JSON grows only in its numbers.
+  const value = unpacked(said);
+  const isBounded =
+    value !== said && storedBytes(said) + NUMBER_BYTES_MAX * numbersIn(value) < UNREAD_BYTES_MAX;
+  return isBounded ? said : packed(value);
+}
+
+function mayGrowTooLong(text: string): boolean {
+  if (ESCAPED_BYTES_MAX * text.length < UNREAD_BYTES_MAX) return false;
+  return forwardedBytesMax(Buffer.from(text)) >= UNREAD_BYTES_MAX;
+}
+
+function numbersIn(value: unknown): number {
+  if (typeof value !== 'object' || value === null) return typeof value === 'number' ? 1 : 0;
+  let count = 0;
+  for (const each of Array.isArray(value) ? value : Object.values(value)) count += numbersIn(each);
+  return count;
+}
+
+/** Converts a stored value to its form in a message of this format. */
+export function encodedFor(format: Encoding, stored: unknown): unknown {
+  return format === 'columns' ? stored : unpacked(stored);
+}
+
+/**
+ * Like `encodedFor`, but a value with a reserved key is never sent as text. Release 0.2.0 would silently take that text for a string.
+ * Given the value itself, its client reads it correctly and its leader refuses it.
+ */
+export function safelyEncodedFor(format: Encoding, stored: unknown): unknown {
+  return encodedFor(hasReservedKey(stored) ? 'json' : format, stored);
+}
+
+/** Size of the text in UTF-8. */
+export function storedBytes(stored: string | Uint8Array): number {
+  return Buffer.byteLength(stored);
+}

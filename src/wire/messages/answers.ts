@@ -1,0 +1,39 @@
+/** Schemas (typebox) of the replies to agents, and of every error. */
+import { Count } from './fields.ts';
+import { Type } from '../validation/schema.ts';
+import { errorKinds, type ErrorCode } from '../../domain/base/errors.ts';
+import type { Shown } from '../views/views.ts';
+
+/** The body of an error reply. */
+export const ProblemSchema = Type.Object({
+  code: Type.Enum(Object.keys(errorKinds) as ErrorCode[]),
+  message: Type.String(),
+  fields: Type.Optional(Type.Array(Type.Object({ field: Type.String(), message: Type.String() }))),
+  /** Although the code is retryable, waiting does not help. */
+  isLasting: Type.Optional(Type.Boolean()),
+});
+
+export const JoinReplySchema = Type.Object({
+  term: Count,
+  heartbeatIntervalMs: Type.Integer({ minimum: 1, maximum: 3_600_000 }),
+  /** Ledger time of the leader. */
+  ledgerAt: Type.Number({ minimum: 0 }),
+});
+export type JoinReply = Shown<typeof JoinReplySchema>;
+
+export const ReportReplySchema = Type.Object({
+  term: Count,
+  /**
+   * One for each report, in the same order. Only a suspension or a report with changes can be `refused`: nothing of it was applied,
+   * and its attempt continues.
+   */
+  answers: Type.Array(
+    Type.Union([Type.Literal('recorded'), Type.Literal('stale'), Type.Literal('refused')]),
+    { maxItems: 10_000 },
+  ),
+  /** The reason for each `refused`. `index` is the report's position. */
+  refusals: Type.Optional(Type.Array(Type.Object({ index: Count, ...ProblemSchema.properties }))),
+});
+export type ReportReply = Shown<typeof ReportReplySchema>;
+
+export const BallotReplySchema = Type.Object({ term: Count });

@@ -1,0 +1,155 @@
+/** Schemas of clients' requests about tasks that wait: sending a message, and reading what a task keeps. */
+import { NAME_LENGTH_MAX, SENDS_MAX } from '../../domain/base/workflow-bounds.ts';
+import { journalMarks } from '../../domain/workflows/workflows-model.ts';
+import { proposalStatuses, taskStatuses } from '../../domain/base/statuses.ts';
+import { Label, StartSchema, versionFields, WakeSchema } from './workflows.ts';
+import { Id, key, page, preview, TypeName } from './fields.ts';
+import { Type, type Static } from '../validation/schema.ts';
+import {
+  Closed,
+  Count,
+  Described,
+  described,
+  ErrorViewSchema,
+  Flag,
+  Nullable,
+  PreviewSchema,
+  Text,
+  Texts,
+  Time,
+  words,
+  type Shown,
+} from '../views/views.ts';
+
+/** Either `id`, or `type` and `name`. `wrongAddress` checks the combination. */
+const address = { id: Type.Optional(Id), type: Type.Optional(TypeName), name: Type.Optional(Label) };
+
+const letter = {
+  ...address,
+  message: Type.Unknown(described('any value; a task can wait for a message by its field `type`')),
+  orStart: Type.Optional(StartSchema),
+  once: Type.Optional(
+    Type.Boolean(
+      described('starts no second task: a name whose task has ended and is still kept gives ALREADY_ENDED'),
+    ),
+  ),
+  ...versionFields,
+};
+
+/** Several messages, stored in their order, all or none. */
+export const SendManySchema = Closed({
+  messages: Type.Array(Closed(letter), { minItems: 1, maxItems: SENDS_MAX }),
+  key,
+});
+
+export const SendSchema = Closed({
+  ...letter,
+  key,
+  idempotencyKey: Type.Optional(
+    Type.String({
+      minLength: 1,
+      maxLength: NAME_LENGTH_MAX,
+      description:
+        'a message to the same address with the same key is stored once, until the key window (1 h) after its recipient has ended',
+    }),
+  ),
+});
+export type SendMessage = Static<typeof SendSchema>;
+
+/** Marks an object in a machine's data as the address of a task. Its value names the task. */
+export const ADDRESS_KEY = 'conclave$$to';
+
+export const ReceiptSchema = Closed({
+  id: Text('the task that got the message'),
+  number: Count('number of the message within that task, from 1'),
+  isStarted: Flag('the message started the task'),
+});
+export type ReceiptView = Shown<typeof ReceiptSchema>;
+
+export const WorkflowSchema = Closed({
+  ...address,
+  /** Lists only the saved value of this name, and no messages or children. */
+  value: Type.Optional(Label),
+  /** Lists only the unread message of this number, and no values or children. */
+  message: Type.Optional(Type.Integer({ minimum: 1 })),
+  preview,
+  limit: page.limit,
+  cursor: page.cursor,
+});
+export type WorkflowQuery = Static<typeof WorkflowSchema>;
+
+const SavedViewSchema = Closed({
+  name: Text('name of the value or step'),
+  kind: Nullable(
+    Type.String(),
+    'what saved it: a kind of step, `try` for a step that has not ended, `failure`, `part` or `machine`; null for `save`',
+  ),
+  at: Time('when it was saved'),
+  tookMs: Nullable(Type.Number(), 'how long it took to compute; null if unknown'),
+  startedAt: Type.Optional(
+    Time('when the step or wait began; absent, like the next fields, for a wait before ledger format 4'),
+  ),
+  endedAt: Type.Optional(Nullable(Type.Number(), 'when it ended; null while it is open')),
+  tries: Type.Optional(Count('tries of a step that have ended')),
+  step: Type.Optional(Text('the step that failed, or that this one ran in')),
+  mark: Type.Optional(words(journalMarks, 'why it has no result')),
+  value: Type.Unknown(described('the value; null if there is a preview')),
+  preview: Type.Optional(PreviewSchema),
+});
+export type SavedView = Shown<typeof SavedViewSchema>;
+
+const MessageViewSchema = Closed({
+  number: Count('number of the message within its task, from 1'),
+  at: Time('when it was stored'),
+  kind: words(
+    ['sent', 'child', 'vote'],
+    'sent by a client or a task, the end of a child, or the decision of a vote',
+  ),
+  type: Nullable(Type.String(), 'the field `type` of a message that was sent; otherwise null'),
+  key: Nullable(Type.String(), 'key of the child or vote; null for a message that was sent'),
+  value: Type.Unknown(described("the message, or the child's result; null if there is none, or a preview")),
+  preview: Type.Optional(PreviewSchema),
+  error: Type.Optional(ErrorViewSchema),
+});
+export type MessageView = Shown<typeof MessageViewSchema>;
+
+const ChildViewSchema = Closed({
+  key: Text("the parent's name for it"),
+  kind: words(['child', 'vote'], 'a task or a proposal'),
+  id: Text('id of the task or proposal'),
+  type: Text('its type'),
+  status: words(
+    [...taskStatuses, ...proposalStatuses],
+    'its status now or, if it is no longer kept, at its end',
+  ),
+});
+export type ChildView = Shown<typeof ChildViewSchema>;
+
+export const WorkflowViewSchema = Described(
+  'what a task has saved, been sent and started; a page continues the three lists in turn',
+  {
+    id: Text('id of the task'),
+    type: Text('task type'),
+    name: Nullable(Type.String(), 'name of the task'),
+    parent: Nullable(Type.String(), 'id of the task whose child it is'),
+    status: words(taskStatuses, 'task status'),
+    note: Nullable(Type.String(), 'where it stands, in its own words'),
+    wake: Nullable(WakeSchema, 'what wakes it; null unless it has suspended itself'),
+    states: Texts('active leaf states of its statechart, as dotted paths'),
+    totals: Described('lengths of the whole lists', {
+      saved: Count('saved values'),
+      messages: Count('unread messages'),
+      children: Count('listed children and votes'),
+    }),
+    saved: Type.Array(SavedViewSchema, described('saved values, in the order of their first save')),
+    messages: Type.Array(MessageViewSchema, described('unread messages, oldest first')),
+    children: Type.Array(
+      ChildViewSchema,
+      described(
+        'the latest 100 children and votes that it is done with, then those that are open or whose end is unread',
+      ),
+    ),
+    next: Nullable(Type.String(), 'pass as `cursor` for the next page; null on the last page'),
+  },
+);
+export type WorkflowView = Shown<typeof WorkflowViewSchema>;

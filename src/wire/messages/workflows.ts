@@ -1,0 +1,253 @@
+/**
+ * Schemas of tasks that wait: what an attempt changes, when a suspended task wakes, and what its next attempt is given. Every
+ * `value`, `message`, `data`, `payload` and `result` here is encoded like a payload (`src/wire/encoding/packed.ts`), except a vote's `data`.
+ */
+import {
+  KIND_LENGTH_MAX,
+  NAME_LENGTH_MAX,
+  NOTE_LENGTH_MAX,
+  STATES_MAX,
+  WAKE_TYPES_MAX,
+} from '../../domain/base/workflow-bounds.ts';
+import { decisions, endStatuses, proposalOutcomes } from '../../domain/base/statuses.ts';
+import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
+import { journalMarks } from '../../domain/workflows/workflows-model.ts';
+import { Type } from '../validation/schema.ts';
+import { Closed, type Shown } from '../views/views.ts';
+import { Count, Elapsed, Id, ofAttempt, Text, TypeName } from './fields.ts';
+import { TaskSchema } from './submit.ts';
+import { ProposeSchema } from './votes.ts';
+
+/** The name of a task or a saved value, or the key of a child. */
+export const Label = Type.String({ minLength: 1, maxLength: NAME_LENGTH_MAX });
+
+const {
+  type: _,
+  name: _name,
+  replaces: _replaces,
+  maxDelayMs: _ms,
+  idempotencyKey: _key,
+  approval: _approval,
+  ...startFields
+} = TaskSchema.properties;
+/** The payload and options of the task that a message starts if nothing holds the name. */
+export const StartSchema = Closed(startFields);
+
+/** The sender's version of the recipient's type. While the message is unread, it counts like the task option of that name. */
+export const versionFields = {
+  minVersion: startFields.minVersion,
+  machineVersion: startFields.machineVersion,
+};
+
+/** `false` exempts a child or vote from the cancellation with which its owner's cleanup begins. Format 4. */
+const cancellable = Type.Optional(Type.Literal(false));
+/** A value's place in the history of its workflow: see `JournalEntry`. A task that has one goes only to agents with the feature `journal`. */
+const journalFields = {
+  after: Count,
+  order: Type.Optional(Count),
+  of: Type.Optional(Label),
+  message: Type.Optional(
+    Closed({ number: Count, at: Elapsed, type: Type.Union([Text(NAME_LENGTH_MAX), Type.Null()]) }),
+  ),
+  startedAt: Type.Optional(Elapsed),
+  tries: Type.Optional(Count),
+  beside: Type.Optional(Label),
+  isInner: Type.Optional(Type.Literal(true)),
+  hasErrors: Type.Optional(Type.Literal(true)),
+  mark: Type.Optional(Type.Enum([...journalMarks])),
+};
+
+/** Applied in one entry, all or nothing. Counts that exceed a limit are refused for this report alone, not by the schema. */
+export const ChangesSchema = Closed({
+  /** A value replaces the one of the same name. `kind` and `tookMs` are for display. */
+  values: Type.Optional(
+    Type.Array(
+      Closed({
+        name: Label,
+        value: Type.Unknown(),
+        kind: Type.Optional(Text(KIND_LENGTH_MAX)),
+        tookMs: Type.Optional(Elapsed),
+        journal: Type.Optional(Closed(journalFields)),
+      }),
+    ),
+  ),
+  /** Numbers of the messages that were read. */
+  read: Type.Optional(Type.Array(Count)),
+  /** Number of the latest message that the attempt has fetched while it ran. Messages up to it may be read, and do not wake the task. */
+  shown: Type.Optional(Count),
+  /** Keys of children to cancel and votes to withdraw, before `children` start. No message reports these ends, and an unread one is removed. */
+  cancel: Type.Optional(Type.Array(Label)),
+  /** A key is unique among the task's open children and votes. */
+  children: Type.Optional(Type.Array(Closed({ key: Label, task: TaskSchema, cancellable }))),
+  votes: Type.Optional(Type.Array(Closed({ key: Label, proposal: ProposeSchema, cancellable }))),
+  /** Tasks without a parent. For each, the task gets a `started` message with the same key. Format 4. */
+  starts: Type.Optional(Type.Array(Closed({ key: Label, task: TaskSchema }))),
+  /** A message to a child that has ended is dropped. */
+  sends: Type.Optional(
+    Type.Array(
+      Closed({
+        to: Type.Union([
+          Closed({ child: Label }),
+          Closed({ id: Id }),
+          Closed({ type: TypeName, name: Label }),
+        ]),
+        message: Type.Unknown(),
+        orStart: Type.Optional(StartSchema),
+        ...versionFields,
+        /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
+        once: Type.Optional(Type.Literal(true)),
+      }),
+    ),
+  ),
+  /** Only with a result: the task ends, and a new one continues in its place. Format 4. */
+  successor: Type.Optional(Closed({ payload: Type.Unknown() })),
+  /** From now on, a cancellation or expiry leaves the task this long to clean up. Format 4. */
+  cleanupMs: Type.Optional(Type.Integer({ minimum: 1, maximum: YEAR_MS })),
+  /** Only with a suspension: the attempt knows of the cancellation. Without it, a task that is cleaning up is woken at once. */
+  isCancelSeen: Type.Optional(Type.Literal(true)),
+  /** Where the task stands, such as "waits for 20 children of scan". */
+  note: Type.Optional(Text(NOTE_LENGTH_MAX)),
+  /** The active leaf states of a statechart, as dotted paths. */
+  states: Type.Optional(Type.Array(Label, { maxItems: STATES_MAX })),
+  /** The chart of the task's type, for display. Send it only if the assignment's `charts` lacks its digest. `shape` is JSON text. */
+  chart: Type.Optional(
+    Closed({
+      version: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }),
+      digest: Type.String({ pattern: '^[\\w-]{1,32}$' }),
+      shape: Type.Optional(Type.String()),
+    }),
+  ),
+});
+export type Changes = Shown<typeof ChangesSchema>;
+
+/** What made an attempt fail. A leader before 0.4.0 rejects it. */
+export const BlameSchema = Closed({
+  /** The step or wait that threw. */
+  step: Type.Optional(Label),
+  /** Number of the sent message that the attempt took last, if nothing has come of it. A retry with `skip` drops it. */
+  message: Type.Optional(Count),
+  /** A stored failure ended the handler, so the failure is final, and only a retry with `from` or `fresh` can help. */
+  isStored: Type.Optional(Type.Literal(true)),
+});
+
+/** What wakes a suspended task. Only messages that its last attempt was not shown count. */
+export const WakeSchema = Closed({
+  at: Type.Optional(Type.Number({ minimum: 0, description: 'ledger time' })),
+  messages: Type.Optional(
+    Type.Union([Type.Literal('any'), Type.Array(Text(NAME_LENGTH_MAX), { maxItems: WAKE_TYPES_MAX })], {
+      description: 'sent messages, by their type; default any, and an empty list means none',
+    }),
+  ),
+  children: Type.Optional(
+    Type.Enum(['any', 'all', 'none'], {
+      description: 'the ends of children and votes; default any, and all waits until none is open',
+    }),
+  ),
+});
+export type Wake = Shown<typeof WakeSchema>;
+
+const cause = {
+  message: Type.String(),
+  name: Type.Optional(Type.String()),
+  code: Type.Optional(Type.String()),
+};
+/** Numbers count from 1 within a task. `at` is the ledger time at which the message was stored. */
+const stored = { number: Count, at: Type.Number() };
+const AskBallotSchema = Type.Object({
+  voter: Type.String(),
+  decision: Type.Enum([...decisions]),
+  reason: Type.Union([Type.String(), Type.Null()]),
+  /** The voter is one of the people who were asked by name. */
+  isPerson: Type.Boolean(),
+});
+/** One voter's answer to `ask`. */
+export type AskBallot = Shown<typeof AskBallotSchema>;
+
+const MessageSchema = Type.Union([
+  // `type` is the message's own field of that name, if that is a string.
+  Type.Object({
+    kind: Type.Literal('sent'),
+    ...stored,
+    type: Type.Union([Type.String(), Type.Null()]),
+    data: Type.Unknown(),
+  }),
+  Type.Object({
+    kind: Type.Literal('child'),
+    ...stored,
+    key: Label,
+    id: Id,
+    status: Type.Enum([...endStatuses]),
+    result: Type.Optional(Type.Unknown()),
+    error: Type.Optional(Type.Object({ ...cause, causes: Type.Optional(Type.Array(Type.Object(cause))) })),
+  }),
+  Type.Object({
+    kind: Type.Literal('vote'),
+    ...stored,
+    key: Label,
+    id: Id,
+    status: Type.Enum([...proposalOutcomes]),
+    approved: Type.Boolean(),
+    /** People first. Absent if the vote ended before ledger format 4. */
+    ballots: Type.Optional(Type.Array(AskBallotSchema)),
+  }),
+  // The answer to one of `starts`. It wakes the task, whatever its `wake` says.
+  Type.Object({ kind: Type.Literal('started'), ...stored, key: Label, id: Id }),
+]);
+export type Message = Shown<typeof MessageSchema>;
+
+const pageFields = {
+  saved: Type.Array(
+    Type.Object({
+      name: Label,
+      value: Type.Unknown(),
+      kind: Type.Optional(Type.String()),
+      journal: Type.Optional(Type.Object(journalFields)),
+    }),
+  ),
+  /** Unread, in ledger order. */
+  messages: Type.Array(MessageSchema),
+  /** Keys of the children and votes that were open at the assignment. */
+  open: Type.Array(Label),
+  /** The three lists continue. Fetch the rest with this cursor, and append it, before the handler starts. */
+  next: Type.Optional(Text(64)),
+};
+
+/** A task with `cleanupMs` was cancelled or has expired at this ledger time, and is cleaning up. */
+export const CancellationSchema = Type.Object({ at: Type.Number(), isExpiry: Type.Boolean() });
+export type Cancellation = Shown<typeof CancellationSchema>;
+
+/** Part of the assignment of a task that has durable state. */
+export const DurableInputSchema = Type.Object({
+  /** Ledger time of the assignment. Messages stored after it are not shown, and wake the task once it has suspended. */
+  at: Type.Number(),
+  /** The leader's ledger time when it sent this. */
+  now: Type.Number(),
+  /** Number of the latest message that the attempt is shown, read or not. Not from a leader of 0.3.0. */
+  shown: Type.Optional(Count),
+  /** A step that an earlier attempt reached after it had suspended. This one must wait for it before it suspends. */
+  late: Type.Optional(Label),
+  /** How often the task was retried with `from` or `fresh`. Default 0. */
+  generation: Type.Optional(Count),
+  cancellation: Type.Optional(CancellationSchema),
+  ...pageFields,
+});
+
+/** With a message's number after it, the cursor of the later messages. */
+export const NEWS_CURSOR = 'after-';
+
+/**
+ * Fetches the next page of an assignment's `durable`, or the messages that were stored since. It is sent on the agent's report subject,
+ * so it needs no further permission.
+ */
+export const FetchSchema = Closed({ incarnation: Id, fetch: Closed({ ...ofAttempt, cursor: Text(64) }) });
+export type FetchMessage = Shown<typeof FetchSchema>;
+
+/** `page` is null if the agent no longer owns the attempt. Values are encoded like the request. */
+export const FetchReplySchema = Type.Object({
+  term: Count,
+  page: Type.Union([Type.Object(pageFields), Type.Null()]),
+  /** The leader's ledger time. The last page of later messages has all that were stored before it. */
+  now: Type.Optional(Type.Number()),
+});
+export type FetchReply = Shown<typeof FetchReplySchema>;
+export type DurablePage = NonNullable<FetchReply['page']>;

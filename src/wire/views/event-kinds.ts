@@ -1,0 +1,44 @@
+/** The kinds of events that a fleet publishes, and the patterns that subscribers use to select them. */
+import { invalidField } from '../../domain/base/errors.ts';
+import { eventTable } from '../../domain/base/events.ts';
+import { unknownText } from '../validation/unknown-name.ts';
+
+type PublishedKind = NonNullable<(typeof eventTable)[keyof typeof eventTable]['kind']>;
+export type EventKind = PublishedKind | 'recovery.completed';
+export const eventKinds: readonly EventKind[] = [
+  ...Object.values(eventTable).flatMap(({ kind }) => kind ?? []),
+  'recovery.completed',
+];
+type Family<Kind> = Kind extends `${infer Name}.${string}` ? Name : never;
+type Happening<Kind> = Kind extends `${string}.${infer Name}` ? Name : never;
+
+/** One kind, a whole family (`task.*`), one event of every family (`*.died`), or everything (`>`). */
+export type EventPattern =
+  | EventKind
+  | `${Family<EventKind>}.${'*' | '>'}`
+  | `*.${Happening<EventKind>}`
+  | '>';
+
+/** Throws `INVALID`, with a suggestion, for a pattern that matches no kind. */
+export function eventPatternOf(text: string, field = 'kind'): EventPattern {
+  if (typeof text !== 'string' || !/^(>|([A-Za-z]+|\*)(\.([A-Za-z]+|\*))*(\.>)?)$/.test(text))
+    throw invalidField(field, 'must be like task.completed, task.> or >');
+  const problem = unknownKind(text, eventKinds);
+  if (problem !== null) throw invalidField(field, problem);
+  return text as EventPattern;
+}
+
+/** The error text for a pattern that matches none of these kinds, or null if it matches one. */
+export function unknownKind(pattern: string, kinds: readonly string[]): string | null {
+  if (kinds.some((kind) => fitsKind(pattern, kind))) return null;
+  const families = kinds.map((kind) => kind.replace(/\..*/, '.*'));
+  return `${pattern} ${unknownText(pattern, [...kinds, ...families])}`;
+}
+
+/** Matches like a NATS subject with wildcards. */
+export function fitsKind(pattern: string, kind: string): boolean {
+  const [wanted, tokens] = [pattern.split('.'), kind.split('.')];
+  const isToken = (each: string, i: number): boolean => each === '*' || each === tokens[i];
+  if (wanted.at(-1) === '>') return tokens.length >= wanted.length && wanted.slice(0, -1).every(isToken);
+  return tokens.length === wanted.length && wanted.every(isToken);
+}

@@ -1,0 +1,487 @@
+/**
+ * Schemas (typebox) of a fleet's public views, shared by NATS, HTTP and the command. Times are ledger time in milliseconds since
+ * 1970, unless their name says otherwise.
+ */
+import { Type, type Static, type TInteger, type TProperties, type TSchema } from '../validation/schema.ts';
+import { durabilityWords, fsyncPolicies, fsyncSources } from '../../domain/health/durability.ts';
+import {
+  decisions,
+  electionCauses,
+  memberStates,
+  proposalStatuses,
+  taskStatuses,
+  weightings,
+} from '../../domain/base/statuses.ts';
+import { withViewedOptions } from '../messages/task-options.ts';
+
+/** The deeply read-only type of a schema. */
+export type Shown<S extends TSchema> = Frozen<Static<S>>;
+type Frozen<T> = T extends readonly (infer Item)[]
+  ? readonly Frozen<Item>[]
+  : T extends object
+    ? { readonly [Key in keyof T]: Frozen<T[Key]> }
+    : T;
+
+/** Default page size. */
+export const PAGE_ITEMS = 50;
+export const PAGE_ITEMS_MAX = 500;
+
+export const closed = { additionalProperties: false };
+export const described = (description: string) => ({ description });
+/** An object schema that allows no additional fields. */
+export const Closed = <Fields extends TProperties>(fields: Fields) => Type.Object(fields, closed);
+/** The same, with a description. */
+export const Described = <Fields extends TProperties>(description: string, fields: Fields) =>
+  Type.Object(fields, { ...closed, description });
+export const Flag = (description: string) => Type.Boolean({ description });
+export const Count = (description: string) => Type.Integer({ minimum: 0, description });
+export const Text = (description: string) => Type.String({ description });
+export const Texts = (description: string) => Type.Array(Type.String(), { description });
+export const Time = (description: string) => Type.Number({ description });
+export const Nullable = <T extends TSchema>(schema: T, description: string) =>
+  Type.Union([schema, Type.Null()], { description });
+export const words = <const T extends string[]>(values: readonly [...T], description: string) =>
+  Type.Enum([...values], { description });
+const Counts = (description: string) =>
+  Type.Record(Type.String(), Type.Integer({ minimum: 0 }), { description });
+
+const suspicions = ['beats', 'inbox'] as const;
+export type Suspicion = (typeof suspicions)[number];
+export const healthWords = ['healthy', 'degraded', 'unhealthy'] as const;
+
+function CountsOf<const T extends string>(names: readonly T[], description: string) {
+  const counts = Object.fromEntries(names.map((name) => [name, Count(name.replace('_', ' '))]));
+  return Described(description, counts as Record<T, TInteger>);
+}
+
+/** The ledger position that a reply reflects. */
+export const AsOfSchema = Described('how recent the response is', {
+  sequence: Count('sequence of the last ledger entry included'),
+  term: Count('term of that entry'),
+});
+export type AsOf = Shown<typeof AsOfSchema>;
+
+export const causeFields = {
+  message: Text('what went wrong'),
+  name: Type.Optional(Text('error class, such as TypeError')),
+  code: Type.Optional(Text('error code set by the handler')),
+};
+export const ErrorViewSchema = Closed({
+  ...causeFields,
+  causes: Type.Optional(Type.Array(Closed(causeFields), described('chain of causes, nearest first'))),
+  stack: Type.Optional(Text('stack trace, one line per frame, innermost first')),
+});
+
+const outcomeFields = {
+  id: Text('id of the task; ids sort by time of submission'),
+  status: words(taskStatuses, 'task status'),
+  result: Type.Optional(Type.Unknown({ description: "the handler's result; only of a completed task" })),
+  error: Type.Optional(ErrorViewSchema),
+  agent: Nullable(Text('an agent'), 'agent of the latest attempt; null before the first'),
+  attempt: Count('number of the latest attempt, from 1; 0 before the first'),
+  unread: Type.Optional(Count('messages that it had not read when it ended; absent if there were none')),
+};
+
+export const OutcomeViewSchema = Closed(outcomeFields);
+export type OutcomeView = Shown<typeof OutcomeViewSchema>;
+
+export const AttemptViewSchema = Closed({
+  attempt: Type.Integer({ minimum: 1, description: 'attempt number, from 1' }),
+  agent: Text('who ran it'),
+  fencingToken: Count('sequence of the term-start under which it was assigned'),
+  attemptToken: Type.Optional(
+    Count(
+      'sequence of the entry that assigned it: it grows from one attempt to the next; a 0.2.0 leader omits it',
+    ),
+  ),
+  assignedAt: Time('when it was assigned'),
+  startedAt: Nullable(Type.Number(), 'when its handler started'),
+  endedAt: Nullable(Type.Number(), 'when it ended'),
+  end: Nullable(
+    Type.String(),
+    'how it ended: completed, failed, timedOut, lost, returned, cancelled or suspended',
+  ),
+  error: Nullable(ErrorViewSchema, 'why it failed'),
+  blame: Type.Optional(
+    Described('what made it fail, if its agent reported that', {
+      step: Type.Optional(Text('the step or wait that threw')),
+      message: Type.Optional(Count('number of the message that a retry with `skip` drops')),
+      isStored: Type.Optional(Flag('a stored failure ended the handler, so a retry needs `from` or `fresh`')),
+    }),
+  ),
+  log: Type.Optional(Text('the last 4 KiB of its log; only if its handler logged and then threw')),
+});
+export type AttemptView = Shown<typeof AttemptViewSchema>;
+
+export const ProgressViewSchema = Closed({
+  share: Type.Number({ minimum: 0, maximum: 1, description: '0–1' }),
+  note: Nullable(Type.String(), 'progress note'),
+  agoMs: Count('time since the handler reported it, in milliseconds'),
+});
+export type ProgressView = Shown<typeof ProgressViewSchema>;
+
+export const RunningStepsSchema = Described('only while steps are running, from heartbeats', {
+  names: Texts('the first 10 of them'),
+  total: Count('how many are running'),
+});
+
+export const PreviewSchema = Described('stands for a value that was left out of a list, and is null there', {
+  text: Text('the start of its JSON text'),
+  bytes: Count('size of its whole JSON text'),
+});
+export type PreviewView = Shown<typeof PreviewSchema>;
+
+export const TickSchema = Described('only of a task that a schedule submitted', {
+  schedule: Text('name of the schedule'),
+  at: Time('the time for which the tick was planned, or that of a manual run'),
+  isManual: Flag('the run was requested, and is no tick'),
+});
+
+const OutputRecordSchema = Closed({
+  attempt: Type.Integer({ minimum: 1, description: 'attempt number, from 1' }),
+  agent: Text('who ran it'),
+  pieces: Nullable(Count('a count'), 'how many pieces it wrote; null if its agent has not reported its end'),
+  kept: Count('how many of its first pieces a later attempt does not write again'),
+  unsaved: Type.Optional(
+    Type.Array(
+      Type.Integer(),
+      described('exceptions from `kept`: the tries of steps that were not saved, by their first piece'),
+    ),
+  ),
+  isDiscarded: Flag('a fresh retry has withdrawn all of it'),
+});
+
+const taskFields = {
+  ...outcomeFields,
+  tick: Type.Optional(TickSchema),
+  version: Type.Optional(Count('the version of its type that an agent needs to take it; default 1')),
+  startVersion: Type.Optional(Count('the version that first ran it; once it has run, default 1')),
+  parent: Type.Optional(Text('id of the task whose child it is')),
+  predecessor: Type.Optional(Text('id of the task that it continues')),
+  successor: Type.Optional(
+    Text('id of the task that continues it; the outcome is that of the latest successor'),
+  ),
+  cleanup: Type.Optional(
+    Described('only while the task cleans up after it was cancelled or has expired', {
+      since: Time('when the cleanup began'),
+      until: Time('when the task ends at the latest'),
+      isExpiry: Flag('it has expired, and will fail with EXPIRED'),
+    }),
+  ),
+  waiting: Type.Optional(
+    Described('only of a task that has saved, suspended or been sent a message', {
+      note: Nullable(Type.String(), 'where it stands, in its own words'),
+      wakeAt: Nullable(
+        Type.Number(),
+        'when it wakes at the latest; null unless it is suspended until a time',
+      ),
+      unread: Count('messages that it was sent and has not read'),
+      openChildren: Count('its children and votes that have not ended'),
+      states: Texts('active leaf states of its statechart, as dotted paths'),
+    }),
+  ),
+  type: Text('task type, which selects the handler'),
+  priority: Type.Integer({ minimum: 1, maximum: 10, description: '10 goes first' }),
+  target: Nullable(Type.String(), 'free text given at submission'),
+  payload: Type.Unknown({ description: 'input for the handler' }),
+  requiredCapabilities: Texts('capabilities that an agent must have'),
+  maxRetries: Count('maximum number of retries after a failure'),
+  runTimeoutMs: Nullable(Type.Integer(), 'time limit of an attempt, in milliseconds; null for no limit'),
+  notBefore: Nullable(Type.Number(), 'it is not assigned before this time'),
+  proposal: Nullable(Type.String(), 'the proposal that has to approve it'),
+  submittedAt: Time('when it was submitted'),
+  endedAt: Nullable(Type.Number(), 'when it was completed, failed or cancelled'),
+  waitingMs: Type.Optional(
+    Time('how long it waited for its first attempt, in milliseconds; absent before that'),
+  ),
+  runMs: Type.Optional(
+    Time('run time of an ended task in milliseconds, without retried attempts and time spent suspended'),
+  ),
+  progress: Nullable(
+    ProgressViewSchema,
+    'progress of the running attempt, from heartbeats; null if none was reported or no attempt is running',
+  ),
+  runningSteps: Type.Optional(RunningStepsSchema),
+  attempts: Type.Array(AttemptViewSchema, described('its latest attempts, oldest first')),
+  output: Type.Optional(
+    Type.Array(OutputRecordSchema, described('the latest 32 attempts that are known to have written output')),
+  ),
+  retryAdvice: Type.Optional(
+    Described('only of a failed task that is read by its id, if a plain retry is refused or may not help', {
+      allows: words(
+        ['any', 'restart', 'none'],
+        'which retries are accepted; restart means `from` or `fresh`',
+      ),
+      text: Text('the reason, and the remedy if there is one'),
+    }),
+  ),
+  payloadPreview: Type.Optional(PreviewSchema),
+  resultPreview: Type.Optional(PreviewSchema),
+  isShortened: Type.Optional(Flag('attempt errors were truncated and logs omitted to fit a NATS message')),
+  traceparent: Type.Optional(Text('W3C traceparent of the task')),
+};
+export const TaskViewSchema = Closed(withViewedOptions(taskFields));
+export type TaskView = Shown<typeof TaskViewSchema>;
+
+/** In the units that users give, such as 3 or 2.5. */
+const Weight = (description: string) => Type.Number({ minimum: 0, description });
+const ShareSchema = (description: string) =>
+  Described(description, { weight: Weight('total weight'), count: Count('how many voters') });
+
+export const TallySchema = Described('the vote count', {
+  approve: ShareSchema('ballots for it'),
+  reject: ShareSchema('ballots against it'),
+  abstain: ShareSchema('ballots that only count toward the quorum'),
+  notVoted: ShareSchema('voters without a ballot'),
+  quorumWeight: Weight('weight that must take part'),
+  hasQuorum: Flag('whether the quorum is met'),
+  approvalRate: Type.Number(described('approve / all ballots by weight; 0 without ballots')),
+});
+
+const BallotsSchema = (description: string) =>
+  Type.Array(
+    Closed({
+      voter: Text('the voter'),
+      decision: words([...decisions], 'the decision'),
+      reason: Nullable(Type.String(), 'the reason given'),
+      at: Time('when it was cast'),
+    }),
+    described(description),
+  );
+
+const PeopleSchema = Closed({
+  names: Texts('the named people'),
+  approvals: Count('approvals required; one rejection ends the proposal'),
+  approve: Count('how many have approved'),
+  awaited: Texts('people who have not answered, while answers are needed'),
+  ballots: BallotsSchema('ballots of the people'),
+});
+
+export const ProposalViewSchema = Closed({
+  id: Text('id of the proposal; ids sort by time of opening'),
+  type: Text('proposal type'),
+  description: Text('description for people'),
+  data: Type.Unknown(described('data for voters to judge')),
+  dataPreview: Type.Optional(PreviewSchema),
+  proposer: Text('who proposed it'),
+  status: words(
+    proposalStatuses,
+    'open until decided; expired: no quorum, or no answer from people, by the deadline; withdrawn: its task was cancelled, expired or no longer waits for it',
+  ),
+  approved: Flag('whether it was approved'),
+  quorum: Type.Number(described("share of the electorate's weight that must take part, 0–1")),
+  weighting: words([...weightings], 'how votes are weighted'),
+  openedAt: Time('when it was opened'),
+  deadlineAt: Time('deadline for the decision'),
+  decidedAt: Nullable(Type.Number(), 'when it was decided'),
+  task: Nullable(Type.String(), 'the task that waits for it'),
+  tally: TallySchema,
+  electorate: Type.Array(
+    Closed({ id: Text('a voter'), weight: Weight('weight of its vote') }),
+    described('eligible voters, fixed at opening; empty if only people decide'),
+  ),
+  ballots: BallotsSchema('ballots of the electorate'),
+  isShortened: Type.Optional(
+    Flag(
+      'ballot reasons were truncated, or ballots and electorate omitted, to fit a NATS message; the tally is complete',
+    ),
+  ),
+  people: Nullable(
+    PeopleSchema,
+    'named approvers, counted separately from the electorate and tally; null if there are none',
+  ),
+});
+export type ProposalView = Shown<typeof ProposalViewSchema>;
+
+export const AgentViewSchema = Closed({
+  id: Text('id of the agent'),
+  state: words(memberStates, 'membership state'),
+  suspicion: Nullable(
+    words(
+      suspicions,
+      'beats: its heartbeats are late; inbox: it sends heartbeats but does not answer messages',
+    ),
+    'why it is suspect; null: it is not',
+  ),
+  incarnation: Text('identifies one run of its process'),
+  capabilities: Texts('capabilities of the agent'),
+  handles: Texts('task types it has handlers for; *: any'),
+  versions: Type.Optional(
+    Type.Array(
+      Closed({ type: Text('a task type'), version: Count('its version of that type') }),
+      described('types that are not listed have version 1; absent if it has announced no versions'),
+    ),
+  ),
+  priority: Type.Number(described('weight in elections and in votes by priority')),
+  slots: Type.Integer({ minimum: 1, description: 'maximum number of concurrent tasks' }),
+  electable: Flag('whether it can become leader'),
+  labels: Type.Record(Type.String(), Type.String(), described('free-form')),
+  running: Count('slots in use'),
+  completed: Count('tasks it has completed since it joined'),
+  joinedAt: Time('when it joined'),
+  isLeader: Flag('leads the fleet'),
+  isStandby: Flag('whether it replicates the ledger as a standby'),
+  activity: Nullable(Type.String(), 'statechart state in its last heartbeat'),
+  health: Nullable(Type.Number(), 'health in its last heartbeat, 0–1; null before the first'),
+  load: Type.Number(described('the larger of the reported load and used slots / slots, 0–1')),
+  score: Type.Number(described('priority + health − load; the highest score wins an election')),
+  lagMs: Nullable(Type.Number(), 'event loop lag in its last heartbeat, in milliseconds'),
+  heardMsAgo: Nullable(Type.Number(), 'age of its last heartbeat, in milliseconds; null before the first'),
+});
+export type AgentView = Shown<typeof AgentViewSchema>;
+
+export const CandidateSchema = Closed({
+  id: Text('an agent'),
+  score: Type.Number(described('its score then')),
+});
+
+export const ElectionViewSchema = Described('the last election, and election counts', {
+  cause: Nullable(
+    words(electionCauses, 'why somebody stood'),
+    'why the last election was held; null: there was none',
+  ),
+  candidates: Type.Array(CandidateSchema, described('candidates, best first')),
+  durationMs: Nullable(Type.Number(), 'from the vacancy to the term-start, milliseconds'),
+  elections: Count('elections that ended'),
+  leaderChanges: Count('elections that changed the leader'),
+});
+
+/** As seen by the process that replies. */
+export const DurabilityViewSchema = Described('what an acknowledgement means on this broker', {
+  word: words(
+    durabilityWords,
+    'durable: written to disk by reliable servers; at_risk: a known problem; unknown: not enough information',
+  ),
+  meaning: Text('what has happened to an entry when it is acknowledged'),
+  reasons: Texts('reasons why it is not durable; empty if it is'),
+  version: Nullable(Type.String(), 'nats-server version that the responder is connected to; null if unknown'),
+  replicas: Nullable(Type.Integer({ minimum: 1 }), 'copies of the ledger; null: not known yet'),
+  storage: Nullable(Type.String(), "the stream's storage; null: not known yet"),
+  fsync: words(
+    [...fsyncPolicies, 'unknown'],
+    'always: the server writes to disk before it acknowledges; lazy: some time after',
+  ),
+  fsyncSource: Nullable(
+    words(fsyncSources, 'started: the responding program started the server; asserted: set by an operator'),
+    'source of this information; null if unknown',
+  ),
+});
+
+const FormatViewSchema = Described('the ledger format; absent in responses from release 0.2.0', {
+  current: Count('the format that the fleet writes'),
+  latest: Count('the newest format that the answering process knows'),
+  behind: Type.Array(
+    Closed({ id: Text('the agent'), format: Count('the highest format that it announces') }),
+    described('electable agents that announce less than `latest`: at most ten, lowest format first'),
+  ),
+  behindTotal: Count('how many such agents there are'),
+});
+export type FormatView = Shown<typeof FormatViewSchema>;
+
+export const StatusViewSchema = Described('fleet status', {
+  fleet: Text('fleet name'),
+  health: words(healthWords, 'overall health'),
+  reasons: Texts('reasons why it is not healthy; empty if it is'),
+  hasLeader: Flag('whether somebody leads'),
+  leader: Nullable(Type.String(), 'who leads'),
+  term: Count('number of the last election; only grows'),
+  fencingToken: Count('sequence of the term-start'),
+  sinceMs: Nullable(Type.Number(), 'how long the leader has led, milliseconds'),
+  sequence: Count('sequence of the last ledger entry included'),
+  election: ElectionViewSchema,
+  agents: Described('members by state', {
+    total: Count('known agents, excluding those that left'),
+    alive: Count('ready for work'),
+    suspect: Count('agents with late heartbeats or unanswered messages'),
+    draining: Count('agents that accept no new tasks'),
+    dead: Count('declared dead and still listed'),
+    left: Count('departed and still listed'),
+    averageHealth: Nullable(Type.Number(), 'mean over present agents; null if there are none'),
+    averageLoad: Nullable(Type.Number(), 'mean over present agents; null if there are none'),
+  }),
+  pauses: Type.Array(
+    Closed({
+      name: Text('what is paused: type:NAME, capability:NAME, or * for all work'),
+      since: Time('when it was paused'),
+      until: Type.Optional(Time('when it ends by itself; only of a pause that a handler asked for')),
+      by: Nullable(Type.String(), 'who paused it; null: not known'),
+      reason: Nullable(Type.String(), 'the reason given'),
+    }),
+    described('active pauses, oldest first'),
+  ),
+  tasks: Described('tasks', {
+    total: Count('kept'),
+    byStatus: CountsOf(taskStatuses, 'by status'),
+    byType: Counts('by type'),
+    retries: Count('attempts after the first'),
+    completedPerMinute: Type.Number(described('completed in the last minute of ledger time')),
+    failedPerMinute: Type.Optional(
+      Type.Number(described('failed in the last minute and not retried since; a 0.2.0 leader omits it')),
+    ),
+    waitingMs: Nullable(
+      Type.Number(),
+      'mean time from submission, or from notBefore, to the first assignment, of those first assigned in the last minute, milliseconds; null: none was',
+    ),
+    oldestWaitingMs: Nullable(
+      Type.Number(),
+      'since the oldest pending task was submitted or last woken, milliseconds; null: none is pending',
+    ),
+  }),
+  proposals: Described('proposals', {
+    total: Count('kept'),
+    byStatus: CountsOf(proposalStatuses, 'by status'),
+  }),
+  recovery: Described('recovery counts', {
+    deaths: Count('agents found dead'),
+    reassigned: Count('tasks whose attempt was lost and that went to another agent'),
+    reElections: Count('elections because a leader was gone or silent'),
+  }),
+  durability: DurabilityViewSchema,
+  format: Type.Optional(FormatViewSchema),
+  capacity: Type.Optional(
+    Described('how full the fleet is; absent without a leader, in the past, and from a leader before 0.4.0', {
+      limits: Type.Array(
+        Closed({
+          setting: Text('the setting that is the limit, such as keptBytesMax'),
+          used: Count('in use, without completed and cancelled tasks, which give way'),
+          max: Type.Number(described('the value in force')),
+        }),
+        described('the limits on what the fleet holds'),
+      ),
+      waiting: Count('tasks that cannot continue until there is room'),
+    }),
+  ),
+});
+export type StatusView = Shown<typeof StatusViewSchema>;
+
+const next = Nullable(
+  Type.String(),
+  'pass as `cursor`, with the same filter, for the next page; null on the last page',
+);
+
+export const TasksPageSchema = Described('a page of tasks', {
+  tasks: Type.Array(TaskViewSchema, described('tasks on this page, in the requested order')),
+  total: Nullable(
+    Type.Integer({ minimum: 0 }),
+    'number of matching tasks; null if a text search had too many tasks to count',
+  ),
+  next,
+  byStatus: CountsOf(taskStatuses, 'all retained tasks by status, ignoring the filter'),
+  byType: Counts('all retained tasks by type, ignoring the filter'),
+});
+export type TasksPage = Shown<typeof TasksPageSchema>;
+
+export const ProposalsPageSchema = Described('a page of proposals', {
+  proposals: Type.Array(ProposalViewSchema, described('proposals on this page, in the requested order')),
+  total: Count('number of matching proposals'),
+  next,
+  byStatus: CountsOf(proposalStatuses, 'all retained proposals by status, ignoring the filter'),
+});
+export type ProposalsPage = Shown<typeof ProposalsPageSchema>;
+
+export const AgentsPageSchema = Described('a page of agents', {
+  agents: Type.Array(AgentViewSchema, described('agents on this page, ordered by id')),
+  total: Count('number of matching agents'),
+  next,
+});
+export type AgentsPage = Shown<typeof AgentsPageSchema>;
