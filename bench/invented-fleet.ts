@@ -7,7 +7,8 @@ import { applyEntry } from '../src/domain/fleet/apply.ts';
 import type { Entry, LedgerEvent, Profile, TaskSpec } from '../src/domain/base/events.ts';
 import { timeOrderedId, type AgentId, type Incarnation, type TaskId } from '../src/domain/base/ids.ts';
 import { snapshotOf } from '../src/domain/fleet/snapshot.ts';
-import { emptyState, type FleetState } from '../src/domain/base/state.ts';
+import { emptyState } from '../src/domain/fleet/empty-state.ts';
+import type { FleetState } from '../src/domain/base/state.ts';
 import { encode } from '../src/wire/encoding/codec.ts';
 import { encodeEntry, hashOf } from '../src/wire/encoding/entry.ts';
 

@@ -6,7 +6,7 @@ import { charts } from '../actors/table.ts';
 import { apply, beginEntry, type Author } from '../src/domain/fleet/apply.ts';
 import type { LedgerEvent } from '../src/domain/base/events.ts';
 import type { AgentId, Incarnation, TaskId } from '../src/domain/base/ids.ts';
-import { emptyState } from '../src/domain/base/state.ts';
+import { emptyState } from '../src/domain/fleet/empty-state.ts';
 import type { Queries } from '../src/runtime/reads/queries.ts';
 import { pastStateQueries } from '../src/runtime/reads/past-state-queries.ts';
 import type { TasksQuery } from '../src/wire/messages/tasks.ts';

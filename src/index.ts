@@ -47,7 +47,7 @@ export { replayLedger, type Replayed, type ReplayOptions } from './sdk/archive/r
 export { verifyLedger, type VerifyOptions } from './sdk/archive/verify.ts';
 export type { HistoryReport, TermRecord } from './domain/checks/history.ts';
 export { Fleet } from './sdk/fleet.ts';
-export type { Tick } from './domain/schedules/schedule.ts';
+export type { Tick } from './domain/base/request-fields.ts';
 export type { ScheduleFilter, ScheduleSpec } from './sdk/fleet/schedules.ts';
 export type { StatechartFilter } from './sdk/fleet/statecharts.ts';
 export type { StatechartView } from './wire/views/statecharts.ts';

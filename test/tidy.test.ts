@@ -44,10 +44,21 @@ describe('each rule notices a planted violation', () => {
   const planted: [RuleName, Record<string, string>, string][] = [
     [
       'imports go one way',
-      { 'src/domain/a.ts': `import { x } from '../wire/x.ts';` },
-      'src/domain/a.ts: imports src/wire/x.ts',
+      { 'src/domain/fleet/a.ts': `import { x } from '../../wire/x.ts';` },
+      'src/domain/fleet/a.ts: imports src/wire/x.ts',
     ],
-    ['imports go one way', { 'src/domain/a.ts': `import fs from 'node:fs';` }, 'imports node:fs'],
+    [
+      'imports go one way',
+      { 'src/domain/votes/a.ts': `import type { X } from '../tasks/x.ts';` },
+      'imports src/domain/tasks/x.ts',
+    ],
+    [
+      'imports go one way',
+      { 'src/domain/base/state.ts': `import { x } from '../votes/x.ts';` },
+      'imports src/domain/votes/x.ts',
+    ],
+    ['imports go one way', { 'src/domain/unlisted/a.ts': `import '../base/x.ts';` }, 'no row'],
+    ['imports go one way', { 'src/domain/base/a.ts': `import fs from 'node:fs';` }, 'imports node:fs'],
     [
       'imports go one way',
       { 'actors/a.ts': `import {\n  x,\n} from '../src/ports.ts';` },

@@ -8,7 +8,7 @@ import { apply, beginEntry, type Author } from '../../src/domain/fleet/apply.ts'
 import type { LedgerEvent, TaskSpec } from '../../src/domain/base/events.ts';
 import type { AgentId, Incarnation, TaskId } from '../../src/domain/base/ids.ts';
 import { Placement } from '../../src/domain/placement/placement.ts';
-import { emptyState } from '../../src/domain/base/state.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 
 const AT = 1_750_000_000_000;
 const incarnation = 'life' as Incarnation;

@@ -24,3 +24,6 @@ export function fullDuration(ms: number): string {
   }
   return [...parts, ...(rest === 0 ? [] : [`${rest / 1_000} s`])].join(' ');
 }
+
+/** The longest duration that a fleet accepts. */
+export const YEAR_MS = 31_536_000_000;

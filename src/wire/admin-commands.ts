@@ -5,7 +5,7 @@
 import { decideDrain, decideRemove } from '../domain/members/decide-members.ts';
 import type { DecisionContext, Verdict } from '../domain/base/decision.ts';
 import type { AgentId } from '../domain/base/ids.ts';
-import { decidePause, decideUnpause } from '../domain/pauses/pauses.ts';
+import { decidePause, decideUnpause } from '../domain/fleet/decide-pauses.ts';
 
 export interface AdminCommand {
   /** Help text for the command and the routes. */

@@ -3,7 +3,7 @@ import { connect } from 'nats';
 import { afterEach, expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';
-import { emptyState } from '../../src/domain/base/state.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { committedJson } from '../../src/http/events/event-json.ts';
 import { joinFleet, verifyLedger, type Agent, type JoinOptions } from '../../src/index.ts';
 import { PublicEvents } from '../../src/runtime/reads/public-events.ts';

@@ -1,14 +1,13 @@
 /** Members, tasks and proposals as charts: every state with every event, and the tables compiled from them. */
 import { describe, expect, it } from 'vitest';
-import { createMachine } from 'xstate';
-import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate';
+import { createMachine, type AnyMachineSnapshot, type AnyStateMachine, type EventObject } from 'xstate';
 import { memberMachine } from '../../actors/member.ts';
 import { proposalMachine } from '../../actors/proposal.ts';
 import { charts, compile } from '../../actors/table.ts';
 import { taskMachine } from '../../actors/task.ts';
 import { proposalGuards } from '../../src/domain/votes/apply-proposal.ts';
 import { taskGuards } from '../../src/domain/fleet/apply-task.ts';
-import { emptyState } from '../../src/domain/base/state.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { follow, type Chart, type EventGuards } from '../../src/domain/base/transitions.ts';
 import { at, leafOf, leavesOf, start, step } from './chart.ts';
 import { expectAllReached, matrixOf, plain, untaken, type Events, type Matrix } from './matrix.ts';

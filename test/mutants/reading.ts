@@ -469,9 +469,9 @@ export const reading: readonly Mutant[] = [
   {
     rule: '2, imports',
     breaks: 'a domain file may import anything',
-    file: 'test/support/tidy.ts',
-    find: "'src/domain/': [],",
-    replace: "'src/domain/': ['src/', 'node:'],",
+    file: 'test/support/import-rules.ts',
+    find: "inOrder('src/domain/', [], ",
+    replace: "inOrder('src/domain/', ['src/', 'node:'], ",
     tests: of('tidy'),
   },
 ];

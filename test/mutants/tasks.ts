@@ -24,7 +24,7 @@ export const tasks: readonly Mutant[] = [
   {
     rule: 'tasks, late results',
     breaks: 'the result of a handler that was told to stop is recorded',
-    file: 'src/domain/reports/late-results.ts',
+    file: 'src/domain/tasks/late-results.ts',
     find: 'return (latest.endedAt ?? 0) > member.joinedAt;',
     replace: 'return true;',
     tests: of('unit/interruptions', 'is refused if its handler was told to stop, because it may be partial'),

@@ -3,7 +3,7 @@ import { setup } from 'xstate';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import type { Entry } from '../../src/domain/base/events.ts';
-import { emptyState } from '../../src/domain/base/state.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { defineMachine, fromTask, fromVote } from '../../src/machines/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { decodeEntry } from '../../src/wire/encoding/entry.ts';

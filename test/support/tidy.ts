@@ -5,166 +5,12 @@
  * Imports are found with regular expressions, not with a compiler: the formatter's layout makes that safe here.
  */
 import { posix } from 'node:path';
+import { command, importTable, packageHomes } from './import-rules.ts';
 
 /** Path from the repository's root (`src/ports.ts`) → text. */
 export type Files = ReadonlyMap<string, string>;
 /** Gives one message per violation; each names the file and what to do. */
 export type Rule = (files: Files) => string[];
-
-const anything = ['actors/', 'src/', 'node:', 'npm:'];
-const belowAdapters = ['src/coroutine.ts', 'src/snapshots/'];
-const belowSdk = ['src/domain/', 'actors/', 'src/ports.ts', 'src/compat/', 'src/wire/', 'src/runtime/'];
-
-const belowRuntime = [
-  'src/domain/',
-  'actors/',
-  'src/ports.ts',
-  'src/coroutine.ts',
-  'src/compat/',
-  'src/wire/',
-  'npm:xstate',
-  'type:pino',
-  'node:crypto',
-];
-
-/** What HTTP, MCP and the command may use of the SDK and the runtime: the typed client, the read side, and three leaf modules. */
-const surface = [
-  ...belowSdk.filter((prefix) => prefix !== 'src/runtime/'),
-  'src/sdk/client.ts',
-  'src/runtime/reads/index.ts',
-  'src/sdk/options/defaults.ts',
-  'src/sdk/version.ts',
-  'src/runtime/messaging/log.ts',
-  'node:',
-];
-const http = [...surface, 'src/http/', 'src/mcp/', 'npm:'];
-const command = [
-  ...surface,
-  ...[
-    'src/index.ts',
-    'src/cli/',
-    'src/files/',
-    'src/http/',
-    'src/mcp/',
-    'src/nats/',
-    'src/simulation/',
-    'npm:',
-  ],
-  // The public functions one by one, because loading all of src/index.ts would slow down every command.
-  ...['connect', 'join', 'replay', 'verify', 'signals'].map((name) => `src/sdk/${name}.ts`),
-  // For the same reason: `DoNotRetry`, and the texts of events.
-  ...['agent/attempts', 'agent/retry-later', 'reads/event-lines'].map((name) => `src/runtime/${name}.ts`),
-];
-
-/** The rooms of src/runtime from the top down: each may import those below it. Rooms on one floor do not know each other. */
-function rooms(...floors: readonly (string | readonly string[])[]): Record<string, readonly string[]> {
-  const folders = floors.map((floor) => [floor].flat().map((room) => `src/runtime/${room}/`));
-  return Object.fromEntries(
-    folders.flatMap((floor, i) =>
-      floor.map((room) => [room, [...belowRuntime, ...folders.slice(i + 1).flat()]]),
-    ),
-  );
-}
-
-/**
- * Who may import what, as in ARCHITECTURE.md. The longest prefix that fits a file is its row; a file may always import from
- * its own folder and, except in examples, from `src/lib`. `npm:x` is a package (`npm:` any), `node:x` a builtin, `type:x` a package's types only.
- */
-export const importTable: Readonly<Record<string, readonly string[]>> = {
-  'src/lib/': [],
-  'src/lib/chart-graph.ts': ['type:xstate'],
-  'src/lib/parse/command-line.ts': ['npm:shlex'],
-  'src/domain/': [],
-  'src/files/': ['src/domain/', 'node:'],
-  'actors/': ['src/domain/', 'npm:xstate'],
-  'src/ports.ts': ['src/domain/', 'actors/'],
-  'src/coroutine.ts': ['src/ports.ts'],
-  'src/snapshots/': ['src/ports.ts', 'src/coroutine.ts', 'node:crypto'],
-  // Beside the wire, not below it: a bridge may use the codec, and the codec may call a bridge.
-  'src/compat/': ['src/domain/', 'actors/', 'src/ports.ts', 'src/wire/', 'node:crypto'],
-  'src/wire/': [
-    'src/domain/',
-    'actors/',
-    'src/ports.ts',
-    'src/compat/',
-    'npm:typebox',
-    'npm:msgpackr',
-    'npm:lossless-json',
-    'npm:fastest-levenshtein',
-    'node:buffer',
-    'node:crypto',
-  ],
-  'src/runtime/': belowRuntime,
-  ...rooms('election', 'leader', ['reads', 'agent'], ['ledger', 'output'], 'heartbeats', 'messaging'),
-  'src/runtime/reads/cron-calendar.ts': ['src/domain/', 'npm:croner'],
-  'src/nats/': [
-    'src/compat/older-permissions.ts',
-    'src/files/',
-    'src/domain/',
-    'src/ports.ts',
-    'src/wire/',
-    ...belowAdapters,
-    'npm:nats',
-    'npm:pino',
-    'node:',
-  ],
-  'src/simulation/': [
-    ...belowSdk,
-    ...belowAdapters,
-    'src/sdk/',
-    'npm:xstate',
-    'type:pino',
-    'node:crypto',
-    'node:worker_threads',
-  ],
-  'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
-  'src/machines/': [...belowSdk, 'src/sdk/', 'npm:xstate', 'node:crypto'],
-  'src/mcp/': [...surface, 'npm:@modelcontextprotocol/server'],
-  'src/http/': [...http, 'src/files/'],
-  // The worker thread loads only what rebuilds historical state.
-  'src/http/past/': [...http, 'src/runtime/reads/past/'],
-  // In a browser: of the project's own it takes types, the pure rules of votes, and what draws the charts when it is built.
-  'src/console/': ['src/lib/', 'src/domain/', 'src/wire/', 'actors/', 'npm:', 'node:'],
-  'src/cli/': command,
-  // These two work below the client: one examines a fleet's internals, and the other imitates a leader.
-  'src/cli/doctor/': anything,
-  'src/cli/try-agent/': anything,
-  'src/index.ts': ['src/', 'actors/'],
-  'examples/': ['src/index.ts', 'src/simulation/index.ts', 'src/machines/index.ts', 'npm:', 'node:'],
-  'bench/': [
-    ...anything,
-    'test/support/browser.ts',
-    'test/support/cluster-servers.ts',
-    'test/support/free-port.ts',
-    'test/support/old-release.ts',
-  ],
-  'test/': [...anything, 'examples/', 'bench/', 'infra/', 'vitest.config.ts'],
-  'infra/': [...anything, 'test/'],
-};
-
-/** Packages that one folder of src owns, so that replacing one is changing one folder. */
-export const packageHomes: Readonly<Record<string, readonly string[]>> = {
-  nats: ['src/nats/'],
-  msgpackr: ['src/wire/'],
-  'lossless-json': ['src/wire/'],
-  typebox: ['src/wire/validation/schema.ts'],
-  fastify: ['src/http/'],
-  '@fastify/cors': ['src/http/'],
-  '@fastify/helmet': ['src/http/'],
-  '@fastify/rate-limit': ['src/http/'],
-  '@fastify/swagger': ['src/http/'],
-  '@fastify/swagger-ui': ['src/http/'],
-  '@fastify/websocket': ['src/http/'],
-  'prom-client': ['src/http/'],
-  '@modelcontextprotocol/server': ['src/mcp/'],
-  commander: ['src/cli/'],
-  yaml: ['src/cli/'],
-  'fastest-levenshtein': ['src/wire/validation/unknown-name.ts'],
-  'string-width': ['src/cli/'],
-  'cli-progress': ['src/cli/'],
-  picocolors: ['src/cli/output/styled.ts'],
-  execa: ['src/cli/'],
-};
 
 /** What users and the command start from; everything in src and actors is reached from here. */
 const validators = [
@@ -191,11 +37,11 @@ export const rules = {
     importsOf(files).flatMap(({ from, to, isTypeOnly }) => {
       const row = longestPrefix(from, Object.keys(importTable));
       if (row === undefined)
-        return [`${from}: no row of importTable (test/support/tidy.ts) fits it. Add one.`];
+        return [`${from}: no row of importTable (test/support/import-rules.ts) fits it. Add one.`];
       if (row.endsWith('/') && to.startsWith(row)) return [];
       const allowed = importTable[row] ?? [];
       if (to.startsWith('src/lib/') && row !== 'examples/') return [];
-      const wanted = isTypeOnly ? [to, to.replace(/^npm:/, 'type:')] : [to];
+      const wanted = isTypeOnly ? [to, to.replace(/^(npm:)?/, 'type:')] : [to];
       if (wanted.some((name) => allowed.some((prefix) => isUnder(name, prefix)))) return [];
       return [
         `${from}: imports ${to}, but ${row} may import only ${allowed.join(', ') || 'nothing'}. ` +

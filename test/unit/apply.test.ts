@@ -4,7 +4,7 @@ import { charts } from '../../actors/table.ts';
 import { applyEntry, beginEntry } from '../../src/domain/fleet/apply.ts';
 import { InvariantBroken } from '../../src/lib/assert.ts';
 import type { ElectionCause, Entry, LedgerEvent } from '../../src/domain/base/events.ts';
-import { emptyState } from '../../src/domain/base/state.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';
 import { agent, Harness, life, profileOf } from './harness.ts';
 

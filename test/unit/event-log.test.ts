@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Entry } from '../../src/domain/base/events.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';
-import { emptyState } from '../../src/domain/base/state.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { snakeKeys } from '../../src/http/events/event-json.ts';
 import { EventLog, type EventLogOptions, type Position } from '../../src/http/events/event-log.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { column, rowOf } from '../../src/domain/base/rows.ts';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
-import { decidePause } from '../../src/domain/pauses/pauses.ts';
+import { decidePause } from '../../src/domain/fleet/decide-pauses.ts';
 import { snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { copyOf } from '../../src/runtime/reads/past/copies.ts';
 import { accept, Harness } from './harness.ts';

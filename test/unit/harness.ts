@@ -17,14 +17,8 @@ import type {
 } from '../../src/domain/base/events.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from '../../src/domain/base/ids.ts';
 import { defaultSettings, derivedSettings, type Settings } from '../../src/domain/settings/settings.ts';
-import {
-  emptyState,
-  type Attempt,
-  type FleetState,
-  type Member,
-  type Proposal,
-  type Task,
-} from '../../src/domain/base/state.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
+import type { Attempt, FleetState, Member, Proposal, Task } from '../../src/domain/base/state.ts';
 
 export const agent = (name: string): AgentId => name as AgentId;
 export const life = (name: string): Incarnation => name as Incarnation;

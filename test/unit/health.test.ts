@@ -1,7 +1,7 @@
 /** How a fleet does: each clause of the rule and both sides of each bound. */
 import { describe, expect, test } from 'vitest';
-import { abilityOf } from '../../src/domain/placement/ability.ts';
-import { fleetHealth, lackOf, type HealthFacts, type Unmet } from '../../src/domain/health/health.ts';
+import { abilityOf, lackOf } from '../../src/domain/placement/ability.ts';
+import { fleetHealth, type HealthFacts, type Unmet } from '../../src/domain/health/health.ts';
 import { profileOf } from './harness.ts';
 
 const fine: HealthFacts = {

@@ -7,7 +7,7 @@ import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
 import { LimitAudit } from '../../src/domain/limits/audit.ts';
 import { EMPTY_WINDOW, fitsAt, usedIn, withStart } from '../../src/domain/limits/window.ts';
 import { partsOfKey, type Task } from '../../src/domain/base/state.ts';
-import { decidePause, decideUnpause } from '../../src/domain/pauses/pauses.ts';
+import { decidePause, decideUnpause } from '../../src/domain/fleet/decide-pauses.ts';
 import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { LimitedFleet } from './limited-fleet.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
-import { emptyState } from '../../src/domain/base/state.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { News, type StoryView } from '../../src/runtime/reads/overview/news.ts';
 import { Harness } from './harness.ts';
 

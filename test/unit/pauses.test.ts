@@ -1,6 +1,6 @@
 /** Work that an operator holds back. */
 import { describe, expect, it } from 'vitest';
-import { decidePause, decideUnpause } from '../../src/domain/pauses/pauses.ts';
+import { decidePause, decideUnpause } from '../../src/domain/fleet/decide-pauses.ts';
 import { pauseUntil } from '../../src/domain/pauses/timed-pauses.ts';
 import { Placement } from '../../src/domain/placement/placement.ts';
 import { restore, snapshotOf } from '../../src/domain/fleet/snapshot.ts';

@@ -1,7 +1,7 @@
 /** When snapshots are due: a large state is saved less often, and by one process. */
 import { expect, test } from 'vitest';
 import type { AgentId } from '../../src/domain/base/ids.ts';
-import { emptyState } from '../../src/domain/base/state.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { MIB, snapshotIntervalBytes } from '../../src/domain/capacity/ledger-size.ts';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { realClock } from '../../src/nats/clock.ts';

@@ -6,7 +6,7 @@ import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
 import { violationsIn } from '../../src/domain/checks/invariants.ts';
 import { areAlike } from '../../src/domain/checks/state-hash.ts';
-import { emptyState } from '../../src/domain/base/state.ts';
+import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { touchedBy } from '../simulation/support/touched.ts';
 import { Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';

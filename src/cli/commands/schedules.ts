@@ -2,9 +2,8 @@
 import type { Command } from 'commander';
 import { ConclaveError, renamed } from '../../domain/base/errors.ts';
 import { EVERY_MS_MIN, singleUseOptions, timingText } from '../../domain/schedules/schedule.ts';
-import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
+import { YEAR_MS, duration, fullDuration } from '../../lib/duration.ts';
 import type { ScheduleView } from '../../index.ts';
-import { duration, fullDuration } from '../../lib/duration.ts';
 import { onFleet, type Connected } from '../fleet-connection.ts';
 import { addPeopleOptions } from '../input/people-options.ts';
 import { addTaskFlags } from '../input/task-flags.ts';

@@ -1,5 +1,6 @@
 /** Which of the ledger's events are about one task, agent or proposal. */
-import { memberOf, proposalOf, taskOf, type Entry, type LedgerEvent } from '../../domain/base/events.ts';
+import { memberOf, taskOf, type Entry, type LedgerEvent } from '../../domain/base/events.ts';
+import { proposalOf } from '../../domain/fleet/event-table.ts';
 
 /** The task, agent or proposal to follow through the ledger. */
 export interface Subject {

@@ -5,7 +5,7 @@ import type { TaskOptionValues } from '../../domain/tasks/options.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { camelCase } from '../../lib/snake-case.ts';
 import { integer, list, milliseconds, name, text, timestamp } from './values.ts';
-import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
+import { YEAR_MS } from '../../lib/duration.ts';
 
 const fields = optionFieldsFor('command');
 

@@ -4,13 +4,8 @@
  *
  * Members are not counted, since their number and profiles are bounded.
  */
-import { present } from '../../lib/assert.ts';
-import type { FleetState, KeptBytes, Remembered, Task } from './state.ts';
+import type { FleetState, Remembered, Task } from './state.ts';
 import { valueBytes } from './value-bytes.ts';
-import { bytesOfWindows } from '../limits/window.ts';
-import { chartBytes } from '../statecharts/statecharts-model.ts';
-import { outputBytes } from '../output/records.ts';
-import { durableBytes } from '../workflows/workflow-state.ts';
 
 export { valueBytes };
 
@@ -60,18 +55,24 @@ export function keyBytes(
   return KEY_BYTES + key.length + digest.length + valueBytes(tasks) + (receipts?.length ?? 0) * RECEIPT_BYTES;
 }
 
-/** Recomputes the byte totals from the records. `state.bytes` must equal the result. */
-export function measured(state: Records): KeptBytes {
-  const bytes = { kept: 0, ended: 0, failed: 0, decided: 0 };
-  for (const task of state.tasks.values()) bytes.kept += taskBytes(task);
-  for (const proposal of state.proposals.values()) bytes.kept += proposal.bytes;
-  for (const { windows } of state.limits.values()) bytes.kept += bytesOfWindows(windows);
-  for (const record of state.statecharts.values()) bytes.kept += chartBytes(record);
-  for (const store of [state.requests, state.keys])
-    for (const [key, remembered] of store) bytes.kept += keyBytes(key, remembered);
-  for (const id of state.failed) bytes.failed += bytesWithGate(state, present(state.tasks.get(id), id));
-  bytes.ended = bytes.failed;
-  for (const id of state.ended) bytes.ended += bytesWithGate(state, present(state.tasks.get(id), id));
-  for (const id of state.decided) bytes.decided += present(state.proposals.get(id), id).bytes;
-  return bytes;
+/** Fixed overhead in a snapshot. */
+const DURABLE_BYTES = 40;
+export function durableBytes(durable: NonNullable<Task['durable']>): number {
+  const { savedBytes, sentBytes, otherBytes, wake, note, states, cleanup, predecessor, successor } = durable;
+  const lifetime = valueBytes(cleanup) + valueBytes(predecessor) + valueBytes(successor);
+  const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states);
+  return DURABLE_BYTES + savedBytes + sentBytes + otherBytes + standing + lifetime;
+}
+
+/** Upper bound of the size of one of them. */
+export const UNSAVED_TRY_BYTES = 9;
+
+const OUTPUT_RECORD_BYTES = 20;
+
+export function outputBytes(records: NonNullable<Task['output']>): number {
+  return records.reduce(
+    (sum, { agent, log, unsaved = [] }) =>
+      sum + OUTPUT_RECORD_BYTES + agent.length + valueBytes(log) + UNSAVED_TRY_BYTES * unsaved.length,
+    0,
+  );
 }

@@ -4,14 +4,12 @@
  * I1  An event records an outcome, never inputs to be evaluated again: replay needs no clock, randomness or settings.
  * I2  All events of one decision are in one entry.
  */
-import type { EventDescription, EventRow } from './feature-model.ts';
-import { featureEventRows, type FeatureEventFields } from '../fleet/models.ts';
+import type { FeatureEventFields } from '../fleet/models.ts';
 import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 import type { StoredOptions } from '../tasks/stored-options.ts';
-import type { Asked, MessageReceipt, RequestKey } from './request-fields.ts';
+import type { Asked, MessageReceipt, RequestKey, Tick } from './request-fields.ts';
 import type { attemptEnds, electionCauses, handoverReasons, losses } from './statuses.ts';
-import type { Tick } from '../schedules/schedule.ts';
 
 export type { Asked, RequestKey };
 export type {
@@ -275,68 +273,6 @@ export type EventType = keyof EventFields;
 export type LedgerEvent = { [T in EventType]: { readonly type: T } & EventFields[T] }[EventType];
 export type EventOf<T extends EventType> = Extract<LedgerEvent, { readonly type: T }>;
 
-/** One row per event. The events of features have theirs in the feature's model. */
-export const eventTable = {
-  'term.started': { about: 'term', kind: 'leader.elected' },
-  'term.handedOver': { about: 'term', kind: 'leader.lost' },
-  'format.raised': { about: 'format', kind: null },
-  'member.joined': { about: 'member', kind: 'agent.joined' },
-  'member.updated': { about: 'member', kind: 'agent.updated' },
-  'member.draining': { about: 'member', kind: 'agent.draining', says: 'is draining' },
-  'member.resumed': { about: 'member', kind: 'agent.resumed', says: 'accepts tasks again' },
-  'member.left': { about: 'member', kind: 'agent.left' },
-  'member.died': { about: 'member', kind: 'agent.died' },
-  'member.forgotten': { about: 'member', kind: 'agent.forgotten' },
-  'member.removed': { about: 'member', kind: 'agent.removed' },
-  'request.accepted': { about: 'request', kind: null },
-  'task.submitted': { about: 'task', kind: 'task.submitted' },
-  'task.approved': { about: 'task', kind: 'task.approved' },
-  'task.due': { about: 'task', kind: 'task.due' },
-  'task.assigned': { about: 'task', kind: 'task.assigned' },
-  'task.lowered': { about: 'task', kind: 'task.lowered', format: 4 },
-  'task.started': { about: 'task', kind: 'task.started' },
-  'task.attemptFailed': { about: 'task', kind: 'task.attemptFailed' },
-  'task.attemptLost': { about: 'task', kind: 'task.attemptLost' },
-  'task.attemptReturned': { about: 'task', kind: 'task.attemptReturned' },
-  'task.attemptResumed': { about: 'task', kind: 'task.attemptResumed', format: 3 },
-  'task.cancelling': { about: 'task', kind: 'task.cancelling' },
-  'task.retried': { about: 'task', kind: 'task.retried' },
-  'task.completed': { about: 'task', kind: 'task.completed' },
-  'task.failed': { about: 'task', kind: 'task.failed' },
-  'task.cancelled': { about: 'task', kind: 'task.cancelled' },
-  'attempt.released': { about: 'attempt', kind: null },
-  'attempt.wrote': { about: 'attempt', kind: null, format: 3 },
-  'tasks.dropped': { about: 'tasks', kind: null },
-  ...featureEventRows,
-} as const satisfies Record<EventType, EventRow>;
-
-/** Whether a fleet in this format may record the event. */
-export function isAllowedIn(format: number, { type }: LedgerEvent): boolean {
-  const row: EventRow = eventTable[type];
-  return (row.format ?? format) <= format;
-}
-
-/** The event types whose row in `eventTable` matches `Row`. */
-type TypesWith<Row> = { [T in EventType]: (typeof eventTable)[T] extends Row ? T : never }[EventType];
-export type EventAbout<What extends string> = EventOf<TypesWith<{ readonly about: What }>>;
-/** An event that is described by the `says` of its row. */
-export type AdminEvent = EventOf<TypesWith<{ readonly says: string }>>;
-
-export function isAdminEvent(event: LedgerEvent): event is AdminEvent {
-  return 'says' in eventTable[event.type];
-}
-
-/** An event that is described by the `describe` of its row. */
-type DescribedEvent = EventOf<TypesWith<{ readonly describe: unknown }>>;
-
-export function isDescribed(event: LedgerEvent): event is DescribedEvent {
-  return 'describe' in eventTable[event.type];
-}
-
-export function descriptionOf(event: DescribedEvent): EventDescription {
-  return (eventTable[event.type].describe as (event: LedgerEvent) => EventDescription)(event);
-}
-
 const besideLifecycle = [
   'task.saved',
   'task.messaged',
@@ -354,19 +290,13 @@ export function keepsStatus(event: LedgerEvent): event is StatusKeepingEvent {
 /** The task that this event changes, or null if it changes none or several. */
 export function taskOf(event: LedgerEvent): TaskId | null {
   if (event.type === 'task.submitted') return event.task.id;
-  return eventTable[event.type].about === 'task' ? (event as EventOf<'task.due'>).id : null;
+  return event.type.startsWith('task.') ? (event as EventOf<'task.due'>).id : null;
 }
 
 /** The member that this event changes, or null. */
 export function memberOf(event: LedgerEvent): AgentId | null {
   if (event.type === 'attempt.released') return event.agent;
-  return eventTable[event.type].about === 'member' ? (event as EventOf<'member.left'>).id : null;
-}
-
-/** The proposal that this event changes, or null if it changes none or several. */
-export function proposalOf(event: LedgerEvent): ProposalId | null {
-  if (event.type === 'proposal.opened') return event.proposal.id;
-  return eventTable[event.type].about === 'proposal' ? (event as EventOf<'proposal.decided'>).id : null;
+  return event.type.startsWith('member.') ? (event as EventOf<'member.left'>).id : null;
 }
 
 /** The position of the entry that carries an event. */

@@ -13,7 +13,7 @@ export interface EventDescription {
 }
 
 export interface EventRow<Fields = never> {
-  /** What the event changes. */
+  /** What the event changes. It is `task` or `member` exactly if its type starts with `task.` or `member.`. */
   readonly about: string;
   /** Its kind in the public event stream, or null if it is not published. */
   readonly kind: string | null;

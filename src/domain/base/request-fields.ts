@@ -25,3 +25,13 @@ export interface MessageReceipt {
   /** The message started the task. */
   readonly isStarted: boolean;
 }
+
+/** The tick for which a schedule submitted a task. */
+export interface Tick {
+  /** Name of the schedule. */
+  readonly schedule: string;
+  /** The time for which the tick was planned, in Unix milliseconds. The task may run later. */
+  readonly at: number;
+  /** The task was requested with `runSchedule`, and `at` is the time of that request. */
+  readonly isManual: boolean;
+}

@@ -18,20 +18,12 @@ import type {
   TaskError,
   TaskSpec,
 } from './events.ts';
-import { initialFeatureState, type FeatureState } from '../fleet/models.ts';
+import type { FeatureState } from '../fleet/models.ts';
 import type { Proposal, ProposalStatus } from './proposal.ts';
-import { FORMAT_BASE } from './format-numbers.ts';
 import { IdMap, IdSet } from './id-map.ts';
 import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
-import {
-  endStatuses,
-  proposalOutcomes,
-  proposalStatuses,
-  taskStatuses,
-  zeroFor,
-  type memberStates,
-} from './statuses.ts';
+import { endStatuses, taskStatuses, type memberStates } from './statuses.ts';
 import type { OutputRecord } from '../output/records.ts';
 import type { DurableData } from '../workflows/workflow-state.ts';
 import type { MessageReceipt } from './request-fields.ts';
@@ -246,53 +238,6 @@ export interface FleetState extends FeatureState {
   tasksCreated: number;
   readonly counts: Counts;
   readonly bytes: KeptBytes;
-}
-
-export function emptyState(): FleetState {
-  return {
-    genesis: '',
-    format: FORMAT_BASE,
-    sequence: 0,
-    term: 0,
-    fencingToken: 0,
-    leader: null,
-    handover: null,
-    previousLeader: null,
-    previousHandover: null,
-    leaderSince: 0,
-    at: 0,
-    lastElection: null,
-    terms: [],
-    members: new Map(),
-    removed: new Map(),
-    tasks: new IdMap(),
-    requests: new Map(),
-    keys: new Map(),
-    keysByWork: new IdMap(),
-    keysByRecipient: new Map(),
-    openRuns: new Map(),
-    ended: new IdSet(),
-    failed: new IdSet(),
-    tasksCreated: 0,
-    ...initialFeatureState(),
-    counts: {
-      tasks: zeroFor(taskStatuses),
-      tasksByType: new Map(),
-      proposals: zeroFor(proposalStatuses),
-      outcomes: zeroFor(endStatuses),
-      decisions: zeroFor(proposalOutcomes),
-      retriedByHand: 0,
-      tasksDropped: 0,
-      proposalsDropped: 0,
-      elections: 0,
-      leaderChanges: 0,
-      reElections: 0,
-      deaths: 0,
-      reassigned: 0,
-      retries: 0,
-    },
-    bytes: { kept: 0, ended: 0, failed: 0, decided: 0 },
-  };
 }
 
 export function usedSlots(member: Member): number {

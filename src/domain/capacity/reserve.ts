@@ -7,7 +7,7 @@
  */
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
-import { YEAR_MS } from '../tasks/option-kinds.ts';
+import { YEAR_MS } from '../../lib/duration.ts';
 import {
   BEGUN_SHARE,
   hasBegun,

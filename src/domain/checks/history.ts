@@ -8,7 +8,8 @@ import { NewerFormat } from '../formats/format.ts';
 import { violations } from './invariants.ts';
 import { historyProblems } from '../fleet/features.ts';
 import type { Restored } from '../fleet/snapshot.ts';
-import { emptyState, isEnded, type FleetState, type EndStatus } from '../base/state.ts';
+import { emptyState } from '../fleet/empty-state.ts';
+import { isEnded, type FleetState, type EndStatus } from '../base/state.ts';
 import type { Charts } from '../base/transitions.ts';
 import { LimitAudit } from '../limits/audit.ts';
 

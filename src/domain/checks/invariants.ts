@@ -2,7 +2,8 @@
  * The invariants that hold between decisions: I4, I5 and the internal consistency of each record. The checks are thorough and
  * slow; the simulation and the tests run them after every entry.
  */
-import { measured, valuesIn } from '../base/bytes.ts';
+import { measured } from '../fleet/snapshot.ts';
+import { valuesIn } from '../base/bytes.ts';
 import { isKeptAsFailed } from '../base/ended-tasks.ts';
 import { waitingAloneOn } from '../tasks/running-alone.ts';
 import type { LedgerEvent } from '../base/events.ts';

@@ -4,15 +4,8 @@ import { isUnknownState } from '../versions/task-versions.ts';
 import { assertNever, InvariantBroken, present } from '../../lib/assert.ts';
 import { taskBytes, valueBytes, valuesIn } from '../base/bytes.ts';
 import { addEnded, removeEnded } from '../base/ended-tasks.ts';
-import type {
-  AttemptEnd,
-  Blame,
-  EventAbout,
-  EventOf,
-  Loss,
-  StatusKeepingEvent,
-  TaskError,
-} from '../base/events.ts';
+import type { AttemptEnd, Blame, EventOf, Loss, StatusKeepingEvent, TaskError } from '../base/events.ts';
+import type { EventAbout } from './event-table.ts';
 import { restartMessageWindowsOf, restartWindowsOf } from '../keys/key-lifetimes.ts';
 import { given } from '../base/fields.ts';
 import { countsAsFailure, isItsOwn, mustRunAlone } from '../tasks/running-alone.ts';

@@ -3,25 +3,25 @@
  * settings. Status changes follow the charts (I3); an event that matches no transition breaks an invariant.
  */
 import { applyLowered } from '../versions/apply-versions.ts';
-import { assert, InvariantBroken } from '../../lib/assert.ts';
+import { assert, InvariantBroken, present } from '../../lib/assert.ts';
 import { firstEntry } from '../../lib/first-entry.ts';
-import { dropTask } from './apply-drops.ts';
 import { applyMember } from '../members/apply-member.ts';
 import { applyTask } from './apply-task.ts';
-import { keyBytes } from '../base/bytes.ts';
-import { separateFailed } from '../base/ended-tasks.ts';
+import { keyBytes, taskBytes } from '../base/bytes.ts';
+import { separateFailed, removeEnded } from '../base/ended-tasks.ts';
 import type { Entry, EntryContext, EventOf, LedgerEvent } from '../base/events.ts';
 import { FORMAT_BASE, FORMAT_LATEST } from '../base/format-numbers.ts';
 import { NewerFormat } from '../formats/format.ts';
-import { adoptKeys, expireKeys } from '../keys/key-lifetimes.ts';
-import { remember } from '../keys/remember.ts';
+import { adoptKeys, expireKeys, remember } from '../keys/key-lifetimes.ts';
 import { applyFeatureEvent } from './features.ts';
-import { attemptKey, noteCompany, TERMS_MAX, type FleetState } from '../base/state.ts';
+import { attemptKey, noteCompany, TERMS_MAX, type FleetState, isEnded } from '../base/state.ts';
 import type { Charts } from '../base/transitions.ts';
 import { sweepWindows } from '../limits/apply-starts.ts';
-import { forgetScopes } from '../limits/lingering.ts';
+import { forgetScopes, keepScopesOf } from '../limits/lingering.ts';
 import { applyOutput } from '../output/record-output.ts';
 import { keepIncident } from '../incidents/keep-incident.ts';
+import type { TaskId } from '../base/ids.ts';
+import { hasRelations, relateDropped } from '../workflows/apply-relations.ts';
 
 /** A gap between terms this long means that the fleet was stopped: an election takes less. */
 const STOPPED_MS = 10_000;
@@ -180,4 +180,23 @@ function expire<K, V extends { readonly expiresAt: number }>(
     remembered.delete(key);
     gone?.(key, value);
   }
+}
+
+/** Drops an ended task. Its keys stay until they expire, and a handler that outlived its attempt keeps its slot. */
+function dropTask(state: FleetState, id: TaskId): void {
+  const { tasks, counts, bytes } = state;
+  const task = present(tasks.get(id), 'task ', id);
+  if (!isEnded(task)) throw new InvariantBroken(`task ${id} is dropped while ${task.status}`);
+  if (hasRelations(task)) relateDropped(state, task);
+  const { type } = task.spec;
+  const left = (counts.tasksByType.get(type) ?? 0) - 1;
+  bytes.kept -= taskBytes(task);
+  removeEnded(state, task);
+  keepScopesOf(state, task);
+  tasks.delete(id);
+  if (task.status === 'failed') state.keysByWork.delete(id);
+  counts.tasks[task.status] -= 1;
+  if (left > 0) counts.tasksByType.set(type, left);
+  else counts.tasksByType.delete(type);
+  counts.tasksDropped += 1;
 }

@@ -9,9 +9,32 @@ import { votesFeature } from '../votes/votes-feature.ts';
 import type { AppliedChanges, InvariantCheck, Feature, TimerSource } from '../base/feature.ts';
 import type { FeatureEventFields, FeatureName } from './models.ts';
 import { schedulesFeature } from '../schedules/schedules-feature.ts';
-import { durableFeature } from './workflows-feature.ts';
 import { incidentsFeature } from '../incidents/incidents-feature.ts';
 import { lifetimeFeature } from '../workflows/lifetime-feature.ts';
+import { applyTask } from './apply-task.ts';
+import { applyMessaged, applySaved } from '../workflows/apply-workflow.ts';
+import { checkDurableTask, checkReferences, saveProblem, wakeProblem } from '../workflows/check-workflows.ts';
+
+/** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
+const durableFeature: Feature<'durable'> = {
+  apply: {
+    'task.saved': applySaved,
+    'task.messaged': applyMessaged,
+    'task.suspended': (state, event, charts) => applyTask(state, event, charts.task),
+    'task.woken': (state, event, charts) => applyTask(state, event, charts.task),
+  },
+  checkState: (state, check) => {
+    for (const task of state.tasks.values()) checkDurableTask(state, task, check);
+    checkReferences(state, check);
+  },
+  checkChanges: (state, check, { tasks }) => {
+    for (const id of tasks) {
+      const task = state.tasks.get(id);
+      if (task !== undefined) checkDurableTask(state, task, check);
+    }
+  },
+  checkHistory: { 'task.saved': saveProblem, 'task.woken': wakeProblem },
+};
 
 const features = Object.values({
   votes: votesFeature,

@@ -18,10 +18,9 @@ import type { StoredOptions } from '../tasks/stored-options.ts';
 import type { Attempt, Leadership, Member, Remembered, Removed, Task, Term } from '../base/state.ts';
 import { memberStates, taskStatuses } from '../base/statuses.ts';
 import { column, rowOf } from '../base/rows.ts';
-import type { Tick } from '../schedules/schedule.ts';
+import type { Tick, MessageReceipt } from '../base/request-fields.ts';
 import { outputRow } from '../output/records.ts';
 import { durableRow, parentRow } from '../workflows/workflow-rows.ts';
-import type { MessageReceipt } from '../base/request-fields.ts';
 
 export type Row = readonly unknown[];
 

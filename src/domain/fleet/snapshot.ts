@@ -6,7 +6,8 @@
  * Each ledger format has one snapshot version, and a snapshot is written in the format of its state: in format 2 it must have
  * exactly the shape that release 0.2.0 reads. An unknown version is refused.
  */
-import { measured, type Records } from '../base/bytes.ts';
+import { emptyState } from './empty-state.ts';
+import { type Records, taskBytes, bytesWithGate, keyBytes } from '../base/bytes.ts';
 import { isKeptAsFailed } from '../base/ended-tasks.ts';
 import type { Candidate, ElectionCause, HandoverReason } from '../base/events.ts';
 import { broken, Fields } from '../base/fields.ts';
@@ -30,7 +31,10 @@ import {
   termIn,
   termRow,
 } from './snapshot-rows.ts';
-import { emptyState, isEnded, isGate, type Counts, type FleetState } from '../base/state.ts';
+import { isEnded, isGate, type Counts, type FleetState, type KeptBytes } from '../base/state.ts';
+import { present } from '../../lib/assert.ts';
+import { bytesOfWindows } from '../limits/window.ts';
+import { chartBytes } from '../statecharts/statecharts-model.ts';
 
 /** The snapshot version is the ledger format plus this: 6 in format 2, 7 in format 3, and so on. */
 const VERSION_OFFSET = 4;
@@ -210,4 +214,20 @@ function checkReferences(state: Records): void {
   const { completed, failed, cancelled } = counts.tasks;
   if (ended.size + state.failed.size !== completed + failed + cancelled)
     throw broken(`the list of ended tasks is incomplete`);
+}
+
+/** Recomputes the byte totals from the records. `state.bytes` must equal the result. */
+export function measured(state: Records): KeptBytes {
+  const bytes = { kept: 0, ended: 0, failed: 0, decided: 0 };
+  for (const task of state.tasks.values()) bytes.kept += taskBytes(task);
+  for (const proposal of state.proposals.values()) bytes.kept += proposal.bytes;
+  for (const { windows } of state.limits.values()) bytes.kept += bytesOfWindows(windows);
+  for (const record of state.statecharts.values()) bytes.kept += chartBytes(record);
+  for (const store of [state.requests, state.keys])
+    for (const [key, remembered] of store) bytes.kept += keyBytes(key, remembered);
+  for (const id of state.failed) bytes.failed += bytesWithGate(state, present(state.tasks.get(id), id));
+  bytes.ended = bytes.failed;
+  for (const id of state.ended) bytes.ended += bytesWithGate(state, present(state.tasks.get(id), id));
+  for (const id of state.decided) bytes.decided += present(state.proposals.get(id), id).bytes;
+  return bytes;
 }

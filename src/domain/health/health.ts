@@ -4,19 +4,11 @@
  */
 import { withFleetOption } from '../../lib/suggestions.ts';
 import { versionLackText, versionRemedy } from '../versions/version-text.ts';
-import { FIRST_VERSION, versionIn } from '../versions/versions.ts';
-import {
-  canHandle,
-  canTake,
-  hasVersion,
-  isQualified,
-  type Ability,
-  missingFeatures,
-} from '../placement/ability.ts';
+import { type Lack, tooLargeText } from '../placement/ability.ts';
 import type { Requirement } from '../placement/pending-task.ts';
 import { present } from '../../lib/tense.ts';
 import { problemReason, type WorkProblem } from '../base/work-problems.ts';
-import { featuresText, type AgentFeature } from '../formats/agent-features.ts';
+import { featuresText } from '../formats/agent-features.ts';
 
 export interface Health {
   readonly word: 'healthy' | 'degraded' | 'unhealthy';
@@ -58,20 +50,6 @@ export interface Unmet {
   readonly lack: Lack;
 }
 
-export type Lack =
-  | { readonly kind: 'handler' }
-  /** The task is for one agent, which is away or cannot take it. */
-  | { readonly kind: 'agent'; readonly agent: string }
-  | { readonly kind: 'capability'; readonly capability: string }
-  /** Qualified agents are present, but their servers take at most `maxPayload` bytes. */
-  | { readonly kind: 'size'; readonly maxPayload: number }
-  /** Qualified agents are present, but have not announced these features. */
-  | { readonly kind: 'feature'; readonly features: readonly AgentFeature[] }
-  /** Qualified agents are present, but have at most version `highest`. That is null if none announces a version. */
-  | { readonly kind: 'version'; readonly needed: number; readonly highest: number | null }
-  /** Each part of the requirement is met by some agent, but no agent meets all of it. */
-  | { readonly kind: 'together' };
-
 /** An average health below this makes the fleet unhealthy. */
 const HEALTH_MIN = 0.3;
 /** An average health below this makes the fleet degraded. */
@@ -89,41 +67,6 @@ export function fleetHealth(facts: HealthFacts): Health {
   ];
   const word = grave.length > 0 ? 'unhealthy' : reasons.length > 0 ? 'degraded' : 'healthy';
   return { word, reasons: bounded(reasons, facts.unmetMore) };
-}
-
-/** What is missing for a task with this requirement, or null if one of the abilities meets it. */
-export function lackOf(requirement: Requirement, abilities: Iterable<Ability>): Lack | null {
-  let isHandled = false;
-  let maxPayload = -1;
-  let features: readonly AgentFeature[] = [];
-  let missing = requirement.capabilities;
-  const tooOld: Ability[] = [];
-  for (const ability of abilities) {
-    if (canTake(ability, requirement)) return null;
-    if (isQualified(ability, requirement) && !hasVersion(ability, requirement)) tooOld.push(ability);
-    else if (isQualified(ability, requirement)) {
-      features = missingFeatures(ability, requirement);
-      if (features.length === 0) maxPayload = Math.max(maxPayload, ability.maxPayload ?? 0);
-    }
-    isHandled ||= canHandle(ability, requirement.type);
-    missing = missing.filter((each) => !ability.capabilities.has(each));
-  }
-  if (maxPayload >= 0) return { kind: 'size', maxPayload };
-  if (tooOld.length > 0) return versionLackOf(requirement, tooOld);
-  if (features.length > 0) return { kind: 'feature', features };
-  if (requirement.agent !== undefined) return { kind: 'agent', agent: requirement.agent };
-  const [capability] = missing;
-  if (capability !== undefined) return { kind: 'capability', capability };
-  return { kind: isHandled ? 'together' : 'handler' };
-}
-
-function versionLackOf({ type, version = FIRST_VERSION }: Requirement, tooOld: readonly Ability[]): Lack {
-  const announced = tooOld.flatMap(({ versions }) => (versions === 'none' ? [] : versionIn(versions, type)));
-  return {
-    kind: 'version',
-    needed: version,
-    highest: announced.length === 0 ? null : Math.max(...announced),
-  };
 }
 
 /** The reason shown when the NATS server responds but JetStream does not. */
@@ -225,13 +168,6 @@ export function unmetReason({ requirement, tasks, lack }: Unmet, verb = present)
     case 'together':
       return `${what} of type \`${type}\` ${needs} ${quoted(capabilities)}, and no agent that handles the type ${has} all of it`;
   }
-}
-
-export function tooLargeText(requirement: Requirement, maxPayload: number): string {
-  return (
-    `a max_payload of ${requirement.maxPayload ?? 0} bytes, and the NATS servers of the capable agents take at most ` +
-    `${maxPayload}: raise it there, or start an agent on another server`
-  );
 }
 
 function quoted(names: readonly string[]): string {

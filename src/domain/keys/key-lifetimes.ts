@@ -12,7 +12,7 @@ import { isEnded, type FleetState, type Remembered } from '../base/state.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { KEYED_MESSAGES_KEPT } from '../base/workflow-bounds.ts';
 import { latestIdOf, latestOf } from '../workflows/chains.ts';
-import type { MessageReceipt } from '../base/request-fields.ts';
+import type { MessageReceipt, RequestKey } from '../base/request-fields.ts';
 
 type WorkId = TaskId | ProposalId;
 type KeyState = Omit<FleetState, 'bytes'>;
@@ -151,4 +151,22 @@ function workOf(state: KeyState, { tasks, proposal }: Remembered): WorkId[] {
 function receiptOf({ receipts }: Remembered): MessageReceipt | undefined {
   const receipt = receipts?.[0];
   return receipt?.number === 0 ? undefined : receipt;
+}
+
+/** Records the result of a request under its key. */
+export function remember(
+  state: FleetState,
+  { key, digest, expiresAt, isIdempotency }: RequestKey,
+  what: Partial<Pick<Remembered, 'tasks' | 'proposal' | 'receipts'>>,
+): void {
+  const remembered: Remembered = { digest, expiresAt, tasks: [], proposal: null, ...what };
+  if (isIdempotency === true && state.format >= 3) {
+    addKey(state, key, remembered);
+    return;
+  }
+  const store = isIdempotency === true ? state.keys : state.requests;
+  const known = store.get(key);
+  if (known !== undefined) state.bytes.kept -= keyBytes(key, known);
+  state.bytes.kept += keyBytes(key, remembered);
+  store.set(key, remembered);
 }

@@ -8,12 +8,8 @@ import {
   type Refusal,
   type Verdict,
 } from '../base/decision.ts';
-import type { Task } from '../base/state.ts';
-import { ruleText, type LimitRule } from './limits-model.ts';
-import { exceededLimitOf } from './limits.ts';
+import type { LimitRule } from './limits-model.ts';
 import { scopeProblem } from './scope-names.ts';
-import { costOf } from './scopes.ts';
-import { endFailed } from '../tasks/cleanup.ts';
 
 export const LIMITS_MAX = 1_000;
 
@@ -65,15 +61,4 @@ function isSameRule(a: LimitRule, b: LimitRule): boolean {
 
 function invalid(field: string, message: string): Refusal {
   return refused('INVALID', `${field} ${message}`, [{ field, message }]);
-}
-
-/** Fails a pending task if its cost exceeds a rate limit. */
-export function failIfOverpriced(context: DecisionContext, task: Task): void {
-  const { spec } = task;
-  const limit = exceededLimitOf(context.state, spec);
-  if (limit === undefined) return;
-  const allowed = ruleText({ running: null, rate: limit.rate });
-  const message = `its cost of ${costOf(spec)} exceeds the limit ${limit.name} of ${allowed}; submit a cheaper task, or raise the limit and retry this one`;
-  const error = { message, code: 'COST_EXCEEDS_LIMIT' };
-  endFailed(context, task, { end: null, error, lingers: false });
 }

@@ -1,13 +1,13 @@
 /** How ledger events change members. */
 import { assert, assertNever, present } from '../../lib/assert.ts';
-import type { EventAbout } from '../base/events.ts';
+import type { EventOf, EventType } from '../base/events.ts';
 import { REFUNDS_MAX } from '../tasks/interruptions.ts';
 import { countsAsFailure } from '../tasks/running-alone.ts';
 import { isEnded, partsOfKey, type FleetState, type Member, type MemberStatus } from '../base/state.ts';
 import { follow, type Chart } from '../base/transitions.ts';
 import { droppedHandlersOf, forgetScopes } from '../limits/lingering.ts';
 
-export type MemberEvent = EventAbout<'member'>;
+export type MemberEvent = EventOf<Extract<EventType, `member.${string}`>>;
 
 export function applyMember(state: FleetState, event: MemberEvent, chart: Chart): void {
   const known = state.members.get(event.id);

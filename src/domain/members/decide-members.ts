@@ -4,7 +4,7 @@ import { settleWithout } from '../votes/decide-proposals.ts';
 import { lose, startAccepted, takeBack } from '../tasks/decide-attempts.ts';
 import type { Loss, Profile } from '../base/events.ts';
 import type { AgentId, Incarnation } from '../base/ids.ts';
-import { resumableOf } from '../reports/late-results.ts';
+import { resumableOf } from '../tasks/late-results.ts';
 import { lossAtDeathOf } from '../tasks/running-alone.ts';
 import { isPresent, presentMember, type Member } from '../base/state.ts';
 import { requireFormatOfProfile } from '../formats/wide-input.ts';

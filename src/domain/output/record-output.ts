@@ -7,14 +7,8 @@ import type { TaskId } from '../base/ids.ts';
 import type { FleetState } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
-import {
-  LOG_TAIL_BYTES,
-  OUTPUT_RECORDS_MAX,
-  outputBytes,
-  outputOf,
-  UNSAVED_TRY_BYTES,
-  type OutputRecord,
-} from './records.ts';
+import { LOG_TAIL_BYTES, OUTPUT_RECORDS_MAX, outputOf, type OutputRecord } from './records.ts';
+import { outputBytes, UNSAVED_TRY_BYTES } from '../base/bytes.ts';
 
 /** Upper bound of the size of `attempt.wrote`, without its log and its tries. */
 const OUTPUT_EVENT_BYTES = 200;

@@ -2,7 +2,6 @@
  * What the ledger knows about a task's output (format 3). The pieces never pass through it. It has their number, so that a reader
  * can tell what it missed and what a retry withdraws even if the agent is gone, and the end of a failed attempt's log.
  */
-import { valueBytes } from '../base/value-bytes.ts';
 import { column, rowOf } from '../base/rows.ts';
 import type { AgentId } from '../base/ids.ts';
 
@@ -12,9 +11,6 @@ export const OUTPUT_RECORDS_MAX = 32;
 export const LOG_TAIL_BYTES = 4_096;
 /** Unsaved tries that a record lists. The pieces of further ones are not withdrawn. */
 export const UNSAVED_TRIES_MAX = 100;
-/** Upper bound of the size of one of them. */
-export const UNSAVED_TRY_BYTES = 9;
-
 /** The output of one attempt. An attempt that wrote nothing has no record. */
 export interface OutputRecord {
   readonly attempt: number;
@@ -40,16 +36,6 @@ export const outputRow = rowOf<OutputRecord>('the output of an attempt', {
   isDiscarded: column.flag,
   unsaved: column.added(),
 });
-
-const RECORD_BYTES = 20;
-
-export function outputBytes(records: readonly OutputRecord[]): number {
-  return records.reduce(
-    (sum, { agent, log, unsaved = [] }) =>
-      sum + RECORD_BYTES + agent.length + valueBytes(log) + UNSAVED_TRY_BYTES * unsaved.length,
-    0,
-  );
-}
 
 export function outputOf(
   { output }: { readonly output?: readonly OutputRecord[] },

@@ -3,22 +3,8 @@
  * `type:scan`, `capability:gpu`, `tenant:acme`, `tenant:*`, or `*` for all tasks. `schedule:nightly` stops a
  * schedule's ticks. Any other name is an agent id.
  */
-import { accepted, refused, refusedLastingly, type DecisionContext, type Verdict } from '../base/decision.ts';
-import { decideDrain, decideResume } from '../members/decide-members.ts';
-import type { AgentId } from '../base/ids.ts';
 import type { FleetState, Pause } from '../base/state.ts';
-import type { Requirement } from '../placement/pending-task.ts';
-import { TYPE_SYNTAX } from '../../lib/parse/name.ts';
-import { requireFormatOfName } from '../formats/wide-input.ts';
-import { requireFormat } from '../formats/format.ts';
-import { GROUP_SCOPE_PATTERN, isGroupScopeName } from '../limits/scope-names.ts';
 import { scopesOf, type Scoped } from '../limits/scopes.ts';
-import { isFullOf, PAUSES_MAX } from './pauses-model.ts';
-import { prepareScheduleFor } from '../schedules/decide-schedules.ts';
-
-const UNGROUPED_PATTERN = String.raw`^(\*|(type|capability|schedule):${TYPE_SYNTAX})$`;
-/** The syntax of a pause's name. */
-export const WORK_PATTERN = `${UNGROUPED_PATTERN}|${GROUP_SCOPE_PATTERN}`;
 
 /** The pause that applies to the task, if any. */
 export function pauseOfTask({ pauses }: Pick<FleetState, 'pauses'>, task: Scoped): Pause | undefined {
@@ -26,53 +12,4 @@ export function pauseOfTask({ pauses }: Pick<FleetState, 'pauses'>, task: Scoped
   return scopesOf(task)
     .map((name) => pauses.get(name))
     .find((pause) => pause !== undefined);
-}
-
-/** The pause that applies to all tasks with this requirement, if any. */
-export function pauseOf(
-  { pauses }: Pick<FleetState, 'pauses'>,
-  { type, capabilities }: Requirement,
-): Pause | undefined {
-  if (pauses.size === 0) return undefined;
-  const names = ['*', `type:${type}`, ...capabilities.map((each) => `capability:${each}`)];
-  return names.map((name) => pauses.get(name)).find((pause) => pause !== undefined);
-}
-
-/** Pauses work or, given an agent id, drains that agent. Repeating a pause has no effect. A malformed name is `INVALID`. */
-export function decidePause(context: DecisionContext, name: string): Verdict<null> {
-  if (!isWork(name)) return decideDrain(context, name as AgentId);
-  if (!isNameOfWork.test(name) && !isGroupScopeName(name)) {
-    const message =
-      'must be type:NAME, capability:NAME, schedule:NAME, a group such as tenant:acme or tenant:*, * for all work, or the id of an agent';
-    return refused('INVALID', `id ${message}`, [{ field: 'id', message }]);
-  }
-  const { pauses } = context.state;
-  const current = pauses.get(name);
-  // A timed pause is replaced, so that the work stays paused beyond its time.
-  if (current !== undefined && current.until === undefined) return accepted(null);
-  if (isFullOf(pauses, 'indefinite')) return refusedLastingly(`the fleet has ${PAUSES_MAX} pauses`);
-  const unprepared = prepareScheduleFor(context, 'pause', name);
-  if (unprepared !== null) return unprepared;
-  const tooOld = isGroupScopeName(name) ? requireFormat(context, 3, 'pausing a group') : null;
-  if (tooOld !== null) return tooOld;
-  const refusal = name === '*' ? null : requireFormatOfName(context, name.slice(name.indexOf(':') + 1));
-  if (refusal !== null) return refusal;
-  context.emit({ type: 'work.paused', id: name, ...context.asked });
-  return accepted(null);
-}
-
-/** Resumes work or an agent. Refuses with `NOT_FOUND` if the work is not paused or the agent does not exist. */
-export function decideUnpause(context: DecisionContext, name: string): Verdict<null> {
-  if (!isWork(name)) return decideResume(context, name as AgentId);
-  if (!context.state.pauses.has(name)) return refused('NOT_FOUND', `${name} is not paused`);
-  const unprepared = prepareScheduleFor(context, 'resume', name);
-  if (unprepared !== null) return unprepared;
-  context.emit({ type: 'work.resumed', id: name, ...context.asked });
-  return accepted(null);
-}
-
-const isNameOfWork = new RegExp(UNGROUPED_PATTERN);
-
-function isWork(name: string): boolean {
-  return name === '*' || name.includes(':');
 }

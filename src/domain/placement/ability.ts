@@ -1,11 +1,17 @@
 /** Which tasks an agent can take, given its profile and the largest message it can receive. */
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { versionIn, versionsKeyOf, type AnnouncedVersions, type VersionsOf } from '../versions/versions.ts';
+import {
+  versionIn,
+  versionsKeyOf,
+  type AnnouncedVersions,
+  type VersionsOf,
+  FIRST_VERSION,
+} from '../versions/versions.ts';
 import type { Profile } from '../base/events.ts';
 import type { MaxPayloadOf } from './message-size.ts';
 import { isPresent, type FleetState, type Member } from '../base/state.ts';
 import type { Requirement } from './pending-task.ts';
-import { type AgentFeature, type FeaturesOf } from '../formats/agent-features.ts';
+import type { AgentFeature, FeaturesOf } from '../formats/agent-features.ts';
 
 /** The properties of an agent that determine which tasks it can take. */
 export interface Ability {
@@ -130,4 +136,60 @@ export function hasVersion({ versions }: Pick<Ability, 'versions'>, requirement:
   const { type, version, needsAnnounced } = requirement;
   if (version === undefined || versions === undefined) return true;
   return versions === 'none' ? needsAnnounced !== true : versionIn(versions, type) >= version;
+}
+
+export type Lack =
+  | { readonly kind: 'handler' }
+  /** The task is for one agent, which is away or cannot take it. */
+  | { readonly kind: 'agent'; readonly agent: string }
+  | { readonly kind: 'capability'; readonly capability: string }
+  /** Qualified agents are present, but their servers take at most `maxPayload` bytes. */
+  | { readonly kind: 'size'; readonly maxPayload: number }
+  /** Qualified agents are present, but have not announced these features. */
+  | { readonly kind: 'feature'; readonly features: readonly AgentFeature[] }
+  /** Qualified agents are present, but have at most version `highest`. That is null if none announces a version. */
+  | { readonly kind: 'version'; readonly needed: number; readonly highest: number | null }
+  /** Each part of the requirement is met by some agent, but no agent meets all of it. */
+  | { readonly kind: 'together' };
+
+/** What is missing for a task with this requirement, or null if one of the abilities meets it. */
+export function lackOf(requirement: Requirement, abilities: Iterable<Ability>): Lack | null {
+  let isHandled = false;
+  let maxPayload = -1;
+  let features: readonly AgentFeature[] = [];
+  let missing = requirement.capabilities;
+  const tooOld: Ability[] = [];
+  for (const ability of abilities) {
+    if (canTake(ability, requirement)) return null;
+    if (isQualified(ability, requirement) && !hasVersion(ability, requirement)) tooOld.push(ability);
+    else if (isQualified(ability, requirement)) {
+      features = missingFeatures(ability, requirement);
+      if (features.length === 0) maxPayload = Math.max(maxPayload, ability.maxPayload ?? 0);
+    }
+    isHandled ||= canHandle(ability, requirement.type);
+    missing = missing.filter((each) => !ability.capabilities.has(each));
+  }
+  if (maxPayload >= 0) return { kind: 'size', maxPayload };
+  if (tooOld.length > 0) return versionLackOf(requirement, tooOld);
+  if (features.length > 0) return { kind: 'feature', features };
+  if (requirement.agent !== undefined) return { kind: 'agent', agent: requirement.agent };
+  const [capability] = missing;
+  if (capability !== undefined) return { kind: 'capability', capability };
+  return { kind: isHandled ? 'together' : 'handler' };
+}
+
+function versionLackOf({ type, version = FIRST_VERSION }: Requirement, tooOld: readonly Ability[]): Lack {
+  const announced = tooOld.flatMap(({ versions }) => (versions === 'none' ? [] : versionIn(versions, type)));
+  return {
+    kind: 'version',
+    needed: version,
+    highest: announced.length === 0 ? null : Math.max(...announced),
+  };
+}
+
+export function tooLargeText(requirement: Requirement, maxPayload: number): string {
+  return (
+    `a max_payload of ${requirement.maxPayload ?? 0} bytes, and the NATS servers of the capable agents take at most ` +
+    `${maxPayload}: raise it there, or start an agent on another server`
+  );
 }

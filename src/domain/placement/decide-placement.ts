@@ -3,8 +3,12 @@ import { assignedVersion } from '../versions/decide-versions.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import { interrupt } from '../tasks/decide-attempts.ts';
 import type { Placement } from './placement.ts';
-import { failIfOverpriced } from '../limits/decide-limits.ts';
 import { expireIfDue } from '../tasks/expiry.ts';
+import type { Task } from '../base/state.ts';
+import { ruleText } from '../limits/limits-model.ts';
+import { exceededLimitOf } from '../limits/limits.ts';
+import { costOf } from '../limits/scopes.ts';
+import { endFailed } from '../tasks/cleanup.ts';
 
 /** `room` returns how many more events fit in the open entry. `placement` must observe the events that `context` emits. */
 export function decidePlacement(context: DecisionContext, placement: Placement, room: () => number): void {
@@ -41,4 +45,15 @@ function takeBackMisplaced(context: DecisionContext, placement: Placement): bool
   const task = placement.misplaced();
   if (task !== null) interrupt(context, task, 'the task must run alone, and its agent did not become idle');
   return task !== null;
+}
+
+/** Fails a pending task if its cost exceeds a rate limit. */
+export function failIfOverpriced(context: DecisionContext, task: Task): void {
+  const { spec } = task;
+  const limit = exceededLimitOf(context.state, spec);
+  if (limit === undefined) return;
+  const allowed = ruleText({ running: null, rate: limit.rate });
+  const message = `its cost of ${costOf(spec)} exceeds the limit ${limit.name} of ${allowed}; submit a cheaper task, or raise the limit and retry this one`;
+  const error = { message, code: 'COST_EXCEEDS_LIMIT' };
+  endFailed(context, task, { end: null, error, lingers: false });
 }

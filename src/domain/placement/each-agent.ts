@@ -4,7 +4,7 @@ import type { AgentId } from '../base/ids.ts';
 import type { Member } from '../base/state.ts';
 import { abilityOf, hasVersion, isQualified } from './ability.ts';
 import { notBeforeOf, type TaskRequest } from '../tasks/create-task.ts';
-import { YEAR_MS } from '../tasks/option-kinds.ts';
+import { YEAR_MS } from '../../lib/duration.ts';
 
 /** Default for how long each task waits for its agent once it is due. The agent may never come back. */
 const WAIT_MS = 600_000;

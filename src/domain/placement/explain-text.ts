@@ -1,12 +1,11 @@
 /** The text of an explanation: what a task is waiting for, why an agent cannot take it, and the remedy. */
 import { NAMES_MAX, namesAndRest } from '../../lib/name-list.ts';
-import { presentAbilities, type Announcements } from './ability.ts';
+import { presentAbilities, type Announcements, lackOf, tooLargeText } from './ability.ts';
 import { versionLackText, versionRemedy } from '../versions/version-text.ts';
 import { FIRST_VERSION, versionIn, type AnnouncedVersions } from '../versions/versions.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { errorText } from '../base/error-text.ts';
 import type { AskedPeople, Chance, Explanation, Obstacle, ObstacleKind } from './explanation.ts';
-import { lackOf, tooLargeText } from '../health/health.ts';
 import { emptiedFor, mustRunAlone, waitingAloneOn } from '../tasks/running-alone.ts';
 import { holdText } from '../pauses/holds.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
@@ -15,8 +14,10 @@ import { requirementOf, type Requirement } from './pending-task.ts';
 import { featuresRemedy, featuresText, type AgentFeature } from '../formats/agent-features.ts';
 import { expiryOf } from '../tasks/expiry.ts';
 import { RETRY_LATER, roomWaitOf } from '../capacity/room-wait.ts';
-import { suspensionText } from '../workflows/suspension-text.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
+import { counted } from '../../lib/counted.ts';
+import type { DurableData } from '../workflows/workflow-state.ts';
+import { nameRecordOf } from '../workflows/names.ts';
 
 /** The input for the text. `chances` covers all agents, not only the listed ones. */
 export type Facts = Omit<Explanation, 'text'> &
@@ -313,4 +314,44 @@ function span(ms: number): string {
   if (ms < 1_000) return `${Math.max(0, Math.ceil(ms))} ms`;
   if (ms < 120_000) return `${Math.ceil(ms / 1_000)} s`;
   return ms < 7_200_000 ? `${Math.ceil(ms / 60_000)} min` : `${Math.ceil(ms / 3_600_000)} h`;
+}
+
+// Explains what a suspended task waits for.
+
+/** `dueIn` is the time left until `task.dueAt`, as text. */
+function suspensionText(state: FleetState, { spec, durable }: Task, dueIn: string | null): string {
+  const record = nameRecordOf(state, spec);
+  if (record?.next === spec.id) return `waits for the end of task ${record.latest}, which has its name`;
+  if ((durable?.wake ?? null) === null || durable === undefined)
+    return `is delayed; it is due in ${dueIn ?? '0 ms'}`;
+  const reasons = [
+    childrenText(durable),
+    messagesText(durable),
+    dueIn === null ? null : `in ${dueIn}`,
+  ].filter((each) => each !== null);
+  const note = durable.note === null ? '' : ` (${durable.note})`;
+  const wakes =
+    reasons.length === 0
+      ? 'nothing will wake it, so it can only be cancelled'
+      : `it wakes ${reasons.join(', or ')}`;
+  const unread = durable.sent === 0 ? '' : `; it has ${counted(durable.sent, 'unread message')}`;
+  return `is suspended${note}: ${wakes}${unread}`;
+}
+
+function childrenText({ wake, open, children }: DurableData): string | null {
+  if (open === 0 || wake?.children === 'none') return null;
+  if (open > 1)
+    return wake?.children === 'all'
+      ? `when all ${open} of its open children have ended`
+      : `when one of its ${open} open children ends`;
+  const only = [...children.values()].find(({ status }) => status === 'open');
+  return only?.kind === 'vote'
+    ? `when proposal ${only.id} is decided`
+    : `when its child ${only?.id ?? ''} ends`;
+}
+
+function messagesText({ wake }: DurableData): string | null {
+  const types = wake?.messages ?? 'any';
+  if (types === 'any') return 'on any message';
+  return types.length === 0 ? null : `on a message of type ${namesAndRest(types)}`;
 }

@@ -4,10 +4,8 @@
  * The rules must match `placement.ts`, which a test checks: in a fleet with one agent and one task, the task is assigned if and
  * only if the agent has no obstacle.
  */
-import { lackOf } from '../health/health.ts';
-import { codesToAvoid } from './other-code.ts';
-import { codeIn } from '../versions/versions.ts';
 import {
+  lackOf,
   abilityOf,
   canHandle,
   canTake,
@@ -19,6 +17,8 @@ import {
   type Announced,
   type Announcements,
 } from './ability.ts';
+import { codesToAvoid } from './other-code.ts';
+import { codeIn } from '../versions/versions.ts';
 import {
   capabilityText,
   explanationText,

@@ -4,7 +4,7 @@ import { FIRST_VERSION } from '../versions/versions.ts';
 import type { DurableData } from '../workflows/workflow-state.ts';
 import type { TaskSpec } from '../base/events.ts';
 import { maxPayloadFor } from './message-size.ts';
-import type { Attempt } from '../base/state.ts';
+import type { Attempt, FleetState, Pause } from '../base/state.ts';
 import { featuresFor, type AgentFeature } from '../formats/agent-features.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 
@@ -93,4 +93,14 @@ export function signatureOf(
   const featured = keyed + variantOf(task);
   const type = agent === undefined ? featured : `${featured}=${agent}`;
   return spec.requiredCapabilities.length === 0 ? type : `${type} ${spec.requiredCapabilities.join(' ')}`;
+}
+
+/** The pause that applies to all tasks with this requirement, if any. */
+export function pauseOf(
+  { pauses }: Pick<FleetState, 'pauses'>,
+  { type, capabilities }: Requirement,
+): Pause | undefined {
+  if (pauses.size === 0) return undefined;
+  const names = ['*', `type:${type}`, ...capabilities.map((each) => `capability:${each}`)];
+  return names.map((name) => pauses.get(name)).find((pause) => pause !== undefined);
 }

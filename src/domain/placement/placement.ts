@@ -27,7 +27,7 @@ import { codeIn, type VersionsOf } from '../versions/versions.ts';
 import { Heap, KeyedHeap } from '../../lib/heap.ts';
 import { keepsStatus, memberOf, taskOf, type EventOf, type LedgerEvent } from '../base/events.ts';
 import { RECEIVABLE_BYTES, type MaxPayloadOf } from './message-size.ts';
-import { pauseOf } from '../pauses/pauses.ts';
+import { pauseOf, requirementOf, signatureOf } from './pending-task.ts';
 import type { AgentId, TaskId } from '../base/ids.ts';
 import { busySince, isQuieter, isRoomier, quietRoomOf, type QuietRoom, type Room } from './rooms.ts';
 import { patienceOf, waitingAloneOn } from '../tasks/running-alone.ts';
@@ -41,7 +41,6 @@ import {
 } from '../base/state.ts';
 import { Limiter } from './limiter.ts';
 import { firstTask, nextBucket, Queues, type Bucket, type Queue } from './queues.ts';
-import { requirementOf, signatureOf } from './pending-task.ts';
 import { type FeaturesOf } from '../formats/agent-features.ts';
 
 export interface PlacementOptions {

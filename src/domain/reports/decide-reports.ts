@@ -1,21 +1,22 @@
 /** Decisions on agents' reports about their attempts. */
-import { leaveToOtherCode, takeBackForVersion } from '../versions/decide-versions.ts';
+import { leaveToOtherCode } from '../placement/other-code.ts';
+import { takeBackForVersion } from '../versions/decide-versions.ts';
 import { assertNever, present } from '../../lib/assert.ts';
 import type { DecisionContext, Refusal } from '../base/decision.ts';
 import type { Blame, TaskError } from '../base/events.ts';
-import type { AgentId, TaskId } from '../base/ids.ts';
+import { type AgentId, type TaskId, successorId } from '../base/ids.ts';
 import { requireFormat } from '../formats/format.ts';
 import { attemptKey, currentAttempt, isEnded, type Attempt, type Task } from '../base/state.ts';
 import { fail, interrupt, start, takeBack } from '../tasks/decide-attempts.ts';
-import { isResumable, type Reporter } from './late-results.ts';
+import { isResumable, type Reporter } from '../tasks/late-results.ts';
 import { defer, type Deferral } from './retry-later.ts';
 import { finalChangesOf, noChanges, refusalOfChanges, refusalOfFinal, type TaskChanges } from './changes.ts';
 import { emitChanges } from './decide-changes.ts';
 import type { WakeCondition } from '../workflows/workflows-model.ts';
 import { endCancelled, endCompleted } from '../tasks/end-task.ts';
 import { endCleanup } from '../tasks/cleanup.ts';
-import { endContinued } from './decide-successor.ts';
 import { roomWaitOf } from '../capacity/room-wait.ts';
+import { successorSpec } from '../versions/task-versions.ts';
 
 export type Report = { readonly id: TaskId; readonly attempt: number } & (
   | { readonly kind: 'started'; /** Time since the start. Default 0. */ readonly agoMs?: number }
@@ -210,4 +211,18 @@ function release(context: DecisionContext, agent: AgentId, { id, attempt, kind }
 function isRepeat({ end }: Attempt, { kind }: Report): boolean {
   if (kind === 'started') return false;
   return end === kind || end === 'cancelled' || end === 'timedOut';
+}
+
+// Ends a task and starts its successor in one entry.
+
+/** The successor replaces an open task, so no limit refuses it. It waits for no delay and no approval. */
+function endContinued(context: DecisionContext, task: Task, result: unknown, payload: unknown): void {
+  const { spec, attempt } = task;
+  const id = successorId(spec.id, context.at);
+  context.emit({ type: 'task.completed', id: spec.id, attempt, result, successor: id });
+  context.emit({
+    type: 'task.submitted',
+    task: { ...successorSpec(task), id, payload, notBefore: null, proposal: null },
+    predecessor: spec.id,
+  });
 }

@@ -4,14 +4,8 @@ import type { Feature } from '../base/feature.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { EndStatus, FleetState, Task } from '../base/state.ts';
 import { indexRun } from './open-runs.ts';
-import {
-  isCron,
-  RECENT_MAX,
-  SCHEDULE_PREFIX,
-  timeFor,
-  type Schedule,
-  type SkippedTicks,
-} from './schedule.ts';
+import { isCron, timeFor } from '../base/schedule-time.ts';
+import { RECENT_MAX, SCHEDULE_PREFIX, type Schedule, type SkippedTicks } from './schedule.ts';
 
 const unused = { openTask: null, lastTask: null, busyUntil: 0, ticks: 0, skipped: 0, runs: [], skips: [] };
 

@@ -3,7 +3,7 @@
  * use it: events record the resulting times, so replay depends on neither the cron library nor time zone data.
  */
 import type { FieldProblem } from '../base/errors.ts';
-import { isCron, type Cron, type Timing } from './schedule.ts';
+import { isCron, type Cron, type Timing } from '../base/schedule-time.ts';
 
 /** Consecutive ticks. */
 export interface TickSpan {

@@ -2,7 +2,7 @@
 import { present } from '../../lib/assert.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { FleetState } from '../base/state.ts';
-import { isCron } from './schedule.ts';
+import { isCron } from '../base/schedule-time.ts';
 
 /** A reading within this distance of the recorded offset is not recorded. */
 const DRIFT_MS_MAX = 250;

@@ -20,15 +20,8 @@ import { refusalOf } from '../votes/decide-proposals.ts';
 import { tickAfter } from './calendar.ts';
 import { decideClock } from './decide-clock.ts';
 import { calendarOf, settleTicks, submitFor, taskOf } from './decide-ticks.ts';
-import {
-  isCron,
-  SCHEDULE_PREFIX,
-  SCHEDULES_MAX,
-  timeFor,
-  type Schedule,
-  type ScheduleDefinition,
-  type Timing,
-} from './schedule.ts';
+import { isCron, timeFor, type Timing } from '../base/schedule-time.ts';
+import { SCHEDULE_PREFIX, SCHEDULES_MAX, type Schedule, type ScheduleDefinition } from './schedule.ts';
 
 /** The tasks of all schedules together may take this fraction of `keptBytesMax`, in addition to it. */
 const BYTES_SHARE = 1 / 16;

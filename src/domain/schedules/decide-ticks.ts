@@ -6,15 +6,9 @@ import type { FleetState } from '../base/state.ts';
 import { refusalOfTask, submitTick, type TaskRequest } from '../tasks/decide-tasks.ts';
 import { tickAfter, ticksFrom, type Calendar } from './calendar.ts';
 import { isClockCurrent } from './decide-clock.ts';
-import {
-  isBlocked,
-  isCron,
-  SCHEDULE_PREFIX,
-  timeFor,
-  type Schedule,
-  type SkipCause,
-  type Tick,
-} from './schedule.ts';
+import { isBlocked, SCHEDULE_PREFIX, type Schedule, type SkipCause } from './schedule.ts';
+import { isCron, timeFor } from '../base/schedule-time.ts';
+import type { Tick } from '../base/request-fields.ts';
 
 /** Upper bounds on the size of a tick's events without the task's fields, and of a voter in an approval. */
 const TICK_BYTES = 1_200;

@@ -8,6 +8,7 @@ import { fullDuration } from '../../lib/duration.ts';
 import type { StoredOptions } from '../tasks/stored-options.ts';
 import type { TaskId } from '../base/ids.ts';
 import type { endStatuses } from '../base/statuses.ts';
+import { type Timing, isCron } from '../base/schedule-time.ts';
 
 export const SCHEDULES_MAX = 1_000;
 export const EVERY_MS_MIN = 1_000;
@@ -19,14 +20,6 @@ export const SCHEDULE_PREFIX = 'schedule:';
 /** Task options that name one task or one moment, and so cannot apply to every tick. */
 export const singleUseOptions = ['idempotencyKey', 'runAt', 'name', 'replaces', 'maxDelayMs'] as const;
 
-export interface Cron {
-  /** Five fields, separated by single spaces. From format 4, a field of seconds may precede them. */
-  readonly cron: string;
-  readonly timezone: string;
-}
-
-export type Timing = Cron | { readonly everyMs: number };
-
 export interface ScheduleDefinition {
   readonly timing: Timing;
   readonly overlap: boolean;
@@ -37,16 +30,6 @@ export interface ScheduleDefinition {
   readonly bytes: number;
   /** Equal for equal definitions. */
   readonly digest: string;
-}
-
-/** The tick for which a schedule submitted a task. */
-export interface Tick {
-  /** Name of the schedule. */
-  readonly schedule: string;
-  /** The time for which the tick was planned, in Unix milliseconds. The task may run later. */
-  readonly at: number;
-  /** The task was requested with `runSchedule`, and `at` is the time of that request. */
-  readonly isManual: boolean;
 }
 
 /**
@@ -97,28 +80,6 @@ export interface Schedule extends ScheduleDefinition {
   /** Oldest first. */
   readonly runs: readonly ScheduleRun[];
   readonly skips: readonly SkippedTicks[];
-}
-
-/** The NATS server's clock, as a leader last recorded it. */
-export interface ServerClock {
-  /** Server time minus ledger time. */
-  readonly offsetMs: number;
-  /** The term in which it was read. Ledger time can jump between terms, so the offset holds only in this one. */
-  readonly term: number;
-  /** Server time at which it was read. */
-  readonly readAt: number;
-  /** Ledger time at which the clock last went back by more than a day, or null. */
-  readonly wentBackAt: number | null;
-  readonly wentBackMs: number;
-}
-
-export function isCron(timing: Timing): timing is Cron {
-  return 'cron' in timing;
-}
-
-/** Converts a ledger time to the clock of a schedule with this timing. */
-export function timeFor(timing: Timing, clock: ServerClock | null, ledgerAt: number): number {
-  return isCron(timing) ? ledgerAt + (clock?.offsetMs ?? 0) : ledgerAt;
 }
 
 /** Whether ticks are being skipped because the last task is open. */

@@ -12,11 +12,10 @@ import {
   type Schedule,
   type ScheduleDefinition,
   type ScheduleRun,
-  type ServerClock,
   type SkipCause,
   type SkippedTicks,
-  type Timing,
 } from './schedule.ts';
+import type { ServerClock, Timing } from '../base/schedule-time.ts';
 
 /** `id` is the name of the schedule. */
 type OfSchedule = { readonly id: string };

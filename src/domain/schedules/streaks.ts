@@ -5,7 +5,8 @@ import { pauseOfTask } from '../pauses/pauses.ts';
 import { tickAfter, type Calendar } from './calendar.ts';
 import { isPaused, wouldOverlap } from './decide-ticks.ts';
 import { openRunsOf } from './open-runs.ts';
-import { isBlocked, timeFor, type Schedule } from './schedule.ts';
+import { isBlocked, type Schedule } from './schedule.ts';
+import { timeFor } from '../base/schedule-time.ts';
 
 /** Fewer failures or skips in a row are not reported. */
 const STREAK_MIN = 3;

@@ -13,7 +13,6 @@ import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { failedBeforeStart } from './late-starts.ts';
 import { noTask } from './missing-task.ts';
-import { wasNotApproved } from './unapproved.ts';
 
 export type RetryRequest = Omit<Discards, 'dropped'>;
 
@@ -243,4 +242,13 @@ function warningsOf(state: FleetState, task: Task, stuck: readonly string[]): st
     ...warnings,
     `${count} cannot be retried with task ${task.spec.id}, so it may fail again: ${first}`,
   ];
+}
+
+// A task can fail before its first attempt because it was not approved, or for a reason that a retry may overcome.
+
+/** For a failed task. One that needs approval and expired before it ran may have expired during its vote. */
+function wasNotApproved({ attempt, error, spec }: Task): boolean {
+  return (
+    attempt === 0 && spec.proposal !== null && (error?.code === 'NOT_APPROVED' || error?.code === 'EXPIRED')
+  );
 }

@@ -19,7 +19,7 @@ import { isEnded } from '../base/state.ts';
 import { requireFormat } from '../formats/format.ts';
 import { formatNeededBy } from './stored-options.ts';
 import { requireFormatOfTasks } from '../formats/wide-input.ts';
-import type { Tick } from '../schedules/schedule.ts';
+import type { Tick } from '../base/request-fields.ts';
 import { newWorkLimitOf } from '../capacity/capacity.ts';
 import { latestOf } from '../workflows/chains.ts';
 import { cancelDescendants, hasOpenDescendants } from '../workflows/descendants.ts';

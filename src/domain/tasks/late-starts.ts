@@ -3,7 +3,7 @@
  * retries and waits of a task that has started, and it does not apply to a manual run or retry.
  */
 import { isEnded, type Attempt, type FleetState, type Task } from '../base/state.ts';
-import { timeFor } from '../schedules/schedule.ts';
+import { timeFor } from '../base/schedule-time.ts';
 
 /** The last ledger time at which the task may get its first start, or null if it has no such bound or is with an agent. */
 export function latestStartOf(state: FleetState, task: Task): number | null {

@@ -1,8 +1,5 @@
 /** The kinds of values that task options have. Each interface has one exhaustive switch that validates, parses or shows them. */
 
-/** The longest duration that a fleet accepts. */
-export const YEAR_MS = 31_536_000_000;
-
 type NumberKind =
   | { readonly kind: 'integer'; readonly min: number; readonly max: number }
   /** Milliseconds above 0, up to a year; fractions are rounded. With `mayHavePassed`, 0 and below mean that it is not given. */

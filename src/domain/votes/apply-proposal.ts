@@ -1,12 +1,12 @@
 /** How ledger events change proposals. */
 import { assert, assertNever, present } from '../../lib/assert.ts';
-import type { EventAbout, EventOf } from '../base/events.ts';
+import type { EventOf } from '../base/events.ts';
 import type { ProposalId } from '../base/ids.ts';
 import { isGate, type Ballot, type FleetState, type ProposalStatus } from '../base/state.ts';
 import { follow, type Chart, type EventGuards } from '../base/transitions.ts';
 import { ballotBytes, proposalBytes } from '../base/proposal.ts';
 
-export type ProposalEvent = EventAbout<'proposal'>;
+export type ProposalEvent = EventOf<'proposal.opened' | 'ballot.cast' | 'proposal.decided'>;
 
 export const proposalGuards = {
   isApproved: (event: EventOf<'proposal.decided'>) => event.outcome === 'approved',

@@ -1,7 +1,6 @@
 /** How the events of proposals are applied, timed and checked. */
 import type { Feature, TimerSource } from '../base/feature.ts';
-import { restartWindowsOf } from '../keys/key-lifetimes.ts';
-import { remember } from '../keys/remember.ts';
+import { restartWindowsOf, remember } from '../keys/key-lifetimes.ts';
 import type { ProposalId } from '../base/ids.ts';
 import { applyProposal, dropProposal } from './apply-proposal.ts';
 import { checkDecided, checkProposal, tallyProblem } from './check-proposals.ts';

@@ -6,9 +6,8 @@
 import { assert, present } from '../../lib/assert.ts';
 import { truncated } from '../../lib/cut-text.ts';
 import type { EventOf, TaskError, TaskSpec } from '../base/events.ts';
-import { LARGE_VALUE_HINT } from '../base/large-values.ts';
+import { LARGE_VALUE_HINT, valueBytes } from '../base/value-bytes.ts';
 import type { EndStatus, FleetState, Task } from '../base/state.ts';
-import { valueBytes } from '../base/value-bytes.ts';
 import { abandonChildren, addChild, changeDurable, deliver } from './apply-workflow.ts';
 import { ballotsWithin } from './ask-ballots.ts';
 import { SAVED_BYTES_MAX } from '../base/workflow-bounds.ts';

@@ -7,7 +7,6 @@ import { addGrowth } from '../base/ended-tasks.ts';
 import { SUSPENDED_ATTEMPTS_KEPT } from '../base/workflow-bounds.ts';
 import {
   addMessage,
-  durableBytes,
   emptyDurable,
   isStopping,
   removeMessage,
@@ -20,6 +19,7 @@ import {
   type DurableData,
   type StoredMessage,
 } from './workflow-state.ts';
+import { durableBytes } from '../base/bytes.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
 export function changeDurable(state: FleetState, task: Task, change: (durable: DurableData) => void): void {

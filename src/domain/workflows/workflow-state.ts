@@ -129,8 +129,6 @@ export interface DurableData extends Totals {
   successor?: TaskId;
 }
 
-/** Fixed overhead in a snapshot. */
-const DURABLE_BYTES = 40;
 const VALUE_BYTES = 30;
 const JOURNAL_BYTES = 60;
 const MESSAGE_BYTES = 50;
@@ -165,13 +163,6 @@ export function emptyDurable(): DurableData {
 export function copyOfDurable(durable: DurableData): DurableData {
   const { saved, mailbox, children } = durable;
   return { ...durable, saved: new Map(saved), mailbox: new Map(mailbox), children: new Map(children) };
-}
-
-export function durableBytes(durable: DurableData): number {
-  const { savedBytes, sentBytes, otherBytes, wake, note, states, cleanup, predecessor, successor } = durable;
-  const lifetime = valueBytes(cleanup) + valueBytes(predecessor) + valueBytes(successor);
-  const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states);
-  return DURABLE_BYTES + savedBytes + sentBytes + otherBytes + standing + lifetime;
 }
 
 /** Whether an open task has been told to end: its handler must stop, or it is cleaning up. */

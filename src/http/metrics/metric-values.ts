@@ -13,7 +13,8 @@ import type { MetricNamesOf } from './metric-list.ts';
 import { limitSeries } from './limit-figures.ts';
 import { typeSeries } from './type-figures.ts';
 import { EXPIRED } from '../../domain/tasks/expiry.ts';
-import { SCHEDULE_PREFIX, timeFor } from '../../domain/schedules/schedule.ts';
+import { SCHEDULE_PREFIX } from '../../domain/schedules/schedule.ts';
+import { timeFor } from '../../domain/base/schedule-time.ts';
 
 export interface FigureSources {
   readonly readReplica: Pick<

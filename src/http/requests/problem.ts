@@ -5,7 +5,7 @@
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ConclaveError, errorKinds, type ErrorCode, type FieldProblem } from '../../domain/base/errors.ts';
-import { LARGE_VALUE_HINT } from '../../domain/base/large-values.ts';
+import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { BODY_BYTES_MAX } from './limits.ts';
 
 /** Error codes specific to HTTP. */

@@ -7,7 +7,7 @@ import {
   type AdminRoute,
   type AdminCommandName,
 } from '../../wire/admin-commands.ts';
-import { WORK_PATTERN } from '../../domain/pauses/pauses.ts';
+import { WORK_PATTERN } from '../../domain/fleet/decide-pauses.ts';
 import type { Backend } from '../backend.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { answers, problems, ref } from '../schemas/openapi.ts';

@@ -2,7 +2,7 @@
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
 import { journalBytes } from '../../domain/workflows/workflow-state.ts';
 import { ConclaveError, errorOf, invalidField } from '../../domain/base/errors.ts';
-import { LARGE_VALUE_HINT } from '../../domain/base/large-values.ts';
+import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { encode } from '../../wire/encoding/codec.ts';
 import { roundTaskDurations, roundVoteTimeout } from '../../wire/messages/durations.ts';
 import { ChangesSchema, WakeSchema, type Changes, type Wake } from '../../wire/messages/workflows.ts';

@@ -3,7 +3,7 @@
  * dropped if the attempt's outcome is queued too, since the outcome implies the start.
  */
 import { errorKinds, problem as problemWith, type Problem } from '../../domain/base/errors.ts';
-import { LARGE_VALUE_HINT } from '../../domain/base/large-values.ts';
+import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { attemptKey } from '../../domain/base/state.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
 import type { RequestOutcome } from '../../ports.ts';

@@ -1,8 +1,7 @@
 /** The error with which a handler asks to run its task again later. */
 import { invalidField } from '../../domain/base/errors.ts';
-import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
+import { YEAR_MS, fullDuration } from '../../lib/duration.ts';
 import type { Deferral } from '../../domain/reports/retry-later.ts';
-import { fullDuration } from '../../lib/duration.ts';
 import { PAUSE_NAME_LENGTH_MAX } from '../../wire/messages/work.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 

@@ -1,5 +1,5 @@
 /** The first argument of a handler. */
-import type { Tick } from '../../domain/schedules/schedule.ts';
+import type { Tick } from '../../domain/base/request-fields.ts';
 import { FIRST_VERSION } from '../../domain/versions/versions.ts';
 import type { Assignment } from '../../wire/messages/work.ts';
 import { unpacked } from '../../wire/encoding/packed.ts';

@@ -5,7 +5,8 @@
  */
 import { apply, beginEntry } from '../../domain/fleet/apply.ts';
 import { assert } from '../../lib/assert.ts';
-import { isAllowedIn, type Entry, type LedgerEvent } from '../../domain/base/events.ts';
+import { isAllowedIn } from '../../domain/fleet/event-table.ts';
+import type { Entry, LedgerEvent } from '../../domain/base/events.ts';
 import { encodeEntry } from '../../wire/encoding/entry.ts';
 import { AppendTimes } from '../ledger/append-times.ts';
 import type { WriteOutcome } from '../ledger/appender.ts';

@@ -9,13 +9,8 @@ import type { MemberEvent } from '../../domain/members/apply-member.ts';
 import { decidePlacement } from '../../domain/placement/decide-placement.ts';
 import { decideTimer } from '../../domain/fleet/decide-time.ts';
 import type { DecisionContext } from '../../domain/base/decision.ts';
-import {
-  eventTable,
-  type Asked,
-  type Entry,
-  type HandoverReason,
-  type LedgerEvent,
-} from '../../domain/base/events.ts';
+import { eventTable } from '../../domain/fleet/event-table.ts';
+import type { Asked, Entry, HandoverReason, LedgerEvent } from '../../domain/base/events.ts';
 import { Placement } from '../../domain/placement/placement.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { Incoming } from '../../ports.ts';

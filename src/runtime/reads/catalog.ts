@@ -14,7 +14,8 @@ import {
 } from '../../domain/tasks/filters.ts';
 import { Bitmap, select } from '../../lib/bitmap.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
-import { proposalOf, taskOf, type LedgerEvent } from '../../domain/base/events.ts';
+import { proposalOf } from '../../domain/fleet/event-table.ts';
+import { taskOf, type LedgerEvent } from '../../domain/base/events.ts';
 import type { ProposalId, TaskId } from '../../domain/base/ids.ts';
 import {
   currentAttempt,

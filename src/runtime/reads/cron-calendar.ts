@@ -10,7 +10,8 @@ import { offsetsOf } from '../../lib/parse/local-time.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { FieldProblem } from '../../domain/base/errors.ts';
 import type { Calendar } from '../../domain/schedules/calendar.ts';
-import { SCHEDULES_MAX, type Cron } from '../../domain/schedules/schedule.ts';
+import { SCHEDULES_MAX } from '../../domain/schedules/schedule.ts';
+import type { Cron } from '../../domain/base/schedule-time.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;

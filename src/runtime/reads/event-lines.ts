@@ -16,13 +16,15 @@ import {
   eventTable,
   isDescribed,
   isAdminEvent,
-  type ElectionCause,
-  type Entry,
-  type EventOf,
-  type HandoverReason,
-  type LedgerEvent,
   type AdminEvent,
-  type Profile,
+} from '../../domain/fleet/event-table.ts';
+import type {
+  ElectionCause,
+  Entry,
+  EventOf,
+  HandoverReason,
+  LedgerEvent,
+  Profile,
 } from '../../domain/base/events.ts';
 import { idsIn } from '../../domain/base/id-runs.ts';
 import type { ProposalId, TaskId } from '../../domain/base/ids.ts';

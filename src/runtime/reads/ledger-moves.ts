@@ -5,14 +5,8 @@
 import { charts, statePaths } from '../../../actors/table.ts';
 import { proposalGuards } from '../../domain/votes/apply-proposal.ts';
 import { taskGuards } from '../../domain/fleet/apply-task.ts';
-import {
-  keepsStatus,
-  memberOf,
-  proposalOf,
-  taskOf,
-  type Entry,
-  type LedgerEvent,
-} from '../../domain/base/events.ts';
+import { keepsStatus, memberOf, taskOf, type Entry, type LedgerEvent } from '../../domain/base/events.ts';
+import { proposalOf } from '../../domain/fleet/event-table.ts';
 import { follow, type EventGuards } from '../../domain/base/transitions.ts';
 import { MOVES_MAX, type LedgerChart, type MoveView } from '../../wire/views/protocol-charts.ts';
 import { lineOf, sentenceOf, type Names, type Written } from './event-lines.ts';

@@ -8,12 +8,11 @@
  * proposal is not published, since its end already was.
  */
 import type { EventRow } from '../../domain/base/feature-model.ts';
+import { eventTable, type EventAbout } from '../../domain/fleet/event-table.ts';
 import {
-  eventTable,
   memberOf,
   type AttemptEnd,
   type Entry,
-  type EventAbout,
   type EventOf,
   type LedgerEvent,
 } from '../../domain/base/events.ts';

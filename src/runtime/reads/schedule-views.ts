@@ -4,13 +4,12 @@ import { tickAfter, ticksFrom } from '../../domain/schedules/calendar.ts';
 import { isPaused, taskOf } from '../../domain/schedules/decide-ticks.ts';
 import {
   isBlocked,
-  isCron,
   RECENT_MAX,
   SCHEDULE_PREFIX,
-  timeFor,
   type Schedule,
   type SkippedTicks,
 } from '../../domain/schedules/schedule.ts';
+import { isCron, timeFor } from '../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../lib/parse/zone-abbreviations.ts';
 import { failedInARow, skippedInARow, troubleOf } from '../../domain/schedules/streaks.ts';
 import { unpacked } from '../../wire/encoding/packed.ts';

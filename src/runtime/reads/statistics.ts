@@ -4,9 +4,10 @@
  * built are not counted, so the rate can be too low for the first minute.
  */
 import { Bitmap } from '../../lib/bitmap.ts';
-import { eventTable, taskOf, type EventOf, type LedgerEvent } from '../../domain/base/events.ts';
-import { presentAbilities, type Announcements } from '../../domain/placement/ability.ts';
-import { lackOf, type Lack, type Unmet } from '../../domain/health/health.ts';
+import { eventTable } from '../../domain/fleet/event-table.ts';
+import { taskOf, type EventOf, type LedgerEvent } from '../../domain/base/events.ts';
+import { presentAbilities, type Announcements, lackOf, type Lack } from '../../domain/placement/ability.ts';
+import type { Unmet } from '../../domain/health/health.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import {
   waitingSince,

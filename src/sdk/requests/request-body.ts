@@ -2,7 +2,7 @@
 import { guardAgainstFormat1Leader } from '../../compat/format-1/leader.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
-import { LARGE_VALUE_HINT } from '../../domain/base/large-values.ts';
+import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { DEPTH_MAX, encode } from '../../wire/encoding/codec.ts';
 import { holdsReservedKey } from '../../lib/reserved-keys.ts';
 import { JsonWriter } from '../../wire/encoding/json-bytes.ts';

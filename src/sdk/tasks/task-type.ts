@@ -15,7 +15,7 @@ import type { AssignedTask } from '../../runtime/agent/running-task.ts';
 import { withCode } from './handler-version.ts';
 import { Continuation } from '../steps/continuation.ts';
 import { define } from '../steps/definition.ts';
-import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
+import { YEAR_MS } from '../../lib/duration.ts';
 import { positiveNumber } from '../options/option-values.ts';
 import type { Handler, WorkflowContext } from './handler.ts';
 import { DEPTH_MAX } from '../../wire/encoding/codec.ts';

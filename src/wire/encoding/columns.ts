@@ -11,7 +11,7 @@
  * A row that is itself a list is written as `[null, list]`.
  */
 import { assert } from '../../lib/assert.ts';
-import { eventTable } from '../../domain/base/events.ts';
+import { eventTable } from '../../domain/fleet/event-table.ts';
 import { idsIn, runsOf, type IdRuns } from '../../domain/base/id-runs.ts';
 import { reservedKeys } from '../../lib/reserved-keys.ts';
 import { rowBuilder } from './row-shapes.ts';

@@ -6,7 +6,7 @@
 import { convertInstance, fieldNameOf } from '../../compat/values.ts';
 import { truncated } from '../../lib/cut-text.ts';
 import { ConclaveError, invalidFields, PROBLEMS_MAX, type FieldProblem } from '../../domain/base/errors.ts';
-import { LARGE_VALUE_HINT } from '../../domain/base/large-values.ts';
+import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { reservedKeys } from '../../lib/reserved-keys.ts';
 
 /** Maximum nesting of a user's value. */

@@ -5,7 +5,7 @@
 import { FIRST_VERSION, VERSION_MAX } from '../../domain/versions/versions.ts';
 import { Type, type Static } from '../validation/schema.ts';
 import { Closed, PAGE_ITEMS_MAX } from '../views/views.ts';
-import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
+import { YEAR_MS } from '../../lib/duration.ts';
 import { ID_PATTERN, isPersonName, nameProblem, nameRules, TYPE_PATTERN } from '../../lib/parse/name.ts';
 
 /** The name of a fleet or an agent. */

@@ -2,7 +2,8 @@
 import { assertNever } from '../../lib/assert.ts';
 import { given } from '../../domain/base/fields.ts';
 import { mapTaskOptions } from '../../domain/tasks/option-fields.ts';
-import { YEAR_MS, type ValueKind } from '../../domain/tasks/option-kinds.ts';
+import { YEAR_MS } from '../../lib/duration.ts';
+import type { ValueKind } from '../../domain/tasks/option-kinds.ts';
 import type { TaskOptionValues } from '../../domain/tasks/options.ts';
 import { storedOptionNames, viewNameOf, type ViewedOptions } from '../../domain/tasks/stored-options.ts';
 import { Type, type OptionalSchemas, type TSchema } from '../validation/schema.ts';

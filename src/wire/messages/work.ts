@@ -10,7 +10,7 @@ import {
   Label,
   WakeSchema,
 } from './workflows.ts';
-import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
+import { YEAR_MS } from '../../lib/duration.ts';
 import { ReportedOutputSchema } from './output.ts';
 
 /** Limits of one error: the number of causes, and the length of the stack. */

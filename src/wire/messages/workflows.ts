@@ -10,7 +10,7 @@ import {
   WAKE_TYPES_MAX,
 } from '../../domain/base/workflow-bounds.ts';
 import { decisions, endStatuses, proposalOutcomes } from '../../domain/base/statuses.ts';
-import { YEAR_MS } from '../../domain/tasks/option-kinds.ts';
+import { YEAR_MS } from '../../lib/duration.ts';
 import { journalMarks } from '../../domain/workflows/workflows-model.ts';
 import { Type } from '../validation/schema.ts';
 import { Closed, type Shown } from '../views/views.ts';

@@ -1,6 +1,6 @@
 /** The kinds of events that a fleet publishes, and the patterns that subscribers use to select them. */
 import { invalidField } from '../../domain/base/errors.ts';
-import { eventTable } from '../../domain/base/events.ts';
+import { eventTable } from '../../domain/fleet/event-table.ts';
 import { unknownText } from '../validation/unknown-name.ts';
 
 type PublishedKind = NonNullable<(typeof eventTable)[keyof typeof eventTable]['kind']>;

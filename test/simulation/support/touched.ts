@@ -2,7 +2,8 @@
  * Which records events have changed, or are tied to one that they changed: what a checker has to look at again. A
  * state without those is as it was before the events.
  */
-import { memberOf, proposalOf, taskOf, type LedgerEvent } from '../../../src/domain/base/events.ts';
+import { memberOf, taskOf, type LedgerEvent } from '../../../src/domain/base/events.ts';
+import { proposalOf } from '../../../src/domain/fleet/event-table.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../src/domain/base/ids.ts';
 import { partsOfKey, type FleetState } from '../../../src/domain/base/state.ts';
 import type { Touched } from '../../../src/domain/base/feature.ts';

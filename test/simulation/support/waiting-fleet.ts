@@ -4,7 +4,7 @@ import { charts } from '../../../actors/table.ts';
 import { applyEntry } from '../../../src/domain/fleet/apply.ts';
 import { canonical } from '../../../src/domain/checks/state-hash.ts';
 import type { Entry, EventOf, EventType } from '../../../src/domain/base/events.ts';
-import { emptyState } from '../../../src/domain/base/state.ts';
+import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
 import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import type { Handler, JoinOptions, RunningTask } from '../../../src/index.ts';
 import { durableOf, type DurableAttempt } from '../../../src/runtime/agent/workflow-attempt.ts';

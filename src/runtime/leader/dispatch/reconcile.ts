@@ -5,7 +5,7 @@
 import type { DecisionContext } from '../../../domain/base/decision.ts';
 import { interrupt, lose } from '../../../domain/tasks/decide-attempts.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
-import { isResumable } from '../../../domain/reports/late-results.ts';
+import { isResumable } from '../../../domain/tasks/late-results.ts';
 import {
   attemptKey,
   currentAttempt,

@@ -16,7 +16,7 @@ import {
 import { problem } from '../../../domain/base/errors.ts';
 import type { Profile } from '../../../domain/base/events.ts';
 import type { AgentId, Incarnation, ProposalId } from '../../../domain/base/ids.ts';
-import { LARGE_VALUE_HINT } from '../../../domain/base/large-values.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { presentMember } from '../../../domain/base/state.ts';
 import type { Incoming, Subscription } from '../../../ports.ts';
 import type { JoinReply } from '../../../wire/messages/answers.ts';

@@ -17,7 +17,7 @@ import { decideCancel, decideOnce } from '../../../domain/tasks/decide-tasks.ts'
 import { ConclaveError, invalid, problem, problemOf } from '../../../domain/base/errors.ts';
 import { ledgerTrouble } from '../../../domain/health/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
-import { LARGE_VALUE_HINT } from '../../../domain/base/large-values.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { noTask, wasDropped } from '../../../domain/tasks/missing-task.ts';
 import { isEnded, type FleetState } from '../../../domain/base/state.ts';
 import { adminCommands, type AdminCommandName } from '../../../wire/admin-commands.ts';

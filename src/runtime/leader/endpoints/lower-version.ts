@@ -5,7 +5,7 @@ import {
   LOWERED_MAX,
   refusalOfLowering,
   tasksAbove,
-} from '../../../domain/versions/decide-versions.ts';
+} from '../../../domain/tasks/decide-lowering.ts';
 import type { Incoming } from '../../../ports.ts';
 import type { LowerMessage } from '../../../wire/messages/admin.ts';
 import type { Leader } from '../leader.ts';

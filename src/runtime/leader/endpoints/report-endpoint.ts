@@ -4,7 +4,7 @@ import type { TaskChanges } from '../../../domain/reports/changes.ts';
 import { accepted, refused, type Refusal, type Verdict } from '../../../domain/base/decision.ts';
 import { ConclaveError, invalid, invalidField, problem, problemOf } from '../../../domain/base/errors.ts';
 import type { AgentId, Incarnation, TaskId } from '../../../domain/base/ids.ts';
-import { LARGE_VALUE_HINT } from '../../../domain/base/large-values.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { currentAttempt, presentMember } from '../../../domain/base/state.ts';
 import {
   decideReport,
@@ -12,7 +12,7 @@ import {
   type Report,
   type ReportAnswer,
 } from '../../../domain/reports/decide-reports.ts';
-import { isResumable } from '../../../domain/reports/late-results.ts';
+import { isResumable } from '../../../domain/tasks/late-results.ts';
 import type { Incoming } from '../../../ports.ts';
 import type { ReportReply } from '../../../wire/messages/answers.ts';
 import { encode, formatOf, type Format } from '../../../wire/encoding/codec.ts';

@@ -9,8 +9,8 @@ import {
   SCHEDULE_PREFIX,
   singleUseOptions,
   type ScheduleDefinition,
-  type Timing,
 } from '../../../domain/schedules/schedule.ts';
+import type { Timing } from '../../../domain/base/schedule-time.ts';
 import { decideOnce, type TaskRequest } from '../../../domain/tasks/decide-tasks.ts';
 import { parseCron } from '../../../lib/parse/cron.ts';
 import type { Incoming } from '../../../ports.ts';

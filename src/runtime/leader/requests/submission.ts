@@ -10,7 +10,7 @@ import {
   type FieldProblem,
   type Problem,
 } from '../../../domain/base/errors.ts';
-import { LARGE_VALUE_HINT } from '../../../domain/base/large-values.ts';
+import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import type { Settings } from '../../../domain/settings/settings.ts';
 import type { Incoming } from '../../../ports.ts';
 import { decode, formatOf, type Format } from '../../../wire/encoding/codec.ts';

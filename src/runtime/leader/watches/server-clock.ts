@@ -1,7 +1,7 @@
 /** The leader's latest reading of the NATS server's clock, which cron schedules follow. */
 import type { ClockReading } from '../../../domain/schedules/calendar.ts';
 import { decideClock } from '../../../domain/schedules/decide-clock.ts';
-import { isCron } from '../../../domain/schedules/schedule.ts';
+import { isCron } from '../../../domain/base/schedule-time.ts';
 import type { RaisingLeader } from './format-watch.ts';
 
 export class ServerClockWatch {

@@ -15,7 +15,7 @@ import {
   overdueSchedules,
   troubledSchedules,
 } from '../../../domain/schedules/schedule-problems.ts';
-import { isCron } from '../../../domain/schedules/schedule.ts';
+import { isCron } from '../../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
 import { cronCalendar } from '../../reads/cron-calendar.ts';
 import { fullFleet, type Capacity } from '../../../domain/capacity/fullness.ts';

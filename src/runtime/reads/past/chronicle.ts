@@ -3,7 +3,8 @@
  * newest snapshot, so that recent history is available first, and works backwards snapshot by snapshot in the background. Until
  * that is done, history begins at the point reached. Queries for a historical state take priority.
  */
-import { emptyState, type FleetState } from '../../../domain/base/state.ts';
+import { emptyState } from '../../../domain/fleet/empty-state.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 import type { EventHistoryView, HistoryView } from '../../../wire/views/history.ts';
 import { termViews } from '../views.ts';
 import { newestBase, snapshotsWithin, usableSnapshots } from './base-states.ts';

@@ -3,7 +3,8 @@
  * entries since. Recent results are cached, so repeated and nearby queries are cheap. Requests run one at a time.
  */
 import type { Entry } from '../../../domain/base/events.ts';
-import { emptyState, type FleetState } from '../../../domain/base/state.ts';
+import { emptyState } from '../../../domain/fleet/empty-state.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
 import type { Queries } from '../queries.ts';
 import { pastStateQueries } from '../past-state-queries.ts';
 import { newestBase, snapshotsWithin } from './base-states.ts';

@@ -1,0 +1,194 @@
+/** Which folder may import which, and where each package may be used. `tidy.ts` enforces both. */
+
+const anything = ['actors/', 'src/', 'node:', 'npm:'];
+const belowAdapters = ['src/coroutine.ts', 'src/snapshots/'];
+const belowSdk = ['src/domain/', 'actors/', 'src/ports.ts', 'src/compat/', 'src/wire/', 'src/runtime/'];
+
+const belowRuntime = [
+  'src/domain/',
+  'actors/',
+  'src/ports.ts',
+  'src/coroutine.ts',
+  'src/compat/',
+  'src/wire/',
+  'npm:xstate',
+  'type:pino',
+  'node:crypto',
+];
+
+/** What HTTP, MCP and the command may use of the SDK and the runtime: the typed client, the read side, and three leaf modules. */
+const surface = [
+  ...belowSdk.filter((prefix) => prefix !== 'src/runtime/'),
+  'src/sdk/client.ts',
+  'src/runtime/reads/index.ts',
+  'src/sdk/options/defaults.ts',
+  'src/sdk/version.ts',
+  'src/runtime/messaging/log.ts',
+  'node:',
+];
+const http = [...surface, 'src/http/', 'src/mcp/', 'npm:'];
+export const command = [
+  ...surface,
+  ...[
+    'src/index.ts',
+    'src/cli/',
+    'src/files/',
+    'src/http/',
+    'src/mcp/',
+    'src/nats/',
+    'src/simulation/',
+    'npm:',
+  ],
+  // The public functions one by one, because loading all of src/index.ts would slow down every command.
+  ...['connect', 'join', 'archive/replay', 'archive/verify', 'agent/signals'].map(
+    (name) => `src/sdk/${name}.ts`,
+  ),
+  // For the same reason: `DoNotRetry`, and the texts of events.
+  ...['agent/attempts', 'agent/retry-later', 'reads/event-lines'].map((name) => `src/runtime/${name}.ts`),
+];
+
+/** Rows for the folders of `root`, from the top down: each may import those after it. Folders in one list may not import each other. */
+function inOrder(
+  root: string,
+  outside: readonly string[],
+  levels: readonly (string | readonly string[])[],
+): Record<string, readonly string[]> {
+  const folders = levels.map((level) => [level].flat().map((folder) => `${root}${folder}/`));
+  return Object.fromEntries(
+    folders.flatMap((level, i) =>
+      level.map((folder) => [folder, [...outside, ...folders.slice(i + 1).flat()]]),
+    ),
+  );
+}
+
+const domainOrder = [
+  'checks',
+  'fleet',
+  'health',
+  'reports',
+  'placement',
+  'members',
+  'schedules',
+  'tasks',
+  'pauses',
+  'limits',
+  'votes',
+  ['versions', 'output', 'retention'],
+  'capacity',
+  'keys',
+  'workflows',
+  ['statecharts', 'incidents', 'leadership'],
+  'formats',
+  'settings',
+  'base',
+];
+/** `FleetState`, `LedgerEvent`, `DecisionContext` and `Feature` are assembled from the types of all features. */
+const assembledTypes = ['state', 'events', 'decision', 'feature'].map((name) => `src/domain/base/${name}.ts`);
+
+/**
+ * Who may import what, as in ARCHITECTURE.md. The longest prefix that fits a file is its row; a file may always import from
+ * its own folder and, except in examples, from `src/lib`. `npm:x` is a package (`npm:` any), `node:x` a builtin, `type:x` only the types of a package or folder.
+ */
+export const importTable: Readonly<Record<string, readonly string[]>> = {
+  'src/lib/': [],
+  'src/lib/chart-graph.ts': ['type:xstate'],
+  'src/lib/parse/command-line.ts': ['npm:shlex'],
+  ...inOrder('src/domain/', [], domainOrder),
+  ...Object.fromEntries(assembledTypes.map((file) => [file, ['src/domain/base/', 'type:src/domain/']])),
+  'src/files/': ['src/domain/', 'node:'],
+  'actors/': ['src/domain/', 'npm:xstate'],
+  'src/ports.ts': ['src/domain/', 'actors/'],
+  'src/coroutine.ts': ['src/ports.ts'],
+  'src/snapshots/': ['src/ports.ts', 'src/coroutine.ts', 'node:crypto'],
+  // Beside the wire, not below it: a bridge may use the codec, and the codec may call a bridge.
+  'src/compat/': ['src/domain/', 'actors/', 'src/ports.ts', 'src/wire/', 'node:crypto'],
+  'src/wire/': [
+    'src/domain/',
+    'actors/',
+    'src/ports.ts',
+    'src/compat/',
+    'npm:typebox',
+    'npm:msgpackr',
+    'npm:lossless-json',
+    'npm:fastest-levenshtein',
+    'node:buffer',
+    'node:crypto',
+  ],
+  'src/runtime/': belowRuntime,
+  ...inOrder('src/runtime/', belowRuntime, [
+    'election',
+    'leader',
+    ['reads', 'agent'],
+    ['ledger', 'output'],
+    'heartbeats',
+    'messaging',
+  ]),
+  'src/runtime/reads/cron-calendar.ts': ['src/domain/', 'npm:croner'],
+  'src/nats/': [
+    'src/compat/older-permissions.ts',
+    'src/files/',
+    'src/domain/',
+    'src/ports.ts',
+    'src/wire/',
+    ...belowAdapters,
+    'npm:nats',
+    'npm:pino',
+    'node:',
+  ],
+  'src/simulation/': [
+    ...belowSdk,
+    ...belowAdapters,
+    'src/sdk/',
+    'npm:xstate',
+    'type:pino',
+    'node:crypto',
+    'node:worker_threads',
+  ],
+  'src/sdk/': [...belowSdk, 'src/nats/', 'npm:xstate', 'npm:pino', 'node:'],
+  'src/machines/': [...belowSdk, 'src/sdk/', 'npm:xstate', 'node:crypto'],
+  'src/mcp/': [...surface, 'npm:@modelcontextprotocol/server'],
+  'src/http/': [...http, 'src/files/'],
+  // The worker thread loads only what rebuilds historical state.
+  'src/http/past/': [...http, 'src/runtime/reads/past/'],
+  // In a browser: of the project's own it takes types, the pure rules of votes, and what draws the charts when it is built.
+  'src/console/': ['src/lib/', 'src/domain/', 'src/wire/', 'actors/', 'npm:', 'node:'],
+  'src/cli/': command,
+  // These two work below the client: one examines a fleet's internals, and the other imitates a leader.
+  'src/cli/doctor/': anything,
+  'src/cli/try-agent/': anything,
+  'src/index.ts': ['src/', 'actors/'],
+  'examples/': ['src/index.ts', 'src/simulation/index.ts', 'src/machines/index.ts', 'npm:', 'node:'],
+  'bench/': [
+    ...anything,
+    'test/support/browser.ts',
+    'test/support/cluster-servers.ts',
+    'test/support/free-port.ts',
+    'test/support/old-release.ts',
+  ],
+  'test/': [...anything, 'examples/', 'bench/', 'infra/', 'vitest.config.ts'],
+  'infra/': [...anything, 'test/'],
+};
+
+/** Packages that one folder of src owns, so that replacing one is changing one folder. */
+export const packageHomes: Readonly<Record<string, readonly string[]>> = {
+  nats: ['src/nats/'],
+  msgpackr: ['src/wire/'],
+  'lossless-json': ['src/wire/'],
+  typebox: ['src/wire/validation/schema.ts'],
+  fastify: ['src/http/'],
+  '@fastify/cors': ['src/http/'],
+  '@fastify/helmet': ['src/http/'],
+  '@fastify/rate-limit': ['src/http/'],
+  '@fastify/swagger': ['src/http/'],
+  '@fastify/swagger-ui': ['src/http/'],
+  '@fastify/websocket': ['src/http/'],
+  'prom-client': ['src/http/'],
+  '@modelcontextprotocol/server': ['src/mcp/'],
+  commander: ['src/cli/'],
+  yaml: ['src/cli/'],
+  'fastest-levenshtein': ['src/wire/validation/unknown-name.ts'],
+  'string-width': ['src/cli/'],
+  'cli-progress': ['src/cli/'],
+  picocolors: ['src/cli/output/styled.ts'],
+  execa: ['src/cli/'],
+};
