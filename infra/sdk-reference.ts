@@ -25,7 +25,7 @@ const sources = [
   'src/sdk/fleet/failures.ts',
   'src/sdk/fleet/schedules.ts',
   'src/sdk/fleet/lower-version.ts',
-  'src/domain/schedules/schedule.ts',
+  'src/domain/base/request-fields.ts',
   'src/sdk/fleet/statecharts.ts',
   'src/sdk/tasks/task-type.ts',
   ...['define', 'actors', 'instance', 'chart'].map((name) => `src/machines/${name}.ts`),

@@ -5,30 +5,30 @@
 import type { Unavailable } from './ports.ts';
 
 type Ask = (done: (answer: unknown) => void) => void;
-export type Steps<T> = Generator<Ask, T, unknown>;
+export type Coroutine<T> = Generator<Ask, T, unknown>;
 
 /** Aborts the steps that throw it. The message is the reason; an empty message means that nothing is wrong. */
-export class GivenUp extends Error {}
+export class Abandoned extends Error {}
 
 /** Calls `ask`, and resumes with the value passed to its callback. */
-export function* answerTo<T>(ask: (done: (answer: T) => void) => void): Steps<T> {
+export function* answerTo<T>(ask: (done: (answer: T) => void) => void): Coroutine<T> {
   return (yield ask) as T;
 }
 
-/** Returns the outcome, or throws `GivenUp` if it is `unavailable`. */
+/** Returns the outcome, or throws `Abandoned` if it is `unavailable`. */
 export function available<T extends { readonly kind: string; readonly reason?: string }>(
   outcome: T,
 ): Exclude<T, { readonly kind: 'unavailable' }> {
-  if (outcome.kind === 'unavailable') throw new GivenUp(outcome.reason);
+  if (outcome.kind === 'unavailable') throw new Abandoned(outcome.reason);
   return outcome as Exclude<T, { readonly kind: 'unavailable' }>;
 }
 
-/** Runs the steps, turning `GivenUp` into an `unavailable` outcome. */
-export function* attempt<T>(steps: Steps<T>): Steps<T | Unavailable> {
+/** Runs the steps, turning `Abandoned` into an `unavailable` outcome. */
+export function* attempt<T>(steps: Coroutine<T>): Coroutine<T | Unavailable> {
   try {
     return yield* steps;
   } catch (error) {
-    if (!(error instanceof GivenUp)) throw error;
+    if (!(error instanceof Abandoned)) throw error;
     return { kind: 'unavailable', reason: error.message };
   }
 }
@@ -37,10 +37,10 @@ export function* attempt<T>(steps: Steps<T>): Steps<T | Unavailable> {
 export function* inLanes<T>(
   items: IterableIterator<T>,
   lanes: number,
-  step: (item: T) => Steps<void>,
-): Steps<void> {
+  step: (item: T) => Coroutine<void>,
+): Coroutine<void> {
   const errors: unknown[] = [];
-  function* lane(): Steps<void> {
+  function* lane(): Coroutine<void> {
     try {
       for (const item of items) {
         if (errors.length > 0) return;
@@ -61,8 +61,8 @@ export function* inLanes<T>(
   if (errors.length > 0) throw errors[0];
 }
 
-/** Runs the steps and passes their result to `done`. Wrap steps that may throw `GivenUp` in `attempt`. */
-export function run<T>(steps: Steps<T>, done: (result: T) => void): void {
+/** Runs the steps and passes their result to `done`. Wrap steps that may throw `Abandoned` in `attempt`. */
+export function run<T>(steps: Coroutine<T>, done: (result: T) => void): void {
   const goOn = (answer: unknown): void => {
     const step = steps.next(answer);
     if (step.done === true) done(step.value);

@@ -254,7 +254,7 @@ export interface LedgerConnection {
    * Tests whether an append would be stored, using a message that can never be stored, wherever or however late it arrives. `done`
    * receives the reason for failure, or null. Faults that only a real write reveals, such as a full disk, go undetected.
    */
-  rehearse(done: (trouble: string | null) => void): void;
+  rehearse(done: (fault: string | null) => void): void;
   /** Reads one sequence from the stream's leader, never from a replica. */
   readSlot(sequence: number, done: (outcome: EntryOutcome) => void): void;
   /**

@@ -156,7 +156,7 @@ describe('each rule notices a planted violation', () => {
       'the command starts light',
       {
         'src/cli/main.ts': `import { a } from './a.ts';`,
-        'src/cli/a.ts': `import type { B } from './b.ts';\nimport { words } from '../wire/views.ts';`,
+        'src/cli/a.ts': `import type { B } from './b.ts';\nimport { words } from '../wire/views/views.ts';`,
         'src/cli/b.ts': `import { c } from 'xstate';`,
         'src/wire/views/views.ts': `import Type from 'typebox';`,
       },

@@ -3,10 +3,15 @@
  * Delays are never close to zero, and clients do not retry in lockstep.
  */
 
-/** `failures` counts from 1. `chance` is in [0, 1). */
-export function backoffMs(of: { failures: number; baseMs: number; maxMs: number; chance: number }): number {
+/** `failures` counts from 1. `randomness` is in [0, 1). */
+export function backoffMs(of: {
+  failures: number;
+  baseMs: number;
+  maxMs: number;
+  randomness: number;
+}): number {
   const full = Math.min(of.maxMs, of.baseMs * 2 ** Math.min(of.failures - 1, 30));
-  return Math.round(full / 2 + (full / 2) * of.chance);
+  return Math.round(full / 2 + (full / 2) * of.randomness);
 }
 
 /**
@@ -15,15 +20,15 @@ export function backoffMs(of: { failures: number; baseMs: number; maxMs: number;
  */
 const PROMPT_TRIES = 30;
 
-/** The delay before the next try of a possibly long wait. `tries` counts those made. `chance` is drawn only during backoff. */
+/** The delay before the next try of a possibly long wait. `tries` counts those made. `randomness` is drawn only during backoff. */
 export function patienceMs(of: {
   readonly tries: number;
   readonly baseMs: number;
   readonly maxMs: number;
-  readonly chance: () => number;
+  readonly randomness: () => number;
 }): number {
-  const { tries, baseMs, maxMs, chance } = of;
+  const { tries, baseMs, maxMs, randomness } = of;
   if (tries <= PROMPT_TRIES) return baseMs;
   // The + 1 keeps the jittered delay, at least half of the full backoff, from falling below the base.
-  return backoffMs({ failures: tries - PROMPT_TRIES + 1, baseMs, maxMs, chance: chance() });
+  return backoffMs({ failures: tries - PROMPT_TRIES + 1, baseMs, maxMs, randomness: randomness() });
 }

@@ -8,7 +8,7 @@
 /** The largest group for which only a few members are early. */
 const CROWD = 1_000;
 
-/** 0 to `longestMs`. `chance` is in [0, 1). */
-export function staggeredMs({ longestMs, chance }: { longestMs: number; chance: number }): number {
-  return Math.max(0, longestMs * (1 + Math.log(chance) / Math.log(CROWD)));
+/** 0 to `longestMs`. `randomness` is in [0, 1). */
+export function staggeredMs({ longestMs, randomness }: { longestMs: number; randomness: number }): number {
+  return Math.max(0, longestMs * (1 + Math.log(randomness) / Math.log(CROWD)));
 }

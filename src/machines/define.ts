@@ -5,7 +5,7 @@ import { withMachineCode } from '../sdk/tasks/handler-version.ts';
 import type { AnyStateMachine, EventFromLogic, InputFrom, OutputFrom } from 'xstate';
 import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
-import { durableOf } from '../runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../runtime/agent/workflow-attempt.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import type { Handler } from '../sdk/tasks/handler.ts';
 import { extendNamed, type NamedHandle, type NamingType } from '../sdk/tasks/named.ts';
@@ -84,7 +84,7 @@ export function defineMachine<
   const handler: Handler = (task, context) =>
     runInstance(chart, {
       task,
-      durable: withShape(durableOf(context), shape),
+      durable: withShape(workflowOf(context), shape),
       write: context.write,
       log: context.log,
     });

@@ -7,13 +7,13 @@ import { assert } from '../lib/assert.ts';
 import { ConclaveError } from '../domain/base/errors.ts';
 import { given } from '../domain/base/fields.ts';
 import { truncated } from '../lib/cut-text.ts';
-import type { DurableAttempt } from '../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../runtime/agent/workflow-attempt.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
 import { HAND_BACK_MS, NeedsVersion } from '../runtime/agent/versions.ts';
 import { RetryLater } from '../runtime/agent/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/running-task.ts';
 import { received } from '../sdk/tasks/standard-schema.ts';
-import type { Message } from '../wire/messages/workflows.ts';
+import type { MailboxMessage } from '../wire/messages/workflows.ts';
 import type { DurableChart } from './chart.ts';
 import { changesOf, type MachineStep } from './effects.ts';
 import { ActorError, checkedEvent, endEvent, unhandled, type ActorEnd } from './events.ts';
@@ -26,7 +26,7 @@ import { checkKnown, migrated } from './versions.ts';
 export interface InstanceAttempt {
   readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name'>;
   readonly durable: Pick<
-    DurableAttempt,
+    WorkflowAttempt,
     | 'at'
     | 'now'
     | 'saved'
@@ -168,7 +168,7 @@ class Batch implements StepSite {
     return false;
   }
 
-  async #read(stored: StoredMachine, message: Message): Promise<MachineStep> {
+  async #read(stored: StoredMachine, message: MailboxMessage): Promise<MachineStep> {
     assert(message.kind !== 'started', 'a machine has started a task without a parent');
     if (message.kind !== 'sent') return this.#takeEnd(stored, message);
     let event: AnyEventObject;

@@ -3,7 +3,7 @@ import type { AnyEventObject } from 'xstate';
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
 import { isRecord } from '../domain/base/fields.ts';
 import { received } from '../sdk/tasks/standard-schema.ts';
-import type { Message } from '../wire/messages/workflows.ts';
+import type { MailboxMessage } from '../wire/messages/workflows.ts';
 import { workOf } from './actors.ts';
 import type { DurableChart } from './chart.ts';
 import type { StoredActor } from './stored.ts';
@@ -54,7 +54,7 @@ export class ActorError extends Error {
   }
 }
 
-export type ActorEnd = Extract<Message, { readonly kind: 'child' | 'vote' }>;
+export type ActorEnd = Extract<MailboxMessage, { readonly kind: 'child' | 'vote' }>;
 
 /** The event that XState itself would send when this actor ends. */
 export async function endEvent(

@@ -4,7 +4,7 @@ import type { AnyStateMachine } from 'xstate';
 import { SHAPE_BYTES_MAX, type ReportedChart } from '../domain/statecharts/statecharts-model.ts';
 import { chartOf, type ActorDescriber } from '../lib/chart-graph.ts';
 import { utf8Length } from '../lib/utf8-length.ts';
-import type { DurableAttempt } from '../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../runtime/agent/workflow-attempt.ts';
 import { workOf } from './actors.ts';
 import type { InstanceAttempt } from './driver.ts';
 
@@ -24,7 +24,7 @@ export function shapeOf(machine: AnyStateMachine, version: number): Required<Rep
 
 /** The attempt, with the chart added to its reports if the ledger lacks it. */
 export function withShape(
-  durable: DurableAttempt,
+  durable: WorkflowAttempt,
   { shape, ...identity }: Required<ReportedChart>,
 ): InstanceAttempt['durable'] {
   if (durable.charts.includes(identity.digest)) return durable;

@@ -11,7 +11,7 @@ import type { Clock, Subscription, TimerHandle } from '../ports.ts';
 import type { Item } from '../sdk/requests/event-subscription.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { isFinal } from '../sdk/requests/pending-results.ts';
-import { simplyWait } from '../sdk/requests/awaiter.ts';
+import { plainAwait } from '../sdk/requests/awaiter.ts';
 import type { WorkflowView } from '../wire/messages/send.ts';
 import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
 
@@ -35,7 +35,7 @@ const PAUSE_MS_MAX = 15_000;
 /** A longer timer would fire early. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 /** Reads that nobody awaits directly. */
-const background = { timeoutMs: 120_000, wait: simplyWait };
+const background = { timeoutMs: 120_000, wait: plainAwait };
 
 export function storedIn({ saved }: Pick<WorkflowView, 'saved'>): StoredMachine | undefined {
   return saved.find(({ name }) => name === MACHINE)?.value as StoredMachine | undefined;

@@ -67,10 +67,10 @@ export function sendTool(types: Grants['send']): Tool {
       message: 'any JSON, usually an object with a `type`',
     },
     gives: shapeOf(ReceiptSchema, new Map()),
-    run: async ({ ask, keyOf }, { key, ...letter }) => {
-      await checkRecipient(ask, types, letter);
-      await checkReplyAddresses(ask, types, letter.message);
-      return ask('send', { ...letter, idempotencyKey: keyOf(key) }).catch((error: unknown) => {
+    run: async ({ ask, keyOf }, { key, ...outgoing }) => {
+      await checkRecipient(ask, types, outgoing);
+      await checkReplyAddresses(ask, types, outgoing.message);
+      return ask('send', { ...outgoing, idempotencyKey: keyOf(key) }).catch((error: unknown) => {
         if (!(error instanceof ConclaveError) || error.code !== 'NOT_FOUND') throw error;
         throw new ConclaveError(error.code, error.message.replace(/; send with orStart.*/, ''));
       });

@@ -5,7 +5,7 @@ import { numberAt, readOutcome } from './streams/jetstream-api.ts';
 /** `isDuplicated`: a second stream captures the subject, and may be the one that answered. */
 export function appendOutcomeOf(
   outcome: RequestOutcome,
-  append: { readonly stream: string; readonly slot: number; readonly isDuplicated: boolean },
+  append: { readonly stream: string; readonly expected: number; readonly isDuplicated: boolean },
 ): AppendOutcome {
   const answer = readOutcome(outcome);
   switch (answer.kind) {
@@ -19,12 +19,12 @@ export function appendOutcomeOf(
         : { kind: 'unknown', reason: answer.reason };
     case 'answer': {
       const sequence = numberAt(answer.body, 'seq');
-      if (sequence !== append.slot || answer.body['stream'] !== append.stream)
+      if (sequence !== append.expected || answer.body['stream'] !== append.stream)
         return {
           kind: 'unknown',
           reason: `an acknowledgement with an unexpected sequence: ${JSON.stringify(answer.body)}`,
         };
-      // Two streams may have the same domain name, or none. `refused` makes the appender read the slot.
+      // Two streams may have the same domain name, or none. `refused` makes the appender read the entry.
       return append.isDuplicated ? { kind: 'refused' } : { kind: 'stored', sequence };
     }
   }

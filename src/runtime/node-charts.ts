@@ -5,10 +5,10 @@ import { electionMachine } from '../../actors/election.ts';
 import { memberMachine } from '../../actors/member.ts';
 import { charts as compiledCharts } from '../../actors/table.ts';
 import type { Charts } from '../domain/base/transitions.ts';
-import type { Machines } from './election/coordinator.ts';
+import type { ProtocolCharts } from './election/coordinator.ts';
 
 /** Injectable so that a test can remove a transition. */
-export interface NodeCharts extends Machines {
+export interface NodeCharts extends ProtocolCharts {
   readonly agent: typeof agentMachine;
   readonly tables: Charts;
 }

@@ -290,7 +290,7 @@ export class FleetNode {
     return {
       isLeading: this.elector?.isLeading ?? false,
       isStandby: this.elector?.isStandby ?? false,
-      trouble: this.#brokenBy ?? this.elector?.trouble ?? null,
+      fault: this.#brokenBy ?? this.elector?.fault ?? null,
       sequence: this.elector?.replica.state.sequence ?? 0,
       replica: this.elector?.replica.state ?? null,
       ledgerAt: this.elector?.ledgerTime.isAnchored === true ? this.elector.ledgerTime.now() : null,

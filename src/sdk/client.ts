@@ -15,7 +15,7 @@ import { addressOf } from './connect.ts';
 import { DEFAULT_FLEET } from './options/defaults.ts';
 import { readOutput } from './fleet/output.ts';
 import type { ConnectOptions } from './options/options.ts';
-import { simplyWait } from './requests/awaiter.ts';
+import { plainAwait } from './requests/awaiter.ts';
 
 export { lowerInSteps } from './fleet/lower-version.ts';
 export { answered } from '../runtime/messaging/answered.ts';
@@ -59,7 +59,7 @@ export async function openClient(options: ClientOptions, timeoutMs: number): Pro
   const dependencies = { clock: ports.clock, bus: ports.bus, subjects, rejections };
   return {
     caller,
-    output: (id, reading) => readOutput({ dependencies, caller, wait: simplyWait }, id, reading),
+    output: (id, reading) => readOutput({ dependencies, caller, wait: plainAwait }, id, reading),
     close: () => {
       caller.close();
       return ports.close();
@@ -81,7 +81,7 @@ export async function openObserver(options: ClientOptions, role: string): Promis
         ports,
         subjects,
         rejections: readReplica.rejections,
-        trouble: () => readReplica.cutOffBy,
+        fault: () => readReplica.cutOffBy,
         timeoutMs,
         requestWindowMs: settings.requestWindowMs,
       }),

@@ -32,7 +32,7 @@ export async function connectFleet(options: ConnectOptions = {}): Promise<Fleet>
   return new Fleet({ bus, clock: realClock, random: realRandom }, options.fleet ?? DEFAULT_FLEET, {
     ...fleetOptionsOf(options),
     log,
-    trouble: () =>
+    fault: () =>
       bus.lacksJetStream && options.jetstreamDomain === undefined
         ? 'the NATS server has JetStream off, and the ledger is a JetStream stream'
         : (bus.impairment?.message ?? null),

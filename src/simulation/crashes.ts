@@ -3,12 +3,12 @@ import type { LedgerEvent } from '../domain/base/events.ts';
 import { isEnded, type Task } from '../domain/base/state.ts';
 import type { JoinOptions } from '../sdk/options/options.ts';
 import type { SeededRandom } from './engine/random.ts';
-import type { Machine, SimulatedMachines } from './hosts.ts';
+import type { AgentHost, SimulatedHosts } from './hosts.ts';
 import type { SimulatedWorld } from './world.ts';
 
 export interface CrashesOptions {
   readonly world: SimulatedWorld;
-  readonly machines: SimulatedMachines;
+  readonly hosts: SimulatedHosts;
   /** Probability of a crash after each entry that records progress. */
   readonly rate: number;
   readonly join: (options: JoinOptions) => Promise<unknown>;
@@ -46,8 +46,8 @@ export class Crashes {
   }
 
   #strike(fleet: string): void {
-    const { world, machines, join } = this.#options;
-    const victim = this.#choose(machines.inFleet(fleet).filter(({ host }) => host.isAlive));
+    const { world, hosts, join } = this.#options;
+    const victim = this.#choose(hosts.inFleet(fleet).filter(({ host }) => host.isAlive));
     const over = (): void => {
       this.#isUnderWay = false;
     };
@@ -65,7 +65,7 @@ export class Crashes {
   }
 
   /** Chooses nobody while another loss could fail a task: crashes must change no result. */
-  #choose(agents: readonly Machine[]): Machine | undefined {
+  #choose(agents: readonly AgentHost[]): AgentHost | undefined {
     const leader = agents.find(({ node }) => node?.isLeader === true);
     const state = leader?.node?.elector?.replica.state;
     if (state === undefined) return undefined;

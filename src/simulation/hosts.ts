@@ -6,7 +6,7 @@ import type { JoinOptions } from '../sdk/options/options.ts';
 import type { SimulatedHost } from './host.ts';
 import type { SimulatedWorld } from './world.ts';
 
-export interface Machine {
+export interface AgentHost {
   readonly host: SimulatedHost;
   /** Options of the current or most recent agent. */
   readonly options: JoinOptions;
@@ -15,9 +15,9 @@ export interface Machine {
   node: FleetNode | null;
 }
 
-export class SimulatedMachines {
+export class SimulatedHosts {
   readonly #world: SimulatedWorld;
-  readonly #byHost = new Map<string, Machine>();
+  readonly #byHost = new Map<string, AgentHost>();
   /** The host on which each agent id joined most recently. */
   readonly #latest = new Map<string, SimulatedHost>();
 
@@ -63,13 +63,13 @@ export class SimulatedMachines {
     return agent;
   }
 
-  at(hostId: string): Machine {
+  at(hostId: string): AgentHost {
     const machine = this.#byHost.get(hostId);
     if (machine === undefined) throw new Error(`no agent has joined on ${hostId}`);
     return machine;
   }
 
-  inFleet(fleet: string): Machine[] {
+  inFleet(fleet: string): AgentHost[] {
     return [...this.#byHost.values()].filter(({ options }) => (options.fleet ?? DEFAULT_FLEET) === fleet);
   }
 }

@@ -9,7 +9,7 @@ import { supportedFormat } from '../domain/formats/format.ts';
 import { isEnded, isPresent, type Task } from '../domain/base/state.ts';
 import { counted } from '../lib/counted.ts';
 import type { Leader } from '../runtime/leader/leader.ts';
-import type { Machine, SimulatedMachines } from './hosts.ts';
+import type { AgentHost, SimulatedHosts } from './hosts.ts';
 import type { IdlePolicy, SimulatedWorld } from './world.ts';
 
 /** How long nothing but heartbeats and probes must have happened before a skip, in a healthy fleet. Clients poll every second. */
@@ -29,12 +29,12 @@ export class FleetIdlePolicy implements IdlePolicy {
   /** A task has suspended, or a schedule has been set. */
   hasLongWaits = false;
   readonly #world: SimulatedWorld;
-  readonly #machines: SimulatedMachines;
+  readonly #hosts: SimulatedHosts;
 
-  constructor(world: SimulatedWorld, machines: SimulatedMachines, skips: boolean) {
+  constructor(world: SimulatedWorld, hosts: SimulatedHosts, skips: boolean) {
     this.quietMsMin = skips ? QUIET_MS : Infinity;
     this.#world = world;
-    this.#machines = machines;
+    this.#hosts = hosts;
   }
 
   quietMs(): number {
@@ -52,8 +52,8 @@ export class FleetIdlePolicy implements IdlePolicy {
     return [...this.fleets].map((fleet) => this.#describe(fleet)).join('; ');
   }
 
-  #running(fleet: string): Machine[] {
-    return this.#machines.inFleet(fleet).filter(({ host }) => host.isAlive);
+  #running(fleet: string): AgentHost[] {
+    return this.#hosts.inFleet(fleet).filter(({ host }) => host.isAlive);
   }
 
   #leaderOf(fleet: string): Leader | null {
@@ -64,13 +64,13 @@ export class FleetIdlePolicy implements IdlePolicy {
   /** Whether the fleet has one working leader, whose members are exactly the running agents. */
   #isSettled(fleet: string): boolean {
     const leader = this.#leaderOf(fleet);
-    if (leader?.trouble !== null || !leader.committer.isSettled) return false;
+    if (leader?.fault !== null || !leader.committer.isSettled) return false;
     const { state, options } = leader;
     // Preemption and a new format both wait in monotonic time.
     if (options.settings.preemptMargin > 0 || state.format < supportedFormat(options.settings)) return false;
     const members = [...state.members.values()].filter(isPresent);
     const agents = this.#running(fleet);
-    const isMember = ({ node }: Machine): boolean =>
+    const isMember = ({ node }: AgentHost): boolean =>
       node?.worker.isActive === true &&
       members.some(({ incarnation }) => incarnation === node.incarnation) &&
       leader.liveness.stateOf(node.id) !== 'suspect';

@@ -26,7 +26,7 @@ import {
   type ConnectOptions,
   type JoinOptions,
 } from '../sdk/options/options.ts';
-import { simplyWait, type Wait } from '../sdk/requests/awaiter.ts';
+import { plainAwait, type Awaiter } from '../sdk/requests/awaiter.ts';
 import { subjectsOf } from '../wire/subjects.ts';
 import { checkNames, type NamesOf } from '../wire/validation/unknown-name.ts';
 import { CheckedHistory } from './checked-history.ts';
@@ -34,7 +34,7 @@ import { Crashes } from './crashes.ts';
 import { FleetIdlePolicy } from './idle.ts';
 import type { SimulatedHost } from './host.ts';
 import { defaultConstants } from './engine/laws.ts';
-import { SimulatedMachines } from './hosts.ts';
+import { SimulatedHosts } from './hosts.ts';
 import type { StrikeKind } from './nemesis.ts';
 import { trackedHandlers, trackedVote, trackedWhileLeading } from './tracked.ts';
 import { trouble, type TroubleOptions } from './trouble.ts';
@@ -67,7 +67,7 @@ export interface Simulation {
   /** Resolves after `ms` of virtual time, without advancing time itself. For use in handlers. */
   readonly sleep: (ms: number) => Promise<void>;
   /** Lets virtual time pass until the promise settles. For promises that are not SDK calls, such as `agent.ended`. */
-  readonly settled: Wait;
+  readonly settled: Awaiter;
   /**
    * Lets virtual time pass under a nemesis, which crashes, pauses and partitions hosts, restarts the broker, and loses, delays
    * and duplicates messages and appends. Afterwards everything is healed, and crashed agents are restarted with their original
@@ -99,19 +99,19 @@ export function simulateFleet(given: SimulationOptions): Simulation {
   if (typeof rate !== 'number' || !(rate >= 0 && rate <= 1))
     throw invalidField('crashes', 'must be a number from 0 to 1');
   const world = new SimulatedWorld(options);
-  const wait: Wait = (promise) => world.settle(promise, { withinMs: patienceMs });
-  const machines = new SimulatedMachines(world);
-  const idle = new FleetIdlePolicy(world, machines, skipsIdleTime);
+  const wait: Awaiter = (promise) => world.settle(promise, { withinMs: patienceMs });
+  const hosts = new SimulatedHosts(world);
+  const idle = new FleetIdlePolicy(world, hosts, skipsIdleTime);
   world.idlePolicy = idle;
-  const crashes = new Crashes({ world, machines, rate, join: (joining) => join(joining, simplyWait) });
+  const crashes = new Crashes({ world, hosts, rate, join: (joining) => join(joining, plainAwait) });
   const historyOf = checkedHistories(world, (fleet, events) => {
     idle.hasLongWaits ||= events.some(({ type }) => type === 'task.suspended' || type === 'schedule.set');
     crashes.stored(fleet, events);
   });
-  const join = (joining: JoinOptions, waiting: Wait): Promise<Agent> => {
+  const join = (joining: JoinOptions, waiting: Awaiter): Promise<Agent> => {
     historyOf(joining.fleet ?? DEFAULT_FLEET);
     idle.fleets.add(joining.fleet ?? DEFAULT_FLEET);
-    return joinOn({ world, machines, wait: waiting }, joining);
+    return joinOn({ world, hosts, wait: waiting }, joining);
   };
   let clients = 0;
   return {
@@ -122,15 +122,15 @@ export function simulateFleet(given: SimulationOptions): Simulation {
       idle.fleets.add(connecting.fleet ?? DEFAULT_FLEET);
       return connectOn(world.host(`client-${clients}`), connecting, wait);
     },
-    hostOf: (id) => machines.of(id),
-    agentOf: (id) => machines.agentOf(id),
+    hostOf: (id) => hosts.of(id),
+    agentOf: (id) => hosts.agentOf(id),
     pass: (ms) => world.advance(ms),
     sleep: (ms) =>
       new Promise((resolve) => {
         world.after(ms, resolve);
       }),
     settled: wait,
-    trouble: (troubling) => trouble({ world, machines, wait, join }, troubling),
+    trouble: (troubling) => trouble({ world, hosts, wait, join }, troubling),
     report: (fleet = DEFAULT_FLEET) => historyOf(fleet).report,
   };
 }
@@ -151,7 +151,7 @@ function checkedHistories(
   return (fleet) => getOrMake(histories, fleet, () => follow(fleet));
 }
 
-async function connectOn(host: SimulatedHost, options: ConnectOptions, wait: Wait): Promise<Fleet> {
+async function connectOn(host: SimulatedHost, options: ConnectOptions, wait: Awaiter): Promise<Fleet> {
   checkConnect(options, connectNames);
   settingsOf(options.settings);
   const { fleet = DEFAULT_FLEET, inboxPrefix, log = silentLog } = options;
@@ -162,19 +162,19 @@ async function connectOn(host: SimulatedHost, options: ConnectOptions, wait: Wai
 
 interface Site {
   readonly world: SimulatedWorld;
-  readonly machines: SimulatedMachines;
-  readonly wait: Wait;
+  readonly hosts: SimulatedHosts;
+  readonly wait: Awaiter;
 }
 
-async function joinOn({ world, machines, wait }: Site, options: JoinOptions): Promise<Agent> {
+async function joinOn({ world, hosts, wait }: Site, options: JoinOptions): Promise<Agent> {
   checkJoin(options);
   const profile = profileFrom(options);
   const settings = settingsOf(options.settings);
   const { id, fleet = DEFAULT_FLEET, log = silentLog } = options;
-  const host = machines.next(options);
+  const host = hosts.next(options);
   const ports = host.ports(fleet, subjectsOf(fleet).replies(id as AgentId));
   const release = (): Promise<void> => {
-    machines.free(host);
+    hosts.free(host);
     return Promise.resolve();
   };
   const { tasks, vote, whileLeading } = options;
@@ -184,6 +184,6 @@ async function joinOn({ world, machines, wait }: Site, options: JoinOptions): Pr
     ...(vote === undefined ? {} : { vote: trackedVote(world, vote) }),
     whileLeading: whileLeading && trackedWhileLeading(world, host, whileLeading),
   };
-  const onMade = (agent: Agent, node: FleetNode): void => machines.made(host, agent, node);
+  const onMade = (agent: Agent, node: FleetNode): void => hosts.made(host, agent, node);
   return startAgent(tracked, { ports, profile, settings, log, wait, release, onMade });
 }

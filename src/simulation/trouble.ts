@@ -3,11 +3,11 @@ import { DEFAULT_FLEET } from '../sdk/options/defaults.ts';
 import { given } from '../domain/base/fields.ts';
 import type { Agent } from '../sdk/agent/agent.ts';
 import type { JoinOptions } from '../sdk/options/options.ts';
-import { simplyWait, type Wait } from '../sdk/requests/awaiter.ts';
+import { plainAwait, type Awaiter } from '../sdk/requests/awaiter.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
 import type { FaultRates } from './engine/faults.ts';
 import type { SeededRandom } from './engine/random.ts';
-import type { SimulatedMachines } from './hosts.ts';
+import type { SimulatedHosts } from './hosts.ts';
 import { unleash, type Pace, type StrikeKind, type Victims } from './nemesis.ts';
 import type { SimulatedWorld } from './world.ts';
 
@@ -24,9 +24,9 @@ export interface TroubleOptions {
 
 export interface Troubled {
   readonly world: SimulatedWorld;
-  readonly machines: SimulatedMachines;
-  readonly wait: Wait;
-  readonly join: (options: JoinOptions, wait: Wait) => Promise<Agent>;
+  readonly hosts: SimulatedHosts;
+  readonly wait: Awaiter;
+  readonly join: (options: JoinOptions, wait: Awaiter) => Promise<Agent>;
 }
 
 const CONTINUOUS_MS_MAX = 3_600_000;
@@ -35,25 +35,25 @@ const BURST_MS = 30_000;
 
 /** Throws if no agent has joined the fleet, or the join error of an agent that cannot rejoin. */
 export async function trouble(
-  { world, machines, wait, join }: Troubled,
+  { world, hosts, wait, join }: Troubled,
   options: TroubleOptions,
 ): Promise<Partial<Record<StrikeKind, number>>> {
   checkNames(options, { forMs: true, fleet: true, pace: true, rates: true });
   const { forMs, fleet = DEFAULT_FLEET, pace, rates } = options;
-  const hosts = machines.inFleet(fleet).map(({ host }) => host.id);
-  if (hosts.length === 0) throw new Error(`no agent has joined the fleet ${fleet}`);
+  const names = hosts.inFleet(fleet).map(({ host }) => host.id);
+  if (names.length === 0) throw new Error(`no agent has joined the fleet ${fleet}`);
   const strikes: Partial<Record<StrikeKind, number>> = {};
   const back = new Map<string, Promise<Agent>>();
   const victims: Victims = {
     world,
     name: fleet,
     leaderHost: () =>
-      machines.inFleet(fleet).find(({ host, agent }) => host.isAlive && agent?.isLeader === true)?.host.id ??
+      hosts.inFleet(fleet).find(({ host, agent }) => host.isAlive && agent?.isLeader === true)?.host.id ??
       null,
-    isRunning: (hostId) => machines.at(hostId).host.isAlive,
-    kill: (hostId) => machines.at(hostId).host.crash(),
+    isRunning: (hostId) => hosts.at(hostId).host.isAlive,
+    kill: (hostId) => hosts.at(hostId).host.crash(),
     revive: (hostId) => {
-      const joining = join(machines.at(hostId).options, simplyWait);
+      const joining = join(hosts.at(hostId).options, plainAwait);
       // The agent may be killed again before it joins. Only its last join is awaited, below.
       joining.catch(() => undefined);
       back.set(hostId, joining);
@@ -64,10 +64,10 @@ export async function trouble(
   };
   const random = world.random(`trouble/${world.now}`);
   const strike = async (ms: number): Promise<void> => {
-    unleash(victims, { random, untilMs: world.now + ms, hosts, ...given({ pace, rates }), onStrike });
+    unleash(victims, { random, untilMs: world.now + ms, hosts: names, ...given({ pace, rates }), onStrike });
     await world.advance(ms);
     world.heal();
-    for (const hostId of hosts) if (!victims.isRunning(hostId)) victims.revive(hostId);
+    for (const hostId of names) if (!victims.isRunning(hostId)) victims.revive(hostId);
     await wait(Promise.all(back.values()));
   };
   if (pace !== undefined || forMs <= CONTINUOUS_MS_MAX) await strike(forMs);

@@ -1,7 +1,7 @@
 /** A snapshot's manifest: its size, chunk size and hash, as JSON. It is the last part to be stored. */
 import { createHash } from 'node:crypto';
 import type { Clock } from '../ports.ts';
-import type { Steps } from '../coroutine.ts';
+import type { Coroutine } from '../coroutine.ts';
 
 /** Largest snapshot. */
 export const snapshotBytesMax = 256 * 1024 ** 2;
@@ -48,7 +48,7 @@ export function decodeManifest(data: Uint8Array): Manifest | null {
 }
 
 /** SHA-256, hexadecimal. Yields to the event loop between blocks. */
-export function* contentHash(data: Uint8Array, clock: Clock): Steps<string> {
+export function* contentHash(data: Uint8Array, clock: Clock): Coroutine<string> {
   const hash = createHash('sha256');
   for (let at = 0; at < data.length; at += hashedBytes) {
     if (at > 0) yield (done) => clock.setTimeout(() => done(null), 0);

@@ -3,7 +3,7 @@
  * its chunks and its manifest.
  */
 import type { Unavailable } from '../ports.ts';
-import type { Steps } from '../coroutine.ts';
+import type { Coroutine } from '../coroutine.ts';
 
 export interface SnapshotPart {
   readonly name: string;
@@ -23,21 +23,21 @@ export interface StoredPart {
   readonly atMs: number | null;
 }
 
-/** Storage for snapshot parts. A method throws `GivenUp` on a timeout, a closed connection or an unusable reply. */
+/** Storage for snapshot parts. A method throws `Abandoned` on a timeout, a closed connection or an unusable reply. */
 export interface PartStore {
   /** Creates the store if there is none, and verifies it. */
-  prepare?(): Steps<void>;
+  prepare?(): Coroutine<void>;
   /** Lists the parts of one snapshot, or of all. Empty if the store does not exist. */
-  find(name?: string): Steps<PartsFound>;
+  find(name?: string): Coroutine<PartsFound>;
   /** Returns null if the part does not exist. */
-  read(part: SnapshotPart): Steps<StoredPart | null>;
+  read(part: SnapshotPart): Coroutine<StoredPart | null>;
   /** Write-once: fails if the part already exists. */
-  store(part: SnapshotPart, data: Uint8Array): Steps<void>;
+  store(part: SnapshotPart, data: Uint8Array): Coroutine<void>;
   /** Succeeds if there is nothing to remove. */
-  remove(name: string, which: 'manifest' | 'all'): Steps<void>;
+  remove(name: string, which: 'manifest' | 'all'): Coroutine<void>;
   /** Runs steps that use this store. `done` is never called synchronously. */
   run<T extends { readonly kind: string }>(
-    steps: Steps<T>,
+    steps: Coroutine<T>,
     done: (outcome: NoInfer<T> | Unavailable) => void,
   ): void;
 }

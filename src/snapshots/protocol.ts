@@ -16,7 +16,7 @@ import type {
   SaveOutcome,
   Snapshots,
 } from '../ports.ts';
-import { attempt, GivenUp, inLanes, type Steps } from '../coroutine.ts';
+import { attempt, Abandoned, inLanes, type Coroutine } from '../coroutine.ts';
 import { chunkCount, contentHash, encodeManifest, type Manifest } from './manifest.ts';
 import { LANES, sequenceOf, type PartStore } from './parts.ts';
 import { byName, isWhole, leftoversOf, readManifest, surveySnapshots } from './survey.ts';
@@ -73,7 +73,7 @@ export class SnapshotProtocol implements Snapshots {
     this.#store.run(this.#drop(name), done);
   }
 
-  *#save({ sequence, data }: NewSnapshot): Steps<SaveOutcome> {
+  *#save({ sequence, data }: NewSnapshot): Coroutine<SaveOutcome> {
     const { clock, random, bytesMax, chunkBytes } = this.#options;
     if (data.length > bytesMax) return { kind: 'tooLarge', bytesMax };
     const startedAt = clock.now();
@@ -92,7 +92,7 @@ export class SnapshotProtocol implements Snapshots {
     return unshown;
   }
 
-  *#sweep(): Steps<void> {
+  *#sweep(): Coroutine<void> {
     const survey = yield* surveySnapshots(this.#store);
     for (const name of yield* leftoversOf(this.#store, survey)) {
       this.#options.log.warn({ snapshot: name }, 'removing an incomplete snapshot');
@@ -100,13 +100,13 @@ export class SnapshotProtocol implements Snapshots {
     }
   }
 
-  *#writeChunks(transfer: Transfer): Steps<undefined> {
+  *#writeChunks(transfer: Transfer): Coroutine<undefined> {
     const { name, startedAt } = transfer;
     yield* this.#eachChunk(transfer, (chunk, bytes) => this.#store.store({ name, chunk }, bytes));
     this.#giveUpIfLate(startedAt);
   }
 
-  *#dropUnseen(name: string): Steps<void> {
+  *#dropUnseen(name: string): Coroutine<void> {
     const dropped = yield* attempt(this.#drop(name));
     if (dropped.kind === 'dropped') return;
     this.#options.log.warn(
@@ -116,19 +116,19 @@ export class SnapshotProtocol implements Snapshots {
   }
 
   /** Stores the manifest. Others may rely on the snapshot from then on, so it is not dropped even if this step fails. */
-  *#show(name: string, manifest: Manifest): Steps<undefined> {
+  *#show(name: string, manifest: Manifest): Coroutine<undefined> {
     yield* this.#store.store({ name, chunk: null }, encodeManifest(manifest));
     const { parts } = yield* this.#store.find(name);
     if (!byName(parts).some((held) => isWhole(held, manifest)))
-      throw new GivenUp('parts of it were removed while it was being saved');
+      throw new Abandoned('parts of it were removed while it was being saved');
   }
 
-  *#list(): Steps<ListOutcome> {
+  *#list(): Coroutine<ListOutcome> {
     const { complete } = yield* surveySnapshots(this.#store);
     return { kind: 'snapshots', snapshots: complete };
   }
 
-  *#load(name: string): Steps<LoadOutcome> {
+  *#load(name: string): Coroutine<LoadOutcome> {
     if (sequenceOf(name) === null) return { kind: 'missing' };
     const read = yield* readManifest(this.#store, name);
     if (read.kind !== 'manifest') return read;
@@ -148,14 +148,14 @@ export class SnapshotProtocol implements Snapshots {
     return { kind: 'corrupt', reason: 'its contents do not match its hash' };
   }
 
-  *#readChunk(name: string, chunk: number, into: Uint8Array): Steps<void> {
+  *#readChunk(name: string, chunk: number, into: Uint8Array): Coroutine<void> {
     const read = yield* this.#store.read({ name, chunk });
     if (read === null) throw new BadChunk(`its chunk ${chunk} is gone`);
     if (read.data.length !== into.length) throw new BadChunk(`its chunk ${chunk} has the wrong length`);
     into.set(read.data);
   }
 
-  *#drop(name: string): Steps<DropOutcome> {
+  *#drop(name: string): Coroutine<DropOutcome> {
     if (sequenceOf(name) === null) return { kind: 'dropped' };
     yield* this.#store.remove(name, 'manifest');
     yield* this.#store.remove(name, 'all');
@@ -163,7 +163,10 @@ export class SnapshotProtocol implements Snapshots {
   }
 
   /** Calls `step` with each chunk's index and its slice of the data. */
-  #eachChunk(transfer: Transfer, step: (chunk: number, bytes: Uint8Array) => Steps<void>): Steps<void> {
+  #eachChunk(
+    transfer: Transfer,
+    step: (chunk: number, bytes: Uint8Array) => Coroutine<void>,
+  ): Coroutine<void> {
     const { data, manifest, startedAt } = transfer;
     return inLanes(Array(chunkCount(manifest)).keys(), LANES, (chunk) => {
       this.#giveUpIfLate(startedAt);
@@ -173,6 +176,6 @@ export class SnapshotProtocol implements Snapshots {
 
   #giveUpIfLate(startedAt: number | null): void {
     if (startedAt === null || this.#options.clock.now() - startedAt < TIMEOUT_MS) return;
-    throw new GivenUp(`not done within ${TIMEOUT_MS} ms`);
+    throw new Abandoned(`not done within ${TIMEOUT_MS} ms`);
   }
 }

@@ -6,7 +6,7 @@
  * - An incomplete snapshot is removed only if no writer can still be working on it, or two newer complete ones exist.
  */
 import type { LoadOutcome, StoredSnapshot } from '../ports.ts';
-import { attempt, inLanes, type Steps } from '../coroutine.ts';
+import { attempt, inLanes, type Coroutine } from '../coroutine.ts';
 import { chunkCount, decodeManifest, type Manifest } from './manifest.ts';
 import { LANES, sequenceOf, type PartStore, type SnapshotPart } from './parts.ts';
 
@@ -37,7 +37,7 @@ type ManifestRead =
   | { readonly kind: 'manifest'; readonly manifest: Manifest }
   | Extract<LoadOutcome, { kind: 'missing' | 'corrupt' }>;
 
-export function* readManifest(store: PartStore, name: string): Steps<ManifestRead> {
+export function* readManifest(store: PartStore, name: string): Coroutine<ManifestRead> {
   const read = yield* store.read({ name, chunk: null });
   if (read === null) return { kind: 'missing' };
   const manifest = decodeManifest(read.data);
@@ -60,7 +60,7 @@ export function isWhole(held: Held, manifest: Manifest): boolean {
   return held.hasManifest && held.chunks === count && held.lastChunk === count - 1;
 }
 
-export function* surveySnapshots(store: PartStore): Steps<Survey> {
+export function* surveySnapshots(store: PartStore): Coroutine<Survey> {
   const { parts, nowMs } = yield* store.find();
   const complete: StoredSnapshot[] = [];
   const incomplete: Held[] = [];
@@ -78,7 +78,7 @@ export function* surveySnapshots(store: PartStore): Steps<Survey> {
 }
 
 /** The names of the snapshots that may be removed. Without the broker's timestamps, none is removed for its age. */
-export function* leftoversOf(store: PartStore, { complete, incomplete, nowMs }: Survey): Steps<string[]> {
+export function* leftoversOf(store: PartStore, { complete, incomplete, nowMs }: Survey): Coroutine<string[]> {
   const secondNewest = complete.at(-2)?.sequence ?? 0;
   const isUseless = ({ name }: Held): boolean => (sequenceOf(name) ?? 0) < secondNewest;
   const leftovers = incomplete.filter(isUseless).slice(0, LEFTOVERS_MAX);
@@ -87,7 +87,7 @@ export function* leftoversOf(store: PartStore, { complete, incomplete, nowMs }: 
   return leftovers.map(({ name }) => name);
 }
 
-function* isOld(store: PartStore, held: Held, nowMs: number | null): Steps<boolean> {
+function* isOld(store: PartStore, held: Held, nowMs: number | null): Coroutine<boolean> {
   const newest = yield* store.read({ name: held.name, chunk: held.hasManifest ? null : held.lastChunk });
   const atMs = newest?.atMs ?? null;
   return atMs !== null && nowMs !== null && nowMs - atMs > LEFTOVER_MS;

@@ -99,8 +99,8 @@ export function subjectsOf(fleet: string, { arePrefixesPinned = false }: Subject
      */
     callerOf: ({ replyTo, headers }: Pick<Incoming, 'replyTo' | 'headers'>): string | null => {
       const [, role = 'http', token] = pinned.exec(replyTo ?? '') ?? [];
-      const said = headers[callerHeader];
-      const named = role === 'http' && said !== undefined ? personIn(said) : null;
+      const header = headers[callerHeader];
+      const named = role === 'http' && header !== undefined ? personIn(header) : null;
       return named ?? (token === undefined ? null : personIn(token));
     },
   };

@@ -4,7 +4,7 @@ import { getDefaultEnvironment, StdioClientTransport } from '@modelcontextprotoc
 import { createRequire } from 'node:module';
 import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../../src/index.ts';
-import { durableOf } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../../src/runtime/agent/workflow-attempt.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { withServer } from '../support/nats-server.ts';
 import { oldRelease } from '../support/old-release.ts';
@@ -17,7 +17,7 @@ test.skipIf(release === null)('they read and await a suspended task, and are not
   const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
   const address = { servers: server().url, log: silentLog };
   const listen: current.Handler = (_, context) => {
-    const attempt = durableOf(context);
+    const attempt = workflowOf(context);
     const children = [{ key: 'k', task: { type: 'plain', name: 'child' } }];
     if (attempt.messages.length > 0) return attempt.messages[0];
     return attempt.suspend({ children }, { messages: ['go'], children: 'none' });

@@ -10,7 +10,7 @@ import {
   type NatsSnapshotsOptions,
 } from '../../src/nats/ledger/snapshot-parts.ts';
 import { leftoversOf, surveySnapshots } from '../../src/snapshots/survey.ts';
-import { attempt, run, type Steps } from '../../src/coroutine.ts';
+import { attempt, run, type Coroutine } from '../../src/coroutine.ts';
 import { hashOf } from '../../src/wire/encoding/entry.ts';
 import { binary, withServer } from '../support/nats-server.ts';
 import { startRawServer } from '../support/raw-server.ts';
@@ -44,7 +44,7 @@ async function storeBehind(before: (subject: string) => Promise<void>): Promise<
 
 const partStore = async () => new SnapshotParts(await optionsBehind(() => Promise.resolve()));
 
-const outcomeOf = <T>(steps: Steps<T>) =>
+const outcomeOf = <T>(steps: Coroutine<T>) =>
   new Promise<T | Unavailable>((resolve) => run(attempt(steps), resolve));
 
 async function optionsBehind(before: (subject: string) => Promise<void>): Promise<NatsSnapshotsOptions> {

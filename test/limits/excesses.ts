@@ -3,7 +3,7 @@ import { enqueueActions, setup } from 'xstate';
 import type { ErrorCode } from '../../src/domain/base/errors.ts';
 import type { Fleet, Handler, JoinOptions } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
-import { durableOf, type DurableAttempt } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf, type WorkflowAttempt } from '../../src/runtime/agent/workflow-attempt.ts';
 
 export interface Scene {
   readonly fleet: Fleet;
@@ -46,8 +46,8 @@ const handler =
     failureOf(scene, { run: (_, context) => run(context, scene.times) });
 
 /** For limits that the steps never reach, but other agents can. */
-const primitive = (run: (attempt: DurableAttempt, times: number) => unknown) =>
-  handler((context, times) => run(durableOf(context), times));
+const primitive = (run: (attempt: WorkflowAttempt, times: number) => unknown) =>
+  handler((context, times) => run(workflowOf(context), times));
 
 type Enqueue = Parameters<Parameters<typeof enqueueActions>[0]>[0]['enqueue'];
 

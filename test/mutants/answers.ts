@@ -19,7 +19,7 @@ export const answers: readonly Mutant[] = [
     file: 'src/runtime/leader/committer.ts',
     find: 'const data = encodeEntry(entry);',
     replace: `const data = encodeEntry(entry);
-    this.#options.onCommitted(entry, this.#slot);`,
+    this.#options.onCommitted(entry, this.#sequence);`,
     tests: seeds,
   },
   {

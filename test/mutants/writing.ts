@@ -9,7 +9,7 @@ const noAnswer = `        this.#reopen();
     }
   }
 
-  /** Reads the slot`;
+  /** Reads the sequence`;
 const unanswered = fleet(
   'a leader whose appends are not answered resigns, and what lands later changes nothing',
 );
@@ -25,10 +25,10 @@ export const writing: readonly Mutant[] = [
     breaksAlso: [1, 2],
     breaks: 'a candidate leads as soon as it has sent its term-start',
     file: 'src/runtime/election/coordinator.ts',
-    find: 'this.#appender.write(data, slot, (outcome: WriteOutcome) => {',
-    replace: `this.#options.replica.receive(slot, data);
+    find: 'this.#appender.write(data, sequence, (outcome: WriteOutcome) => {',
+    replace: `this.#options.replica.receive(sequence, data);
     clock.setTimeout(() => this.#actor.send({ type: 'append.committed' }), 0);
-    this.#appender.write(data, slot, (outcome: WriteOutcome) => {`,
+    this.#appender.write(data, sequence, (outcome: WriteOutcome) => {`,
     tests: seeds,
   },
   {
@@ -46,7 +46,7 @@ export const writing: readonly Mutant[] = [
     breaks: 'whoever reads its own id in a term-start leads, acknowledged or not',
     file: 'src/runtime/election/coordinator.ts',
     find: `    this.#options.replica.pause();
-    const slot = state.sequence + 1;`,
+    const sequence = state.sequence + 1;`,
     replace: `    const { term } = state;
     const read = (): void => {
       if (state.term > term && state.leader?.id === id) {
@@ -55,7 +55,7 @@ export const writing: readonly Mutant[] = [
       } else if (this.isClaiming) clock.setTimeout(read, 10);
     };
     clock.setTimeout(read, 10);
-    const slot = state.sequence + 1;`,
+    const sequence = state.sequence + 1;`,
     tests: of(
       'simulation/claims',
       'whoever reads its own id in a term-start that another process wrote does not lead that term',
@@ -126,7 +126,7 @@ export const writing: readonly Mutant[] = [
     find: "this.#finish(sameBytes(outcome.data, write.data) ? 'committed' : 'foreign');",
     replace: `if (sameBytes(outcome.data, write.data)) this.#finish('committed');
         else {
-          this.#write = { ...write, slot: write.slot + 1 };
+          this.#write = { ...write, sequence: write.sequence + 1 };
           this.#send();
         }`,
     tests: seeds,
@@ -254,7 +254,7 @@ export const writing: readonly Mutant[] = [
     find: noAnswer,
     replace: noAnswer.replace(
       '        this.#reopen();\n',
-      `        this.#write = { ...write, slot: write.slot + 1 };
+      `        this.#write = { ...write, sequence: write.sequence + 1 };
         this.#reopen();
 `,
     ),

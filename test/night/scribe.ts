@@ -288,7 +288,7 @@ export class Scribe {
       state,
       settings,
       at: Math.max(at, state.at),
-      chance: () => this.#random.next(),
+      randomness: () => this.#random.next(),
       healthOf: () => 1,
       announcedFormat: () => FORMAT_LATEST,
       calendar: cronCalendar,

@@ -1,13 +1,13 @@
 /** Graceful cancellation and the descendants of ended tasks, with handlers that use the primitive under steps directly. */
 import { describe, expect, test } from 'vitest';
 import { DoNotRetry, RetryLater, type Handler } from '../../src/index.ts';
-import { durableOf, type DurableAttempt } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf, type WorkflowAttempt } from '../../src/runtime/agent/workflow-attempt.ts';
 import { counter, HOUR, idle, MINUTE, parent, SECOND } from './support/waiters.ts';
 import { waitingFleet, type Waiter } from './support/waiting-fleet.ts';
 
 const never = (): Promise<never> => new Promise(() => undefined);
 
-function cancellationOf(attempt: DurableAttempt): Promise<void> {
+function cancellationOf(attempt: WorkflowAttempt): Promise<void> {
   return new Promise((resolve) => {
     if (attempt.cancellation === null) attempt.onCancellation = resolve;
     else resolve();
@@ -98,7 +98,7 @@ describe('cleanup', () => {
   test('a running attempt cleans up although its leader dies after the cancellation', async () => {
     const { fleet, pass, joinFleet, hostOf, killLeader } = await waitingFleet({}, { ids: ['ada', 'bo'] });
     const job: Handler = async (_, context) => {
-      const attempt = durableOf(context);
+      const attempt = workflowOf(context);
       await attempt.commit({ cleanupMs: HOUR });
       await cancellationOf(attempt);
     };
@@ -154,7 +154,7 @@ describe('cleanup', () => {
     ['running', 'deadline'],
     ['running', 'force'],
   ])('a %s cleanup is ended by the %s', async (status, end) => {
-    const attempts: DurableAttempt[] = [];
+    const attempts: WorkflowAttempt[] = [];
     const { fleet, pass } = await waitingFleet({
       job: (attempt) => {
         attempts.push(attempt);

@@ -460,7 +460,7 @@ test('a candidacy of a term that is over is not heard', () => {
     id: agent('b'),
     incarnation: life('b-1'),
     log: silentLog,
-    onSaid: (_, from) => heard.push(from),
+    onMessage: (_, from) => heard.push(from),
   });
   electionMessages.open();
   const stands = (id: string, term: number): void =>

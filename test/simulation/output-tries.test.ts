@@ -1,7 +1,7 @@
 /** Output of steps that run side by side, written against the primitive under steps: which pieces are withdrawn, and which repeated. */
 import { describe, expect, test } from 'vitest';
 import type { Handler, OutputPiece, TaskHandle } from '../../src/index.ts';
-import { durableOf, type DurableAttempt } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf, type WorkflowAttempt } from '../../src/runtime/agent/workflow-attempt.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 import { sample } from '../support/sample.ts';
@@ -17,7 +17,7 @@ interface Try {
 
 interface Tools {
   readonly attempt: number;
-  readonly durable: DurableAttempt;
+  readonly durable: WorkflowAttempt;
   readonly write: (value: unknown) => void;
   readonly begin: (name: string) => Try;
   readonly pause: (ms: number) => Promise<void>;
@@ -27,7 +27,7 @@ interface Tools {
 async function start(run: (tools: Tools) => unknown, seed = 1) {
   const simulation = simulateFleet({ seed });
   const work: Handler = ({ attempt }, context) => {
-    const durable = durableOf(context);
+    const durable = workflowOf(context);
     let current: object | null = null;
     durable.writer = () => current;
     const begin = (name: string): Try => {

@@ -2,7 +2,7 @@
 import * as openTelemetry from '@opentelemetry/api';
 import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { durableOf } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../../src/runtime/agent/workflow-attempt.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 
 const provider = new NodeTracerProvider();
@@ -67,7 +67,9 @@ test('a task that a message starts has the trace of the task that sent it', asyn
     id: 'ada',
     tasks: {
       sender: (_, handling) =>
-        durableOf(handling).commit({ sends: [{ to: { type: 'look', name: 'a' }, message: 1, orStart: {} }] }),
+        workflowOf(handling).commit({
+          sends: [{ to: { type: 'look', name: 'a' }, message: 1, orStart: {} }],
+        }),
       look: ({ traceparent, tracestate }) => ({ traceparent, tracestate }),
     },
   });

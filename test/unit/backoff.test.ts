@@ -7,7 +7,7 @@ const given = fc.record({
   failures: fc.integer({ min: 1, max: 2_000 }),
   baseMs: fc.integer({ min: 1, max: 10_000 }),
   maxMs: fc.integer({ min: 10_000, max: 1_000_000 }),
-  chance: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
+  randomness: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
 });
 
 it.each([
@@ -19,8 +19,8 @@ it.each([
   [8, 0, 30_000],
   [1_000, 0, 30_000],
   [1_000, 0.999_999, 60_000],
-])('after failure %d with chance %d: %d ms', (failures, chance, ms) => {
-  expect(backoffMs({ failures, baseMs: 500, maxMs: 60_000, chance })).toBe(ms);
+])('after failure %d with chance %d: %d ms', (failures, randomness, ms) => {
+  expect(backoffMs({ failures, baseMs: 500, maxMs: 60_000, randomness })).toBe(ms);
 });
 
 it('stays between half of the full delay and all of it', () => {
@@ -39,20 +39,20 @@ it('never shrinks with another failure, nor with a higher draw', () => {
   fc.assert(
     fc.property(given, (of) => {
       expect(backoffMs({ ...of, failures: of.failures + 1 })).toBeGreaterThanOrEqual(backoffMs(of));
-      expect(backoffMs(of)).toBeGreaterThanOrEqual(backoffMs({ ...of, chance: 0 }));
+      expect(backoffMs(of)).toBeGreaterThanOrEqual(backoffMs({ ...of, randomness: 0 }));
     }),
   );
 });
 
 it('spreads clients over half of the delay', () => {
   const of = { failures: 5, baseMs: 500, maxMs: 60_000 };
-  const all = Array.from({ length: 100 }, (_, i) => backoffMs({ ...of, chance: i / 100 }));
+  const all = Array.from({ length: 100 }, (_, i) => backoffMs({ ...of, randomness: i / 100 }));
   expect(new Set(all).size).toBe(100);
 });
 
 it('lets who waits for long ask at first as often as ever, then more and more rarely, up to a bound', () => {
   const waits = Array.from({ length: 50 }, (_, i) =>
-    patienceMs({ tries: i + 1, baseMs: 200, maxMs: 2_000, chance: () => 0.5 }),
+    patienceMs({ tries: i + 1, baseMs: 200, maxMs: 2_000, randomness: () => 0.5 }),
   );
   expect(waits.slice(29, 34)).toEqual([200, 300, 600, 1_200, 1_500]);
   expect(waits.at(-1)).toBe(1_500);

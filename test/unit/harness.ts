@@ -72,7 +72,7 @@ export class Harness implements DecisionContext {
   readonly state: FleetState = emptyState();
   readonly settings: Settings;
   readonly health = new Map<string, number>();
-  readonly chance: () => number;
+  readonly randomness: () => number;
   /** Every entry so far; the last one may still be open. */
   readonly entries: Entry[] = [];
   at = 1_750_000_000_000;
@@ -86,7 +86,7 @@ export class Harness implements DecisionContext {
       ...derivedSettings({ ...defaultSettings, ...settings }),
       ...settings,
     };
-    this.chance = cycle(chances);
+    this.randomness = cycle(chances);
     this.lead();
   }
 

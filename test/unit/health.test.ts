@@ -5,7 +5,7 @@ import { fleetHealth, type HealthFacts, type Unmet } from '../../src/domain/heal
 import { profileOf } from './harness.ts';
 
 const fine: HealthFacts = {
-  trouble: null,
+  fault: null,
   hasLeader: true,
   known: 4,
   alive: 4,
@@ -28,7 +28,7 @@ const cases: [string, Partial<HealthFacts>, string, string[]][] = [
   ['nobody leads', { hasLeader: false }, 'unhealthy', ['nobody leads']],
   [
     'the cause of it all is known',
-    { trouble: 'no connection', hasLeader: false, suspects: ['agent_3'], alive: 3 },
+    { fault: 'no connection', hasLeader: false, suspects: ['agent_3'], alive: 3 },
     'unhealthy',
     ['no connection', 'nobody leads', 'agent_3 is suspect'],
   ],

@@ -7,7 +7,7 @@ import { validatorFor } from '../../src/wire/validation/validator.ts';
 import { BallotSchema } from '../../src/wire/messages/votes.ts';
 import { HeartbeatSchema, DirectivesSchema } from '../../src/wire/messages/heartbeats.ts';
 import { InboxReplySchema, InboxSchema, ReportSchema } from '../../src/wire/messages/work.ts';
-import { DurableInputSchema, FetchReplySchema, FetchSchema } from '../../src/wire/messages/workflows.ts';
+import { WorkflowInputSchema, FetchReplySchema, FetchSchema } from '../../src/wire/messages/workflows.ts';
 import { JoinSchema } from '../../src/wire/messages/members.ts';
 import type { TSchema } from '../../src/wire/validation/schema.ts';
 import { blocksByHeading, tableRows, textOf } from '../support/docs.ts';
@@ -24,7 +24,7 @@ const examples: Readonly<Record<string, readonly (TSchema | 'error')[]>> = {
   Vote: [BallotSchema],
   '5. When you are refused': [ProblemSchema],
   '6. Leave': [JoinSchema, JoinSchema],
-  'Tasks that wait': [ReportSchema, DurableInputSchema, FetchSchema, FetchReplySchema, ReportReplySchema],
+  'Tasks that wait': [ReportSchema, WorkflowInputSchema, FetchSchema, FetchReplySchema, ReportReplySchema],
   Errors: [ProblemSchema, 'error'],
 };
 

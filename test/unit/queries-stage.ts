@@ -35,7 +35,7 @@ export class QueriesStage {
       now: () => this.now,
       ledgerNow: () => this.fleet.at,
       hasLeader: () => this.hasLeader,
-      trouble: () => null,
+      fault: () => null,
       broker: () => this.broker,
     });
   }

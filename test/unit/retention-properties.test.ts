@@ -132,7 +132,7 @@ function queriesOf(fleet: Harness): Queries {
     now: () => 0,
     ledgerNow: () => fleet.at,
     hasLeader: () => true,
-    trouble: () => null,
+    fault: () => null,
     broker: () => null,
   });
   queries.prepare();

@@ -100,12 +100,12 @@ describe('ended tasks', () => {
     const fleet = fleetOf({ endedTasksMax: 1 });
     done(fleet, 9);
     const said: unknown[] = [];
-    const { state, settings, chance, emit } = fleet;
+    const { state, settings, randomness, emit } = fleet;
     const healthOf = (): number => 1;
     const mayBreak = (bytes?: number): void => {
       said.push([bytes, fleet.events('tasks.dropped').length]);
     };
-    decideTasksDrop({ state, settings, at: fleet.at, chance, emit, healthOf, mayBreak });
+    decideTasksDrop({ state, settings, at: fleet.at, randomness, emit, healthOf, mayBreak });
     expect(said).toEqual([[8 * 32, 0]]);
   });
 

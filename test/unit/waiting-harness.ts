@@ -6,7 +6,7 @@ import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
 import { noChanges, type ChildRequest, type TaskChanges } from '../../src/domain/reports/changes.ts';
 import { decideFollowUps } from '../../src/domain/tasks/decide-follow-ups.ts';
-import { decideSend, type Address, type Letter } from '../../src/domain/tasks/decide-send.ts';
+import { decideSend, type Address, type OutgoingMessage } from '../../src/domain/tasks/decide-send.ts';
 import type { StoredMessage } from '../../src/domain/workflows/workflow-state.ts';
 import type { WakeCondition } from '../../src/domain/workflows/workflows-model.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';
@@ -55,7 +55,7 @@ export class WaitingHarness extends Harness {
     );
   }
 
-  send(to: TaskId | Address, letter: Partial<Letter> = {}, key = `send-${this.#sends++}`) {
+  send(to: TaskId | Address, letter: Partial<OutgoingMessage> = {}, key = `send-${this.#sends++}`) {
     const address = typeof to === 'string' ? { id: to } : to;
     return decideSend(this, { key, digest: 'body' }, [
       { to: address, type: null, data: 'data', start: null, ...letter },

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { TaskSpec } from '../../src/domain/base/events.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';
 import { firstTask, nextBucket, Queues } from '../../src/domain/placement/queues.ts';
-import { goesFirst, signatureOf, type Waiting } from '../../src/domain/placement/pending-task.ts';
+import { goesFirst, signatureOf, type PendingTask } from '../../src/domain/placement/pending-task.ts';
 
 const waiting = (ordinal: number, given: Partial<TaskSpec> = {}, status = 'pending') => ({
   spec: {
@@ -41,7 +41,7 @@ it('a queue gives its tasks by priority, then age, and skips what waits no more'
         task.status = 'cancelled';
         index.remove(task);
       }
-      const order: Waiting[] = [];
+      const order: PendingTask[] = [];
       for (let bucket = nextBucket(queue); bucket !== undefined; bucket = nextBucket(queue)) {
         order.push(firstTask(bucket));
         index.take(bucket, () => undefined);

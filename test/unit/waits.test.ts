@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { TaskId } from '../../src/domain/base/ids.ts';
 import type { Incoming } from '../../src/ports.ts';
-import { Waits } from '../../src/runtime/leader/dispatch/outcome-polls.ts';
+import { OutcomePolls } from '../../src/runtime/leader/dispatch/outcome-polls.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 import { Harness } from './harness.ts';
 
@@ -17,7 +17,7 @@ function scene() {
     answers.push([subject, ...(value as { outcomes: { id: string }[] }).outcomes.map(({ id }) => id)]);
   };
   const { clock } = world.host('leader').ports('default');
-  const waits = new Waits({
+  const waits = new OutcomePolls({
     retention: { awaited: { delivered: () => undefined } },
     clock,
     state: fleet.state,

@@ -3,7 +3,7 @@ import { getEventListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { defineTask, type WorkflowHandler } from '../../src/index.ts';
-import { durableOf } from '../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../../src/runtime/agent/workflow-attempt.ts';
 import { DAY, HOUR, MINUTE, stage } from '../simulation/support/workflow-stage.ts';
 
 describe('a race', () => {
@@ -157,7 +157,7 @@ test('a call saves the outcomes of a round before it submits the next', async ()
     {
       child: () => 1,
       work: async (_, context) => {
-        unread.push(durableOf(context).messages.length);
+        unread.push(workflowOf(context).messages.length);
         const tasks = Array.from({ length: 1_001 }, () => ({ type: 'child' }));
         return (await context.call('all', tasks)).length;
       },
@@ -181,7 +181,7 @@ describe('beside a call that has nearly all children open that a task may have',
         const quick = sleep('first', 1).then(() => call('quick', tasks(5, 'quick')));
         await Promise.race([call('slow', tasks(999, 'unserved')), quick]);
         await sleep('again', 1);
-        return [...durableOf(context).saved.keys()].sort();
+        return [...workflowOf(context).saved.keys()].sort();
       },
     });
     expect((await outcome('work')).result).toEqual(['again', 'first', 'quick', 'slow']);

@@ -172,11 +172,11 @@ async function submitFile(
 
 /** Prints why the task is waiting, once for each waiting status, since it may wait indefinitely. */
 function explainWaiting(fleet: Fleet, id: string, fleetName: string): NodeJS.Timeout {
-  let said: string | null = null;
+  let shown: string | null = null;
   const explain = async (): Promise<void> => {
     const { status, text } = await fleet.explain(id);
-    if (!waiting.has(status) || status === said) return;
-    said = status;
+    if (!waiting.has(status) || status === shown) return;
+    shown = status;
     remark(`the task ${withFleetOption(text, fleetName)}`);
   };
   // Ignore errors: the wait for the outcome reports them.

@@ -109,6 +109,6 @@ function withoutSeries(messages: readonly ShownMessage[]): readonly ShownMessage
 
 function lineOf({ at, from, what, value }: ShownMessage): string {
   const seconds = (at / 1_000).toFixed(3).padStart(8);
-  const said = clipped(JSON.stringify(value), WIDTH);
-  return `    ${seconds}  ${from === 'agent' ? '←' : '→'} ${what}  ${said}`;
+  const json = clipped(JSON.stringify(value), WIDTH);
+  return `    ${seconds}  ${from === 'agent' ? '←' : '→'} ${what}  ${json}`;
 }

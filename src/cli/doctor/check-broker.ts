@@ -108,19 +108,19 @@ const syncAdvice =
 /** Only the system account can query the fsync policy, and it cannot hold a ledger. Use the configured value, or the leader's. */
 export function checkSync({ status }: Diagnostics, asserted: ConnectOptions['fsync']): Finding {
   const check = 'fsync';
-  const said = 'value' in status ? status.value.durability : null;
+  const reported = 'value' in status ? status.value.durability : null;
   if (asserted !== undefined) return syncFinding(asserted, 'as the configuration asserts');
-  if (said === null || said.fsync === 'unknown')
+  if (reported === null || reported.fsync === 'unknown')
     return unknown(
       check,
       'the server does not tell clients how often it syncs to disk',
       `${syncAdvice}; check that \`/varz\` on its monitoring port shows \`sync_always\`, then set the key \`fsync\``,
     );
   const by =
-    said.fsyncSource === 'started'
+    reported.fsyncSource === 'started'
       ? 'according to the agents that started the server'
       : 'according to the configuration of the agents';
-  return syncFinding(said.fsync, by);
+  return syncFinding(reported.fsync, by);
 }
 
 function syncFinding(policy: Fsync['policy'], by: string): Finding {
@@ -181,8 +181,8 @@ interface ServerTime {
 }
 
 function serverTime({ ledgerStream, user, wallAt }: Diagnostics): ServerTime | null {
-  const said = timeIn(user, 'server', 'time');
-  if (said !== null) return { serverMs: said, wallAt: wallAt.user };
+  const reported = timeIn(user, 'server', 'time');
+  if (reported !== null) return { serverMs: reported, wallAt: wallAt.user };
   const stamped = timeIn(ledgerStream, null, 'ts');
   return stamped === null ? null : { serverMs: stamped, wallAt: wallAt.ledgerStream };
 }

@@ -29,8 +29,8 @@ export function checkLeader(diagnostics: Diagnostics): Finding {
   }
   const { value: view } = status;
   const found = `fleet ${subjects.fleet} has no leader`;
-  const trouble = view.hasLeader ? null : faultIn(view);
-  if (trouble !== null) return error('leader', `${found}: ${trouble}`, LEDGER_REMEDY);
+  const fault = view.hasLeader ? null : faultIn(view);
+  if (fault !== null) return error('leader', `${found}: ${fault}`, LEDGER_REMEDY);
   if (!view.hasLeader) return error('leader', found, start);
   return ok('leader', `${view.leader ?? ''}, term ${view.term}, for ${duration(view.sinceMs ?? 0)}`);
 }

@@ -55,10 +55,10 @@ export const arrivalChecks: readonly Check[] = [
       await trial.heartbeats(1);
       leader.directInterval(SHORT_INTERVAL_MS);
       await trial.heartbeats(2);
-      const said = leader.heartbeats.at(-1)?.value.intervalMs;
-      if (said !== SHORT_INTERVAL_MS)
+      const sent = leader.heartbeats.at(-1)?.value.intervalMs;
+      if (sent !== SHORT_INTERVAL_MS)
         throw new Broken(
-          `the heartbeat interval was set to ${SHORT_INTERVAL_MS} ms, but it reports intervalMs ${said}`,
+          `the heartbeat interval was set to ${SHORT_INTERVAL_MS} ms, but it reports intervalMs ${sent}`,
         );
       await trial.heartbeats(BEATS);
       const [first, last] = [leader.heartbeats.at(-1 - BEATS), leader.heartbeats.at(-1)];
@@ -123,10 +123,10 @@ export const endingChecks: readonly Check[] = [
       const given = trial.assignment('slow', { ms: 1_000 });
       await trial.send({ assign: [given] });
       trial.process.terminate();
-      const said = (kind: string) => leader.joins.find(({ value }) => value.kind === kind);
-      await trial.until('say drain', () => said('drain'));
+      const sent = (kind: string) => leader.joins.find(({ value }) => value.kind === kind);
+      await trial.until('say drain', () => sent('drain'));
       const outcome = await trial.outcome(given);
-      const leave = await trial.until('say leave', () => said('leave'));
+      const leave = await trial.until('say leave', () => sent('leave'));
       if (leave.at < outcome.at) throw new Broken('it left before reporting its running task');
       const { code, how } = await trial.until('end', () => trial.process.end ?? false);
       if (code !== 0) throw new Broken(how);

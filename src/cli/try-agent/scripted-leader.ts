@@ -9,7 +9,7 @@ import type { Incoming, RequestOutcome, Subscription } from '../../ports.ts';
 import type { ReportReply } from '../../wire/messages/answers.ts';
 import { answer, refuse } from '../../runtime/messaging/respond.ts';
 import { contentTypes, encode, formatOf, type Format } from '../../wire/encoding/codec.ts';
-import { FetchSchema, type DurablePage } from '../../wire/messages/workflows.ts';
+import { FetchSchema, type WorkflowPage } from '../../wire/messages/workflows.ts';
 import {
   BacklogReplySchema,
   OutputSchema,
@@ -43,7 +43,7 @@ export interface Manner {
   report: (message: ReportMessage) => ScriptedAnswer;
   ballot: (message: BallotMessage) => ScriptedAnswer;
   /** The page for a cursor, with plain values. */
-  fetch: (cursor: string) => DurablePage | null;
+  fetch: (cursor: string) => WorkflowPage | null;
 }
 
 export interface Received<T> {
@@ -248,8 +248,8 @@ export class ScriptedLeader {
       } else {
         this.#show('agent', operation, admitted.value);
         const format = formatOf(message.data, message.headers);
-        const said = take({ at: this.now(), value: admitted.value }, format);
-        if (operation !== 'heartbeat') this.#answer(operation, message, said as ScriptedAnswer);
+        const answer = take({ at: this.now(), value: admitted.value }, format);
+        if (operation !== 'heartbeat') this.#answer(operation, message, answer as ScriptedAnswer);
       }
       this.#onMessage();
     });
@@ -305,7 +305,7 @@ function withPayloads(message: InboxMessage, format: Format): InboxMessage {
   return { ...message, assign };
 }
 
-function encodedPage({ saved, messages, open, next }: DurablePage, format: Format) {
+function encodedPage({ saved, messages, open, next }: WorkflowPage, format: Format) {
   const encoded = (value: unknown): unknown => encodedFor(format, packed(value));
   return {
     saved: saved.map((each) => ({ ...each, value: encoded(each.value) })),

@@ -70,7 +70,7 @@ export class ServerGuard {
 
   #startLater(): void {
     const failures = this.#deaths - 1;
-    const pauseMs = failures === 0 ? 0 : backoffMs({ ...PAUSE, failures, chance: realRandom.next() });
+    const pauseMs = failures === 0 ? 0 : backoffMs({ ...PAUSE, failures, randomness: realRandom.next() });
     this.#timer = setTimeout(() => {
       this.#starting = this.#start();
     }, pauseMs);

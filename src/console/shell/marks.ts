@@ -10,7 +10,7 @@ export interface Mark {
   /** Names the group's landmarks, and counts its other events. */
   readonly summary: string;
   /** Whether there is space for its label. */
-  readonly isSaid: boolean;
+  readonly hasLabel: boolean;
 }
 
 /** In pixels: the minimum distance between icons, the width of a letter, and that of an icon with its margins. */
@@ -49,7 +49,7 @@ export function marksOf(moments: readonly Line[], frame: Frame, width: number): 
     const rest = merged.length - landmarks.length;
     const texts = [line, ...landmarks].sort((a, b) => a.sequence - b.sequence).map(({ text }) => text);
     const summary = [...texts, ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
-    return { place, line, summary, isSaid: room > labelWidth(line) };
+    return { place, line, summary, hasLabel: room > labelWidth(line) };
   });
 }
 

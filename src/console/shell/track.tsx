@@ -124,7 +124,7 @@ function Led({ termSpan: { from, to, term, isNow } }: { readonly termSpan: Track
 }
 
 function Happened({ mark, isLater }: { readonly mark: Mark; readonly isLater: boolean }) {
-  const { place, line, summary: label, isSaid } = mark;
+  const { place, line, summary: label, hasLabel } = mark;
   return (
     <a
       class={`moment ${colourOf(line)} ${isLater ? 'after' : ''}`}
@@ -136,7 +136,7 @@ function Happened({ mark, isLater }: { readonly mark: Mark; readonly isLater: bo
       tabIndex={-1}
     >
       <Icon of={glyphOf(line)} />
-      {isSaid && <span>{line.text}</span>}
+      {hasLabel && <span>{line.text}</span>}
     </a>
   );
 }

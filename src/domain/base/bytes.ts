@@ -33,7 +33,7 @@ export function taskBytes(task: Task): number {
       ATTEMPT_BYTES + agent.length + errorBytes(thrown) + (blame === undefined ? 0 : valueBytes(blame));
   if (output !== undefined) bytes += outputBytes(output);
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
-  if (durable !== undefined) bytes += durableBytes(durable);
+  if (durable !== undefined) bytes += workflowBytes(durable);
   if (task.versions !== undefined) bytes += VERSIONS_BYTES;
   return bytes + errorBytes(error);
 }
@@ -56,12 +56,12 @@ export function keyBytes(
 }
 
 /** Fixed overhead in a snapshot. */
-const DURABLE_BYTES = 40;
-export function durableBytes(durable: NonNullable<Task['durable']>): number {
+const WORKFLOW_BYTES = 40;
+export function workflowBytes(durable: NonNullable<Task['durable']>): number {
   const { savedBytes, sentBytes, otherBytes, wake, note, states, cleanup, predecessor, successor } = durable;
   const lifetime = valueBytes(cleanup) + valueBytes(predecessor) + valueBytes(successor);
   const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states);
-  return DURABLE_BYTES + savedBytes + sentBytes + otherBytes + standing + lifetime;
+  return WORKFLOW_BYTES + savedBytes + sentBytes + otherBytes + standing + lifetime;
 }
 
 /** Upper bound of the size of one of them. */

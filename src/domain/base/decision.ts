@@ -18,7 +18,7 @@ export interface DecisionContext {
   /** Ledger time of the entry that will hold these events. */
   readonly at: number;
   /** A number in [0, 1), for jitter. */
-  chance(): number;
+  randomness(): number;
   /** Last reported health of a member, 0–1. */
   healthOf(id: AgentId): number;
   emit(event: LedgerEvent): void;

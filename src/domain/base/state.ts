@@ -25,7 +25,7 @@ import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
 import { endStatuses, taskStatuses, type memberStates } from './statuses.ts';
 import type { OutputRecord } from '../output/records.ts';
-import type { DurableData } from '../workflows/workflow-state.ts';
+import type { WorkflowState } from '../workflows/workflow-state.ts';
 import type { MessageReceipt } from './request-fields.ts';
 
 export type { Pause } from '../pauses/pauses-model.ts';
@@ -110,7 +110,7 @@ export interface Task {
   /** Sequence of the entry that changed it last. */
   changed: number;
   /** Only of a task that has saved, suspended or been sent a message. Format 3. */
-  durable?: DurableData;
+  durable?: WorkflowState;
   /** Only of a task that a version above the first has run, or that was lowered or retried with `fresh`. Format 4. */
   versions?: TaskVersions;
 }

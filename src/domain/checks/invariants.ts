@@ -149,9 +149,9 @@ function checkMember(state: FleetState, member: Member, check: InvariantCheck): 
   check(isPresent(member) || usedSlots(member) === 0, `${what}: still has ${usedSlots(member)} slots`);
   for (const id of member.held) {
     const task = state.tasks.get(id);
-    const isHis =
+    const isHolder =
       task !== undefined && activeStatuses.includes(task.status) && currentAttempt(task)?.agent === member.id;
-    check(isHis, `I4: ${what}: holds task ${id}, which is not its own`);
+    check(isHolder, `I4: ${what}: holds task ${id}, which is not its own`);
   }
   for (const key of member.lingering) {
     const { id, attempt } = partsOfKey(key);
@@ -214,12 +214,12 @@ function checkCounts(state: FleetState, check: InvariantCheck): void {
   const types = tallyOf([...state.tasks.values()].map((task) => task.spec.type));
   const compare = (
     what: string,
-    said: Iterable<[string, number]>,
+    recorded: Iterable<[string, number]>,
     counted: ReadonlyMap<string, number>,
   ): void => {
-    const names = new Set([...new Map(said).keys(), ...counted.keys()]);
+    const names = new Set([...new Map(recorded).keys(), ...counted.keys()]);
     for (const name of names) {
-      const [one, other] = [new Map(said).get(name) ?? 0, counted.get(name) ?? 0];
+      const [one, other] = [new Map(recorded).get(name) ?? 0, counted.get(name) ?? 0];
       check(one === other, `I5: ${what} ${name}: counted ${other}, counts say ${one}`);
     }
   };
@@ -234,8 +234,8 @@ function checkCounts(state: FleetState, check: InvariantCheck): void {
 function checkTotals(state: FleetState, check: InvariantCheck): void {
   const { counts } = state;
   const { outcomes, decisions, retriedByHand, tasksDropped, proposalsDropped } = counts;
-  const compare = (what: string, said: number, counted: number): void => {
-    if (said !== counted) check(false, `I5: ${what}: counted ${counted}, counts say ${said}`);
+  const compare = (what: string, recorded: number, counted: number): void => {
+    if (recorded !== counted) check(false, `I5: ${what}: counted ${counted}, counts say ${recorded}`);
   };
   compare('tasks submitted', state.tasksCreated, state.tasks.size + tasksDropped);
   compare(
@@ -281,8 +281,8 @@ function checkKept(state: FleetState, check: InvariantCheck): void {
 function checkBytes(state: FleetState, check: InvariantCheck): void {
   const counted = measured(state);
   for (const name of ['kept', 'ended', 'failed', 'decided'] as const) {
-    const [said, right] = [state.bytes[name], counted[name]];
-    check(said === right, `I5: bytes ${name}: counted ${right}, the sum says ${said}`);
+    const [recorded, right] = [state.bytes[name], counted[name]];
+    check(recorded === right, `I5: bytes ${name}: counted ${right}, the sum says ${recorded}`);
   }
 }
 

@@ -1,6 +1,6 @@
 /** How a new task takes the place of its predecessor, which has completed in the same entry. */
 import { assert, present } from '../../lib/assert.ts';
-import { changeDurable } from '../workflows/apply-workflow.ts';
+import { changeWorkflow } from '../workflows/apply-workflow.ts';
 import { addMessage, removeMessage, setChild } from '../workflows/workflow-state.ts';
 import { nameRecordOf } from '../workflows/names.ts';
 import { passKeysOn } from '../keys/key-lifetimes.ts';
@@ -28,10 +28,10 @@ export function takeOver(state: FleetState, task: Task, predecessor: TaskId): vo
 function takeMailbox(state: FleetState, task: Task, previous: Task): void {
   const { mailbox, numbered, cleanupMs } = present(previous.durable, 'state of task ', previous.spec.id);
   const unread = [...mailbox.values()].filter(({ kind }) => kind === 'sent');
-  changeDurable(state, previous, (durable) => {
+  changeWorkflow(state, previous, (durable) => {
     for (const message of unread) removeMessage(durable, message);
   });
-  changeDurable(state, task, (durable) => {
+  changeWorkflow(state, task, (durable) => {
     for (const message of unread) addMessage(durable, message);
     durable.numbered = numbered;
     durable.predecessor = previous.spec.id;
@@ -46,5 +46,5 @@ function takePlaceInParent(state: FleetState, { spec: { id, parent } }: Task, pr
   const owner = state.tasks.get(parent.id);
   const child = owner?.durable?.children.get(parent.key);
   if (owner === undefined || child?.id !== predecessor || child.status !== 'open') return;
-  changeDurable(state, owner, (durable) => setChild(durable, { ...child, id }));
+  changeWorkflow(state, owner, (durable) => setChild(durable, { ...child, id }));
 }

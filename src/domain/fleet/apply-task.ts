@@ -27,7 +27,7 @@ import { noteScheduledTask } from '../schedules/apply-schedule.ts';
 import { abandonChildren, endSuspension, suspend } from '../workflows/apply-workflow.ts';
 import { followRetries, prepareRetry, renewEnds } from '../workflows/apply-retry.ts';
 import { hasRelations, relateEnded, relateNew, restartedSpec } from '../workflows/apply-relations.ts';
-import { emptyDurable } from '../workflows/workflow-state.ts';
+import { emptyWorkflow } from '../workflows/workflow-state.ts';
 import { takeOver } from './apply-successor.ts';
 
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
@@ -134,7 +134,7 @@ function step(state: FleetState, task: Task, event: Exclude<TaskEvent, { type: '
     case 'task.completed':
       isCurrent(task, event.attempt);
       endAttempt(state, task, { end: 'completed', error: null, lingers: false });
-      if (event.successor !== undefined) (task.durable ??= emptyDurable()).successor = event.successor;
+      if (event.successor !== undefined) (task.durable ??= emptyWorkflow()).successor = event.successor;
       task.result = event.result;
       task.valueBytes += valueBytes(event.result);
       task.endedAt = state.at;

@@ -13,10 +13,10 @@ import { incidentsFeature } from '../incidents/incidents-feature.ts';
 import { lifetimeFeature } from '../workflows/lifetime-feature.ts';
 import { applyTask } from './apply-task.ts';
 import { applyMessaged, applySaved } from '../workflows/apply-workflow.ts';
-import { checkDurableTask, checkReferences, saveProblem, wakeProblem } from '../workflows/check-workflows.ts';
+import { checkWorkflow, checkReferences, saveProblem, wakeProblem } from '../workflows/check-workflows.ts';
 
 /** How the events of tasks that wait are applied and checked. A suspended task's timer is a task timer (`./timers.ts`). */
-const durableFeature: Feature<'durable'> = {
+const workflowsFeature: Feature<'durable'> = {
   apply: {
     'task.saved': applySaved,
     'task.messaged': applyMessaged,
@@ -24,13 +24,13 @@ const durableFeature: Feature<'durable'> = {
     'task.woken': (state, event, charts) => applyTask(state, event, charts.task),
   },
   checkState: (state, check) => {
-    for (const task of state.tasks.values()) checkDurableTask(state, task, check);
+    for (const task of state.tasks.values()) checkWorkflow(state, task, check);
     checkReferences(state, check);
   },
   checkChanges: (state, check, { tasks }) => {
     for (const id of tasks) {
       const task = state.tasks.get(id);
-      if (task !== undefined) checkDurableTask(state, task, check);
+      if (task !== undefined) checkWorkflow(state, task, check);
     }
   },
   checkHistory: { 'task.saved': saveProblem, 'task.woken': wakeProblem },
@@ -42,7 +42,7 @@ const features = Object.values({
   limits: limitsFeature,
   statecharts: statechartsFeature,
   schedules: schedulesFeature,
-  durable: durableFeature,
+  durable: workflowsFeature,
   incidents: incidentsFeature,
   lifetime: lifetimeFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });

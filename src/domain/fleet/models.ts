@@ -7,7 +7,7 @@ import { votesModel } from '../votes/votes-model.ts';
 import type { EventRow } from '../base/feature-model.ts';
 import type { StatePart } from '../base/state-parts.ts';
 import { schedulesModel } from '../schedules/schedules-model.ts';
-import { durableModel } from '../workflows/workflows-model.ts';
+import { workflowsModel } from '../workflows/workflows-model.ts';
 import { incidentsModel } from '../incidents/incidents-model.ts';
 import { lifetimeModel } from '../workflows/lifetime-model.ts';
 
@@ -18,7 +18,7 @@ const models = {
   limits: limitsModel,
   statecharts: statechartsModel,
   schedules: schedulesModel,
-  durable: durableModel,
+  durable: workflowsModel,
   incidents: incidentsModel,
   lifetime: lifetimeModel,
 };

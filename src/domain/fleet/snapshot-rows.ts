@@ -20,7 +20,7 @@ import { memberStates, taskStatuses } from '../base/statuses.ts';
 import { column, rowOf } from '../base/rows.ts';
 import type { Tick, MessageReceipt } from '../base/request-fields.ts';
 import { outputRow } from '../output/records.ts';
-import { durableRow, parentRow } from '../workflows/workflow-rows.ts';
+import { workflowRow, parentRow } from '../workflows/workflow-rows.ts';
 
 export type Row = readonly unknown[];
 
@@ -68,7 +68,7 @@ export function taskRow(task: Task, format: number): Row {
     spec.tick === undefined ? null : tickRow.write(spec.tick),
     task.output?.map((record) => outputRow.write(record)) ?? [],
     spec.parent === undefined ? null : parentRow.write(spec.parent),
-    durable === undefined ? null : durableRow.write(durable),
+    durable === undefined ? null : workflowRow.write(durable),
     ...(added === undefined ? [] : [added]),
   ]);
 }
@@ -141,7 +141,7 @@ export function taskIn(row: unknown, format: number): Task {
     if (output.length > 0) task.output = output;
     const parent = fields.orNull(parentRow.read);
     if (parent !== null) task.spec.parent = parent;
-    const durable = fields.orNull(durableRow.read);
+    const durable = fields.orNull(workflowRow.read);
     if (durable !== null) task.durable = durable;
   }
   if (hasAdded)

@@ -20,7 +20,7 @@ export interface HealthFacts {
   /** The fleet's name, for the commands in remedies. Default `default`. */
   readonly fleet?: string;
   /** Why NATS or the ledger is unreachable, or null. If set, the other facts may be stale or a consequence of it. */
-  readonly trouble: string | null;
+  readonly fault: string | null;
   /** Describes a second ledger of this fleet, if there is one. */
   readonly duplicate?: string | undefined;
   readonly hasLeader: boolean;
@@ -77,13 +77,13 @@ export const JETSTREAM_SILENT =
 const LEDGER_UNUSABLE = 'the ledger cannot be used';
 
 /** The reason that a process shows when it is connected and cannot use the ledger. */
-export function ledgerTrouble(reason: string): string;
-export function ledgerTrouble(reason: string | null): string | null;
-export function ledgerTrouble(reason: string | null): string | null {
+export function ledgerFaultText(reason: string): string;
+export function ledgerFaultText(reason: string | null): string | null;
+export function ledgerFaultText(reason: string | null): string | null {
   return reason === null ? null : `${LEDGER_UNUSABLE}: ${reason}`;
 }
 
-/** Whether a status reason was produced by `ledgerTrouble`. */
+/** Whether a status reason was produced by `ledgerFaultText`. */
 export function isLedgerFault(reason: string): boolean {
   return reason.includes(LEDGER_UNUSABLE);
 }
@@ -100,8 +100,8 @@ export function faultIn(status: {
   return status.hasLeader && !isLedgerFault(first) ? null : first;
 }
 
-function* graveReasons({ trouble, hasLeader, known, alive, averageHealth }: HealthFacts): Iterable<string> {
-  if (trouble !== null) yield trouble;
+function* graveReasons({ fault, hasLeader, known, alive, averageHealth }: HealthFacts): Iterable<string> {
+  if (fault !== null) yield fault;
   if (!hasLeader) yield NOBODY_LEADS;
   if (known === 0) yield 'there are no agents';
   else if (alive === 0) yield 'no agent is alive';

@@ -16,7 +16,7 @@ import { expiryOf } from '../tasks/expiry.ts';
 import { RETRY_LATER, roomWaitOf } from '../capacity/room-wait.ts';
 import { cleanupDeadlineOf } from '../tasks/cleanup.ts';
 import { counted } from '../../lib/counted.ts';
-import type { DurableData } from '../workflows/workflow-state.ts';
+import type { WorkflowState } from '../workflows/workflow-state.ts';
 import { nameRecordOf } from '../workflows/names.ts';
 
 /** The input for the text. `chances` covers all agents, not only the listed ones. */
@@ -338,7 +338,7 @@ function suspensionText(state: FleetState, { spec, durable }: Task, dueIn: strin
   return `is suspended${note}: ${wakes}${unread}`;
 }
 
-function childrenText({ wake, open, children }: DurableData): string | null {
+function childrenText({ wake, open, children }: WorkflowState): string | null {
   if (open === 0 || wake?.children === 'none') return null;
   if (open > 1)
     return wake?.children === 'all'
@@ -350,7 +350,7 @@ function childrenText({ wake, open, children }: DurableData): string | null {
     : `when its child ${only?.id ?? ''} ends`;
 }
 
-function messagesText({ wake }: DurableData): string | null {
+function messagesText({ wake }: WorkflowState): string | null {
   const types = wake?.messages ?? 'any';
   if (types === 'any') return 'on any message';
   return types.length === 0 ? null : `on a message of type ${namesAndRest(types)}`;

@@ -11,10 +11,10 @@ import { costOf, isGroupScope, isKindScope, kindScopeOf, scopesOf } from '../lim
 import type { LedgerEvent } from '../base/events.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { firstTask, scopesOfQueue, type Bucket, type Queue, type Queues } from './queues.ts';
-import type { Waiting } from './pending-task.ts';
+import type { PendingTask } from './pending-task.ts';
 
 interface Reservation {
-  readonly task: Waiting;
+  readonly task: PendingTask;
   /** Ledger time at which the task fits. */
   readonly until: number;
 }
@@ -112,7 +112,7 @@ export class Limiter {
   }
 
   /** Whether every window of the queue has room for this task, its next. */
-  admitStart(queue: Queue, task: Waiting): boolean {
+  admitStart(queue: Queue, task: PendingTask): boolean {
     if (this.#state.limits.size === 0) return true;
     let at = this.#now;
     for (const scope of scopesOfQueue(queue))
@@ -151,7 +151,7 @@ export class Limiter {
     return limit === undefined ? this.#now : roomAtIn(limit, counted, this.#now, cost);
   }
 
-  #groupRoomAt(name: string, kindScope: string, task: Waiting): number {
+  #groupRoomAt(name: string, kindScope: string, task: PendingTask): number {
     const cost = costOf(task.spec);
     return this.#reserve(
       name,
@@ -161,7 +161,7 @@ export class Limiter {
   }
 
   /** When to look at the task again, given that it fits at `fitsAt`. Reserves the scope if the task must wait for its cost. */
-  #reserve(scope: string, task: Waiting, fitsAt: number): number {
+  #reserve(scope: string, task: PendingTask, fitsAt: number): number {
     const other = this.#reservationOf(scope);
     if (other !== undefined && other.task.spec.priority >= task.spec.priority) return other.until;
     if (fitsAt > this.#now && fitsAt < Infinity && costOf(task.spec) > 1)

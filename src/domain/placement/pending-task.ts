@@ -1,7 +1,7 @@
 /** What a pending task requires of an agent, and the order of pending tasks. `queues.ts` indexes them. */
 import { declinersOf, neededVersion, ranVersion, type Versioned } from '../versions/task-versions.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
-import type { DurableData } from '../workflows/workflow-state.ts';
+import type { WorkflowState } from '../workflows/workflow-state.ts';
 import type { TaskSpec } from '../base/events.ts';
 import { maxPayloadFor } from './message-size.ts';
 import type { Attempt, FleetState, Pause } from '../base/state.ts';
@@ -9,15 +9,15 @@ import { featuresFor, type AgentFeature } from '../formats/agent-features.ts';
 import { hasReservedKey } from '../../lib/reserved-keys.ts';
 
 /** What placement reads of a task's durable state. */
-type Kept = Pick<DurableData, 'journaled' | 'cleanupMs'> & Versioned['durable'];
+type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs'> & Versioned['durable'];
 
 /** The feature that an agent needs to continue from this state, if any. */
-function durableFeatureOf(durable: Kept | undefined): 'durable' | 'journal' | null {
+function workflowFeatureOf(durable: Kept | undefined): 'durable' | 'journal' | null {
   if (durable === undefined) return null;
   return durable.journaled > 0 || durable.cleanupMs !== undefined ? 'journal' : 'durable';
 }
 
-export interface Waiting extends Versioned {
+export interface PendingTask extends Versioned {
   readonly spec: TaskSpec;
   readonly durable?: Kept;
   readonly ordinal: number;
@@ -46,16 +46,16 @@ export interface Requirement {
 type Changing = Versioned & { readonly durable?: Kept };
 
 /** Whether `a` is to be placed before `b`, leaving aside the turns of groups. */
-export function goesFirst(a: Waiting, b: Waiting): boolean {
+export function goesFirst(a: PendingTask, b: PendingTask): boolean {
   return a.spec.priority === b.spec.priority ? a.ordinal < b.ordinal : a.spec.priority > b.spec.priority;
 }
 
 /** What a task asks of the agent that runs it. */
-export function requirementOf(task: Changing & Pick<Waiting, 'spec'>): Requirement {
+export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requirement {
   const { spec, durable } = task;
   const [version, decliners] = [neededVersion(task), declinersOf(task)];
   const features = featuresFor(spec.type, spec.payload);
-  const feature = durableFeatureOf(durable);
+  const feature = workflowFeatureOf(durable);
   if (feature !== null) features.push(feature);
   const requirement = {
     type: spec.type,
@@ -74,7 +74,7 @@ export function requirementOf(task: Changing & Pick<Waiting, 'spec'>): Requireme
 export function variantOf(task: Changing): string {
   const { spec, durable, versions } = task;
   if ((durable ?? versions ?? spec.options) === undefined) return '';
-  const [feature, version, decliners] = [durableFeatureOf(durable), neededVersion(task), declinersOf(task)];
+  const [feature, version, decliners] = [workflowFeatureOf(durable), neededVersion(task), declinersOf(task)];
   const featured = feature === null ? '' : `>${feature}`;
   const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
   const versioned = version === FIRST_VERSION ? featured : `${featured}>v${version}${announced}`;

@@ -12,7 +12,7 @@ import { Heap } from '../../lib/heap.ts';
 import { groupOf, isGroupScope, isKindScope, kindScopeOf, sharedScopesOf } from '../limits/scopes.ts';
 import { mustRunAlone } from '../tasks/running-alone.ts';
 import { Turns, type TurnTaker } from './turns.ts';
-import { requirementOf, signatureOf, variantOf, type Requirement, type Waiting } from './pending-task.ts';
+import { requirementOf, signatureOf, variantOf, type Requirement, type PendingTask } from './pending-task.ts';
 
 export interface Queue {
   readonly signature: string;
@@ -39,7 +39,7 @@ interface Level {
 export interface Bucket extends TurnTaker {
   readonly level: Level;
   readonly group: Group;
-  readonly tasks: Heap<Waiting>;
+  readonly tasks: Heap<PendingTask>;
   /** Its index in `group.buckets`. */
   index: number;
   isParked: boolean;
@@ -89,11 +89,11 @@ export class Queues {
   }
 
   /** The queued tasks in the scope, including stale ones. */
-  *tasksIn(scope: string): Iterable<Waiting> {
+  *tasksIn(scope: string): Iterable<PendingTask> {
     for (const bucket of this.#bucketsIn(scope)) yield* bucket.tasks.values();
   }
 
-  add(task: Waiting): void {
+  add(task: PendingTask): void {
     const level = levelOf(this.#queueOf(task), task.spec.priority);
     const group = this.#groupOf(groupOf(task.spec));
     const bucket = level.buckets.get(group) ?? this.#open(level, group);
@@ -103,7 +103,7 @@ export class Queues {
   }
 
   /** Call when a task that may be queued no longer belongs in its queue, other than through `take`. */
-  remove(task: Waiting): void {
+  remove(task: PendingTask): void {
     const name = groupOf(task.spec);
     const group = name === undefined ? this.#ungrouped : this.#groups.get(name);
     if (group === undefined) return;
@@ -151,7 +151,7 @@ export class Queues {
     for (const group of this.#groups.values()) if (group.kindScope === kindScope) unpark(group);
   }
 
-  #bucketsThatMayHave(task: Waiting, group: Group): Bucket[] {
+  #bucketsThatMayHave(task: PendingTask, group: Group): Bucket[] {
     const { type, priority } = task.spec;
     // It may have been queued under another variant.
     if ((task.durable ?? task.versions) !== undefined)
@@ -179,7 +179,7 @@ export class Queues {
     }
   }
 
-  #queueOf(task: Waiting): Queue {
+  #queueOf(task: PendingTask): Queue {
     const signature = signatureOf(task);
     const isAlone = mustRunAlone(task);
     const queues = isAlone ? this.#queuesAlone : this.#queues;
@@ -278,8 +278,8 @@ export function nextBucket({ levels }: Queue): Bucket | undefined {
   return undefined;
 }
 
-export function firstTask({ tasks }: Bucket): Waiting {
-  return tasks.peek() as Waiting;
+export function firstTask({ tasks }: Bucket): PendingTask {
+  return tasks.peek() as PendingTask;
 }
 
 /** The scopes that all of the queue's tasks are in. */
@@ -306,12 +306,12 @@ function unpark(group: Group): void {
   }
 }
 
-function isOlder(a: Waiting, b: Waiting): boolean {
+function isOlder(a: PendingTask, b: PendingTask): boolean {
   return a.ordinal < b.ordinal;
 }
 
 /** A task stops needing to run alone if its losses are excused, and a message or an operator can change its variant. */
-function belongs(task: Waiting, { level }: Bucket): boolean {
+function belongs(task: PendingTask, { level }: Bucket): boolean {
   const { isAlone, variant } = level.queue;
   return task.status === 'pending' && mustRunAlone(task) === isAlone && variantOf(task) === variant;
 }

@@ -24,16 +24,16 @@ import {
   mailboxLimitOf,
   versionFieldsOf,
   type Address,
-  type AddressedLetter,
-  type Letter,
+  type AddressedMessage,
+  type OutgoingMessage,
 } from '../tasks/decide-send.ts';
 import {
   contentBytes,
-  emptyDurable,
+  emptyWorkflow,
   isEnd,
   isStopping,
   type Child,
-  type DurableData,
+  type WorkflowState,
   type StoredMessage,
 } from '../workflows/workflow-state.ts';
 import type { NamedValue } from '../workflows/workflows-model.ts';
@@ -49,7 +49,7 @@ export interface ChildRequest {
   readonly cancellable?: false;
 }
 
-export interface Send extends Letter {
+export interface ReportedMessage extends OutgoingMessage {
   readonly to: Address | { readonly child: string };
 }
 
@@ -66,7 +66,7 @@ export interface TaskChanges {
   }[];
   /** Tasks without a parent. */
   readonly starts?: readonly ChildRequest[];
-  readonly sends: readonly Send[];
+  readonly sends: readonly ReportedMessage[];
   readonly note?: string;
   readonly states?: readonly string[];
   readonly chart?: ReportedChart;
@@ -95,7 +95,7 @@ export interface Removals {
 }
 
 const noRemovals: Removals = { read: [], cancelled: [] };
-const empty: Readonly<DurableData> = emptyDurable();
+const empty: Readonly<WorkflowState> = emptyWorkflow();
 
 export function removalsOf({ durable = empty }: Task, changes: TaskChanges): Removals {
   if (changes.read.length + changes.cancel.length === 0) return noRemovals;
@@ -152,7 +152,7 @@ export function refusalOfFinal(context: DecisionContext, task: Task, changes: Ta
   );
 }
 
-/** By how much the changes grow `DurableData.savedBytes`. */
+/** By how much the changes grow `WorkflowState.savedBytes`. */
 function savedGrowthOf(
   { durable = empty }: Task,
   { values }: TaskChanges,
@@ -315,12 +315,13 @@ export function withTraceOf({ traceparent, options }: Task['spec'], task: TaskRe
 }
 
 /** The sends with children addressed by id. Those to a key that has no open child are left out. */
-export function lettersOf({ durable, spec }: Task, sends: readonly Send[]): AddressedLetter[] {
-  return sends.flatMap(({ to, ...letter }) => {
-    if (!('child' in to)) return { to, ...letter, start: letter.start && withTraceOf(spec, letter.start) };
+export function lettersOf({ durable, spec }: Task, sends: readonly ReportedMessage[]): AddressedMessage[] {
+  return sends.flatMap(({ to, ...outgoing }) => {
+    if (!('child' in to))
+      return { to, ...outgoing, start: outgoing.start && withTraceOf(spec, outgoing.start) };
     const child = durable?.children.get(to.child);
     return child?.status === 'open' && child.kind === 'child'
-      ? { to: { id: child.id as TaskId }, ...letter }
+      ? { to: { id: child.id as TaskId }, ...outgoing }
       : [];
   });
 }

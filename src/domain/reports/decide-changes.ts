@@ -50,7 +50,7 @@ export function emitChanges(
     }));
     context.emit({ type: 'task.saved', id, attempt: task.attempt, started });
   }
-  for (const letter of lettersOf(task, changes.sends)) store(context, letter, { from: id });
+  for (const outgoing of lettersOf(task, changes.sends)) store(context, outgoing, { from: id });
 }
 
 /** Undefined unless the attempt has fetched further messages. */

@@ -5,7 +5,7 @@ import { commandText, nameList, type WorkProblem } from '../base/work-problems.t
 import type { FleetState } from '../base/state.ts';
 import type { Calendar } from './calendar.ts';
 import { tickDueAt } from './decide-ticks.ts';
-import { troubleOf, type ScheduleTrouble } from './streaks.ts';
+import { streakOf, type ScheduleStreak } from './streaks.ts';
 
 /** How long the status reports that the clock went back. */
 const REPORTED_MS = 86_400_000;
@@ -55,46 +55,46 @@ export function troubledSchedules(
   calendar: Calendar,
 ): WorkProblem[] {
   const found = [...state.schedules.values()].flatMap((schedule) => {
-    const trouble = troubleOf(state, schedule, at, calendar);
-    return trouble === null ? [] : [{ name: schedule.name, trouble }];
+    const streak = streakOf(state, schedule, at, calendar);
+    return streak === null ? [] : [{ name: schedule.name, streak }];
   });
   const byCause = {
-    failing_schedules: found.filter(({ trouble }) => trouble.kind === 'failing'),
-    skipping_schedules: found.filter(({ trouble }) => trouble.kind !== 'failing'),
+    failing_schedules: found.filter(({ streak }) => streak.kind === 'failing'),
+    skipping_schedules: found.filter(({ streak }) => streak.kind !== 'failing'),
   };
   return Object.entries(byCause).flatMap(([cause, [first, ...rest]]) => {
     if (first === undefined) return [];
-    const { text, remedy } = troubleText(fleet, first.name, first.trouble);
+    const { text, remedy } = streakText(fleet, first.name, first.streak);
     const others = rest.length === 0 ? '' : `; likewise ${nameList(rest.map(({ name }) => name))}`;
     return [{ cause, subject: first.name, count: rest.length + 1, text: text + others, remedy }];
   });
 }
 
-function troubleText(
+function streakText(
   fleet: string,
   name: string,
-  trouble: ScheduleTrouble,
+  streak: ScheduleStreak,
 ): Pick<WorkProblem, 'text' | 'remedy'> {
   const run = commandText(fleet, `run-schedule ${name}`);
-  switch (trouble.kind) {
+  switch (streak.kind) {
     case 'failing':
       return {
-        text: `the last ${trouble.runs} runs of schedule \`${name}\` failed`,
+        text: `the last ${streak.runs} runs of schedule \`${name}\` failed`,
         remedy: `remove the cause, which ${commandText(fleet, `failures --schedule ${name}`)} shows, and try it with ${run}`,
       };
     case 'blocked': {
-      const { spec } = trouble.task;
+      const { spec } = streak.task;
       return {
-        text: `schedule \`${name}\` skips its ticks, because task ${spec.id} has been open for ${duration(trouble.openMs)}`,
+        text: `schedule \`${name}\` skips its ticks, because task ${spec.id} has been open for ${duration(streak.openMs)}`,
         remedy: `let that task end, or cancel it; ${commandText(fleet, `explain ${spec.id}`)} says what it waits for`,
       };
     }
     case 'late':
       return {
-        text: `schedule \`${name}\` skipped its last ${trouble.ticks} ticks, which were later than lateMs allows`,
+        text: `schedule \`${name}\` skipped its last ${streak.ticks} ticks, which were later than lateMs allows`,
         remedy: `wait for its next tick, or run it now with ${run}`,
       };
     default:
-      return assertNever(trouble);
+      return assertNever(streak);
   }
 }

@@ -13,7 +13,7 @@ const STREAK_MIN = 3;
 /** A short interval with a longer task skips ticks by design, so a task must have been open for this long. */
 const OPEN_MS_MIN = 300_000;
 
-export type ScheduleTrouble =
+export type ScheduleStreak =
   | { readonly kind: 'failing'; readonly runs: number }
   | { readonly kind: 'blocked'; readonly task: Task; readonly openMs: number }
   | { readonly kind: 'late'; readonly ticks: number };
@@ -31,12 +31,12 @@ export function skippedInARow({ runs, skips }: Schedule): number {
 }
 
 /** `at` is the current ledger time. A pause or a limit is deliberate, so the ticks that it costs are not trouble. */
-export function troubleOf(
+export function streakOf(
   state: FleetState,
   schedule: Schedule,
   at: number,
   calendar: Calendar,
-): ScheduleTrouble | null {
+): ScheduleStreak | null {
   if (isPaused(state, schedule)) return null;
   if (wouldOverlap(state, schedule)) {
     const task = openRunsOf(state, schedule.name).reduce((a, b) => (a.ordinal < b.ordinal ? a : b));

@@ -60,7 +60,7 @@ function backoffOf(context: DecisionContext, { options }: TaskSpec, failures: nu
   const { retryBackoffMs, retryBackoffMsMax } = context.settings;
   const firstMs = options?.backoff?.firstMs;
   const maxMs = options?.backoff?.maxMs ?? Math.max(retryBackoffMsMax, firstMs ?? 0);
-  return backoffMs({ failures, baseMs: firstMs ?? retryBackoffMs, maxMs, chance: context.chance() });
+  return backoffMs({ failures, baseMs: firstMs ?? retryBackoffMs, maxMs, randomness: context.randomness() });
 }
 
 /**

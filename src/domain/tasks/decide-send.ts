@@ -36,7 +36,7 @@ import { hasChildTasks } from '../capacity/reserve.ts';
 export type Address = { readonly id: TaskId } | { readonly type: string; readonly name: string };
 
 /** A validated message. */
-export interface Letter extends VersionFields {
+export interface OutgoingMessage extends VersionFields {
   readonly type: string | null;
   /** In its stored form. */
   readonly data: unknown;
@@ -46,7 +46,7 @@ export interface Letter extends VersionFields {
   readonly once?: true;
 }
 
-export interface AddressedLetter extends Letter {
+export interface AddressedMessage extends OutgoingMessage {
   readonly to: Address;
 }
 
@@ -54,7 +54,7 @@ export interface AddressedLetter extends Letter {
 export function decideSend(
   context: DecisionContext,
   request: NamedRequest,
-  letters: readonly AddressedLetter[],
+  messages: readonly AddressedMessage[],
 ): Verdict<readonly MessageReceipt[]> {
   const repeat = repeatOf(context, request);
   if (repeat !== undefined) {
@@ -62,7 +62,7 @@ export function decideSend(
     if (repeat.receipts !== undefined) return accepted(repeat.receipts);
     return refused('CONFLICT', `key ${request.key} was already used for a request that is not a message`);
   }
-  const found = deliveriesOf(context.state, letters);
+  const found = deliveriesOf(context.state, messages);
   if (found.kind === 'refused') return found;
   const full = mailboxLimitOf(found.value.filter((delivery) => !mayDrainSoon(context, delivery)));
   if (full !== null) return refusedLastingly(full);
@@ -75,54 +75,54 @@ export function decideSend(
     (starts === 0 ? null : tasksLimitOf(context, starts));
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   const refusal =
-    refusalOfVersions(context, versionFieldsOf(letters)) ?? requireFormat(context, 3, 'a message to a task');
+    refusalOfVersions(context, versionFieldsOf(messages)) ?? requireFormat(context, 3, 'a message to a task');
   if (refusal !== null) return refusal;
   // Below format 4 the key still holds for its window, so a refusal is no reason to reject the message.
   if (request.isIdempotency === true) requireFormat(context, 4, 'the key of a message');
   const sender = given({ by: context.asked?.by });
-  const receipts = letters.flatMap((letter) => store(context, letter, sender) ?? []);
+  const receipts = messages.flatMap((outgoing) => store(context, outgoing, sender) ?? []);
   context.emit({ type: 'request.accepted', request: rememberedKey(context, request), tasks: [], receipts });
   return accepted(receipts);
 }
 
-/** The versions that the letters ask for, for themselves and for the tasks that they may start. */
-export function versionFieldsOf(letters: readonly Letter[]): (VersionFields | undefined)[] {
-  return letters.flatMap((letter) => [letter, letter.start?.options]);
+/** The versions that the messages ask for, for themselves and for the tasks that they may start. */
+export function versionFieldsOf(messages: readonly OutgoingMessage[]): (VersionFields | undefined)[] {
+  return messages.flatMap((outgoing) => [outgoing, outgoing.start?.options]);
 }
 
-/** What a list of letters adds to one mailbox. `task` is null if it is yet to start. */
+/** What a list of messages adds to one mailbox. `task` is null if it is yet to start. */
 interface Delivery {
   readonly task: Task | null;
-  /** The type of the first letter. */
+  /** The type of the first message. */
   readonly type: string | null;
   count: number;
   bytes: number;
 }
 
-/** Refuses if a letter has no recipient. A letter may go to a task that an earlier one starts. */
-export function deliveriesOf(state: FleetState, letters: readonly AddressedLetter[]): Verdict<Delivery[]> {
+/** Refuses if a message has no recipient. A message may go to a task that an earlier one starts. */
+export function deliveriesOf(state: FleetState, messages: readonly AddressedMessage[]): Verdict<Delivery[]> {
   const deliveries = new Map<Task | string, Delivery>();
-  for (const letter of letters) {
-    const name = 'id' in letter.to ? '' : nameKeyOf(letter.to.type, letter.to.name);
-    const found = deliveries.has(name) ? accepted(null) : recipientOf(state, letter);
+  for (const outgoing of messages) {
+    const name = 'id' in outgoing.to ? '' : nameKeyOf(outgoing.to.type, outgoing.to.name);
+    const found = deliveries.has(name) ? accepted(null) : recipientOf(state, outgoing);
     if (found.kind === 'refused') return found;
     const task = found.value;
     const delivery = getOrMake(deliveries, task ?? name, () => ({
       task,
-      type: letter.type,
+      type: outgoing.type,
       count: 0,
       bytes: 0,
     }));
     delivery.count += 1;
-    delivery.bytes += valueBytes(letter.data) + valueBytes(letter.start);
+    delivery.bytes += valueBytes(outgoing.data) + valueBytes(outgoing.start);
   }
   return accepted([...deliveries.values()]);
 }
 
-/** The open task at this address, or null if the letter starts it. */
-function recipientOf(state: FleetState, letter: AddressedLetter): Verdict<Task | null> {
-  const { to, start, once } = letter;
-  const task = taskAt(state, letter);
+/** The open task at this address, or null if the message starts it. */
+function recipientOf(state: FleetState, outgoing: AddressedMessage): Verdict<Task | null> {
+  const { to, start, once } = outgoing;
+  const task = taskAt(state, outgoing);
   if (task === undefined) return start === null ? noRecipient(state, to) : accepted(null);
   if (!isEnded(task)) return accepted(task);
   const keepsName =
@@ -131,7 +131,7 @@ function recipientOf(state: FleetState, letter: AddressedLetter): Verdict<Task |
   return refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
 }
 
-function taskAt(state: FleetState, { to, once }: AddressedLetter): Task | undefined {
+function taskAt(state: FleetState, { to, once }: AddressedMessage): Task | undefined {
   if ('id' in to) return latestOf(state, to.id);
   const { type, name } = to;
   return once === true ? latestNamed(state, type, name) : holderOf(state, { type, options: { name } });
@@ -174,20 +174,20 @@ export function mailboxLimitOf(deliveries: readonly Delivery[]): string | null {
   return null;
 }
 
-/** Stores a letter that `deliveriesOf` has accepted. Returns null if its recipient has ended since. */
+/** Stores a message that `deliveriesOf` has accepted. Returns null if its recipient has ended since. */
 export function store(
   context: DecisionContext,
-  letter: AddressedLetter,
+  outgoing: AddressedMessage,
   sender: { readonly from?: TaskId; readonly by?: string },
 ): MessageReceipt | null {
-  const found = recipientOf(context.state, letter);
+  const found = recipientOf(context.state, outgoing);
   if (found.kind === 'refused') return null;
   const task = found.value;
-  const { type, data, start, once } = letter;
+  const { type, data, start, once } = outgoing;
   const id = task?.spec.id ?? createTask(context, start as TaskRequest);
   const number = (context.state.tasks.get(id)?.durable?.numbered ?? 0) + 1;
   const restart = task === null || start === null || once === true ? {} : { start };
-  const version = versionOf(context.state, letter, id, sender.from);
+  const version = versionOf(context.state, outgoing, id, sender.from);
   context.emit({
     type: 'task.messaged',
     id,
@@ -203,12 +203,12 @@ export function store(
 
 function versionOf(
   { format, tasks }: FleetState,
-  letter: Letter,
+  outgoing: OutgoingMessage,
   to: TaskId,
   from?: TaskId,
 ): { version?: number } {
   if (format < VERSIONS_FORMAT) return {};
   const inherited = inheritedVersion(from && tasks.get(from), tasks.get(to)?.spec.type ?? '');
-  const version = Math.max(askedVersion(letter), inherited);
+  const version = Math.max(askedVersion(outgoing), inherited);
   return version > FIRST_VERSION ? { version } : {};
 }

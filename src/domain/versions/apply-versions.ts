@@ -1,6 +1,6 @@
 /** How events change the versions of a task. Below format 4, no event carries one. */
 import { present } from '../../lib/assert.ts';
-import { changeDurable } from '../workflows/apply-workflow.ts';
+import { changeWorkflow } from '../workflows/apply-workflow.ts';
 import { lowerMessages } from '../workflows/workflow-state.ts';
 import { taskBytes } from '../base/bytes.ts';
 import type { EventOf } from '../base/events.ts';
@@ -56,5 +56,5 @@ export function applyLowered(state: FleetState, { id, version }: EventOf<'task.l
     loweredTo: Math.min(loweredTo ?? version, version),
   };
   addGrowth(state, task, taskBytes(task) - before);
-  if (task.durable !== undefined) changeDurable(state, task, (durable) => lowerMessages(durable, version));
+  if (task.durable !== undefined) changeWorkflow(state, task, (durable) => lowerMessages(durable, version));
 }

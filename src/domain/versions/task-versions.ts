@@ -1,6 +1,6 @@
 /** The versions that have run a task, and the version that it needs. A task that has met only the first version stores nothing. */
 import { present } from '../../lib/assert.ts';
-import type { DurableData } from '../workflows/workflow-state.ts';
+import type { WorkflowState } from '../workflows/workflow-state.ts';
 import type { ErrorCause, TaskSpec } from '../base/events.ts';
 import type { Attempt, Task } from '../base/state.ts';
 import { askedVersion, FIRST_VERSION, type TaskVersions } from './versions.ts';
@@ -9,7 +9,7 @@ import { askedVersion, FIRST_VERSION, type TaskVersions } from './versions.ts';
 export interface Versioned {
   readonly spec: Partial<Pick<TaskSpec, 'options'>>;
   readonly versions?: TaskVersions;
-  readonly durable?: Partial<Pick<DurableData, 'versioned' | 'mailbox'>>;
+  readonly durable?: Partial<Pick<WorkflowState, 'versioned' | 'mailbox'>>;
   readonly attempts?: readonly Partial<Pick<Attempt, 'incarnation' | 'end' | 'error'>>[];
 }
 

@@ -8,7 +8,7 @@ import { truncated } from '../../lib/cut-text.ts';
 import type { EventOf, TaskError, TaskSpec } from '../base/events.ts';
 import { LARGE_VALUE_HINT, valueBytes } from '../base/value-bytes.ts';
 import type { EndStatus, FleetState, Task } from '../base/state.ts';
-import { abandonChildren, addChild, changeDurable, deliver } from './apply-workflow.ts';
+import { abandonChildren, addChild, changeWorkflow, deliver } from './apply-workflow.ts';
 import { ballotsWithin } from './ask-ballots.ts';
 import { SAVED_BYTES_MAX } from '../base/workflow-bounds.ts';
 import {
@@ -17,7 +17,7 @@ import {
   removeMessage,
   setChild,
   type ChildMessage,
-  type DurableData,
+  type WorkflowState,
   type VoteMessage,
 } from './workflow-state.ts';
 import { holderOf, nameKeyOf, nameRecordOf } from './names.ts';
@@ -42,7 +42,7 @@ export function restartedSpec(state: FleetState, spec: TaskSpec): TaskSpec {
 export function relateNew(state: FleetState, task: Task, event: EventOf<'task.submitted'>): void {
   const { id, type, parent, options } = task.spec;
   if (parent !== undefined)
-    changeDurable(state, present(state.tasks.get(parent.id), 'parent ', parent.id), (durable) => {
+    changeWorkflow(state, present(state.tasks.get(parent.id), 'parent ', parent.id), (durable) => {
       addChild(durable, {
         key: parent.key,
         kind: 'child',
@@ -120,12 +120,12 @@ function tellOwner(
   ownerId: Task['spec']['id'],
   key: string,
   id: string,
-  endOf: (durable: DurableData) => End<ChildMessage> | End<VoteMessage>,
+  endOf: (durable: WorkflowState) => End<ChildMessage> | End<VoteMessage>,
 ): void {
   const owner = state.tasks.get(ownerId);
   const child = owner?.durable?.children.get(key);
   if (owner === undefined || child?.id !== id || child.status !== 'open') return;
-  changeDurable(state, owner, (durable) => {
+  changeWorkflow(state, owner, (durable) => {
     const message = { ...endOf(durable), number: durable.numbered + 1, at: state.at, key };
     setChild(durable, { ...child, status: message.status, message: message.number });
     deliver(state, ownerId, durable, message);
@@ -134,7 +134,7 @@ function tellOwner(
 
 function endOfChild(
   { spec: { id }, status, result, error }: Task,
-  { savedBytes }: DurableData,
+  { savedBytes }: WorkflowState,
 ): End<ChildMessage> {
   const end = { kind: 'child', id, status: status as EndStatus } as const;
   // A task that is full can still learn of results as small as `null`.
@@ -157,11 +157,11 @@ function succeed(state: FleetState, previous: Task, next: Task, isRestart: boole
   abandonChildren(state, previous);
   const messages = messagesToPassOn(previous.durable);
   if (messages.length === 0) return;
-  changeDurable(state, previous, (durable) => {
+  changeWorkflow(state, previous, (durable) => {
     for (const message of messages) removeMessage(durable, message);
     durable.passedOn += messages.length;
   });
-  changeDurable(state, next, (durable) => {
+  changeWorkflow(state, next, (durable) => {
     messages.forEach((message, i) => {
       // A message starts at most one task. Otherwise a handler that reads nothing would be started for ever.
       const { start: _, ...starter } = message;

@@ -5,7 +5,7 @@ import { abandonDescendants } from './descendants.ts';
 import type { Discards, EventOf, TaskError } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
-import { changeDurable, CHILD_FAILED, giveUp } from './apply-workflow.ts';
+import { changeWorkflow, CHILD_FAILED, giveUp } from './apply-workflow.ts';
 import { tellParent } from './apply-relations.ts';
 import { OPEN_CHILDREN_MAX } from '../base/workflow-bounds.ts';
 import {
@@ -14,7 +14,7 @@ import {
   reopenChild,
   restoreMessages,
   type Child,
-  type DurableData,
+  type WorkflowState,
   type SentMessage,
   type StoredMessage,
 } from './workflow-state.ts';
@@ -24,7 +24,7 @@ import { forgottenBy, isForgottenKey } from './forgetting.ts';
 /** Applies the options of a manual retry. `error` is the one with which the task failed. */
 export function prepareRetry(
   state: FleetState,
-  durable: DurableData,
+  durable: WorkflowState,
   event: EventOf<'task.retried'>,
   error: TaskError | null,
 ): void {
@@ -43,13 +43,13 @@ export function prepareRetry(
 }
 
 /** The first unread message, or the failures that ended the task. */
-function skippedInFormat3({ mailbox }: DurableData, error: TaskError | null): StoredMessage[] {
+function skippedInFormat3({ mailbox }: WorkflowState, error: TaskError | null): StoredMessage[] {
   const unread = [...mailbox.values()];
   const failures = unread.filter((each) => each.kind === 'child' && each.status !== 'completed');
   return error?.name === CHILD_FAILED && failures.length > 0 ? failures : unread.slice(0, 1);
 }
 
-function forget(state: FleetState, durable: DurableData, discards: Discards): void {
+function forget(state: FleetState, durable: WorkflowState, discards: Discards): void {
   const { saved, mailbox, children } = durable;
   const isAll = discards.fresh === true;
   const forgotten = isAll ? new Set(saved.keys()) : forgottenBy(saved, discards);
@@ -100,6 +100,6 @@ function renewEnd(state: FleetState, owner: Task, child: Child): void {
   if (end?.kind !== 'child' || !isOutdated(state, end)) return;
   const retried = present(latestOf(state, end.id), 'task ', end.id);
   if (!isEnded(retried) && (owner.durable?.open ?? 0) >= OPEN_CHILDREN_MAX) return;
-  changeDurable(state, owner, (durable) => reopenChild(durable, { ...child, id: retried.spec.id }, end));
+  changeWorkflow(state, owner, (durable) => reopenChild(durable, { ...child, id: retried.spec.id }, end));
   if (isEnded(retried)) tellParent(state, retried);
 }

@@ -7,7 +7,7 @@ import { addGrowth } from '../base/ended-tasks.ts';
 import { SUSPENDED_ATTEMPTS_KEPT } from '../base/workflow-bounds.ts';
 import {
   addMessage,
-  emptyDurable,
+  emptyWorkflow,
   isStopping,
   removeMessage,
   retireChild,
@@ -16,24 +16,28 @@ import {
   wakes,
   wakingMessage,
   type Child,
-  type DurableData,
+  type WorkflowState,
   type StoredMessage,
 } from './workflow-state.ts';
-import { durableBytes } from '../base/bytes.ts';
+import { workflowBytes } from '../base/bytes.ts';
 
 /** Changes the task's durable state, which it creates if need be, and the fleet's byte totals with it. */
-export function changeDurable(state: FleetState, task: Task, change: (durable: DurableData) => void): void {
-  const before = task.durable === undefined ? 0 : durableBytes(task.durable);
-  const durable = (task.durable ??= emptyDurable());
+export function changeWorkflow(
+  state: FleetState,
+  task: Task,
+  change: (durable: WorkflowState) => void,
+): void {
+  const before = task.durable === undefined ? 0 : workflowBytes(task.durable);
+  const durable = (task.durable ??= emptyWorkflow());
   change(durable);
-  addGrowth(state, task, durableBytes(durable) - before);
+  addGrowth(state, task, workflowBytes(durable) - before);
 }
 
 export function applySaved(state: FleetState, event: EventOf<'task.saved'>): void {
   const { id, values = [], read = [], cancel = [], votes = [], started = [] } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   assert(!isEnded(task) && task.attempt === event.attempt, 'only the latest attempt of an open task saves');
-  changeDurable(state, task, (durable) => {
+  changeWorkflow(state, task, (durable) => {
     for (const value of values) {
       // A new step is progress, so steps do not share one count of retries.
       if (state.format >= 4 && value.kind === 'step' && durable.saved.get(value.name)?.kind !== 'step')
@@ -64,7 +68,7 @@ export function applySaved(state: FleetState, event: EventOf<'task.saved'>): voi
   });
 }
 
-export function addChild(durable: DurableData, child: Omit<Child, 'status' | 'message'>): void {
+export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | 'message'>): void {
   assert(!durable.children.has(child.key), 'a task has two children with one key');
   setChild(durable, { ...child, status: 'open', message: null });
 }
@@ -81,13 +85,13 @@ export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>
     data,
     ...(version !== undefined && { version }),
   } as const;
-  changeDurable(state, task, (durable) => {
+  changeWorkflow(state, task, (durable) => {
     assert(number === durable.numbered + 1, 'the numbers of messages have a gap');
     deliver(state, id, durable, start === undefined ? message : { ...message, start });
   });
 }
 
-export function deliver(state: FleetState, id: TaskId, durable: DurableData, message: StoredMessage): void {
+export function deliver(state: FleetState, id: TaskId, durable: WorkflowState, message: StoredMessage): void {
   addMessage(durable, message);
   if (wakes(durable, message)) state.waking.add(id);
 }
@@ -100,7 +104,7 @@ export function suspend(state: FleetState, task: Task, event: EventOf<'task.susp
     task.attempts = task.attempts.slice(-SUSPENDED_ATTEMPTS_KEPT);
   for (const attempt of task.attempts) if (attempt.loss !== null) attempt.loss = 'excused';
   task.dueAt = wake.at ?? null;
-  const durable = (task.durable ??= emptyDurable());
+  const durable = (task.durable ??= emptyWorkflow());
   durable.wake = wake;
   durable.note = note ?? null;
   if ((durable.late?.attempt ?? Infinity) < task.attempt) delete durable.late;
@@ -121,13 +125,13 @@ export const CHILD_FAILED = 'ChildFailed';
 /** Leaves the task's open children and votes for the leader to cancel. */
 export function abandonChildren(state: FleetState, task: Task): void {
   if (task.durable === undefined || task.durable.open === 0) return;
-  changeDurable(state, task, (durable) => {
+  changeWorkflow(state, task, (durable) => {
     for (const child of durable.children.values()) if (child.status === 'open') giveUp(state, durable, child);
   });
 }
 
 /** Frees the child's key. The task will not hear of its end. */
-export function giveUp(state: FleetState, durable: DurableData, child: Child): void {
+export function giveUp(state: FleetState, durable: WorkflowState, child: Child): void {
   if (child.message !== null) {
     removeMessage(durable, present(durable.mailbox.get(child.message), 'end of child ', child.key));
     return;

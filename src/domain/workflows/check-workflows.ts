@@ -11,12 +11,12 @@ import {
   totalsOf,
   wakingMessage,
   type Child,
-  type DurableData,
+  type WorkflowState,
   type Totals,
 } from './workflow-state.ts';
 import { lacksItsName, nameRecordOf } from './names.ts';
 
-export function checkDurableTask(state: FleetState, task: Task, check: InvariantCheck): void {
+export function checkWorkflow(state: FleetState, task: Task, check: InvariantCheck): void {
   const { spec, status, durable } = task;
   if (
     durable === undefined &&
@@ -51,10 +51,10 @@ export function checkDurableTask(state: FleetState, task: Task, check: Invariant
   check(messagesToPassOn(durable).length === 0, `${what}: kept messages that should have started a task`);
 }
 
-function checkContents(durable: DurableData, what: string, check: InvariantCheck): void {
+function checkContents(durable: WorkflowState, what: string, check: InvariantCheck): void {
   for (const [name, total] of Object.entries(totalsOf(durable))) {
-    const said = durable[name as keyof Totals];
-    check(said === total, `${what}: ${name} is ${total}, but recorded as ${said}`);
+    const recorded = durable[name as keyof Totals];
+    check(recorded === total, `${what}: ${name} is ${total}, but recorded as ${recorded}`);
   }
   check(durable.saved.size <= SAVED_VALUES_MAX, `${what}: has ${durable.saved.size} saved values`);
   check(durable.open <= OPEN_CHILDREN_MAX, `${what}: has ${durable.open} open children`);

@@ -1,5 +1,5 @@
 /** Finds and cancels the work below a task. A failed task leaves its children running, so the search goes on through failed ones. */
-import { changeDurable, giveUp } from './apply-workflow.ts';
+import { changeWorkflow, giveUp } from './apply-workflow.ts';
 import { isStopping, type Child } from './workflow-state.ts';
 import { requireFormat } from '../formats/format.ts';
 import type { DecisionContext, Refusal } from '../base/decision.ts';
@@ -33,7 +33,7 @@ export function abandonDescendants(
     else state.orphans.add(each.spec.id);
   }
   if ((task.durable?.open ?? 0) === 0) return;
-  changeDurable(state, task, (durable) => {
+  changeWorkflow(state, task, (durable) => {
     for (const child of durable.children.values())
       if (child.status === 'open' && isChosen(child)) giveUp(state, durable, child);
   });

@@ -1,9 +1,9 @@
 /** Which saved values, and which children, a retry from a step forgets. It reads only their journal entries, never the values. */
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { Discards } from '../base/events.ts';
-import type { DurableData, StoredValue } from './workflow-state.ts';
+import type { WorkflowState, StoredValue } from './workflow-state.ts';
 
-type Saved = DurableData['saved'];
+type Saved = WorkflowState['saved'];
 
 interface Place {
   readonly name: string;

@@ -1,6 +1,6 @@
 /** How the events of a task's cleanup and of its descendants are applied, and the invariants of cleanups and chains. */
 import { assert, present } from '../../lib/assert.ts';
-import { changeDurable } from './apply-workflow.ts';
+import { changeWorkflow } from './apply-workflow.ts';
 import type { Feature, InvariantCheck } from '../base/feature.ts';
 import type { EventOf } from '../base/events.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
@@ -30,7 +30,7 @@ function applyCleanupStarted(state: FleetState, event: EventOf<'task.cleanupStar
   const { type: _, id, ...cause } = event;
   const task = present(state.tasks.get(id), 'task ', id);
   assert(!isEnded(task) && task.durable?.cleanup === undefined, 'only an open task cleans up, and only once');
-  changeDurable(state, task, (durable) => {
+  changeWorkflow(state, task, (durable) => {
     durable.cleanup = { ...cause, at: state.at, sequence: state.sequence, attempt: task.attempt };
   });
   task.changed = state.sequence;

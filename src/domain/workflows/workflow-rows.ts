@@ -6,7 +6,7 @@ import { endStatuses, proposalStatuses } from '../base/statuses.ts';
 import {
   totalsOf,
   type Child,
-  type DurableData,
+  type WorkflowState,
   type StoredValue,
   type StoredMessage,
   type Totals,
@@ -57,7 +57,7 @@ function mapColumn<Key, T>(
   };
 }
 
-const storedRow = rowOf<Omit<DurableData, keyof Totals>>('the durable state of a task', {
+const storedRow = rowOf<Omit<WorkflowState, keyof Totals>>('the durable state of a task', {
   saved: mapColumn(({ name }) => name, valueRow),
   mailbox: mapColumn(({ number }: StoredMessage) => number, { write: (message) => message, read: messageIn }),
   children: mapColumn(({ key }) => key, childRow),
@@ -77,7 +77,7 @@ const storedRow = rowOf<Omit<DurableData, keyof Totals>>('the durable state of a
   successor: column.added(),
 });
 
-export const durableRow: RowCodec<DurableData> = {
+export const workflowRow: RowCodec<WorkflowState> = {
   write: storedRow.write,
   read: (row) => {
     const stored = storedRow.read(row);

@@ -96,7 +96,7 @@ export interface Totals {
 }
 
 /** The records in the collections are immutable. */
-export interface DurableData extends Totals {
+export interface WorkflowState extends Totals {
   readonly saved: Map<string, StoredValue>;
   /** Unread messages by number, in ledger order. */
   readonly mailbox: Map<number, StoredMessage>;
@@ -136,7 +136,7 @@ const CHILD_BYTES = 50;
 
 const none: readonly never[] = [];
 
-export function emptyDurable(): DurableData {
+export function emptyWorkflow(): WorkflowState {
   return {
     saved: new Map(),
     mailbox: new Map(),
@@ -160,18 +160,18 @@ export function emptyDurable(): DurableData {
   };
 }
 
-export function copyOfDurable(durable: DurableData): DurableData {
+export function copyOfWorkflow(durable: WorkflowState): WorkflowState {
   const { saved, mailbox, children } = durable;
   return { ...durable, saved: new Map(saved), mailbox: new Map(mailbox), children: new Map(children) };
 }
 
 /** Whether an open task has been told to end: its handler must stop, or it is cleaning up. */
-export function isStopping(task: { readonly status: string; readonly durable?: DurableData }): boolean {
+export function isStopping(task: { readonly status: string; readonly durable?: WorkflowState }): boolean {
   return task.status === 'cancelling' || task.durable?.cleanup !== undefined;
 }
 
 /** Messages that were sent to the task and that it has not read. */
-export function unreadOf(durable: DurableData | undefined): number {
+export function unreadOf(durable: WorkflowState | undefined): number {
   return durable === undefined ? 0 : durable.sent + durable.passedOn;
 }
 
@@ -182,26 +182,26 @@ export function contentBytes(message: StoredMessage): number {
   return message.kind === 'vote' && message.ballots !== undefined ? valueBytes(message.ballots) : 0;
 }
 
-export function setValue(durable: DurableData, value: StoredValue): void {
+export function setValue(durable: WorkflowState, value: StoredValue): void {
   const before = durable.saved.get(value.name);
   if (before !== undefined) countValue(durable, before, -1);
   durable.saved.set(value.name, value);
   countValue(durable, value, 1);
 }
 
-export function removeValue(durable: DurableData, value: StoredValue): void {
+export function removeValue(durable: WorkflowState, value: StoredValue): void {
   durable.saved.delete(value.name);
   countValue(durable, value, -1);
 }
 
-export function addMessage(durable: DurableData, message: StoredMessage): void {
+export function addMessage(durable: WorkflowState, message: StoredMessage): void {
   durable.mailbox.set(message.number, message);
   durable.numbered = message.number;
   countMessage(durable, message, 1);
 }
 
 /** Makes messages unread again. Agents report their numbers, so one that the task never had, or still has, is ignored. */
-export function restoreMessages(durable: DurableData, messages: readonly SentMessage[]): void {
+export function restoreMessages(durable: WorkflowState, messages: readonly SentMessage[]): void {
   if (messages.length === 0) return;
   const { mailbox, numbered } = durable;
   for (const message of messages) {
@@ -215,14 +215,14 @@ export function restoreMessages(durable: DurableData, messages: readonly SentMes
 }
 
 /** Takes back the unread end of a child. */
-export function reopenChild(durable: DurableData, child: Child, end: ChildMessage): void {
+export function reopenChild(durable: WorkflowState, child: Child, end: ChildMessage): void {
   durable.mailbox.delete(end.number);
   countMessage(durable, end, -1);
   setChild(durable, { ...child, status: 'open', message: null });
 }
 
 /** Removes a message. If it reports an end, the key is free again. */
-export function removeMessage(durable: DurableData, message: StoredMessage): void {
+export function removeMessage(durable: WorkflowState, message: StoredMessage): void {
   durable.mailbox.delete(message.number);
   countMessage(durable, message, -1);
   const child = isEnd(message) ? durable.children.get(message.key) : undefined;
@@ -230,13 +230,13 @@ export function removeMessage(durable: DurableData, message: StoredMessage): voi
 }
 
 /** Lowers the version of the unread messages that have a higher one. */
-export function lowerMessages({ mailbox }: DurableData, version: number): void {
+export function lowerMessages({ mailbox }: WorkflowState, version: number): void {
   for (const message of mailbox.values())
     if (message.kind === 'sent' && (message.version ?? 0) > version)
       mailbox.set(message.number, { ...message, version });
 }
 
-export function setChild(durable: DurableData, child: Child): void {
+export function setChild(durable: WorkflowState, child: Child): void {
   const before = durable.children.get(child.key);
   if (before !== undefined) countChild(durable, before, -1);
   durable.children.set(child.key, child);
@@ -244,7 +244,7 @@ export function setChild(durable: DurableData, child: Child): void {
 }
 
 /** Moves a child that is no longer open to `past`. */
-export function retireChild(durable: DurableData, child: Child): void {
+export function retireChild(durable: WorkflowState, child: Child): void {
   durable.children.delete(child.key);
   const [oldest] = durable.past;
   if (oldest !== undefined && durable.past.length >= ENDED_CHILDREN_KEPT) countChild(durable, oldest, -1);
@@ -252,7 +252,7 @@ export function retireChild(durable: DurableData, child: Child): void {
 }
 
 /** Recomputes the totals from the collections. */
-export function totalsOf({ saved, mailbox, children, past }: Omit<DurableData, keyof Totals>): Totals {
+export function totalsOf({ saved, mailbox, children, past }: Omit<WorkflowState, keyof Totals>): Totals {
   const totals = { savedBytes: 0, sent: 0, sentBytes: 0, open: 0, journaled: 0, versioned: 0, otherBytes: 0 };
   for (const value of saved.values()) countValue(totals, value, 1);
   for (const message of mailbox.values()) countMessage(totals, message, 1);
@@ -291,7 +291,7 @@ function countChild(totals: Totals, { key, type, status }: Child, sign: Sign): v
 }
 
 /** Whether this message is a reason to wake the task now. */
-export function wakes({ wake, open }: DurableData, message: StoredMessage): boolean {
+export function wakes({ wake, open }: WorkflowState, message: StoredMessage): boolean {
   if (wake === null) return false;
   if (message.kind === 'started') return true;
   const { children = 'any' } = wake;
@@ -305,7 +305,7 @@ export function wakesFor({ messages = 'any' }: WakeCondition, type: string | nul
 }
 
 /** The first message that wakes the task among those that its latest attempt was not shown. */
-export function wakingMessage(durable: DurableData): StoredMessage | undefined {
+export function wakingMessage(durable: WorkflowState): StoredMessage | undefined {
   for (let number = durable.shown + 1; number <= durable.numbered; number += 1) {
     const message = durable.mailbox.get(number);
     if (message !== undefined && wakes(durable, message)) return message;
@@ -314,7 +314,7 @@ export function wakingMessage(durable: DurableData): StoredMessage | undefined {
 }
 
 /** The unread messages that go to the next task of the same name, oldest first. */
-export function messagesToPassOn(durable: DurableData | undefined): SentMessage[] {
+export function messagesToPassOn(durable: WorkflowState | undefined): SentMessage[] {
   const messages = [...(durable?.mailbox.values() ?? [])];
   return messages.filter((each): each is SentMessage => each.kind === 'sent' && each.start !== undefined);
 }

@@ -71,7 +71,7 @@ export const wakeCauses = ['time', 'message', 'child', 'name', 'cleanup'] as con
 
 type OfAttempt = { readonly id: TaskId; readonly attempt: number };
 
-export interface DurableEvents {
+export interface WorkflowEvents {
   /** The changes of one report that concern the task itself. Its children and messages follow in the same entry. */
   'task.saved': OfAttempt & {
     /** Only if the attempt continues. */
@@ -139,7 +139,7 @@ interface VoteOwner {
   readonly key: string;
 }
 
-export interface DurableState {
+export interface WorkflowsState {
   readonly names: Map<string, NameRecord>;
   /** The open proposals whose decision a task awaits. */
   readonly voteOwners: Map<ProposalId, VoteOwner>;
@@ -149,7 +149,7 @@ export interface DurableState {
   readonly orphans: Set<TaskId | ProposalId>;
 }
 
-export const durableModel = defineModel<DurableEvents, DurableState>()({
+export const workflowsModel = defineModel<WorkflowEvents, WorkflowsState>()({
   format: 3,
   events: {
     'task.saved': { about: 'task', kind: 'task.saved' },

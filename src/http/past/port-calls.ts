@@ -12,7 +12,7 @@ interface Port {
   on(event: 'message', listen: (message: Message) => void): unknown;
 }
 
-interface Waiting {
+interface PendingRequest {
   readonly resolve: (answer: unknown) => void;
   readonly reject: (error: Error) => void;
 }
@@ -23,7 +23,7 @@ type Method = (...args: unknown[]) => Promise<unknown>;
 export class PortCalls<Remote> {
   readonly #port: Port;
   readonly #local: object;
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new Map<number, PendingRequest>();
   #asked = 0;
 
   /** `local` serves the other side's calls. */

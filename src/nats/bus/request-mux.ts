@@ -15,7 +15,7 @@ import { fence, type NatsLog } from '../log.ts';
 import { RequestTimings, type RequestTiming } from './request-timing.ts';
 import { keepSubscribed } from './subscription.ts';
 
-interface Waiting {
+interface PendingRequest {
   readonly subject: string;
   readonly done: (outcome: RequestOutcome) => void;
   readonly isEnough: (outcome: RequestOutcome) => boolean;
@@ -45,8 +45,8 @@ export class RequestMux {
   readonly #inbox: string;
   readonly #subscription: Subscription;
   /** Every pending request has a timer. */
-  readonly #waiting = new Map<string, Waiting>();
-  readonly #overdue = new Map<string, Pick<Waiting, 'timing' | 'onLateReply'>>();
+  readonly #waiting = new Map<string, PendingRequest>();
+  readonly #overdue = new Map<string, Pick<PendingRequest, 'timing' | 'onLateReply'>>();
   readonly timings: RequestTimings;
   #count = 0;
 
@@ -166,7 +166,7 @@ export class RequestMux {
     if (done !== undefined) fence(this.#log, 'request', () => done(outcome));
   }
 
-  #forget(token: string): Waiting['done'] | undefined {
+  #forget(token: string): PendingRequest['done'] | undefined {
     const waiting = this.#waiting.get(token);
     if (waiting === undefined) return undefined;
     clearTimeout(waiting.timer);

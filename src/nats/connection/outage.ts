@@ -17,7 +17,7 @@ export class Outage {
   readonly #options: OutageOptions;
   #since: number | null = null;
   /** Failure kinds already logged. A new kind is logged too, for example when the server is back but rejects the password. */
-  readonly #said = new Set<DialFailure>();
+  readonly #logged = new Set<DialFailure>();
 
   constructor(options: OutageOptions) {
     this.#options = options;
@@ -33,8 +33,8 @@ export class Outage {
   }
 
   explain(why: DialFailure, reason: string): void {
-    if (this.#since === null || this.#said.has(why)) return;
-    this.#said.add(why);
+    if (this.#since === null || this.#logged.has(why)) return;
+    this.#logged.add(why);
     const { log, lost } = this.#options;
     log.warn({ why }, `${lost}: ${reason}; reconnecting`);
   }
@@ -43,9 +43,9 @@ export class Outage {
   end({ isTold = false } = {}): void {
     if (this.#since === null) return;
     const awayMs = Math.round(this.lastsMs);
-    const shouldLog = isTold || this.#said.size > 0;
+    const shouldLog = isTold || this.#logged.size > 0;
     this.#since = null;
-    this.#said.clear();
+    this.#logged.clear();
     if (shouldLog) this.#options.log.warn({ awayMs }, this.#options.back);
   }
 }

@@ -69,7 +69,7 @@ export class Redial {
       this.#failures += 1;
     }
     const failures = why === 'refused' ? this.#refusals : this.#failures;
-    this.#waitMs = backoffMs({ failures, ...paces[why], chance: this.#random.next() });
+    this.#waitMs = backoffMs({ failures, ...paces[why], randomness: this.#random.next() });
     this.#failedAt = this.#clock.now();
   }
 

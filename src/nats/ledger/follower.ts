@@ -300,7 +300,7 @@ export class Follower {
     this.#abandon();
     const { random } = this.#host;
     const pace = { baseMs: retryWaitMs, maxMs: retryWaitMsMax };
-    const waitMs = backoffMs({ ...pace, failures: this.#attempts, chance: random.next() });
+    const waitMs = backoffMs({ ...pace, failures: this.#attempts, randomness: random.next() });
     this.#retry = this.#host.clock.setTimeout(() => {
       this.#retry = null;
       // If offline, the reconnect starts the consumer.

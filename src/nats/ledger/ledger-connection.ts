@@ -177,7 +177,7 @@ export class NatsLedgerConnection implements LedgerConnection {
     });
   }
 
-  rehearse(done: (trouble: string | null) => void): void {
+  rehearse(done: (fault: string | null) => void): void {
     const message = {
       subject: this.#subject,
       data: new Uint8Array(0),
@@ -245,11 +245,11 @@ export class NatsLedgerConnection implements LedgerConnection {
     });
   }
 
-  #appendOutcome(outcome: RequestOutcome, slot: number): AppendOutcome {
+  #appendOutcome(outcome: RequestOutcome, expected: number): AppendOutcome {
     if (outcome.kind === 'timeout' && this.#isClosed)
       return { kind: 'unknown', reason: 'the connection closed' };
     const isDuplicated = this.#duplicates.fault !== null;
-    return appendOutcomeOf(outcome, { stream: this.#stream, slot, isDuplicated });
+    return appendOutcomeOf(outcome, { stream: this.#stream, expected, isDuplicated });
   }
 
   #readSlot(sequence: number, done: (outcome: EntryOutcome) => void, mayAskAgain: boolean): void {
@@ -284,7 +284,7 @@ export class NatsLedgerConnection implements LedgerConnection {
   }
 
   /** Checks the account's storage limit, which a rehearsal misses: the broker enforces it only when about to store a message. */
-  #checkAccount(done: (trouble: string | null) => void): void {
+  #checkAccount(done: (fault: string | null) => void): void {
     if (this.#isAccountHidden) {
       done(null);
       return;

@@ -3,7 +3,7 @@ import type { Snapshots, Unavailable } from '../../ports.ts';
 import { snapshotBytesMax } from '../../snapshots/manifest.ts';
 import type { PartsFound, PartStore, SnapshotPart, StoredPart } from '../../snapshots/parts.ts';
 import { SnapshotProtocol } from '../../snapshots/protocol.ts';
-import { answerTo, available, GivenUp, run, type Steps } from '../../coroutine.ts';
+import { answerTo, available, Abandoned, run, type Coroutine } from '../../coroutine.ts';
 import { realClock } from '../clock.ts';
 import { reasonOf } from '../errors.ts';
 import {
@@ -56,7 +56,7 @@ export class SnapshotParts implements PartStore {
     this.#options = options;
   }
 
-  *prepare(): Steps<void> {
+  *prepare(): Coroutine<void> {
     const { request, desired, mayCreate, log } = this.#options;
     const create = createStream.bind(null, request, desired(), { mayShrink: true });
     const setup = {
@@ -70,10 +70,10 @@ export class SnapshotParts implements PartStore {
     const outcome = available(yield* answerTo(setUpStream.bind(null, setup)));
     if (outcome.kind === 'ready') return;
     log.error({ err: outcome.error }, 'snapshots cannot be saved');
-    throw new GivenUp(outcome.error.message);
+    throw new Abandoned(outcome.error.message);
   }
 
-  *find(name?: string): Steps<PartsFound> {
+  *find(name?: string): Coroutine<PartsFound> {
     const { subjects } = this.#options;
     const filter = name === undefined ? subjects.all : subjects.parts(name);
     const info = (yield* this.#call('INFO', { subjects_filter: filter })) ?? {};
@@ -81,43 +81,43 @@ export class SnapshotParts implements PartStore {
     const { total, ts } = info;
     // The broker lists at most 100,000 subjects, and an unlisted part must not be mistaken for a missing one.
     if (typeof total === 'number' && total > listed.length)
-      throw new GivenUp(`the store has ${total} parts, more than the broker lists`);
+      throw new Abandoned(`the store has ${total} parts, more than the broker lists`);
     return { parts: listed.flatMap((subject) => subjects.partOf(subject) ?? []), nowMs: timeOf(ts) };
   }
 
-  *read(part: SnapshotPart): Steps<StoredPart | null> {
+  *read(part: SnapshotPart): Coroutine<StoredPart | null> {
     const body = yield* this.#call('MSG.GET', { last_by_subj: this.#subjectOf(part) });
     return body === null ? null : { data: dataOf(body), atMs: timeOf(objectAt(body, 'message')['time']) };
   }
 
-  *store(part: SnapshotPart, data: Uint8Array): Steps<void> {
+  *store(part: SnapshotPart, data: Uint8Array): Coroutine<void> {
     const { request, subjects } = this.#options;
     const headers = { 'Nats-Expected-Last-Subject-Sequence': '0' };
     const message = { subject: this.#subjectOf(part), data, headers, timeoutMs: partTimeoutMs };
     const answer = yield* answerTo(askJetStream.bind(null, request, message));
-    if (answer.kind !== 'answer') throw new GivenUp(whyNot(answer));
+    if (answer.kind !== 'answer') throw new Abandoned(whyNot(answer));
     if (answer.body['stream'] !== subjects.stream)
-      throw new GivenUp(`stored elsewhere: ${JSON.stringify(answer.body)}`);
+      throw new Abandoned(`stored elsewhere: ${JSON.stringify(answer.body)}`);
   }
 
-  *remove(name: string, which: 'manifest' | 'all'): Steps<void> {
+  *remove(name: string, which: 'manifest' | 'all'): Coroutine<void> {
     const { subjects } = this.#options;
     yield* this.#call('PURGE', { filter: which === 'all' ? subjects.parts(name) : subjects.manifest(name) });
   }
 
-  run<T>(steps: Steps<T>, done: (outcome: T | Unavailable) => void): void {
+  run<T>(steps: Coroutine<T>, done: (outcome: T | Unavailable) => void): void {
     const { log } = this.#options;
     run(caught(steps), (outcome) => queueMicrotask(() => fence(log, 'snapshots', () => done(outcome))));
   }
 
   /** Returns null if the stream or message does not exist. */
-  *#call(verb: string, body: Json): Steps<Json | null> {
+  *#call(verb: string, body: Json): Coroutine<Json | null> {
     const { request, subjects } = this.#options;
     const call = { verb: `STREAM.${verb}.${subjects.stream}`, body, timeoutMs: partTimeoutMs };
     const outcome = yield* answerTo(callApi.bind(null, request, call));
     if (outcome.kind === 'answer') return outcome.body;
     if (isFault(outcome, 'streamMissing') || isFault(outcome, 'messageMissing')) return null;
-    throw new GivenUp(whyNot(outcome));
+    throw new Abandoned(whyNot(outcome));
   }
 
   #subjectOf({ name, chunk }: SnapshotPart): string {
@@ -127,7 +127,7 @@ export class SnapshotParts implements PartStore {
 }
 
 /** Turns any exception, such as a failed allocation for a snapshot, into an `unavailable` outcome. */
-function* caught<T>(steps: Steps<T>): Steps<T | Unavailable> {
+function* caught<T>(steps: Coroutine<T>): Coroutine<T | Unavailable> {
   try {
     return yield* steps;
   } catch (error) {

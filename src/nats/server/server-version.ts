@@ -10,16 +10,16 @@ export const oldestVersion = '2.10.0';
  * Earlier releases compact a stream without fsync, whatever `sync_interval` says, and compaction is how the ledger is
  * shortened. The fix was released in two lines, so 2.15.0 is not durable although 2.14.8 is.
  */
-const durableFrom = '2.15.1';
+const workflowFrom = '2.15.1';
 const durableBackport = { from: '2.14.8', before: '2.15.0' };
 /** The durable releases, for messages. */
-export const durableVersions = `${durableFrom} or newer (in 2.14: ${durableBackport.from} or newer)`;
+export const durableVersions = `${workflowFrom} or newer (in 2.14: ${durableBackport.from} or newer)`;
 
 /** Whether this release keeps what it has acknowledged. A pre-release of a fixed release may lack the fix. */
 export function isDurableVersion(version: string): boolean {
   const hasFixOf = (floor: string): boolean =>
     isAtLeast({ version, floor }) && !version.replace(/^v/, '').startsWith(`${floor}-`);
-  if (hasFixOf(durableFrom)) return true;
+  if (hasFixOf(workflowFrom)) return true;
   return hasFixOf(durableBackport.from) && !isAtLeast({ version, floor: durableBackport.before });
 }
 

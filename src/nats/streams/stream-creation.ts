@@ -5,7 +5,7 @@
  * The snapshot stream is created first: a ledger without one can never be shortened. Several processes may do this at once.
  */
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
-import { answerTo, type Steps } from '../../coroutine.ts';
+import { answerTo, type Coroutine } from '../../coroutine.ts';
 import { realClock } from '../clock.ts';
 import {
   callApi,
@@ -39,7 +39,7 @@ export function* createLedgerStreams({
   desired,
   snapshots,
   log,
-}: LedgerCreation): Steps<ApiOutcome> {
+}: LedgerCreation): Coroutine<ApiOutcome> {
   // Ask about the account first, so that a snapshot stream that it counts is also found by the next request.
   const account = yield* answerTo(callApi.bind(null, request, { verb: 'INFO', timeoutMs: accountTimeoutMs }));
   let store = yield* describe(request, snapshots.stream);
@@ -88,7 +88,7 @@ export function* createStream(
   request: SendRequest,
   desired: DesiredStream,
   { mayShrink }: { readonly mayShrink: boolean },
-): Steps<ApiOutcome> {
+): Coroutine<ApiOutcome> {
   for (let bytesMax = desired.bytesMax ?? LEDGER_BYTES_DEFAULT; ; bytesMax = halved(bytesMax)) {
     const call = { verb: `STREAM.CREATE.${desired.stream}`, body: newStreamConfig({ ...desired, bytesMax }) };
     const created = yield* answerTo(callApi.bind(null, request, call));
@@ -100,11 +100,11 @@ export function* createStream(
   }
 }
 
-function* describe(request: SendRequest, stream: string): Steps<ApiOutcome> {
+function* describe(request: SendRequest, stream: string): Coroutine<ApiOutcome> {
   return yield* answerTo(callApi.bind(null, request, { verb: `STREAM.INFO.${stream}` }));
 }
 
-function* existingOr(request: SendRequest, stream: string, refusal: ApiOutcome): Steps<ApiOutcome> {
+function* existingOr(request: SendRequest, stream: string, refusal: ApiOutcome): Coroutine<ApiOutcome> {
   const existing = yield* describe(request, stream);
   return existing.kind === 'answer' ? existing : refusal;
 }

@@ -2,7 +2,7 @@
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
 import type { StreamIdentity } from '../../ports.ts';
-import { run, type Steps } from '../../coroutine.ts';
+import { run, type Coroutine } from '../../coroutine.ts';
 import { jetStreamMissing } from '../errors.ts';
 import {
   callApi,
@@ -29,7 +29,7 @@ export interface StreamSetup {
   /** False once the stream has been seen, so that a deleted stream is not silently recreated. */
   readonly mayCreate: boolean;
   /** Creates the stream, and describes it. */
-  readonly create: () => Steps<ApiOutcome>;
+  readonly create: () => Coroutine<ApiOutcome>;
   /** A missing stream is a permanent error, because this process never creates it. */
   readonly isMissingFinal: boolean;
 }

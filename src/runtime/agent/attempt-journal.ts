@@ -1,24 +1,30 @@
-/** Implements `DurableAttempt` for one running attempt, and holds back its last report until its commits are answered. */
+/** Implements `WorkflowAttempt` for one running attempt, and holds back its last report until its commits are answered. */
 import { FIRST_VERSION, versionIn, type TypeVersions } from '../../domain/versions/versions.ts';
 import { ConclaveError, type Problem } from '../../domain/base/errors.ts';
 import { isStepKind, recordKinds } from '../../domain/workflows/step-kinds.ts';
 import type { Blame } from '../../domain/base/events.ts';
 import type { Clock, Random } from '../../ports.ts';
-import type { Cancellation, Changes, DurablePage, Message, Wake } from '../../wire/messages/workflows.ts';
+import type {
+  Cancellation,
+  Changes,
+  WorkflowPage,
+  MailboxMessage,
+  Wake,
+} from '../../wire/messages/workflows.ts';
 import { NEWS_CURSOR } from '../../wire/messages/workflows.ts';
 import { unpacked } from '../../wire/encoding/packed.ts';
 import type { AgentOutput, TryEnd } from '../output/agent-output.ts';
 import { CommitQueue } from './commit-queue.ts';
-import type { DurableAttempt, Interruption, SavedValue, Supervisor } from './workflow-attempt.ts';
+import type { WorkflowAttempt, Interruption, SavedValue, Supervisor } from './workflow-attempt.ts';
 import type { HeldResults } from './held-results.ts';
 import { checkedWake, packedChanges } from './packed-changes.ts';
 import { fetchPages, type PageFetcherOptions } from './page-fetcher.ts';
 import type { AgentReport } from './reports.ts';
-import type { DurableControl, RunningAttempt } from './running-attempt.ts';
+import type { JournalControl, RunningAttempt } from './running-attempt.ts';
 import type { Shortage } from './shortage.ts';
 
 /** One object serves all attempts of an agent. */
-export interface DurableHost extends PageFetcherOptions {
+export interface JournalHost extends PageFetcherOptions {
   readonly changesBytesMax: number;
   readonly shortage: Shortage;
   readonly output: Pick<AgentOutput, 'write' | 'addToLogTail' | 'settleWithheld' | 'tryEnded' | 'checkpoint'>;
@@ -43,11 +49,11 @@ const UNFINISHED_MS_MAX = 10_000;
 /** A leaving agent starts steps for this long, so that short workflows finish. The rest of its grace is for the steps that run. */
 const HAND_BACK_AFTER_MS = 1_000;
 
-export class Durable implements DurableAttempt, DurableControl {
+export class AttemptJournal implements WorkflowAttempt, JournalControl {
   readonly at: number;
   readonly generation: number;
   readonly saved = new Map<string, SavedValue>();
-  readonly messages: Message[] = [];
+  readonly messages: MailboxMessage[] = [];
   readonly open = new Set<string>();
   readonly version: number;
   readonly startVersion: number;
@@ -61,12 +67,12 @@ export class Durable implements DurableAttempt, DurableControl {
   isReplaying = false;
   isEnding = false;
   supervisor: Supervisor | null = null;
-  writer: DurableAttempt['writer'] = null;
-  runningSteps: DurableAttempt['runningSteps'] = null;
+  writer: WorkflowAttempt['writer'] = null;
+  runningSteps: WorkflowAttempt['runningSteps'] = null;
   cancellation: Cancellation | null;
-  onCancellation: DurableAttempt['onCancellation'] = null;
+  onCancellation: WorkflowAttempt['onCancellation'] = null;
   readonly #running: RunningAttempt;
-  readonly #host: DurableHost;
+  readonly #host: JournalHost;
   readonly #commits: CommitQueue;
   /** Ledger time when the attempt was accepted. */
   readonly #acceptedAt: number;
@@ -76,7 +82,7 @@ export class Durable implements DurableAttempt, DurableControl {
   /** The last report, while it waits for commits. */
   #last: AgentReport | null = null;
 
-  constructor(running: RunningAttempt, host: DurableHost) {
+  constructor(running: RunningAttempt, host: JournalHost) {
     const { id, attempt, assignment, sentAt } = running;
     this.#running = running;
     this.#host = host;
@@ -106,7 +112,7 @@ export class Durable implements DurableAttempt, DurableControl {
     });
   }
 
-  load(input: DurablePage, run: () => void): void {
+  load(input: WorkflowPage, run: () => void): void {
     const running = this.#running;
     const { id, attempt } = running;
     this.#take(input);
@@ -123,7 +129,7 @@ export class Durable implements DurableAttempt, DurableControl {
     });
   }
 
-  #take({ saved, messages, open }: DurablePage): void {
+  #take({ saved, messages, open }: WorkflowPage): void {
     for (const each of saved) {
       this.saved.set(each.name, { ...each, value: unpacked(each.value), stored: each.value });
       this.isReplaying ||= isStepKind(each.kind) || Object.hasOwn(recordKinds, each.kind ?? '');
@@ -132,8 +138,8 @@ export class Durable implements DurableAttempt, DurableControl {
     for (const key of open) this.open.add(key);
   }
 
-  fetchMessages(after: number): ReturnType<DurableAttempt['fetchMessages']> {
-    const news = { messages: [] as Message[], at: this.at };
+  fetchMessages(after: number): ReturnType<WorkflowAttempt['fetchMessages']> {
+    const news = { messages: [] as MailboxMessage[], at: this.at };
     return new Promise((resolve) => {
       fetchPages(this.#host, {
         running: this.#running,
@@ -237,7 +243,7 @@ export class Durable implements DurableAttempt, DurableControl {
     return () => clock.clearTimeout(timer);
   }
 
-  chance(): number {
+  randomness(): number {
     return this.#host.random.next();
   }
 
@@ -338,7 +344,7 @@ function forever(): Promise<never> {
   return new Promise(() => undefined);
 }
 
-function unpackedMessage(message: Message): Message {
+function unpackedMessage(message: MailboxMessage): MailboxMessage {
   if (message.kind === 'sent') return { ...message, data: unpacked(message.data) };
   return message.kind === 'child' && message.status === 'completed'
     ? { ...message, result: unpacked(message.result ?? null) }

@@ -12,12 +12,12 @@ import type { Log } from '../messaging/log.ts';
 import { Timeout } from '../messaging/timeout.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../heartbeats/progress.ts';
 import { listedSteps, type RunningSteps } from '../heartbeats/running-steps.ts';
-import { Durable, type DurableHost } from './attempt-journal.ts';
+import { AttemptJournal, type JournalHost } from './attempt-journal.ts';
 import { resultToSend } from './packed-changes.ts';
 import type { AgentReport } from './reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
-import type { DurableAttempt } from './workflow-attempt.ts';
-import type { DurableControl, Formats, RunningAttempt } from './running-attempt.ts';
+import type { WorkflowAttempt } from './workflow-attempt.ts';
+import type { JournalControl, Formats, RunningAttempt } from './running-attempt.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { assignedTaskOf, type RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
@@ -40,7 +40,7 @@ const SAY_PAUSE_MS = 10;
 const ENDED_KEPT = 10_000;
 const STOPPED = 'its agent has stopped';
 
-export interface AttemptsOptions extends Omit<DurableHost, 'end' | 'failure'> {
+export interface AttemptsOptions extends Omit<JournalHost, 'end' | 'failure'> {
   readonly handlers: Readonly<Record<string, AttemptHandler>>;
   readonly resultBytesMax: number;
   readonly onChanged: (running: number) => void;
@@ -57,7 +57,7 @@ export class Attempts {
   readonly #sayTimer: Timeout;
   readonly #host: ContextHost = {
     progress: (running, share, note) => this.#progressed(running, share, note),
-    durable: (running) => this.#durableOf(running),
+    durable: (running) => this.#workflowOf(running),
     write: (running, value) => {
       if (this.has(running.id, running.attempt)) writeValue(this.#options.output, running, value);
     },
@@ -65,14 +65,14 @@ export class Attempts {
       if (this.has(running.id, running.attempt)) writeLog(this.#options.output, running, text, fields);
     },
   };
-  readonly #durableHost: DurableHost;
+  readonly #journalHost: JournalHost;
   #isStopped = false;
   #isHandingBack = false;
 
   constructor(options: AttemptsOptions) {
     this.#options = options;
     this.#sayTimer = new Timeout(options.clock);
-    this.#durableHost = {
+    this.#journalHost = {
       ...options,
       end: (report) => this.#end(report),
       failure: (running, thrown) => this.#threw(running, thrown),
@@ -159,7 +159,7 @@ export class Attempts {
   /** The attempt's task has begun to clean up. */
   cancelled(id: string, attempt: number, cancellation: Cancellation): void {
     const running = this.#running.get(keyOf(id, attempt));
-    if (running !== undefined) this.#durableOf(running).cancelled(cancellation);
+    if (running !== undefined) this.#workflowOf(running).cancelled(cancellation);
   }
 
   abortAll(reason: string): void {
@@ -177,7 +177,7 @@ export class Attempts {
     this.#isStopped = true;
     this.#sayTimer.clear();
     for (const running of this.#running.values()) {
-      const durable = this.#durableOf(running);
+      const durable = this.#workflowOf(running);
       durable.close(STOPPED);
       durable.supervisor?.ended(new Error(STOPPED));
     }
@@ -211,12 +211,12 @@ export class Attempts {
     if (this.#isStopped) return;
     const input = running.assignment.durable;
     if (input === undefined) void this.#run(running);
-    else this.#durableOf(running).load(input, () => void this.#run(running));
+    else this.#workflowOf(running).load(input, () => void this.#run(running));
   }
 
-  #durableOf(running: RunningAttempt): DurableAttempt & DurableControl {
+  #workflowOf(running: RunningAttempt): WorkflowAttempt & JournalControl {
     if (running.durable !== null) return running.durable;
-    running.durable = new Durable(running, this.#durableHost);
+    running.durable = new AttemptJournal(running, this.#journalHost);
     // The handler has already returned, and left a callback behind.
     if (!this.has(running.id, running.attempt)) running.durable.handlerEnded(null);
     return running.durable;

@@ -2,7 +2,7 @@
  * The part of a handler's second argument that the runtime provides. Every member is an own, enumerable property that does not use
  * `this`, so it works when destructured and when a wrapper spreads or proxies the context.
  */
-import { durableKey, type DurableAttempt } from './workflow-attempt.ts';
+import { workflowKey, type WorkflowAttempt } from './workflow-attempt.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 import type { AssignedTask } from './running-task.ts';
 
@@ -31,7 +31,7 @@ export type AttemptHandler = (task: AssignedTask, context: AttemptContext) => un
 /** What the members of a context do. One object serves all attempts of an agent. */
 export interface ContextHost {
   progress(running: RunningAttempt, share: number, note: unknown): void;
-  durable(running: RunningAttempt): DurableAttempt;
+  durable(running: RunningAttempt): WorkflowAttempt;
   write(running: RunningAttempt, value: unknown): void;
   log(running: RunningAttempt, text: unknown, fields: unknown): void;
 }
@@ -43,7 +43,7 @@ export function contextOf(running: RunningAttempt, host: ContextHost): AttemptCo
 /** Without a prototype, so that no name appears to be saved. */
 const nothingSaved = Object.freeze(Object.create(null) as AttemptContext['saved']);
 
-function savedIn({ saved }: DurableAttempt): AttemptContext['saved'] {
+function savedIn({ saved }: WorkflowAttempt): AttemptContext['saved'] {
   const values = Object.create(null) as Record<string, unknown>;
   for (const [name, { value, kind }] of saved)
     if (kind === undefined || kind === 'step') values[name] = value;
@@ -66,13 +66,13 @@ class Context {
   readonly write: AttemptContext['write'];
   readonly log: AttemptContext['log'];
   readonly [signalOf]: () => AbortSignal;
-  readonly [durableKey]: () => DurableAttempt;
+  readonly [workflowKey]: () => WorkflowAttempt;
 
   constructor(running: RunningAttempt, host: ContextHost) {
     this[signalOf] = () => signalFor(running);
     this.progress = (share, note) => host.progress(running, share, note);
     this.saved = running.durable === null ? nothingSaved : savedIn(running.durable);
-    this[durableKey] = () => host.durable(running);
+    this[workflowKey] = () => host.durable(running);
     this.write = (value) => host.write(running, value);
     this.log = (text, fields) => host.log(running, text, fields);
     Object.defineProperty(this, 'signal', Context.#signal);

@@ -24,7 +24,7 @@ export interface Standing {
   readonly isLeading: boolean;
   readonly isStandby: boolean;
   /** The ledger fault that prevents an election or keeps this leader from writing, or null. */
-  readonly trouble: string | null;
+  readonly fault: string | null;
   /** Sequence of the last entry that the replica has applied, or 0 if there is none. */
   readonly sequence: number;
   readonly replica: ReplicatedTasks | null;
@@ -68,7 +68,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
   const { incarnation, profile, condition, standing, term } = source;
   const { serverId } = source.bus;
   const { electable, priority } = profile();
-  const { isStandby, ledgerAt, trouble } = standing();
+  const { isStandby, ledgerAt, fault } = standing();
   const appends = source.appends();
   const deaf = source.deaf(UNRESPONSIVE_REPORTED_MAX);
   const problems = source.problems();
@@ -96,7 +96,7 @@ export function heartbeatOf(source: HeartbeatSource, now: Present): Heartbeat {
     maxPayload: source.bus.payloadBytesMax,
     ...(now.steps.length === 0 ? {} : { steps: now.steps }),
     ...(serverId === null ? {} : { server: serverId }),
-    ...(trouble === null ? {} : { trouble: firstCharacters(trouble, FAULT_CHARS_MAX) }),
+    ...(fault === null ? {} : { trouble: firstCharacters(fault, FAULT_CHARS_MAX) }),
     ...(snapshotError === null ? {} : { snapshotError: firstCharacters(snapshotError, FAULT_CHARS_MAX) }),
     ...(problems.length === 0 ? {} : { problems: [...problems] }),
     ...(capacity === null ? {} : { capacity: { ...capacity, limits: [...capacity.limits] } }),

@@ -3,7 +3,7 @@
  * `joinTimeoutMs`. The caller sends the join requests and reports their outcomes here.
  */
 import { problem, type Problem } from '../../domain/base/errors.ts';
-import { ledgerTrouble } from '../../domain/health/health.ts';
+import { ledgerFaultText } from '../../domain/health/health.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import type { HeartbeatSource } from './heartbeat.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
@@ -71,7 +71,7 @@ export class JoinWait {
     if (silence === 'offline') return problem('NO_NATS', 'the connection to NATS is down');
     const { subjects, profile, standing } = this.#options;
     const { fleet } = subjects;
-    const cause = ledgerTrouble(standing().trouble);
+    const cause = ledgerFaultText(standing().fault);
     if (cause !== null) return problem('NO_LEADER', `fleet ${fleet} has no leader: ${cause}`);
     const hope = profile().electable
       ? 'this agent is electable, but has not won an election yet'

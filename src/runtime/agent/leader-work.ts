@@ -137,7 +137,7 @@ export class LeaderWork {
   #retry(tenure: Tenure, error: unknown, ranMs: number): void {
     const { random, log } = this.#options;
     tenure.failures = ranMs > retryBackoff.maxMs ? 1 : tenure.failures + 1;
-    const retryMs = backoffMs({ ...retryBackoff, failures: tenure.failures, chance: random.next() });
+    const retryMs = backoffMs({ ...retryBackoff, failures: tenure.failures, randomness: random.next() });
     log.error({ err: error, term: tenure.term, retryMs }, 'whileLeading failed; it will be called again');
     this.#callAfter(retryMs, tenure);
     tenure.controller?.abort(new Error('whileLeading failed', { cause: error }));

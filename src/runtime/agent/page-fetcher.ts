@@ -2,7 +2,7 @@
 import { errorKinds, errorOf } from '../../domain/base/errors.ts';
 import type { RequestOutcome } from '../../ports.ts';
 import { contentTypes, DEPTH_FORWARDED_MAX, encode } from '../../wire/encoding/codec.ts';
-import { FetchReplySchema, type DurablePage, type FetchMessage } from '../../wire/messages/workflows.ts';
+import { FetchReplySchema, type WorkflowPage, type FetchMessage } from '../../wire/messages/workflows.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
 import { answered } from '../messaging/answered.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
@@ -19,7 +19,7 @@ export interface PageRequest {
   readonly running: RunningAttempt;
   readonly cursor: string;
   /** `now`: the leader's ledger time, with a page of later messages. */
-  readonly onPage: (page: DurablePage, now: number | undefined) => void;
+  readonly onPage: (page: WorkflowPage, now: number | undefined) => void;
   /** Called once. `isComplete` is false if the attempt was aborted, or is no longer assigned to this agent. */
   readonly onDone: (isComplete: boolean) => void;
   readonly onError: (error: Error) => void;

@@ -1,11 +1,11 @@
 /** The state of an attempt that this agent has accepted and not yet ended. */
 import type { Problem } from '../../domain/base/errors.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
-import type { Cancellation, DurablePage } from '../../wire/messages/workflows.ts';
+import type { Cancellation, WorkflowPage } from '../../wire/messages/workflows.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
 import type { Progress } from '../heartbeats/progress.ts';
 import type { TimerHandle } from '../../ports.ts';
-import type { DurableAttempt, Interruption } from './workflow-attempt.ts';
+import type { WorkflowAttempt, Interruption } from './workflow-attempt.ts';
 import type { AgentReport } from './reports.ts';
 
 export interface RunningAttempt {
@@ -23,7 +23,7 @@ export interface RunningAttempt {
   /** The work message's `format` and `reachableFormat`. */
   readonly formats: Formats;
   /** Created before the handler starts if the task has durable state, and otherwise on first use. */
-  durable: (DurableAttempt & DurableControl) | null;
+  durable: (WorkflowAttempt & JournalControl) | null;
   isStartReported: boolean;
   /** Null once the handler has been called. */
   batch: Batch | null;
@@ -37,9 +37,9 @@ export interface RunningAttempt {
 export type Formats = Pick<WorkMessage, 'format' | 'reachableFormat'>;
 
 /** What the agent tells a durable attempt. */
-export interface DurableControl {
+export interface JournalControl {
   /** Calls `run` once the task's whole state is here, or ends the attempt if it cannot be fetched. */
-  load(input: DurablePage, run: () => void): void;
+  load(input: WorkflowPage, run: () => void): void;
   /** Ignored if the attempt has already suspended or failed. `report` is null if it has been sent. */
   handlerEnded(report: AgentReport | null): void;
   /** The leader's answer to the commit in flight. `refusal` is null if it was recorded. */

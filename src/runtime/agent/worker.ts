@@ -242,7 +242,7 @@ export class Worker {
       delays: {
         joinRetry: () => {
           const pace = { baseMs: RESEND_MS / 2, maxMs: JOIN_RETRY_MS_MAX };
-          return patienceMs({ ...pace, tries: this.#postponed, chance: () => random.next() });
+          return patienceMs({ ...pace, tries: this.#postponed, randomness: () => random.next() });
         },
         leaveWork: settings.leaveGraceMs - goodbyeMs(settings),
         leavePatience: goodbyeMs(settings),

@@ -5,7 +5,7 @@
 import type { JournalEntry } from '../../domain/workflows/workflows-model.ts';
 import type { Blame } from '../../domain/base/events.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import type { Cancellation, Changes, Message, Wake } from '../../wire/messages/workflows.ts';
+import type { Cancellation, Changes, MailboxMessage, Wake } from '../../wire/messages/workflows.ts';
 import type { TryEnd } from '../output/agent-output.ts';
 
 export interface SavedValue {
@@ -24,7 +24,7 @@ export interface Supervisor {
   threw(thrown: unknown): void;
   /** A failure or a hand-back is reported only when the returned work has settled, or after ten seconds. */
   unfinished(): Promise<void> | null;
-  /** See `DurableAttempt.interruption`. */
+  /** See `WorkflowAttempt.interruption`. */
   aborted(reason: Error): void;
   /** Nothing more of the attempt can be stored. */
   ended(reason: Error): void;
@@ -38,7 +38,7 @@ export interface Interruption {
 }
 
 /** `saved`, `messages` and `open` describe the task at the assignment. The attempt's own commits do not change them. */
-export interface DurableAttempt {
+export interface WorkflowAttempt {
   /** Ledger time of the assignment. Every message stored before it is in `messages`. */
   readonly at: number;
   /** Estimated ledger time, never before `at`. */
@@ -47,11 +47,13 @@ export interface DurableAttempt {
   readonly generation: number;
   readonly saved: ReadonlyMap<string, SavedValue>;
   /** Unread messages, in ledger order. */
-  readonly messages: readonly Message[];
+  readonly messages: readonly MailboxMessage[];
   /** Number of the latest message that it is shown, read or not. */
   readonly shown: number;
   /** The later unread messages, and the ledger time up to which there are no others. Never settles if the attempt ends first. */
-  fetchMessages(after: number): Promise<{ readonly messages: readonly Message[]; readonly at: number }>;
+  fetchMessages(
+    after: number,
+  ): Promise<{ readonly messages: readonly MailboxMessage[]; readonly at: number }>;
   /** The fleet's ledger format, or 0 if its leader runs release 0.3.0 or an earlier one. */
   readonly format: number;
   /** The format to which a commit could raise the fleet. */
@@ -96,7 +98,7 @@ export interface DurableAttempt {
   /** Returns the function that stops the timer. A simulation skips idle time only on the ledger's clock. */
   setTimer(ms: number, clock: 'ledger' | 'local', run: () => void): () => void;
   /** A random number in [0, 1). */
-  chance(): number;
+  randomness(): number;
   /** The handler has returned, thrown, suspended or failed. Nothing more may begin. */
   readonly isEnding: boolean;
   /** How many bytes of values and payloads one report can safely carry. A single value may be larger. */
@@ -122,11 +124,11 @@ export interface DurableAttempt {
 }
 
 /** The same symbol in every copy of this package. */
-export const durableKey: unique symbol = Symbol.for('conclave.durable');
+export const workflowKey: unique symbol = Symbol.for('conclave.durable');
 
 /** The attempt behind a handler's second argument. It is created on first use. */
-export function durableOf(context: object): DurableAttempt {
-  const open = (context as { readonly [durableKey]?: () => DurableAttempt })[durableKey];
+export function workflowOf(context: object): WorkflowAttempt {
+  const open = (context as { readonly [workflowKey]?: () => WorkflowAttempt })[workflowKey];
   if (open !== undefined) return open();
   throw new ConclaveError(
     'INVALID',

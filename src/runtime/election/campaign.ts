@@ -40,7 +40,10 @@ export class Campaign {
 
   constructor(options: CampaignOptions) {
     this.#options = options;
-    this.messages = new ElectionMessages({ ...options, onSaid: (said, from) => this.#heard(said, from) });
+    this.messages = new ElectionMessages({
+      ...options,
+      onMessage: (message, from) => this.#heard(message, from),
+    });
     this.#actor = createActor(this.#logic(), options.inspector.actorOptions('election'));
     this.#actor.on('slept', options.onSleep);
     this.#actor.on('woke', options.onWake);
@@ -116,10 +119,10 @@ export class Campaign {
     });
   }
 
-  #heard(said: ElectionMessage, from: AgentId): void {
-    if (said.kind === 'candidacy') this.#rivalCampaigns({ id: from, score: said.score });
-    else if (said.kind === 'victory') this.#rivalWon(said.term);
-    else if (said.to === this.#options.id) this.tell({ type: 'answer', from });
+  #heard(message: ElectionMessage, from: AgentId): void {
+    if (message.kind === 'candidacy') this.#rivalCampaigns({ id: from, score: message.score });
+    else if (message.kind === 'victory') this.#rivalWon(message.term);
+    else if (message.to === this.#options.id) this.tell({ type: 'answer', from });
   }
 
   #rivalCampaigns(rival: Candidate): void {

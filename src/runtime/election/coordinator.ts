@@ -23,14 +23,14 @@ import type { Appender, WriteOutcome } from '../ledger/appender.ts';
 import { nameOf } from '../messaging/chart-record.ts';
 import type { LeaderParts } from '../leader/options.ts';
 
-export interface Machines {
+export interface ProtocolCharts {
   readonly election: typeof electionMachine;
   readonly coordinator: typeof coordinatorMachine;
   readonly member: typeof memberMachine;
 }
 
 export interface CoordinatorParts extends LeaderParts {
-  readonly machines: Machines;
+  readonly machines: ProtocolCharts;
   /** The ledger is unusable until an operator intervenes. */
   readonly onBroken: (error: Error) => void;
   /** A term of this process began, is being handed over, or ended. */
@@ -64,7 +64,7 @@ export class Coordinator {
   #isNeedless: () => boolean = () => false;
   #service: Subscription | null = null;
   /** The term-start of the latest claim. */
-  #termStart: { readonly entry: Entry; readonly slot: number; readonly previousAt: number } | null = null;
+  #termStart: { readonly entry: Entry; readonly sequence: number; readonly previousAt: number } | null = null;
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
@@ -105,11 +105,11 @@ export class Coordinator {
   }
 
   /** Why this process cannot append to or follow the ledger, or null if no fault is known. */
-  get trouble(): string | null {
+  get fault(): string | null {
     const { replica, ledger } = this.#options;
     // A leader does not follow the ledger, so only write faults apply.
-    if (this.#leader !== null) return this.#leader.trouble;
-    return replica.shortage ?? this.#appender.trouble ?? ledger.trouble;
+    if (this.#leader !== null) return this.#leader.fault;
+    return replica.shortage ?? this.#appender.fault ?? ledger.trouble;
   }
 
   /** While a claim is in progress, nothing may be applied past the claimed sequence. */
@@ -208,9 +208,9 @@ export class Coordinator {
         else if (state.sequence >= last) this.#actor.send({ type: 'caughtUp' });
         else {
           const next = state.sequence + 1;
-          connection.readSlot(next, (slot) => {
-            if (slot.kind === 'entry') {
-              this.#options.replica.receive(next, slot.data);
+          connection.readSlot(next, (read) => {
+            if (read.kind === 'entry') {
+              this.#options.replica.receive(next, read.data);
               readOn(last);
             } else fail();
           });
@@ -237,7 +237,7 @@ export class Coordinator {
     const { state } = this.#options.replica;
     // Only the appender may decide whether the claim won. Reading our own id in the ledger is not proof.
     this.#options.replica.pause();
-    const slot = state.sequence + 1;
+    const sequence = state.sequence + 1;
     const at = Math.max(state.at, this.#options.ledgerTime.now());
     const durationMs = Math.round(clock.now() - claim.since);
     // A leader does not probe itself: it led until the outage that ended its term.
@@ -268,12 +268,12 @@ export class Coordinator {
         ...this.#initialFormat(),
       ],
     };
-    this.#termStart = { entry, slot, previousAt: state.at };
+    this.#termStart = { entry, sequence, previousAt: state.at };
     const data = encodeEntry(entry);
-    this.#appender.write(data, slot, (outcome: WriteOutcome) => {
-      if (outcome === 'committed') this.#options.replica.receive(slot, data);
+    this.#appender.write(data, sequence, (outcome: WriteOutcome) => {
+      if (outcome === 'committed') this.#options.replica.receive(sequence, data);
       // If the replica has already moved past our term-start, that term is over.
-      const isOver = outcome === 'committed' && this.#options.replica.state.sequence !== slot;
+      const isOver = outcome === 'committed' && this.#options.replica.state.sequence !== sequence;
       this.#actor.send({ type: `append.${isOver ? 'foreign' : outcome}` });
     });
   }
@@ -314,7 +314,7 @@ export class Coordinator {
     log.info({ term: state.term, fencingToken: state.fencingToken }, 'leading');
     this.#options.onClaimWon();
     if (this.#termStart === null) return;
-    leader.begin(this.#termStart.entry, this.#termStart.slot);
+    leader.begin(this.#termStart.entry, this.#termStart.sequence);
     this.#outages.termBegan(this.#termStart.previousAt);
   }
 

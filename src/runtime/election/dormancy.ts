@@ -118,7 +118,7 @@ export class Dormancy {
   #sleepOn(): void {
     const { random, directives } = this.#options;
     this.#isHurried = false;
-    const spread = staggeredMs({ longestMs: directives.patienceMs, chance: random.next() });
+    const spread = staggeredMs({ longestMs: directives.patienceMs, randomness: random.next() });
     this.#alarm.set(directives.patienceMs + spread, () => {
       this.#wakeSoon();
     });
@@ -127,7 +127,7 @@ export class Dormancy {
   #wakeSoon(withinMs = SOON_MS): void {
     this.#isHurried = true;
     const { clock, random } = this.#options;
-    const ms = staggeredMs({ longestMs: withinMs, chance: random.next() });
+    const ms = staggeredMs({ longestMs: withinMs, randomness: random.next() });
     const dueAt = clock.now() + ms;
     this.#alarm.set(ms, () => {
       const lateMs = clock.now() - dueAt;

@@ -9,7 +9,7 @@ import type { AgentDependencies } from '../messaging/dependencies.ts';
 
 export interface ElectionMessagesOptions extends AgentDependencies {
   /** Called for each message from another candidate, unless its term is stale. */
-  readonly onSaid: (said: ElectionMessage, from: AgentId) => void;
+  readonly onMessage: (message: ElectionMessage, from: AgentId) => void;
 }
 
 const validator = validatorFor(ElectionMessageSchema);
@@ -27,11 +27,11 @@ export class ElectionMessages {
 
   /** Subscribes until `close`. */
   open(): void {
-    const { id, onSaid } = this.#options;
-    this.#subscription ??= hear(this.#options, 'election', validator, (said, from) => {
-      if (from === id || said.term < this.#term) return;
-      this.#term = said.term;
-      onSaid(said, from);
+    const { id, onMessage } = this.#options;
+    this.#subscription ??= hear(this.#options, 'election', validator, (message, from) => {
+      if (from === id || message.term < this.#term) return;
+      this.#term = message.term;
+      onMessage(message, from);
     });
   }
 

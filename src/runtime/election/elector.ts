@@ -69,7 +69,7 @@ export class Elector {
       onDoubt: () => {
         this.#campaign.tell({ type: 'called' });
       },
-      isInVain: () => this.#coordinator.leader === null && this.trouble !== null,
+      isInVain: () => this.#coordinator.leader === null && this.fault !== null,
     });
     this.#appender = new Appender(options);
     this.#coordinator = this.#createCoordinator();
@@ -134,9 +134,9 @@ export class Elector {
   }
 
   /** The ledger fault that prevents an election or keeps this leader from writing. Null if none, or if another process leads. */
-  get trouble(): string | null {
+  get fault(): string | null {
     if (this.#campaign.isDormant) return null;
-    return this.#coordinator.leader !== null || this.#isVacant() ? this.#coordinator.trouble : null;
+    return this.#coordinator.leader !== null || this.#isVacant() ? this.#coordinator.fault : null;
   }
 
   /** The states of the two charts, for display. */
@@ -295,7 +295,7 @@ export class Elector {
       replica: this.replica,
       // A replica that has not caught up cannot know whether there is a leader, or report the fleet's status.
       isVacant: () => this.isStandby && this.#isVacant(),
-      trouble: () => this.trouble,
+      fault: () => this.fault,
       isAlone: () => this.#coordinator.leader === null && roster.candidates().every((each) => each.id === id),
       term: () => this.#term,
       canCampaign: () => this.#couldLead(),

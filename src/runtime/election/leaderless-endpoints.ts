@@ -6,7 +6,7 @@ import { problem } from '../../domain/base/errors.ts';
 import type { Incoming, Ledger, Subscription } from '../../ports.ts';
 import { Queries } from '../reads/queries.ts';
 import type { QueriesSource } from '../reads/queries-source.ts';
-import { ledgerTrouble } from '../../domain/health/health.ts';
+import { ledgerFaultText } from '../../domain/health/health.ts';
 import type { Replica } from '../ledger/replica.ts';
 import { answer, mayAnswer, refuse, type ReplyPosition } from '../messaging/respond.ts';
 import type { Roster } from '../heartbeats/roster.ts';
@@ -19,7 +19,7 @@ export interface LeaderlessEndpointsOptions extends Dependencies {
   readonly roster: Roster;
   readonly isVacant: () => boolean;
   /** Why the ledger is unusable, or null. */
-  readonly trouble: () => string | null;
+  readonly fault: () => string | null;
   /** Whether no other leader or standby is known. */
   readonly isAlone: () => boolean;
   /** The latest term seen in the ledger. */
@@ -30,14 +30,14 @@ export interface LeaderlessEndpointsOptions extends Dependencies {
 }
 
 export function serveLeaderless(options: LeaderlessEndpointsOptions): Subscription {
-  const { bus, subjects, replica, isVacant, isAlone, canCampaign, stand, trouble, term } = options;
+  const { bus, subjects, replica, isVacant, isAlone, canCampaign, stand, fault, term } = options;
   const isForUs = (message: Incoming): boolean => isVacant() && mayAnswer(message, null, options);
   const position = (): ReplyPosition => ({ term: term(), sequence: replica.committedSequence });
   const queries = queriesOf(options);
   const trigger = bus.subscribe(subjects.api('trigger'), (message) => {
     if (!isForUs(message)) return;
     if (!canCampaign()) {
-      const why = ledgerTrouble(trouble()) ?? 'this standby cannot campaign yet';
+      const why = ledgerFaultText(fault()) ?? 'this standby cannot campaign yet';
       refuse(message, problem('NO_LEADER', `nobody leads: ${why}`), position());
       return;
     }
@@ -45,7 +45,7 @@ export function serveLeaderless(options: LeaderlessEndpointsOptions): Subscripti
     answer(message, { term: replica.state.term }, position());
   });
   const status = bus.subscribe(subjects.api('status'), (message) => {
-    const why = ledgerTrouble(trouble());
+    const why = ledgerFaultText(fault());
     // Always include the terms: without a leader, the caller's next question is who led last.
     if (isForUs(message)) answer(message, { ...queries().status(), terms: queries().terms() }, position());
     else if (why !== null && isAlone() && mayAnswer(message, null, options))
@@ -56,7 +56,7 @@ export function serveLeaderless(options: LeaderlessEndpointsOptions): Subscripti
 
 /** Entries are rare without a leader, so `Queries` is rebuilt for each new sequence instead of being updated. */
 function queriesOf(options: LeaderlessEndpointsOptions): () => Queries {
-  const { clock, ledger, subjects, replica, roster, trouble } = options;
+  const { clock, ledger, subjects, replica, roster, fault } = options;
   let made: { readonly queries: Queries; readonly sequence: number } | null = null;
   const source: QueriesSource = {
     fleet: subjects.fleet,
@@ -69,7 +69,7 @@ function queriesOf(options: LeaderlessEndpointsOptions): () => Queries {
     hasLeader: () => false,
     broker: () => ledger.broker,
     // A process that has not tried to write can learn of the fault from another's heartbeat.
-    trouble: () => ledgerTrouble(trouble() ?? roster.trouble),
+    fault: () => ledgerFaultText(fault() ?? roster.fault),
   };
   return () => {
     const { sequence } = replica.state;

@@ -34,10 +34,10 @@ export function listed(
 ): RunningAttemptReport[] {
   const room = { bytes: PROGRESS_BYTES_MAX };
   const shares = Array.from(running, ({ id, attempt, progress }) => {
-    const said = progress === null ? null : { share: progress.share, agoMs: agoOf(progress, now) };
-    const isThere = said !== null && takes(room, { progress: said });
+    const reported = progress === null ? null : { share: progress.share, agoMs: agoOf(progress, now) };
+    const isThere = reported !== null && takes(room, { progress: reported });
     return {
-      heartbeat: isThere ? { id, attempt, progress: said } : { id, attempt },
+      heartbeat: isThere ? { id, attempt, progress: reported } : { id, attempt },
       note: progress?.note ?? null,
     };
   });
@@ -51,8 +51,8 @@ function agoOf({ at }: Progress, now: number): number {
   return Math.max(0, Math.round(now - at));
 }
 
-function takes(room: { bytes: number }, said: object): boolean {
-  const bytes = encode(said, 'json').length;
+function takes(room: { bytes: number }, reported: object): boolean {
+  const bytes = encode(reported, 'json').length;
   if (bytes > room.bytes) return false;
   room.bytes -= bytes;
   return true;
@@ -69,9 +69,9 @@ function heartbeatAbout(task: Task, roster: Pick<Roster, 'get'>): ReceivedHeartb
 /** Progress of the task's current attempt. `now` is monotonic. */
 export function progressOf(task: Task, roster: Pick<Roster, 'get'>, now: number): ProgressView | null {
   const heard = heartbeatAbout(task, roster);
-  const said = heard?.running.find((each) => each.id === task.spec.id && each.attempt === task.attempt);
-  if (heard === undefined || said?.progress === undefined) return null;
-  const { share, note = null, agoMs } = said.progress;
+  const reported = heard?.running.find((each) => each.id === task.spec.id && each.attempt === task.attempt);
+  if (heard === undefined || reported?.progress === undefined) return null;
+  const { share, note = null, agoMs } = reported.progress;
   return { share, note, agoMs: Math.round(agoMs + now - heard.heardAt) };
 }
 

@@ -10,7 +10,7 @@ import type { Subscription } from '../../ports.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
 import {
   HeartbeatSchema,
-  unsaid,
+  heartbeatDefaults,
   type Heartbeat,
   type HeartbeatMessage,
 } from '../../wire/messages/heartbeats.ts';
@@ -74,8 +74,8 @@ export class Roster {
     if (this.#subscription !== null) return;
     this.#startedAt = this.#options.clock.now();
     const options = { ...this.#options, rateLimiter: this.#rateLimiter };
-    this.#subscription = hear(options, 'heartbeat', validator, (said, id) => {
-      this.#heard(said, id);
+    this.#subscription = hear(options, 'heartbeat', validator, (received, id) => {
+      this.#heard(received, id);
     });
   }
 
@@ -143,10 +143,10 @@ export class Roster {
   }
 
   /** A ledger fault reported in a recent heartbeat, or null. */
-  get trouble(): string | null {
+  get fault(): string | null {
     const now = this.#options.clock.now();
-    for (const { trouble, heardAt, intervalMs } of this.#heartbeats.values())
-      if (trouble !== undefined && now - heardAt <= 2 * intervalMs) return trouble;
+    for (const { trouble: fault, heardAt, intervalMs } of this.#heartbeats.values())
+      if (fault !== undefined && now - heardAt <= 2 * intervalMs) return fault;
     return null;
   }
 
@@ -181,17 +181,17 @@ export class Roster {
     return this.#unresponsiveSince ?? this.#options.clock.now();
   }
 
-  #heard(said: HeartbeatMessage, id: AgentId): void {
-    if (isOld(said, this.#heartbeats.get(id))) return;
+  #heard(received: HeartbeatMessage, id: AgentId): void {
+    if (isOld(received, this.#heartbeats.get(id))) return;
     this.#heartbeats.delete(id);
     this.#longestMs = null;
     if (this.#heartbeats.size >= HEARTBEATS_MAX) this.#makeRoom();
     if (this.#heartbeats.size >= HEARTBEATS_MAX) return;
     this.#heardAt = this.#options.clock.now();
     // `assign` would treat an unknown field `__proto__` as the prototype.
-    if (Object.hasOwn(said, '__proto__')) Reflect.deleteProperty(said, '__proto__');
+    if (Object.hasOwn(received, '__proto__')) Reflect.deleteProperty(received, '__proto__');
     // On Node 20, a literal that begins with a spread takes ten times as long for each property that it adds.
-    const heartbeat = Object.assign({}, unsaid, said, { id, heardAt: this.#heardAt });
+    const heartbeat = Object.assign({}, heartbeatDefaults, received, { id, heardAt: this.#heardAt });
     this.#heartbeats.set(id, heartbeat);
     for (const listen of this.#listeners) listen(heartbeat);
   }
@@ -206,7 +206,7 @@ export class Roster {
 }
 
 /** Detects reordering: a heartbeat sent on an abandoned connection can arrive after one sent on the new connection. */
-function isOld(said: HeartbeatMessage, known: ReceivedHeartbeat | undefined): boolean {
-  if (said.number === undefined || known?.number === undefined) return false;
-  return said.incarnation === known.incarnation && said.number <= known.number;
+function isOld(received: HeartbeatMessage, known: ReceivedHeartbeat | undefined): boolean {
+  if (received.number === undefined || known?.number === undefined) return false;
+  return received.incarnation === known.incarnation && received.number <= known.number;
 }

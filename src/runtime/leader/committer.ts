@@ -51,13 +51,13 @@ export class Committer {
   /** Input size given to `admit`, charged to the entry that receives the next event. */
   #admittedBytes = 0;
   /** Ledger sequence of the first entry in the queue. */
-  #slot: number;
+  #sequence: number;
 
   constructor(options: CommitterOptions) {
     this.#options = options;
     this.#next = new Timeout(options.clock);
     this.#later = new Timeout(options.clock.ledgerClock ?? options.clock);
-    this.#slot = options.replica.state.sequence + 1;
+    this.#sequence = options.replica.state.sequence + 1;
   }
 
   /** Number of events that still fit into the open entry. */
@@ -159,7 +159,7 @@ export class Committer {
     const at = Math.max(replica.state.at, ledgerNow());
     const entry: OpenEntry = { at, events: [], inputBytes: 0, waiters: [] };
     this.#queue.push(entry);
-    beginEntry(replica.state, { sequence: this.#slot + this.#queue.length - 1, term: author.term, at });
+    beginEntry(replica.state, { sequence: this.#sequence + this.#queue.length - 1, term: author.term, at });
     this.poke();
     return entry;
   }
@@ -183,7 +183,7 @@ export class Committer {
     };
     const data = encodeEntry(entry);
     const sentAt = clock.now();
-    appender.write(data, this.#slot, (outcome) => {
+    appender.write(data, this.#sequence, (outcome) => {
       if (this.#isStopped) return;
       if (outcome === 'committed') {
         this.appendTimes.add(clock.now() - sentAt);
@@ -194,10 +194,10 @@ export class Committer {
 
   #committed(done: OpenEntry, entry: Entry, data: Uint8Array): void {
     const { replica, onCommitted } = this.#options;
-    const sequence = this.#slot;
+    const sequence = this.#sequence;
     this.#isInFlight = false;
     this.#queue.shift();
-    this.#slot += 1;
+    this.#sequence += 1;
     replica.advance(data, sequence);
     this.#send();
     this.#safely(() => {

@@ -1,5 +1,5 @@
 /** The queries that a leader answers, over its speculative state and what it knows of its members. */
-import { ledgerTrouble } from '../../domain/health/health.ts';
+import { ledgerFaultText } from '../../domain/health/health.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import { Queries } from '../reads/queries.ts';
 import type { Liveness } from './watches/liveness.ts';
@@ -10,7 +10,7 @@ import type { Capacity } from '../../domain/capacity/fullness.ts';
 interface QueriedLeader {
   readonly options: LeaderOptions;
   readonly state: FleetState;
-  readonly trouble: string | null;
+  readonly fault: string | null;
   readonly room: { readonly capacity: Capacity };
   readonly liveness: Liveness;
   readonly workHealth: WorkHealth;
@@ -28,7 +28,7 @@ export function leaderQueries(leader: QueriedLeader): Queries {
     now: () => clock.now(),
     ledgerNow,
     hasLeader: () => true,
-    trouble: () => ledgerTrouble(leader.trouble),
+    fault: () => ledgerFaultText(leader.fault),
     problems: () => leader.workHealth.check(),
     capacity: () => leader.room.capacity,
     broker: () => ledger.broker,

@@ -29,7 +29,7 @@ import type { Queries } from '../reads/queries.ts';
 import { leaderQueries } from './leader-queries.ts';
 import { RequestQueue, type Phase } from './requests/request-queue.ts';
 import { LeaderRetention } from './watches/retention.ts';
-import { Waits } from './dispatch/outcome-polls.ts';
+import { OutcomePolls } from './dispatch/outcome-polls.ts';
 import { WorkHealth } from './work-health/work-health.ts';
 import type { LeaderOptions } from './options.ts';
 import { announcedFeatures, announcedVersions, announcementsIn } from '../heartbeats/announcements.ts';
@@ -48,7 +48,7 @@ export class Leader {
   readonly requestQueue: RequestQueue;
   readonly retention: LeaderRetention;
   readonly room: LeaderRoom;
-  readonly waits: Waits;
+  readonly waits: OutcomePolls;
   readonly workHealth: WorkHealth;
   /** Queries over the speculative state, including uncommitted entries. */
   readonly queries: Queries;
@@ -113,7 +113,12 @@ export class Leader {
       onHigherTerm: () => this.verify(),
     });
     this.#feed = new Feed({ ...options, state });
-    this.waits = new Waits({ ...options, state, requestQueue: this.requestQueue, retention: this.retention });
+    this.waits = new OutcomePolls({
+      ...options,
+      state,
+      requestQueue: this.requestQueue,
+      retention: this.retention,
+    });
     this.dispatch.flush();
     this.#alarm.set();
     this.committer.poke();
@@ -134,11 +139,11 @@ export class Leader {
   /** Why the ledger accepts no entries now, or null if no fault is known. */
   get stoppedBy(): string | null {
     const { replica, appender } = this.options;
-    return replica.shortage ?? appender.trouble;
+    return replica.shortage ?? appender.fault;
   }
 
   /** `stoppedBy`, or else why new work is being refused. */
-  get trouble(): string | null {
+  get fault(): string | null {
     const { fullness } = this.#ledgerWatch;
     return this.stoppedBy ?? (fullness === null ? null : `it ${fullness}`);
   }
@@ -165,7 +170,7 @@ export class Leader {
       at: this.committer.at,
       calendar: cronCalendar,
       clockReading: this.#serverClock.reading,
-      chance: () => random.next(),
+      randomness: () => random.next(),
       healthOf: (id) => roster.healthOf(id),
       announcedFormat: (member) => roster.formatOf(member),
       featuresOf: announcedFeatures(roster),

@@ -1,11 +1,11 @@
 /**
- * Appends given bytes at a given ledger sequence (the slot) and determines the outcome. Implements ledger rules 2–5 and 8 in
+ * Appends given bytes at a given ledger sequence and determines the outcome. Implements ledger rules 2–5 and 8 in
  * docs/internals/design.md.
  *
- * I6  Between `write` and its outcome only these bytes are sent, and only to this slot.
- * I7  The outcome is `committed` only if the slot holds exactly these bytes, and `foreign` only if it holds other bytes or lies
+ * I6  Between `write` and its outcome only these bytes are sent, and only to this sequence.
+ * I7  The outcome is `committed` only if the sequence holds exactly these bytes, and `foreign` only if it holds other bytes or lies
  *   below the stream's first sequence.
- * I8  Sequence numbers in errors and reads are used only to decide whether the slot is ours.
+ * I8  Sequences in errors and reads are used only to decide whether the entry is ours.
  */
 import { assert, assertNever } from '../../lib/assert.ts';
 import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
@@ -26,7 +26,7 @@ export type WriteOutcome = 'committed' | 'foreign' | 'unresolved';
 
 interface Write {
   readonly data: Uint8Array;
-  readonly slot: number;
+  readonly sequence: number;
   readonly startedAt: number;
   giveUp: TimerHandle;
   /** Added to `patienceMs` for a slow link. */
@@ -86,13 +86,13 @@ export class Appender {
   }
 
   /** Why this process cannot append, or null if no fault is known. */
-  get trouble(): string | null {
+  get fault(): string | null {
     return this.#connectFault ?? this.#appendFault.reason;
   }
 
   /** Records the result of a read-only check of the ledger. A clean result is ignored while a write is in flight. */
-  looked(trouble: string | null): void {
-    if (trouble !== null) this.#appendFault.found(trouble);
+  looked(fault: string | null): void {
+    if (fault !== null) this.#appendFault.found(fault);
     else if (this.#write === null) this.#appendFault.over();
   }
 
@@ -108,13 +108,13 @@ export class Appender {
   }
 
   /** Only one write may be in flight. `done` is called once, unless the write is abandoned or the appender is closed first. */
-  write(data: Uint8Array, slot: number, done: (outcome: WriteOutcome) => void): void {
+  write(data: Uint8Array, sequence: number, done: (outcome: WriteOutcome) => void): void {
     assert(this.#write === null, 'one append in flight');
     const { clock } = this.#options;
     const giveUp = clock.setTimeout(() => {
       this.#finish('unresolved');
     }, this.patienceMs);
-    this.#write = { data, slot, startedAt: clock.now(), giveUp, extraMs: 0, done };
+    this.#write = { data, sequence, startedAt: clock.now(), giveUp, extraMs: 0, done };
     this.#patience.nextEntry();
     this.#send();
   }
@@ -213,12 +213,12 @@ export class Appender {
     const connection = this.#connection;
     if (write === null || connection === null) return;
     const { clock, settings } = this.#options;
-    const { data, slot } = write;
+    const { data, sequence } = write;
     const sentAt = clock.now();
     const extraMs = this.#patience.extraMs(data.length, connection.isRemote === true);
     if (extraMs >= EXTRA_MS_MIN && extraMs > write.extraMs) this.#extend(write, extraMs);
     connection.append(
-      { data, expectedLast: slot - 1, timeoutMs: settings.appendTimeoutMs + extraMs },
+      { data, expectedLast: sequence - 1, timeoutMs: settings.appendTimeoutMs + extraMs },
       (outcome) => {
         if (this.#write !== write) return;
         const isAnswered = outcome.kind === 'stored' || outcome.kind === 'refused';
@@ -239,7 +239,7 @@ export class Appender {
   #answered(write: Write, outcome: AppendOutcome): void {
     switch (outcome.kind) {
       case 'stored':
-        if (outcome.sequence === write.slot) this.#finish('committed');
+        if (outcome.sequence === write.sequence) this.#finish('committed');
         else this.#inspect(write);
         break;
       case 'refused':
@@ -253,7 +253,7 @@ export class Appender {
       case 'unknown':
         this.#appendFault.found(outcome.reason);
         this.#options.log.debug(
-          { slot: write.slot, reason: outcome.reason },
+          { slot: write.sequence, reason: outcome.reason },
           'an append was not acknowledged',
         );
         this.#reopen();
@@ -263,11 +263,11 @@ export class Appender {
     }
   }
 
-  /** Reads the slot to find out whose entry it holds (ledger rule 4). */
+  /** Reads the sequence to find out whose entry it holds (ledger rule 4). */
   #inspect(write: Write): void {
     const connection = this.#connection;
     if (connection === null) return;
-    connection.readSlot(write.slot, (outcome) => {
+    connection.readSlot(write.sequence, (outcome) => {
       if (this.#write === write) this.#inspected(write, outcome);
     });
   }
@@ -316,7 +316,7 @@ export class Appender {
     if (write === null) return;
     this.abandon();
     this.#pauseMs = RETRY_MS;
-    // A resolved slot shows that the ledger is usable.
+    // A resolved sequence shows that the ledger is usable.
     if (outcome !== 'unresolved') this.#appendFault.over();
     write.done(outcome);
   }

@@ -3,7 +3,7 @@
  * ledger's safety depends only on those two, and on nothing in this file.
  */
 import type { BoundsOutcome, LedgerConnection, StoredSnapshot } from '../../ports.ts';
-import { answerTo, type Steps } from '../../coroutine.ts';
+import { answerTo, type Coroutine } from '../../coroutine.ts';
 import { decodeEntry } from '../../wire/encoding/entry.ts';
 
 export type Bounds = Extract<BoundsOutcome, { readonly kind: 'bounds' }>;
@@ -39,13 +39,13 @@ export function heldForPast(
 export function* unneeded(
   connection: Pick<LedgerConnection, 'readSlot'>,
   of: { readonly points: readonly number[]; readonly before: number; readonly bounds: Bounds },
-): Steps<number> {
+): Coroutine<number> {
   const { before, bounds } = of;
   const isTooLarge = bounds.bytes > LEDGER_SHARE * bounds.bytesMax;
   let upTo = 0;
   for (const next of of.points.filter((point) => point >= bounds.first)) {
-    const slot = yield* answerTo(connection.readSlot.bind(connection, next + 1));
-    const at = slot.kind === 'entry' ? decodeEntry(slot.data)?.at : undefined;
+    const read = yield* answerTo(connection.readSlot.bind(connection, next + 1));
+    const at = read.kind === 'entry' ? decodeEntry(read.data)?.at : undefined;
     if (at !== undefined && at < before) upTo = next;
     else return isTooLarge ? next : upTo;
   }

@@ -2,7 +2,7 @@
  * The current reason why the ledger accepts no writes, whether detected here or reported by another process. A lasting fault is
  * logged once, and once more when it ends.
  */
-import { ledgerTrouble } from '../../domain/health/health.ts';
+import { ledgerFaultText } from '../../domain/health/health.ts';
 import type { Clock } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
 
@@ -33,7 +33,7 @@ export class LedgerFault {
     this.#reason = reason;
     if (this.#isTold || now - this.#since < LOG_AFTER_MS) return;
     this.#isTold = true;
-    this.#log.warn({}, ledgerTrouble(reason));
+    this.#log.warn({}, ledgerFaultText(reason));
   }
 
   over(): void {

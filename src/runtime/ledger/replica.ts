@@ -299,7 +299,7 @@ export class Replica {
       () => {
         if (this.#shouldFollow) this.follow();
       },
-      patienceMs({ ...pace, tries: this.#restarts, chance: () => random.next() }),
+      patienceMs({ ...pace, tries: this.#restarts, randomness: () => random.next() }),
     );
   }
 

@@ -6,7 +6,7 @@ import { fromFormat1Snapshot, isFormat1Snapshot } from '../../compat/format-1/sn
 import { NewerFormat } from '../../domain/formats/format.ts';
 import { restore, type Restored } from '../../domain/fleet/snapshot.ts';
 import type { Ledger, Snapshots, StoredSnapshot, Unavailable } from '../../ports.ts';
-import { answerTo, attempt, available, run, type Steps } from '../../coroutine.ts';
+import { answerTo, attempt, available, run, type Coroutine } from '../../coroutine.ts';
 import { decodeTrusted } from '../../wire/encoding/codec.ts';
 import { withoutLongStrings } from '../../wire/encoding/msgpack-scan.ts';
 import type { Log } from '../messaging/log.ts';
@@ -46,7 +46,7 @@ export function loadNewest(
   });
 }
 
-function* newestIn(store: Snapshots, wanted: Wanted): Steps<Loaded> {
+function* newestIn(store: Snapshots, wanted: Wanted): Coroutine<Loaded> {
   let newerFormat: NewerFormat | null = null;
   for (const stored of (yield* listOf(store)).toReversed()) {
     const data = yield* bytesOf(store, stored);
@@ -58,17 +58,17 @@ function* newestIn(store: Snapshots, wanted: Wanted): Steps<Loaded> {
 }
 
 /** Oldest first. */
-export function* listOf(store: Snapshots): Steps<readonly StoredSnapshot[]> {
+export function* listOf(store: Snapshots): Coroutine<readonly StoredSnapshot[]> {
   return available(yield* answerTo(store.listSnapshots.bind(store))).snapshots;
 }
 
 /** Null if the snapshot is missing, corrupt or cannot be restored. */
-export function* readBack(store: Snapshots, stored: StoredSnapshot, log: Log): Steps<Restored | null> {
+export function* readBack(store: Snapshots, stored: StoredSnapshot, log: Log): Coroutine<Restored | null> {
   const data = yield* bytesOf(store, stored);
   return data === null ? null : restoredFrom(data, stored, log);
 }
 
-function* bytesOf(store: Snapshots, { name }: StoredSnapshot): Steps<Uint8Array | null> {
+function* bytesOf(store: Snapshots, { name }: StoredSnapshot): Coroutine<Uint8Array | null> {
   const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, name)));
   return loaded.kind === 'snapshot' ? loaded.data : null;
 }

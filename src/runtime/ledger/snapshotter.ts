@@ -16,7 +16,7 @@ import { decodeEntry, hashOf } from '../../wire/encoding/entry.ts';
 import { packLarge } from '../../wire/encoding/msgpack.ts';
 import { heldForPast, unneeded, type Bounds } from './kept-past.ts';
 import type { Log } from '../messaging/log.ts';
-import { answerTo, attempt, available, GivenUp, run, type Steps } from '../../coroutine.ts';
+import { answerTo, attempt, available, Abandoned, run, type Coroutine } from '../../coroutine.ts';
 import { listOf } from './snapshot-loader.ts';
 import { SnapshotSchedule, type SnapshotScheduleOptions } from './snapshot-schedule.ts';
 import { KEPT, pointOf, StoredSnapshots, type Point, type Sorted } from './stored-snapshots.ts';
@@ -120,7 +120,7 @@ export class Snapshotter {
   }
 
   /** One pass of snapshot and purge. Throws to give up early. */
-  *#shorten(connection: LedgerConnection, isStuck: boolean): Steps<undefined> {
+  *#shorten(connection: LedgerConnection, isStuck: boolean): Coroutine<undefined> {
     if (isStuck && !(yield* this.#isFull(connection))) return;
     this.#isUrged ||= isStuck;
     const snapshots = yield* listOf(connection.snapshots);
@@ -141,7 +141,7 @@ export class Snapshotter {
   }
 
   /** Whether the ledger is nearly full, which can prevent a term-start. Any process that can then frees space. */
-  *#isFull(connection: LedgerConnection): Steps<boolean> {
+  *#isFull(connection: LedgerConnection): Coroutine<boolean> {
     const bounds = yield* answerTo(connection.readBounds.bind(connection));
     return (
       bounds.kind === 'bounds' && bounds.bytes > this.#options.settings.ledgerFullShare * bounds.bytesMax
@@ -161,17 +161,17 @@ export class Snapshotter {
   }
 
   /** After a failed pass, drops the snapshots kept for historical reads, in case the store is full. */
-  *#makeRoom(connection: LedgerConnection, snapshots: readonly StoredSnapshot[]): Steps<void> {
+  *#makeRoom(connection: LedgerConnection, snapshots: readonly StoredSnapshot[]): Coroutine<void> {
     const { genesis } = this.#options.replica.state;
     const { useless } = yield* this.#sort(connection, { genesis, snapshots, held: [] });
     yield* this.#stored.drop(connection.snapshots, useless);
   }
 
   /** Saves a snapshot and returns the ledger's genesis, or null if the state is not settled. */
-  *#take(connection: LedgerConnection): Steps<string | null> {
+  *#take(connection: LedgerConnection): Coroutine<string | null> {
     const { replica, isSettled, log } = this.#options;
     const isInTime = yield* answerTo(this.#settle.bind(this));
-    if (!isInTime) throw new GivenUp('the state did not settle');
+    if (!isInTime) throw new Abandoned('the state did not settle');
     if (!isSettled() || this.#isClosed) return null;
     const point = pointOf(replica);
     const mark = this.#schedule.markAt(point.sequence);
@@ -202,7 +202,7 @@ export class Snapshotter {
     try {
       return packLarge(snapshotOf(replica.state, replica), replica.state.bytes.kept);
     } catch (error) {
-      throw new GivenUp(`the state could not be written: ${String(error)}`);
+      throw new Abandoned(`the state could not be written: ${String(error)}`);
     }
   }
 
@@ -210,19 +210,19 @@ export class Snapshotter {
    * Throws unless the point belongs to this stream: it must be the last entry, or the next entry must carry its hash. A stream
    * that was recreated or rewritten must not be purged.
    */
-  *#prove(connection: LedgerConnection, { genesis, sequence, lastHash }: Point): Steps<Bounds> {
+  *#prove(connection: LedgerConnection, { genesis, sequence, lastHash }: Point): Coroutine<Bounds> {
     const bounds = available(yield* answerTo(connection.readBounds.bind(connection)));
     const { last } = bounds;
     if (sequence > last)
-      throw new GivenUp(`the ledger ends at ${last}, before ${sequence}: it is a different ledger`);
+      throw new Abandoned(`the ledger ends at ${last}, before ${sequence}: it is a different ledger`);
     const isLast = sequence === last;
-    const slot = yield* answerTo(connection.readSlot.bind(connection, isLast ? sequence : sequence + 1));
+    const read = yield* answerTo(connection.readSlot.bind(connection, isLast ? sequence : sequence + 1));
     // Another process purged the entry, or it cannot be read now.
-    if (slot.kind !== 'entry') throw new GivenUp();
-    const entry = decodeEntry(slot.data);
-    const isOurs = entry?.genesis === genesis && (isLast ? hashOf(slot.data) : entry.previous) === lastHash;
+    if (read.kind !== 'entry') throw new Abandoned();
+    const entry = decodeEntry(read.data);
+    const isOurs = entry?.genesis === genesis && (isLast ? hashOf(read.data) : entry.previous) === lastHash;
     if (isOurs) return bounds;
-    throw new GivenUp(
+    throw new Abandoned(
       `entry ${sequence} of the ledger differs from the one that was read: it is a different ledger`,
     );
   }
@@ -231,7 +231,7 @@ export class Snapshotter {
   *#tidy(
     connection: LedgerConnection,
     genesis: string,
-  ): Steps<{ readonly older: Point | undefined; readonly held: readonly StoredSnapshot[] }> {
+  ): Coroutine<{ readonly older: Point | undefined; readonly held: readonly StoredSnapshot[] }> {
     const snapshots = yield* listOf(connection.snapshots);
     this.#stored.listed(snapshots);
     const held = yield* this.#hold(connection, snapshots);
@@ -244,7 +244,7 @@ export class Snapshotter {
   #sort(
     connection: LedgerConnection,
     of: Omit<Parameters<StoredSnapshots['sort']>[1], 'isUrged'>,
-  ): Steps<Sorted> {
+  ): Coroutine<Sorted> {
     return this.#stored.sort(connection.snapshots, { ...of, isUrged: () => this.#isUrged });
   }
 
@@ -252,7 +252,7 @@ export class Snapshotter {
   *#hold(
     connection: LedgerConnection,
     snapshots: readonly StoredSnapshot[],
-  ): Steps<readonly StoredSnapshot[]> {
+  ): Coroutine<readonly StoredSnapshot[]> {
     const older = this.#options.settings.ledgerKeptMs === 0 ? [] : snapshots.slice(0, -KEPT);
     // When urgent, keep them all to avoid reading them back. The next pass drops those that the purge made useless.
     if (older.length === 0 || this.#isUrged) return older;
@@ -261,7 +261,7 @@ export class Snapshotter {
   }
 
   /** Never purges the last entry: followers need it to find where the ledger continues. */
-  *#purge(connection: LedgerConnection, older: Point, held: readonly StoredSnapshot[]): Steps<void> {
+  *#purge(connection: LedgerConnection, older: Point, held: readonly StoredSnapshot[]): Coroutine<void> {
     const bounds = yield* this.#prove(connection, older);
     const { first, last } = bounds;
     const points = [...held, older].map(({ sequence }) => sequence);
@@ -269,14 +269,14 @@ export class Snapshotter {
     const upTo = Math.min(older.sequence, last - 1, needless);
     if (upTo >= first) {
       const purged = available(yield* answerTo(connection.purge.bind(connection, upTo)));
-      if (purged.kind === 'refused') throw new GivenUp('it would have emptied the ledger');
+      if (purged.kind === 'refused') throw new Abandoned('it would have emptied the ledger');
       this.#options.log.info({ first: purged.first }, 'ledger purged');
     }
     this.#isUrged = false;
   }
 
   /** The sequence up to which history is no longer needed. Unlimited if none is retained or the ledger is nearly full. */
-  *#needless(connection: LedgerConnection, points: readonly number[], bounds: Bounds): Steps<number> {
+  *#needless(connection: LedgerConnection, points: readonly number[], bounds: Bounds): Coroutine<number> {
     const { replica, settings } = this.#options;
     if (this.#isUrged || settings.ledgerKeptMs === 0) return Infinity;
     const before = replica.state.at - settings.ledgerKeptMs;

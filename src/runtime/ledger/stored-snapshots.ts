@@ -6,7 +6,7 @@ import type { Restored } from '../../domain/fleet/snapshot.ts';
 import type { Snapshots, StoredSnapshot } from '../../ports.ts';
 import type { Log } from '../messaging/log.ts';
 import { restoredFrom } from './snapshot-loader.ts';
-import { answerTo, available, GivenUp, type Steps } from '../../coroutine.ts';
+import { answerTo, available, Abandoned, type Coroutine } from '../../coroutine.ts';
 import { oversizedStateText } from '../../domain/capacity/ledger-size.ts';
 
 /** Number of valid snapshots to rely on. */
@@ -51,19 +51,19 @@ export class StoredSnapshots {
   }
 
   /** Saves a snapshot, then checks that it reads back unchanged and can be restored. Drops it otherwise. */
-  *save(store: Snapshots, point: Point, data: Uint8Array): Steps<void> {
+  *save(store: Snapshots, point: Point, data: Uint8Array): Coroutine<void> {
     const { sequence } = point;
     const saved = available(yield* answerTo(store.saveSnapshot.bind(store, { sequence, data })));
-    if (saved.kind === 'tooLarge') throw new GivenUp(oversizedStateText(data.length, saved.bytesMax));
+    if (saved.kind === 'tooLarge') throw new Abandoned(oversizedStateText(data.length, saved.bytesMax));
     const { name } = saved;
     const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, name)));
     // A former stream leader may not have it yet. Keep it, and check it in the next pass.
-    if (loaded.kind === 'missing') throw new GivenUp(`snapshot ${name} was saved, but cannot be found`);
+    if (loaded.kind === 'missing') throw new Abandoned(`snapshot ${name} was saved, but cannot be found`);
     const isWhole = loaded.kind === 'snapshot' && Buffer.compare(loaded.data, data) === 0;
     if (!isWhole || restoredFrom(data, { name, sequence }, this.#log) === null) {
       yield* answerTo(store.dropSnapshot.bind(store, name));
       const why = loaded.kind === 'corrupt' ? `: ${loaded.reason}` : '';
-      throw new GivenUp(`snapshot ${name} could not be read back intact${why}`);
+      throw new Abandoned(`snapshot ${name} could not be read back intact${why}`);
     }
     this.#good.set(name, point);
   }
@@ -84,7 +84,7 @@ export class StoredSnapshots {
       /** Whether there is no time to wait for another snapshot. */
       readonly isUrged: () => boolean;
     },
-  ): Steps<Sorted> {
+  ): Coroutine<Sorted> {
     const kept: Point[] = [];
     const useless: StoredSnapshot[] = [];
     /** Whether a second snapshot of the newest sequence was found. It is kept but not counted. */
@@ -102,7 +102,7 @@ export class StoredSnapshots {
     return { kept, useless };
   }
 
-  *drop(store: Snapshots, snapshots: readonly StoredSnapshot[]): Steps<void> {
+  *drop(store: Snapshots, snapshots: readonly StoredSnapshot[]): Coroutine<void> {
     for (const { name } of snapshots) yield* answerTo(store.dropSnapshot.bind(store, name));
   }
 
@@ -111,7 +111,7 @@ export class StoredSnapshots {
     store: Snapshots,
     stored: StoredSnapshot,
     genesis: string,
-  ): Steps<Point | 'useless' | 'unknown' | 'foreign'> {
+  ): Coroutine<Point | 'useless' | 'unknown' | 'foreign'> {
     let point = this.#good.get(stored.name);
     if (point === undefined) {
       const loaded = available(yield* answerTo(store.loadSnapshot.bind(store, stored.name)));

@@ -8,7 +8,7 @@
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { found, type Streak } from '../../lib/streak.ts';
 import type { Clock, LedgerConnection, StoredSnapshot } from '../../ports.ts';
-import { answerTo, attempt, run, type Steps } from '../../coroutine.ts';
+import { answerTo, attempt, run, type Coroutine } from '../../coroutine.ts';
 import { decodeEntry } from '../../wire/encoding/entry.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { Log } from '../messaging/log.ts';
@@ -55,7 +55,7 @@ export class TruncationCheck {
   }
 
   /** Examines the snapshots beyond the ledger's end, newest first. */
-  *#judge(connection: LedgerConnection): Steps<Verdict> {
+  *#judge(connection: LedgerConnection): Coroutine<Verdict> {
     const { log } = this.#options;
     // List snapshots before reading the last sequence, so a concurrent snapshot does not look like truncation.
     const snapshots = yield* listOf(connection.snapshots);
@@ -68,10 +68,10 @@ export class TruncationCheck {
       if (restored === null) continue;
       if (last === 0) return { kind: 'lost', snapshot, last };
       const { genesis } = restored.state;
-      const slot = yield* answerTo(connection.readSlot.bind(connection, last));
-      if (slot.kind === 'unavailable') return { kind: 'unread' };
+      const read = yield* answerTo(connection.readSlot.bind(connection, last));
+      if (read.kind === 'unavailable') return { kind: 'unread' };
       // A missing last entry also counts as loss, though it may only be hidden temporarily.
-      if (slot.kind !== 'entry' || decodeEntry(slot.data)?.genesis === genesis)
+      if (read.kind !== 'entry' || decodeEntry(read.data)?.genesis === genesis)
         return { kind: 'lost', snapshot, last };
       // The other ledger cannot be recovered from here, so only alert the operator.
       log.error(

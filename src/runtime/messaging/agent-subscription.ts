@@ -18,7 +18,7 @@ export function hear<T>(
   { bus, subjects, rejections, rateLimiter }: AgentSubscriptionOptions,
   operation: AgentOperation,
   validator: MessageValidator<T>,
-  onSaid: (said: T, from: AgentId) => void,
+  onMessage: (admitted: T, from: AgentId) => void,
 ): Subscription {
   return bus.subscribe(subjects.agent(operation, '*'), (message) => {
     const from = subjects.senderOf(message.subject);
@@ -27,8 +27,8 @@ export function hear<T>(
       return;
     }
     const look = (): void => {
-      const said = rejections.admit(validator, message);
-      if (said !== null) onSaid(said, from);
+      const admitted = rejections.admit(validator, message);
+      if (admitted !== null) onMessage(admitted, from);
     };
     if (rateLimiter === undefined) look();
     else rateLimiter.charge(from, look);

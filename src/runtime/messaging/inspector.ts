@@ -180,11 +180,11 @@ export class Inspector {
     const value = regionsOf(snapshot).main;
     const state = nameOf(value);
     const at = clock.wallNow();
-    const said: SnapshotMessage = { chart, of, incarnation, event, state, value, at, skipped };
+    const snapshotMessage: SnapshotMessage = { chart, of, incarnation, event, state, value, at, skipped };
     const regions = record.regionStates();
     bus.publish({
       subject: subjects.inspect(id),
-      data: encode(regions.length === 0 ? said : { ...said, regions }, 'json'),
+      data: encode(regions.length === 0 ? snapshotMessage : { ...snapshotMessage, regions }, 'json'),
       headers,
     });
   }

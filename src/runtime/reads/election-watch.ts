@@ -45,9 +45,9 @@ export class ElectionWatch {
 
   constructor(options: ElectionWatchOptions) {
     this.#options = options;
-    this.#subscription = hear(options, 'election', validator, (said, from) => {
+    this.#subscription = hear(options, 'election', validator, (message, from) => {
       // A candidacy names the current term, so the election is for the next one.
-      if (said.kind === 'candidacy') this.#start(said.term + 1, from, said.score);
+      if (message.kind === 'candidacy') this.#start(message.term + 1, from, message.score);
     });
   }
 

@@ -56,7 +56,7 @@ export interface Written {
 }
 
 export function lineOf(event: LedgerEvent, { entry, sequence }: Written, names: Names): LineView {
-  return { sequence, at: entry.at, kind: kindOf(event.type), ...said(event, entry, names) };
+  return { sequence, at: entry.at, kind: kindOf(event.type), ...textOfEvent(event, entry, names) };
 }
 
 /** A line as one sentence. */
@@ -69,7 +69,7 @@ export function kindOf(type: LedgerEvent['type']): string {
   return eventTable[type].kind ?? type;
 }
 
-function said(event: LedgerEvent, entry: Written['entry'], names: Names): LineText {
+function textOfEvent(event: LedgerEvent, entry: Written['entry'], names: Names): LineText {
   if (isAdminEvent(event)) return ordered(event);
   if (isDescribed(event)) return { ...descriptionOf(event), about: null };
   switch (event.type) {

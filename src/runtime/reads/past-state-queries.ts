@@ -13,7 +13,7 @@ export function pastStateQueries(state: FleetState, fleet: string): Queries {
     ledgerNow: () => state.at,
     hasLeader: () => state.leader !== null && state.handover === null,
     broker: () => null,
-    trouble: () => null,
+    fault: () => null,
     isPast: true,
   });
 }

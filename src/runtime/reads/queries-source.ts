@@ -26,7 +26,7 @@ export interface QueriesSource {
   /** The broker as this process sees it, or null if it has not been inspected or there is none. */
   readonly broker: () => Broker | null;
   /** A fault of this process or of the whole fleet, or null. It is listed first among the health reasons. */
-  readonly trouble: () => string | null;
+  readonly fault: () => string | null;
   /** Why work is not completing, according to the leader. Default: none known. */
   readonly problems?: () => readonly WorkProblem[];
   /** How full the fleet is, according to the leader. Default: not known. */

@@ -215,7 +215,7 @@ export class Queries {
   }
 
   status(): StatusView {
-    const { fleet, ledgerNow, broker, trouble } = this.#source;
+    const { fleet, ledgerNow, broker, fault } = this.#source;
     const hasLeader = this.#source.hasLeader();
     const state = this.#stateNow();
     const statistics = this.#statisticsNow();
@@ -227,7 +227,7 @@ export class Queries {
       (member) => this.#see(member).heartbeat?.format,
     );
     const outdated = format.behind.filter((each) => each.format < state.format).map(({ id }) => id);
-    const facts = { ...troubled, outdated, trouble: trouble(), hasLeader, known, alive, averageHealth };
+    const facts = { ...troubled, outdated, fault: fault(), hasLeader, known, alive, averageHealth };
     const unmet = statistics.unmet();
     const health = fleetHealth({
       ...facts,
@@ -260,7 +260,7 @@ export class Queries {
   }
 
   overview(): OverviewView {
-    const { ledgerNow, now, trouble, told, isPast = false } = this.#source;
+    const { ledgerNow, now, fault, told, isPast = false } = this.#source;
     const status = this.status();
     return overviewOf({
       state: this.#stateNow(),
@@ -271,7 +271,7 @@ export class Queries {
       types: this.countTypes(),
       unmet: this.#statisticsNow().unmet(),
       problems: this.problems(),
-      trouble: trouble(),
+      fault: fault(),
       ...(told?.() ?? { news: [], heard: [] }),
       isPast,
       at: ledgerNow(),

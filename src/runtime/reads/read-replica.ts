@@ -4,7 +4,7 @@
  */
 import { charts } from '../../../actors/table.ts';
 import type { Entry } from '../../domain/base/events.ts';
-import { ledgerTrouble } from '../../domain/health/health.ts';
+import { ledgerFaultText } from '../../domain/health/health.ts';
 import type { AgentId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import { isPresent, type FleetState, type MemberStatus } from '../../domain/base/state.ts';
@@ -49,7 +49,7 @@ export class ReadReplica {
   readonly #replica: Replica;
   readonly #time: LedgerTime;
   /** The ledger fault that agents report. */
-  readonly #trouble: LedgerFault;
+  readonly #fault: LedgerFault;
   readonly #listeners = new Set<(entry: Entry, sequence: number) => void>();
   readonly #gapListeners = new Set<() => void>();
   readonly #waiters: SequenceWaiters;
@@ -70,7 +70,7 @@ export class ReadReplica {
     const { clock, random, ledger, log } = options;
     this.#time = new LedgerTime(clock);
     this.#waiters = new SequenceWaiters(clock);
-    this.#trouble = new LedgerFault(options);
+    this.#fault = new LedgerFault(options);
     this.rejections = new Rejections(clock, log);
     const presumedMs = (): number => options.settings.heartbeatIntervalMs;
     this.roster = new Roster({ ...options, rejections: this.rejections, presumedMs });
@@ -106,7 +106,7 @@ export class ReadReplica {
       ledgerNow: () => this.ledgerNow(),
       hasLeader: () => this.hasLeader,
       broker: () => ledger.broker,
-      trouble: () => this.cutOffBy ?? ledgerTrouble(this.#hearsay()),
+      fault: () => this.cutOffBy ?? ledgerFaultText(this.#hearsay()),
       problems: () => this.#leaderHeartbeat()?.problems ?? [],
       capacity: () => this.#leaderHeartbeat()?.capacity,
       told: () => ({ news: this.#news.stories(), heard: this.#heard }),
@@ -150,8 +150,8 @@ export class ReadReplica {
     const { bus, ledger } = this.#options;
     if (!bus.isOnline) return 'the connection to NATS is down; this is the last known state';
     if (this.#brokenBy !== null) return `the ledger cannot be followed: ${this.#brokenBy.message}`;
-    const trouble = this.#replica.shortage ?? ledger.trouble;
-    return trouble === null ? null : `the ledger cannot be followed: ${trouble}`;
+    const fault = this.#replica.shortage ?? ledger.trouble;
+    return fault === null ? null : `the ledger cannot be followed: ${fault}`;
   }
 
   get asOf(): AsOf {
@@ -240,7 +240,7 @@ export class ReadReplica {
     const heartbeat = leader === null ? undefined : this.roster.get(leader.id);
     const ofLeader = heartbeat?.incarnation === leader?.incarnation ? (heartbeat?.trouble ?? null) : null;
     if (this.hasLeader) return ofLeader;
-    const heard = this.roster.trouble;
+    const heard = this.roster.fault;
     if (heard !== null || leader === null || ofLeader === null) return heard;
     return `last reported by ${leader.id} before it stopped responding: ${ofLeader}`;
   }
@@ -249,8 +249,8 @@ export class ReadReplica {
   #heed(): void {
     const { bus, clock } = this.#options;
     const heard = this.cutOffBy === null ? this.#hearsay() : null;
-    if (heard !== null) this.#trouble.found(heard);
-    else if (bus.isOnline) this.#trouble.over();
+    if (heard !== null) this.#fault.found(heard);
+    else if (bus.isOnline) this.#fault.over();
     this.#heeding = clock.setTimeout(() => {
       this.#heed();
     }, HEED_MS);

@@ -11,7 +11,7 @@ import {
 } from '../../domain/schedules/schedule.ts';
 import { isCron, timeFor } from '../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../lib/parse/zone-abbreviations.ts';
-import { failedInARow, skippedInARow, troubleOf } from '../../domain/schedules/streaks.ts';
+import { failedInARow, skippedInARow, streakOf } from '../../domain/schedules/streaks.ts';
 import { unpacked } from '../../wire/encoding/packed.ts';
 import {
   NEXT_TICKS,
@@ -92,7 +92,7 @@ export function scheduleStreaks(state: FleetState, at: number): ScheduleStreaks[
     name: schedule.name,
     failedRuns: failedInARow(schedule),
     skippedTicks: skippedInARow(schedule) + (skippingNow(state, schedule, at)?.count ?? 0),
-    isReported: troubleOf(state, schedule, at, cronCalendar) !== null,
+    isReported: streakOf(state, schedule, at, cronCalendar) !== null,
   }));
 }
 

@@ -1,7 +1,7 @@
 /** Builds the views of tasks that wait, which `src/wire/messages/send.ts` defines. */
 import type {
   Child,
-  DurableData,
+  WorkflowState,
   StoredValue,
   StoredMessage,
 } from '../../domain/workflows/workflow-state.ts';
@@ -102,12 +102,12 @@ function addressedTask(state: FleetState, address: Addressed): Task {
 /** The ids of started tasks are left out: the task reads them at once, and clients of 0.3.0 would reject their kind. */
 type ShownMessage = Exclude<StoredMessage, { readonly kind: 'started' }>;
 
-function messagesOf(durable: DurableData | undefined): ShownMessage[] {
+function messagesOf(durable: WorkflowState | undefined): ShownMessage[] {
   return [...(durable?.mailbox.values() ?? [])].filter((each) => each.kind !== 'started');
 }
 
 function listsOf(
-  durable: DurableData | undefined,
+  durable: WorkflowState | undefined,
   { value, message }: WorkflowQuery,
 ): { readonly saved: StoredValue[]; readonly messages: ShownMessage[]; readonly children: Child[] } {
   if (durable === undefined) return { saved: [], messages: [], children: [] };

@@ -20,7 +20,7 @@ import { fleetOptionsOf, handlersOf, profileFrom, type JoinOptions } from '../op
 import { withSteps } from '../steps/with-steps.ts';
 import { traced, untraced } from '../tasks/tracing.ts';
 import { VERSION } from '../version.ts';
-import { simplyWait, type Wait } from '../requests/awaiter.ts';
+import { plainAwait, type Awaiter } from '../requests/awaiter.ts';
 import { loweredLimitText } from '../../domain/capacity/ledger-size.ts';
 
 /** Properties that a running agent can change. Omitted ones keep their value. */
@@ -35,7 +35,7 @@ export class Agent {
   readonly ended: Promise<void>;
   readonly #node: FleetNode;
   readonly #log: Log;
-  readonly #wait: Wait;
+  readonly #wait: Awaiter;
   readonly #whyEnded: () => Problem | null;
 
   /** @internal */
@@ -45,7 +45,7 @@ export class Agent {
     ended: Promise<void>;
     whyEnded: () => Problem | null;
     log: Log;
-    wait: Wait;
+    wait: Awaiter;
   }) {
     this.id = parts.node.id;
     this.fleet = parts.fleet;
@@ -126,7 +126,7 @@ export interface AgentParts {
   readonly profile: Profile;
   readonly settings: Settings;
   readonly log: Log;
-  readonly wait?: Wait;
+  readonly wait?: Awaiter;
   /** Called after the agent is constructed and before it joins. */
   readonly onMade?: (agent: Agent, node: FleetNode) => void;
   /** Releases the agent's resources. Called once, when the agent has ended. */
@@ -135,7 +135,7 @@ export interface AgentParts {
 
 /** Starts an agent and resolves when its membership is committed. Throws the join errors listed at `joinFleet`. */
 export async function startAgent(options: JoinOptions, parts: AgentParts): Promise<Agent> {
-  const { ports, profile, settings, log, wait = simplyWait } = parts;
+  const { ports, profile, settings, log, wait = plainAwait } = parts;
   const { arePrefixesPinned = false, openTelemetry, vote = null, whileLeading, joinTimeoutMs } = options;
   const subjects = subjectsOf(options.fleet ?? DEFAULT_FLEET, { arePrefixesPinned });
   const joined = deferred();

@@ -63,14 +63,14 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
       const { orStart: payload, startOptions, idempotencyKey } = options;
       const once = options.once === true && { once: true };
       if (once && payload === undefined) throw invalidField('once', 'requires orStart');
-      const letter = { type, name, message, idempotencyKey, ...versionFieldsOf(definition) };
-      if (payload === undefined) return await sendMessage(session, letter, definition);
+      const outgoing = { type, name, message, idempotencyKey, ...versionFieldsOf(definition) };
+      if (payload === undefined) return await sendMessage(session, outgoing, definition);
       const task: TaskInput = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
       const checked = hasSchema(task) ? await checkedStart(session, task, definition) : asSent(session, task);
       return await sendMessage(
         session,
         {
-          ...letter,
+          ...outgoing,
           minVersion: task.minVersion,
           orStart: asStart(checked),
           ...once,

@@ -6,7 +6,7 @@ import type { OutputOptions, OutputPiece } from '../../runtime/output/pieces.ts'
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { Caller } from '../requests/caller.ts';
 import { abortSignal, flag } from '../options/option-values.ts';
-import { simplyWait } from '../requests/awaiter.ts';
+import { plainAwait } from '../requests/awaiter.ts';
 import type { FleetSession } from './session.ts';
 import { missingTaskText } from '../../domain/tasks/missing-task.ts';
 
@@ -37,7 +37,7 @@ function lookerAt(caller: Caller, id: string): () => Promise<OutputFacts> {
   let preview: { readonly preview?: number } = { preview: 0 };
   const look = async (): Promise<OutputFacts> => {
     try {
-      const task = await caller.call('task', { id, ...preview }, { wait: simplyWait });
+      const task = await caller.call('task', { id, ...preview }, { wait: plainAwait });
       // A dropped task that was continued gives its successor, whose output has another id.
       if (task.id !== id) throw new ConclaveError('NOT_FOUND', missingTaskText(id, true));
       return task;

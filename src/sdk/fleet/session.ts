@@ -6,13 +6,13 @@ import { Rejections } from '../../runtime/messaging/rejections.ts';
 import type { Dependencies } from '../../runtime/messaging/dependencies.ts';
 import type { EventKind } from '../../wire/views/event-kinds.ts';
 import { subjectsOf } from '../../wire/subjects.ts';
-import { awaitingOn, type Awaiting } from '../requests/outcome-poller.ts';
+import { pollOutcomes, type OutcomePoller } from '../requests/outcome-poller.ts';
 import { Caller } from '../requests/caller.ts';
 import { subscribeToEvents, type EventPlace, type Item } from '../requests/event-subscription.ts';
 import type { RequestDefaults } from '../requests/request-defaults.ts';
 import { Submits } from '../requests/submits.ts';
 import type { OpenTelemetryApi } from '../tasks/tracing.ts';
-import { simplyWait, type Wait } from '../requests/awaiter.ts';
+import { plainAwait, type Awaiter } from '../requests/awaiter.ts';
 import { Sends } from '../requests/sends.ts';
 
 export interface FleetOptions {
@@ -20,9 +20,9 @@ export interface FleetOptions {
   readonly timeoutMs?: number;
   /** Defaults for fields that a request omits. The leader fills in the rest. */
   readonly defaults?: RequestDefaults;
-  readonly wait?: Wait;
+  readonly wait?: Awaiter;
   /** Returns a locally known reason why the ledger is unusable, or null. */
-  readonly trouble?: () => string | null;
+  readonly fault?: () => string | null;
   readonly openTelemetry?: OpenTelemetryApi;
   readonly log?: Log;
   readonly onClose?: () => Promise<void>;
@@ -37,14 +37,14 @@ export class FleetSession {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  readonly wait: Wait;
+  readonly wait: Awaiter;
   readonly timeoutMs: number;
   readonly defaults: RequestDefaults;
   readonly openTelemetry: OpenTelemetryApi | null;
   readonly caller: Caller;
   readonly submits: Submits;
   readonly sends: Sends;
-  readonly awaiting: Awaiting;
+  readonly awaiting: OutcomePoller;
   readonly dependencies: Dependencies;
   readonly #closeListeners: ((why: Problem) => void)[] = [];
   /** The reason for closing, or null while open. */
@@ -55,7 +55,7 @@ export class FleetSession {
     this.clock = clock;
     this.random = random;
     this.log = options.log ?? silentLog;
-    this.wait = options.wait ?? simplyWait;
+    this.wait = options.wait ?? plainAwait;
     this.timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     this.defaults = options.defaults ?? {};
     this.openTelemetry = options.openTelemetry ?? null;
@@ -70,7 +70,7 @@ export class FleetSession {
       requestWindowMs: this.defaults.requestWindowMs,
       electionPatienceMs: options.timeoutMs === undefined ? ELECTION_PATIENCE_MS : 0,
       wait: this.wait,
-      ...(options.trouble === undefined ? {} : { trouble: options.trouble }),
+      ...(options.fault === undefined ? {} : { fault: options.fault }),
     });
     // `closed` is permanent: the connection's owner closed it.
     bus.onStatus((status) => {
@@ -78,7 +78,7 @@ export class FleetSession {
     });
     this.submits = new Submits({ clock, random, caller: this.caller });
     this.sends = new Sends({ clock, random, caller: this.caller });
-    this.awaiting = awaitingOn({
+    this.awaiting = pollOutcomes({
       clock,
       wait: this.wait,
       caller: this.caller,

@@ -1,7 +1,7 @@
 /** How a call awaits the fleet. On NATS this is a plain await. In the simulation, waiting also advances the simulated world. */
-export type Wait = <T>(promise: Promise<T>) => Promise<T>;
+export type Awaiter = <T>(promise: Promise<T>) => Promise<T>;
 
-export const simplyWait: Wait = (promise) => promise;
+export const plainAwait: Awaiter = (promise) => promise;
 
 /** Settles like the promise, unless the signal is aborted first. Then it calls `onAbort`, and rejects with the signal's reason. */
 export function untilAborted<T>(

@@ -9,7 +9,7 @@ import type { Clock } from '../../ports.ts';
 import { DEPTH_MAX } from '../../wire/encoding/codec.ts';
 import { plain } from '../../wire/encoding/plain.ts';
 import type { AskOptions } from './caller.ts';
-import { simplyWait } from './awaiter.ts';
+import { plainAwait } from './awaiter.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 
 /** Stores all items or none, and resolves to one result for each. */
@@ -113,7 +113,7 @@ export class Batcher<Item, Result> {
   async #try(singles: readonly Single<Item, Result>[]): Promise<Problem | null> {
     const items = singles.map(({ item }) => item);
     try {
-      const results = await this.#request(items, { wait: simplyWait, isRefusedSoon: singles.length > 1 });
+      const results = await this.#request(items, { wait: plainAwait, isRefusedSoon: singles.length > 1 });
       singles.forEach(({ resolve }, i) => {
         resolve(results[i] as Result);
       });

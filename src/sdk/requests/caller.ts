@@ -33,7 +33,7 @@ import type { Subjects } from '../../wire/subjects.ts';
 import { subscribeToEvents } from './event-subscription.ts';
 import { addressed, messageOf } from './request-body.ts';
 import { atCall } from './stack.ts';
-import { simplyWait, type Wait } from './awaiter.ts';
+import { plainAwait, type Awaiter } from './awaiter.ts';
 import { submitForOlderLeader } from '../../compat/older-leader.ts';
 import { addSuspendedCount } from '../../compat/older-leader.ts';
 
@@ -47,16 +47,16 @@ export interface CallerOptions {
   readonly electionPatienceMs?: number;
   /** How long the fleet remembers a request key; a call is not retried after that. Defaults to the setting's default. */
   readonly requestWindowMs?: number | undefined;
-  readonly wait?: Wait;
+  readonly wait?: Awaiter;
   /** Returns a locally known reason why the ledger is unusable, or null. */
-  readonly trouble?: () => string | null;
+  readonly fault?: () => string | null;
 }
 
 export interface AskOptions {
   /** How long this call keeps retrying. Default: `CallerOptions.timeoutMs`. */
   readonly timeoutMs?: number | undefined;
   /** Default: `CallerOptions.wait`. */
-  readonly wait?: Wait;
+  readonly wait?: Awaiter;
   /** Sent along with the request. */
   readonly headers?: Headers;
   /** Give up after `REFUSALS_MAX` tries even on a retryable refusal, unless an earlier try may have succeeded. Default false. */
@@ -172,7 +172,7 @@ export class Caller {
   ): Promise<Answer<AnswerTo<V>>> {
     if (this.#end !== null) throw errorOf(this.#end);
     const { ports, subjects, electionPatienceMs = 0 } = this.#options;
-    const { wait = this.#options.wait ?? simplyWait } = options;
+    const { wait = this.#options.wait ?? plainAwait } = options;
     const { subject, body } = addressed(subjects, operation, request);
     const deadline = ports.clock.now() + (options.timeoutMs ?? this.#options.timeoutMs);
     const data = messageOf(operation, body, ports.bus.payloadBytesMax);
@@ -239,8 +239,8 @@ export class Caller {
       }
       if (outcome.kind !== 'timeout' && outcome.kind !== 'unusable') call.triesInDoubt -= 1;
       const spreadMs = outcome.kind === 'refused' ? Math.max(0, this.#calls.size - CROWD) * CROWD_MS : 0;
-      const chance = random.next();
-      const delay = backoffMs({ failures, baseMs: 50, maxMs: 500, chance }) + chance * spreadMs;
+      const randomness = random.next();
+      const delay = backoffMs({ failures, baseMs: 50, maxMs: 500, randomness }) + randomness * spreadMs;
       const isOver = clock.now() + delay + LAST_TRY_MS >= call.deadline;
       const mayEnd = call.isRefusedSoon && call.triesInDoubt === 0 && failures >= REFUSALS_MAX;
       const isFinal = outcome.kind === 'refused' && (mayEnd || !mayPass(outcome.problem));
@@ -274,7 +274,7 @@ export class Caller {
   #giveUp(call: Call, outcome: Unanswered, failures: number): void {
     const { ports, subjects, timeoutMs } = this.#options;
     const isSilence = outcome.kind === 'noResponders' || outcome.kind === 'timeout';
-    const known = this.#options.trouble?.() ?? null;
+    const known = this.#options.fault?.() ?? null;
     if (!isSilence || known !== null || call.operation === 'status') {
       this.#fail(call, outcome, known);
       return;
@@ -283,15 +283,15 @@ export class Caller {
     const message = { subject, data: encode({}, 'msgpack'), headers: contentType, timeoutMs: WHY_MS };
     call.forget = ports.bus.request(message, (heard) => {
       const status = this.#read('status', heard);
-      const trouble =
+      const fault =
         status.kind === 'answer' ? faultIn(status.value.value as AnswerTo<'status'>) : messageIn(status);
-      const isHopeful = status.kind === 'answer' && trouble === null && outcome.kind === 'noResponders';
+      const isHopeful = status.kind === 'answer' && fault === null && outcome.kind === 'noResponders';
       const hasLeader = isHopeful && (status.value.value as AnswerTo<'status'>).hasLeader;
       if (hasLeader && isNew(call.operation)) this.#checkServed(call, failures);
       else if (isHopeful && ports.clock.now() < call.lastDeadline) {
         call.deadline = Math.min(call.lastDeadline, ports.clock.now() + timeoutMs);
         this.#try(call, failures);
-      } else this.#fail(call, outcome, trouble);
+      } else this.#fail(call, outcome, fault);
     });
   }
 
@@ -308,9 +308,9 @@ export class Caller {
     this.#try(call, failures);
   }
 
-  #fail(call: Call, outcome: Unanswered, trouble: string | null = null): void {
+  #fail(call: Call, outcome: Unanswered, fault: string | null = null): void {
     this.#calls.delete(call);
-    call.reject(failure(outcome, call, this.#options.subjects.fleet, trouble));
+    call.reject(failure(outcome, call, this.#options.subjects.fleet, fault));
   }
 
   #read(operation: OperationName, outcome: RequestOutcome): Answered<Answer> {
@@ -359,7 +359,7 @@ function numberIn(headers: Headers, name: string): number {
   return Number.isSafeInteger(value) && value > 0 ? value : 0;
 }
 
-function failure(outcome: Unanswered, call: Call, fleet: string, trouble: string | null): ConclaveError {
+function failure(outcome: Unanswered, call: Call, fleet: string, fault: string | null): ConclaveError {
   const { operation } = call;
   switch (outcome.kind) {
     case 'refused': {
@@ -375,10 +375,10 @@ function failure(outcome: Unanswered, call: Call, fleet: string, trouble: string
     case 'noResponders': {
       // Standbys also answer `trigger`, so no responders means no electable agent.
       if (operation === 'trigger') {
-        const message = `fleet ${fleet} has no electable agent: ${trouble ?? 'start one'}`;
+        const message = `fleet ${fleet} has no electable agent: ${fault ?? 'start one'}`;
         return new ConclaveError('NOBODY_ELECTABLE', message);
       }
-      const why = trouble ?? 'is an electable agent running? If one has exited, its log says why';
+      const why = fault ?? 'is an electable agent running? If one has exited, its log says why';
       return new ConclaveError('NO_LEADER', `fleet ${fleet} has no leader: ${why}${fateOf(call)}`);
     }
     case 'offline':
@@ -388,7 +388,7 @@ function failure(outcome: Unanswered, call: Call, fleet: string, trouble: string
       return new ConclaveError('TIMEOUT', message);
     }
     case 'timeout': {
-      const why = trouble === null ? '' : `, since ${trouble}`;
+      const why = fault === null ? '' : `, since ${fault}`;
       return new ConclaveError(
         'TIMEOUT',
         `timed out waiting for a reply to ${operation} from fleet ${fleet}${why}${fateOf(call)}`,

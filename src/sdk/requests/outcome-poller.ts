@@ -8,7 +8,7 @@ import type { OutcomeView, ProposalView } from '../../wire/views/views.ts';
 import { PendingResults, isFinal } from './pending-results.ts';
 import type { Caller } from './caller.ts';
 import type { Item } from './event-subscription.ts';
-import { simplyWait, type Wait } from './awaiter.ts';
+import { plainAwait, type Awaiter } from './awaiter.ts';
 
 export interface Assigned {
   readonly agent: string;
@@ -18,7 +18,7 @@ export interface Assigned {
 /** The outcome of a task that has ended. */
 export type EndedView = OutcomeView & { readonly status: EndStatus };
 
-export interface Awaiting {
+export interface OutcomePoller {
   readonly outcomes: PendingResults<EndedView>;
   readonly assignments: PendingResults<Assigned>;
   readonly decisions: PendingResults<ProposalView>;
@@ -26,9 +26,9 @@ export interface Awaiting {
   close(why: Problem): void;
 }
 
-export interface AwaitingOptions {
+export interface OutcomePollerOptions {
   readonly clock: Clock;
-  readonly wait: Wait;
+  readonly wait: Awaiter;
   readonly caller: Caller;
   readonly onItems: (kind: string, listen: (item: Item) => void) => Subscription;
 }
@@ -36,11 +36,11 @@ export interface AwaitingOptions {
 /** How long the leader holds a long poll. It must be shorter than the timeout of one try (`TRY_MS` in caller.ts). */
 const OUTCOMES_MS = 1_500;
 /** Options for background polls, which nobody awaits directly and which ignore the client's `timeoutMs`. */
-const behind = { timeoutMs: 120_000, wait: simplyWait };
+const behind = { timeoutMs: 120_000, wait: plainAwait };
 /** Polling interval. Events arrive sooner, but can be missed. */
 const POLL_MS = 1_000;
 
-export function awaitingOn({ clock, wait, caller, onItems }: AwaitingOptions): Awaiting {
+export function pollOutcomes({ clock, wait, caller, onItems }: OutcomePollerOptions): OutcomePoller {
   const askFor = async <T>(
     of: PendingResults<T>,
     question: { readonly ids: readonly string[]; readonly waitMs?: number },

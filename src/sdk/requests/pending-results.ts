@@ -5,7 +5,7 @@
  */
 import { ConclaveError, errorOf, type Problem } from '../../domain/base/errors.ts';
 import type { Clock, Subscription, TimerHandle } from '../../ports.ts';
-import { untilAborted, type Wait } from './awaiter.ts';
+import { untilAborted, type Awaiter } from './awaiter.ts';
 
 interface Waiter<T> {
   readonly resolve: (value: T) => void;
@@ -14,7 +14,7 @@ interface Waiter<T> {
 
 export interface PendingResultsOptions {
   readonly clock: Clock;
-  readonly wait: Wait;
+  readonly wait: Awaiter;
   /** Subscribes to events that call `settle` sooner than polling would. */
   readonly listen?: () => Subscription;
   /** Queries these ids and calls `settle` for those that have a result. */

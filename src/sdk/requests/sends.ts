@@ -6,7 +6,7 @@ import { Batcher } from './batcher.ts';
 import type { AskOptions } from './caller.ts';
 import type { SubmitsOptions } from './submits.ts';
 import type { Receipt } from '../tasks/task.ts';
-import { simplyWait } from './awaiter.ts';
+import { plainAwait } from './awaiter.ts';
 
 export type Outbound = Sendable<Omit<SendMessage, 'key'>>;
 
@@ -28,7 +28,7 @@ export class Sends {
     if (outbound.message === undefined) throw invalidField('message', 'is required');
     if (outbound.idempotencyKey === undefined) return await this.#batcher.add(outbound);
     this.#batcher.flush();
-    return (await this.#send([outbound], { wait: simplyWait }))[0] as Receipt;
+    return (await this.#send([outbound], { wait: plainAwait }))[0] as Receipt;
   }
 
   close(why: Problem): void {

@@ -1,15 +1,15 @@
 /** The graceful cancellation of a task with `cleanupMs`: which operations throw `Cancelled`, and which signals are aborted. */
-import type { DurableAttempt } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../../runtime/agent/workflow-attempt.ts';
 import { Cancelled } from './cancelled.ts';
 import type { Operation } from './operation.ts';
 
 export class GracefulCancel {
-  readonly #attempt: DurableAttempt;
+  readonly #attempt: WorkflowAttempt;
   /** The order of the first end that threw `Cancelled`. What the handler began after that is its cleanup. */
   #thrownOrder: number | null;
   #isSignalled = false;
 
-  constructor(attempt: DurableAttempt, thrownOrder: number | null) {
+  constructor(attempt: WorkflowAttempt, thrownOrder: number | null) {
     this.#attempt = attempt;
     this.#thrownOrder = thrownOrder;
   }

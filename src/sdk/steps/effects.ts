@@ -14,7 +14,7 @@ import type { End, Operation } from './operation.ts';
 import { checkedOptions, flagCheck } from './options.ts';
 import type { CancellableOptions, NamedRecipient, Recipient } from './steps.ts';
 
-type Send = NonNullable<Changes['sends']>[number];
+type Outgoing = NonNullable<Changes['sends']>[number];
 
 export function start(
   journal: Journal,
@@ -66,7 +66,7 @@ export function send(
   const run = async (operation: Operation): Promise<End> => {
     const refused =
       operation.saved === undefined
-        ? await stored(journal, operation, { sends: [await letterOf(to, message)] })
+        ? await stored(journal, operation, { sends: [await outgoingOf(to, message)] })
         : null;
     return refused ?? { outcome: { value: undefined }, record: { value: null }, stored: 'lazily' };
   };
@@ -101,7 +101,7 @@ async function stored(journal: Journal, operation: Operation, changes: Changes):
 }
 
 /** Throws `INVALID`. */
-async function letterOf(to: Recipient, content: unknown): Promise<Send> {
+async function outgoingOf(to: Recipient, content: unknown): Promise<Outgoing> {
   const message = asSent(content, 'message');
   const given: unknown = to;
   if (typeof to === 'string') return { to: { id: to }, message };
@@ -118,15 +118,15 @@ async function letterOf(to: Recipient, content: unknown): Promise<Send> {
   const definition = isTaskType(to.type) ? to.type : null;
   const type = definition?.type ?? (to.type as string);
   await received(definition?.messages ?? null, structuredClone(message), 'message');
-  const letter = { to: { type, name }, message, ...versionFieldsOf(definition) };
+  const outgoing = { to: { type, name }, message, ...versionFieldsOf(definition) };
   if (once === true && payload === undefined) throw invalidField('once', 'requires orStart');
-  if (payload === undefined) return letter;
+  if (payload === undefined) return outgoing;
   const task = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
   const copy = messageOf(task, 'orStart');
   await checkPayload(task, copy, 'orStart');
   return {
-    ...letter,
-    orStart: asStart(copy) as NonNullable<Send['orStart']>,
+    ...outgoing,
+    orStart: asStart(copy) as NonNullable<Outgoing['orStart']>,
     ...(once === true && { once }),
   };
 }

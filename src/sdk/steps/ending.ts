@@ -2,7 +2,7 @@
 import { stepKinds } from '../../domain/workflows/step-kinds.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
-import type { DurableAttempt, Supervisor } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt, Supervisor } from '../../runtime/agent/workflow-attempt.ts';
 import { deferralOf } from '../../runtime/agent/retry-later.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
 import { Continuation } from './continuation.ts';
@@ -21,7 +21,7 @@ import { noteOf, wakeOf } from './wake.ts';
 
 /** What the ending needs of its journal. */
 interface JournalParts {
-  readonly attempt: DurableAttempt;
+  readonly attempt: WorkflowAttempt;
   readonly history: History;
   readonly mailbox: Mailbox;
   readonly outbox: PendingChanges;

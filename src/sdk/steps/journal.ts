@@ -3,7 +3,7 @@
  * done again, and ends reach the handler in the same order in every attempt. docs/internals/design.md#the-journal has the rules.
  */
 import { failureName, stepKinds } from '../../domain/workflows/step-kinds.ts';
-import type { DurableAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
 import { GracefulCancel } from './cleanup.ts';
 import type { Definition } from './definition.ts';
@@ -32,7 +32,7 @@ import { enclosingScope } from './step-scope.ts';
 import { WaitSignals } from './wait-signals.ts';
 
 export class Journal implements DeliveryHost {
-  readonly attempt: DurableAttempt;
+  readonly attempt: WorkflowAttempt;
   readonly history: History;
   readonly outbox: PendingChanges;
   readonly recorder: Recorder;
@@ -62,7 +62,7 @@ export class Journal implements DeliveryHost {
   #openWaits = 0;
   #hasBegun = false;
 
-  constructor(attempt: DurableAttempt, definition: () => Definition) {
+  constructor(attempt: WorkflowAttempt, definition: () => Definition) {
     this.#definition = definition;
     this.attempt = attempt;
     this.history = new History(attempt.saved);

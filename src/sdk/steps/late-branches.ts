@@ -6,7 +6,7 @@ import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { firstCharacters } from '../../lib/cut-text.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { duration } from '../../lib/duration.ts';
-import type { DurableAttempt } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../../runtime/agent/workflow-attempt.ts';
 
 /** In place of a step's name: the handler returned. */
 const RETURN = '(return)';
@@ -19,7 +19,7 @@ const UNSURE_WAIT_MS = 5_000;
 const NOTICES_MAX = 10;
 
 export class LateBranches {
-  readonly #attempt: DurableAttempt;
+  readonly #attempt: WorkflowAttempt;
   /** What this attempt waits for before it suspends. */
   #awaited: string | null;
   #stopTimer: (() => void) | null = null;
@@ -27,7 +27,7 @@ export class LateBranches {
   #mayBeUnsure = true;
   #notices = 0;
 
-  constructor(attempt: DurableAttempt) {
+  constructor(attempt: WorkflowAttempt) {
     this.#attempt = attempt;
     this.#awaited = attempt.late;
   }

@@ -1,10 +1,10 @@
 /** The unread messages that an attempt knows of: those of its assignment, and those that it has fetched since. */
 import { getOrMake } from '../../lib/get-or-make.ts';
-import type { DurableAttempt } from '../../runtime/agent/workflow-attempt.ts';
-import type { Message } from '../../wire/messages/workflows.ts';
+import type { WorkflowAttempt } from '../../runtime/agent/workflow-attempt.ts';
+import type { MailboxMessage } from '../../wire/messages/workflows.ts';
 
-export type MessageOf<Kind extends Message['kind']> = Extract<Message, { readonly kind: Kind }>;
-type Sent = MessageOf<'sent'>;
+export type MessageOf<Kind extends MailboxMessage['kind']> = Extract<MailboxMessage, { readonly kind: Kind }>;
+type ReceivedMessage = MessageOf<'sent'>;
 
 export class Mailbox {
   /** Ledger time up to which it has every message. */
@@ -17,13 +17,13 @@ export class Mailbox {
   readonly children = new Map<string, MessageOf<'child'>>();
   readonly votes = new Map<string, MessageOf<'vote'>>();
   readonly starts = new Map<string, MessageOf<'started'>>();
-  readonly #attempt: DurableAttempt;
+  readonly #attempt: WorkflowAttempt;
   /** Sets, which keep the order and remove in constant time. */
-  readonly #sent = new Set<Sent>();
-  readonly #sentByType = new Map<string | null, Set<Sent>>();
+  readonly #sent = new Set<ReceivedMessage>();
+  readonly #sentByType = new Map<string | null, Set<ReceivedMessage>>();
   #fetching: Promise<void> | null = null;
 
-  constructor(attempt: DurableAttempt) {
+  constructor(attempt: WorkflowAttempt) {
     this.#attempt = attempt;
     this.horizon = attempt.at;
     this.open = new Set(attempt.open);
@@ -39,9 +39,9 @@ export class Mailbox {
     return (this.#fetching ??= this.#fetch());
   }
 
-  oldest(types: 'any' | readonly string[]): Sent | undefined {
+  oldest(types: 'any' | readonly string[]): ReceivedMessage | undefined {
     if (types === 'any') return this.#sent.values().next().value;
-    let oldest: Sent | undefined;
+    let oldest: ReceivedMessage | undefined;
     for (const type of types) {
       const first = this.#sentByType.get(type)?.values().next().value;
       if (first !== undefined && first.number < (oldest?.number ?? Infinity)) oldest = first;
@@ -49,7 +49,7 @@ export class Mailbox {
     return oldest;
   }
 
-  take(sent: Sent): void {
+  take(sent: ReceivedMessage): void {
     this.#sent.delete(sent);
     this.#sentByType.get(sent.type)?.delete(sent);
   }
@@ -64,10 +64,10 @@ export class Mailbox {
     this.#fetching = null;
   }
 
-  #add(message: Message): void {
+  #add(message: MailboxMessage): void {
     if (message.kind === 'sent') {
       this.#sent.add(message);
-      getOrMake(this.#sentByType, message.type, () => new Set<Sent>()).add(message);
+      getOrMake(this.#sentByType, message.type, () => new Set<ReceivedMessage>()).add(message);
     } else if (message.kind === 'started') this.starts.set(message.key, message);
     else {
       this.open.delete(message.key);

@@ -2,7 +2,7 @@
  * The changes of an attempt that have yet to be stored, in their order. Most go with the next step, the suspension or the result. That
  * saves a write, and keeps a message unread until something has come of it.
  */
-import type { DurableAttempt } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt } from '../../runtime/agent/workflow-attempt.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
 import { RetryLater } from '../../runtime/agent/retry-later.ts';
 
@@ -14,7 +14,7 @@ import { RetryLater } from '../../runtime/agent/retry-later.ts';
 type Urgency = 'lazily' | 'soon' | 'beforeEffects';
 
 export interface PendingChangesOptions {
-  readonly attempt: Pick<DurableAttempt, 'commit' | 'tryEnded' | 'changesBytesMax'>;
+  readonly attempt: Pick<WorkflowAttempt, 'commit' | 'tryEnded' | 'changesBytesMax'>;
   /** Number of the latest message that the attempt has fetched while it ran, if any. */
   readonly shown: () => number | undefined;
   readonly onStored: () => void;

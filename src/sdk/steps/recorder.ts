@@ -6,7 +6,7 @@ import type { JournalEntry } from '../../domain/workflows/workflows-model.ts';
 import { failureName, recordKinds } from '../../domain/workflows/step-kinds.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
-import type { DurableAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import type { History } from './history.ts';
 import type { EndRecord, Operation, Value } from './operation.ts';
 import type { PendingChanges } from './pending-changes.ts';
@@ -28,7 +28,7 @@ export class Recorder {
   isOrdered: boolean;
   /** What needs a format that the leader may refuse. */
   required: string | null = null;
-  readonly #attempt: DurableAttempt;
+  readonly #attempt: WorkflowAttempt;
   readonly #history: History;
   readonly #outbox: PendingChanges;
   /** What inner steps have saved in this attempt, for the next try of their outer step. */
@@ -37,7 +37,7 @@ export class Recorder {
   /** The order of the last step while the task has saved nothing but steps in a row, and otherwise null. */
   #rowOrder: number | null;
 
-  constructor(attempt: DurableAttempt, history: History, outbox: PendingChanges) {
+  constructor(attempt: WorkflowAttempt, history: History, outbox: PendingChanges) {
     const { format, reachableFormat } = attempt;
     this.#attempt = attempt;
     this.#history = history;

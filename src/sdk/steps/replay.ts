@@ -4,7 +4,7 @@ import { recordKinds } from '../../domain/workflows/step-kinds.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { duration } from '../../lib/duration.ts';
-import type { DurableAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
+import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import { GRACE_MS, type Delivery } from './delivery.ts';
 import { replayedOutcome } from './ends.ts';
 import type { FailureRecord, Failures } from './failures.ts';
@@ -18,7 +18,7 @@ export type GivenEnd = { readonly [Field in 'order' | 'mark' | 'message']?: Jour
 
 /** What the replay needs of its journal. */
 interface ReplayHost {
-  readonly attempt: DurableAttempt;
+  readonly attempt: WorkflowAttempt;
   readonly history: History;
   readonly recorder: Recorder;
   readonly delivery: Delivery;

@@ -290,5 +290,5 @@ function pause(journal: Journal, operation: Operation, until: number): Promise<v
 function pauseMs({ journal, backoff = {} }: Step, failures: number): number {
   const { firstMs: baseMs = defaultSettings.retryBackoffMs } = backoff;
   const { maxMs = Math.max(baseMs, defaultSettings.retryBackoffMsMax) } = backoff;
-  return backoffMs({ failures, baseMs, maxMs, chance: journal.attempt.chance() });
+  return backoffMs({ failures, baseMs, maxMs, randomness: journal.attempt.randomness() });
 }

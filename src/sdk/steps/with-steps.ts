@@ -1,6 +1,6 @@
 /** Adds the steps to each handler's context. A handler that uses none pays for their closures and nothing else. */
 import type { StepKind } from '../../domain/workflows/step-kinds.ts';
-import { durableOf } from '../../runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../../runtime/agent/workflow-attempt.ts';
 import type { AttemptContext, AttemptHandler } from '../../runtime/agent/handler-context.ts';
 import type { WorkflowContext, WorkflowHandler } from '../tasks/handler.ts';
 import { call } from './call.ts';
@@ -33,7 +33,7 @@ export function withSteps(
 function addSteps(taskId: string, context: AttemptContext): WorkflowContext {
   let made: Journal | undefined;
   let definition: Definition = {};
-  const journal = (): Journal => (made ??= new Journal(durableOf(context), () => definition));
+  const journal = (): Journal => (made ??= new Journal(workflowOf(context), () => definition));
   const steps: Untyped & TakesDefinition = {
     save: (name, value) => handled(save(journal(), name, value)),
     step: (name, fn, options) => step(journal(), taskId, name, fn, options),

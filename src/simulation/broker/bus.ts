@@ -113,9 +113,9 @@ export class SimulatedBus implements Bus {
   ): () => void {
     const question = { subject: PRESENCE_SUBJECT, data: new TextEncoder().encode(subject), timeoutMs };
     return this.request(question, (outcome) => {
-      const said = outcome.kind === 'reply' ? new TextDecoder().decode(outcome.data) : 'unknown';
-      if (said === 'there') done('there');
-      else done(said === 'gone' && serverId === SERVER_ID ? 'gone' : 'unknown');
+      const answer = outcome.kind === 'reply' ? new TextDecoder().decode(outcome.data) : 'unknown';
+      if (answer === 'there') done('there');
+      else done(answer === 'gone' && serverId === SERVER_ID ? 'gone' : 'unknown');
     });
   }
 

@@ -15,7 +15,7 @@ import type {
 import { silentLog } from '../../runtime/messaging/log.ts';
 import type { PartStore } from '../../snapshots/parts.ts';
 import { SnapshotProtocol } from '../../snapshots/protocol.ts';
-import { answerTo, attempt, available, run, type Steps } from '../../coroutine.ts';
+import { answerTo, attempt, available, run, type Coroutine } from '../../coroutine.ts';
 import type { SimulatedLedger } from './ledger.ts';
 import type { Link } from '../engine/link.ts';
 import type { SimulatedProcess } from '../engine/process.ts';
@@ -31,7 +31,7 @@ export interface ConnectionParts extends Pick<Ports, 'clock' | 'random'> {
 /** The broker's handling of a request. A null outcome means no reply. */
 type Arrive<T> = (answer: (outcome: T | null) => void) => void;
 
-interface Waiting {
+interface PendingRequest {
   readonly timeout: Scheduled;
   readonly fail: (reason: string) => void;
 }
@@ -41,7 +41,7 @@ export class SimulatedLedgerConnection implements LedgerConnection {
   readonly #ledger: SimulatedLedger;
   readonly #link: Link;
   readonly snapshots: Snapshots;
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiting = new Set<PendingRequest>();
   readonly #listeners: (() => void)[] = [];
   #isClosed = false;
 
@@ -86,7 +86,7 @@ export class SimulatedLedgerConnection implements LedgerConnection {
     });
   }
 
-  rehearse(done: (trouble: string | null) => void): void {
+  rehearse(done: (fault: string | null) => void): void {
     this.#read(
       () => this.#ledger.rehearse(),
       (outcome) => done(outcome.kind === 'unavailable' ? outcome.reason : null),
@@ -145,13 +145,13 @@ export class SimulatedLedgerConnection implements LedgerConnection {
     };
   }
 
-  *#look<T>(look: () => T): Steps<T> {
+  *#look<T>(look: () => T): Coroutine<T> {
     type Seen = { readonly kind: 'seen'; readonly value: T } | Unavailable;
     const read = () => this.#ledger.snapshots.read<Seen>(() => ({ kind: 'seen', value: look() }));
     return available(yield* answerTo<Seen>((done) => this.#read(read, done))).value;
   }
 
-  *#change(arrive: Arrive<PartOutcome>): Steps<void> {
+  *#change(arrive: Arrive<PartOutcome>): Coroutine<void> {
     available(yield* answerTo<PartOutcome>((done) => this.#request(arrive, done)));
   }
 
@@ -183,7 +183,7 @@ export class SimulatedLedgerConnection implements LedgerConnection {
     const timeout = laws.scheduler.after(question.timeoutMs, () =>
       this.#process.run(() => end(failed('no answer in time'))),
     );
-    const waiting: Waiting = { timeout, fail: (reason) => end(failed(reason)) };
+    const waiting: PendingRequest = { timeout, fail: (reason) => end(failed(reason)) };
     this.#waiting.add(waiting);
     this.#link.send(() => {
       question.arrive((outcome) => {

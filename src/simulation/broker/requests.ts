@@ -10,7 +10,7 @@ import type { Scheduled } from '../engine/scheduler.ts';
 
 const LIMIT_STATUS = String(errorKinds.LIMIT_REACHED.status);
 
-interface Waiting {
+interface PendingRequest {
   readonly done: (outcome: RequestOutcome) => void;
   readonly timeout: Scheduled;
 }
@@ -18,7 +18,7 @@ interface Waiting {
 export class Requests {
   readonly #process: SimulatedProcess;
   readonly #inbox: string;
-  readonly #waiting = new Map<string, Waiting>();
+  readonly #waiting = new Map<string, PendingRequest>();
   #count = 0;
 
   constructor(of: { process: SimulatedProcess; inbox: string }) {

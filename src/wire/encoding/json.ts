@@ -20,6 +20,6 @@ function exactly(text: string): number | bigint {
   const digits = integer.exec(text)?.[1];
   const number = Number(text);
   // Do not convert an overflowing number to a bigint: that could take seconds.
-  const isSaid = digits === undefined || !Number.isFinite(number) || String(number) === digits;
-  return isSaid ? number : BigInt(digits);
+  const isExact = digits === undefined || !Number.isFinite(number) || String(number) === digits;
+  return isExact ? number : BigInt(digits);
 }

@@ -40,14 +40,14 @@ export function unpacked(stored: unknown): unknown {
 }
 
 /** Converts a message's value to its stored form. Text that could grow too long is re-encoded, so limits see its real size. */
-export function storedFrom(said: unknown, format: Encoding): string {
-  if (format !== 'columns' || typeof said !== 'string') return packed(said);
-  if (!mayGrowTooLong(said)) return said;
+export function storedFrom(received: unknown, format: Encoding): string {
+  if (format !== 'columns' || typeof received !== 'string') return packed(received);
+  if (!mayGrowTooLong(received)) return received;
   // Valid JSON grows only in its numbers.
-  const value = unpacked(said);
+  const value = unpacked(received);
   const isBounded =
-    value !== said && storedBytes(said) + NUMBER_BYTES_MAX * numbersIn(value) < UNREAD_BYTES_MAX;
-  return isBounded ? said : packed(value);
+    value !== received && storedBytes(received) + NUMBER_BYTES_MAX * numbersIn(value) < UNREAD_BYTES_MAX;
+  return isBounded ? received : packed(value);
 }
 
 function mayGrowTooLong(text: string): boolean {

@@ -117,12 +117,12 @@ class Copy {
     const numbers = numbersIn(given);
     if (numbers !== null) return this.#list(numbers);
     if (!speaksForItself(given)) return this.#fields(given);
-    const said = given.toJSON(String(this.#path.at(-1) ?? ''));
+    const json = given.toJSON(String(this.#path.at(-1) ?? ''));
     // For example, an invalid Date.
-    if (said === null || said === undefined)
-      return this.#refuse(`is a ${classOf(given)} whose toJSON returns ${String(said)}`);
-    if (typeof said !== 'object') return this.#value(said);
-    return Array.isArray(said) ? this.#list(said) : this.#fields(said);
+    if (json === null || json === undefined)
+      return this.#refuse(`is a ${classOf(given)} whose toJSON returns ${String(json)}`);
+    if (typeof json !== 'object') return this.#value(json);
+    return Array.isArray(json) ? this.#list(json) : this.#fields(json);
   }
 
   #decoded(given: object): unknown {

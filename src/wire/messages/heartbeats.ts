@@ -32,7 +32,7 @@ const RunningStepsSchema = Type.Object({
 });
 
 /** Defaults for the optional fields of a heartbeat. */
-export const unsaid = {
+export const heartbeatDefaults = {
   health: 1,
   load: 0,
   isLoadSet: false,
@@ -62,23 +62,23 @@ export const HeartbeatSchema = Type.Object({
   steps: Type.Optional(Type.Array(RunningStepsSchema, { maxItems: 10_000 })),
   /** Unanswered reports. While there are any, an attempt missing from `running` is not considered lost. */
   reportsPending: Count,
-  health: Type.Optional(Type.Number({ minimum: 0, maximum: 1, default: unsaid.health })),
-  load: Type.Optional(Type.Number({ minimum: 0, maximum: 1, default: unsaid.load })),
+  health: Type.Optional(Type.Number({ minimum: 0, maximum: 1, default: heartbeatDefaults.health })),
+  load: Type.Optional(Type.Number({ minimum: 0, maximum: 1, default: heartbeatDefaults.load })),
   /** The application set the load. Otherwise it is used slots / slots, which the leader knows more accurately. */
-  isLoadSet: Type.Optional(Type.Boolean({ default: unsaid.isLoadSet })),
+  isLoadSet: Type.Optional(Type.Boolean({ default: heartbeatDefaults.isLoadSet })),
   /** Event-loop lag at the last scheduled heartbeat. */
-  lagMs: Type.Optional(Type.Number({ minimum: 0, default: unsaid.lagMs })),
+  lagMs: Type.Optional(Type.Number({ minimum: 0, default: heartbeatDefaults.lagMs })),
   /** State of the agent's statechart. */
-  state: Type.Optional(Type.String({ maxLength: 64, default: unsaid.state })),
-  electable: Type.Optional(Type.Boolean({ default: unsaid.electable })),
-  priority: Type.Optional(Type.Number({ default: unsaid.priority })),
+  state: Type.Optional(Type.String({ maxLength: 64, default: heartbeatDefaults.state })),
+  electable: Type.Optional(Type.Boolean({ default: heartbeatDefaults.electable })),
+  priority: Type.Optional(Type.Number({ default: heartbeatDefaults.priority })),
   /** Follows the ledger and could lead. */
-  isStandby: Type.Optional(Type.Boolean({ default: unsaid.isStandby })),
+  isStandby: Type.Optional(Type.Boolean({ default: heartbeatDefaults.isStandby })),
   /** The agent's estimate of ledger time, or null if it has only its wall clock. */
-  ledgerAt: Type.Optional(Type.Union([Type.Number(), Type.Null()], { default: unsaid.ledgerAt })),
-  term: Type.Optional(Type.Integer({ minimum: 0, default: unsaid.term })),
+  ledgerAt: Type.Optional(Type.Union([Type.Number(), Type.Null()], { default: heartbeatDefaults.ledgerAt })),
+  term: Type.Optional(Type.Integer({ minimum: 0, default: heartbeatDefaults.term })),
   /** The highest ledger format that the agent can read and allows. */
-  format: Type.Optional(Type.Integer({ minimum: FORMAT_BASE, default: unsaid.format })),
+  format: Type.Optional(Type.Integer({ minimum: FORMAT_BASE, default: heartbeatDefaults.format })),
   /** What it can receive beyond release 0.2.0: see `agent-features.ts`. Unknown features are ignored. Default: none. */
   features: Type.Optional(Type.Array(Text(32), { maxItems: 32 })),
   /**
@@ -118,7 +118,7 @@ export const HeartbeatSchema = Type.Object({
 });
 export type HeartbeatMessage = Static<typeof HeartbeatSchema>;
 /** A heartbeat with its defaults filled in. */
-export type Heartbeat = HeartbeatMessage & Required<Pick<HeartbeatMessage, keyof typeof unsaid>>;
+export type Heartbeat = HeartbeatMessage & Required<Pick<HeartbeatMessage, keyof typeof heartbeatDefaults>>;
 
 /**
  * Leader directives, broadcast periodically to all agents. An electable member that is not in `standbys` stops following the ledger

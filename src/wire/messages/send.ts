@@ -24,7 +24,7 @@ import {
 /** Either `id`, or `type` and `name`. `wrongAddress` checks the combination. */
 const address = { id: Type.Optional(Id), type: Type.Optional(TypeName), name: Type.Optional(Label) };
 
-const letter = {
+const messageFields = {
   ...address,
   message: Type.Unknown(described('any value; a task can wait for a message by its field `type`')),
   orStart: Type.Optional(StartSchema),
@@ -38,12 +38,12 @@ const letter = {
 
 /** Several messages, stored in their order, all or none. */
 export const SendManySchema = Closed({
-  messages: Type.Array(Closed(letter), { minItems: 1, maxItems: SENDS_MAX }),
+  messages: Type.Array(Closed(messageFields), { minItems: 1, maxItems: SENDS_MAX }),
   key,
 });
 
 export const SendSchema = Closed({
-  ...letter,
+  ...messageFields,
   key,
   idempotencyKey: Type.Optional(
     Type.String({

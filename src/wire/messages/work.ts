@@ -6,7 +6,7 @@ import {
   BlameSchema,
   CancellationSchema,
   ChangesSchema,
-  DurableInputSchema,
+  WorkflowInputSchema,
   Label,
   WakeSchema,
 } from './workflows.ts';
@@ -16,11 +16,11 @@ import { ReportedOutputSchema } from './output.ts';
 /** Limits of one error: the number of causes, and the length of the stack. */
 export const CAUSES_MAX = 8;
 export const STACK_MAX = 2_048;
-const said = { name: Type.Optional(Text(255)), code: Type.Optional(Text(255)) };
-const CauseSchema = Closed({ message: Text(1_024), ...said });
+const errorFields = { name: Type.Optional(Text(255)), code: Type.Optional(Text(255)) };
+const CauseSchema = Closed({ message: Text(1_024), ...errorFields });
 const ErrorSchema = Closed({
   message: Text(8_192),
-  ...said,
+  ...errorFields,
   causes: Type.Optional(Type.Array(CauseSchema, { maxItems: CAUSES_MAX })),
   stack: Type.Optional(Text(STACK_MAX)),
 });
@@ -127,7 +127,7 @@ export const InboxSchema = Type.Union([
         /** Id of the task that submitted this one as its child. */
         parent: Type.Optional(Id),
         /** Only for a task that has saved, suspended or been sent a message, and only to an agent with the feature `durable`. */
-        durable: Type.Optional(DurableInputSchema),
+        durable: Type.Optional(WorkflowInputSchema),
         /** Digests of the stored statecharts of this type, if it has any. */
         charts: Type.Optional(Type.Array(Type.String())),
       }),

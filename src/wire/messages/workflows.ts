@@ -193,7 +193,7 @@ const MessageSchema = Type.Union([
   // The answer to one of `starts`. It wakes the task, whatever its `wake` says.
   Type.Object({ kind: Type.Literal('started'), ...stored, key: Label, id: Id }),
 ]);
-export type Message = Shown<typeof MessageSchema>;
+export type MailboxMessage = Shown<typeof MessageSchema>;
 
 const pageFields = {
   saved: Type.Array(
@@ -217,7 +217,7 @@ export const CancellationSchema = Type.Object({ at: Type.Number(), isExpiry: Typ
 export type Cancellation = Shown<typeof CancellationSchema>;
 
 /** Part of the assignment of a task that has durable state. */
-export const DurableInputSchema = Type.Object({
+export const WorkflowInputSchema = Type.Object({
   /** Ledger time of the assignment. Messages stored after it are not shown, and wake the task once it has suspended. */
   at: Type.Number(),
   /** The leader's ledger time when it sent this. */
@@ -250,4 +250,4 @@ export const FetchReplySchema = Type.Object({
   now: Type.Optional(Type.Number()),
 });
 export type FetchReply = Shown<typeof FetchReplySchema>;
-export type DurablePage = NonNullable<FetchReply['page']>;
+export type WorkflowPage = NonNullable<FetchReply['page']>;

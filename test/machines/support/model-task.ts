@@ -3,7 +3,7 @@ import type { AnyStateMachine } from 'xstate';
 import { chartOf, type ChartSettings, type DurableChart } from '../../../src/machines/chart.ts';
 import { runInstance } from '../../../src/machines/driver.ts';
 import type { StoredMachine } from '../../../src/machines/stored.ts';
-import type { Changes, Message } from '../../../src/wire/messages/workflows.ts';
+import type { Changes, MailboxMessage } from '../../../src/wire/messages/workflows.ts';
 
 export function chartFor(machine: AnyStateMachine, settings: Partial<ChartSettings> = {}): DurableChart {
   return chartOf(machine, {
@@ -21,7 +21,7 @@ export class ModelTask {
   /** How much later than its assignment an attempt runs. */
   clockAhead = 0;
   text: string | null = null;
-  messages: Message[] = [];
+  messages: MailboxMessage[] = [];
   readonly children = new Map<string, { spec: any; received: unknown[] }>();
   readonly sends: unknown[] = [];
   readonly output: unknown[] = [];
@@ -113,7 +113,7 @@ export class ModelTask {
   }
 
   #add(message: object): this {
-    this.messages.push({ number: (this.#numbers += 1), at: this.now, ...message } as Message);
+    this.messages.push({ number: (this.#numbers += 1), at: this.now, ...message } as MailboxMessage);
     return this;
   }
 

@@ -1,11 +1,11 @@
 /** Tasks that suspend. */
-import { durableOf } from '../../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf } from '../../../src/runtime/agent/workflow-attempt.ts';
 import type { AttemptHandler } from '../../../src/runtime/agent/handler-context.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 /** Suspends until it has a message. */
 const listen: AttemptHandler = (_, context) => {
-  const attempt = durableOf(context);
+  const attempt = workflowOf(context);
   return attempt.messages.length > 0 ? 'heard' : attempt.suspend({}, {});
 };
 
@@ -26,7 +26,7 @@ export const waiting: Behaviours = {
 
   'a suspended task is retried from a step': play({}, async (stage) => {
     const once: AttemptHandler = (_, context) => {
-      const attempt = durableOf(context);
+      const attempt = workflowOf(context);
       const values = [{ name: 'first', kind: 'step', value: 1, journal: { after: 0, order: 1 } }];
       return attempt.generation > 0 ? 'again' : attempt.suspend({ values }, {});
     };

@@ -7,12 +7,12 @@ import type { Entry, EventOf, EventType } from '../../../src/domain/base/events.
 import { emptyState } from '../../../src/domain/fleet/empty-state.ts';
 import { restore, snapshotOf } from '../../../src/domain/fleet/snapshot.ts';
 import type { Handler, JoinOptions, RunningTask } from '../../../src/index.ts';
-import { durableOf, type DurableAttempt } from '../../../src/runtime/agent/workflow-attempt.ts';
+import { workflowOf, type WorkflowAttempt } from '../../../src/runtime/agent/workflow-attempt.ts';
 import { simulateFleet } from '../../../src/simulation/index.ts';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { decodeEntry } from '../../../src/wire/encoding/entry.ts';
 
-export type Waiter = (attempt: DurableAttempt, task: RunningTask) => unknown;
+export type Waiter = (attempt: WorkflowAttempt, task: RunningTask) => unknown;
 
 interface Options extends Pick<JoinOptions, 'slots' | 'settings'> {
   readonly ids?: readonly string[];
@@ -29,7 +29,7 @@ export async function waitingFleet(waiters: Readonly<Record<string, Waiter>>, op
   const handlerOf =
     (run: Waiter): Handler =>
     (task, context) =>
-      run(durableOf(context), task);
+      run(workflowOf(context), task);
   const tasks = Object.fromEntries(Object.entries(waiters).map(([type, run]) => [type, handlerOf(run)]));
   const join = (id: string) => simulation.joinFleet({ id, slots, tasks, settings });
   const entries: Entry[] = [];
@@ -62,10 +62,10 @@ export async function waitingFleet(waiters: Readonly<Record<string, Waiter>>, op
 }
 
 /** The data of the messages that were sent. */
-export function dataOf({ messages }: DurableAttempt): unknown[] {
+export function dataOf({ messages }: WorkflowAttempt): unknown[] {
   return messages.flatMap((each) => (each.kind === 'sent' ? [each.data] : []));
 }
 
-export function numbersOf({ messages }: DurableAttempt): number[] {
+export function numbersOf({ messages }: WorkflowAttempt): number[] {
   return messages.map(({ number }) => number);
 }

@@ -78,7 +78,13 @@ export function programOf(random: SeededRandom, unitMs: number, mayCancel: boole
     if (kind !== 'try')
       return { kind, nodes: several(() => node(depth - 1, isBeside || kind !== 'sequence', isCleanup)) };
     const finalizer = chance(0.4) ? node(depth - 1, isBeside, true) : null;
-    return { kind, body: inner(), handler: chance(0.8) ? inner() : null, rethrows: chance(0.3), finalizer };
+    return {
+      kind,
+      body: inner(),
+      handler: chance(0.8) ? inner() : null,
+      rethrows: chance(0.3),
+      finalizer,
+    };
   };
   const guarded = (): Node => ({
     kind: 'try',

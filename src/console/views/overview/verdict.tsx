@@ -60,9 +60,11 @@ const glyphs: Readonly<Record<Reason['glyph'], Glyph>> = {
 };
 
 function Why({ reason, fleet }: { readonly reason: Reason; readonly fleet: Overview }) {
-  const { tone, glyph, view, id, text: said } = reason;
+  const { tone, glyph, view, id, text: reasonText } = reason;
   // These begin with an agent's id, which must not be capitalised.
-  const text = <Sentence text={glyph === 'dead' || glyph === 'suspect' ? said : asSentence(said)} />;
+  const text = (
+    <Sentence text={glyph === 'dead' || glyph === 'suspect' ? reasonText : asSentence(reasonText)} />
+  );
   const more = [sinceText(reason, fleet), reason.detail].filter((part) => part !== null).join('; ');
   return (
     <li>

@@ -1,5 +1,5 @@
 /** Builds the assignment of an attempt from its task. */
-import { emptyDurable } from '../../../domain/workflows/workflow-state.ts';
+import { emptyWorkflow } from '../../../domain/workflows/workflow-state.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { Attempt, FleetState, Task } from '../../../domain/base/state.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
@@ -8,7 +8,7 @@ import type { Format } from '../../../wire/encoding/codec.ts';
 import { isLongPayload, type Assignment } from '../../../wire/messages/work.ts';
 import { encodedFor } from '../../../wire/encoding/packed.ts';
 import { pageOf } from './workflow-pages.ts';
-import type { DurableData } from '../../../domain/workflows/workflow-state.ts';
+import type { WorkflowState } from '../../../domain/workflows/workflow-state.ts';
 import type { Cancellation } from '../../../wire/messages/workflows.ts';
 
 /** One work message while it is being composed. */
@@ -28,7 +28,7 @@ export interface Draft {
 export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assignment | 'later' {
   const { spec, generation, versions } = task;
   // A task that has saved nothing needs its generation too.
-  const durable = task.durable ?? (generation === undefined ? undefined : emptyDurable());
+  const durable = task.durable ?? (generation === undefined ? undefined : emptyWorkflow());
   if (durable !== undefined && draft.bytes > draft.bytesMax) return 'later';
   const { id, type, payload, target, priority, runTimeoutMs, traceparent, options } = spec;
   const { format, now } = draft;
@@ -69,6 +69,6 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
 }
 
 /** What an agent is told of a task that is cleaning up. */
-export function cancellationOf({ cleanup }: DurableData): Cancellation | undefined {
+export function cancellationOf({ cleanup }: WorkflowState): Cancellation | undefined {
   return cleanup === undefined ? undefined : { at: cleanup.at, isExpiry: cleanup.expiry !== undefined };
 }

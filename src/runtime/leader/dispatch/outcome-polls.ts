@@ -16,7 +16,7 @@ import { isOutcome, outcomeOf, type OutcomeEvent } from '../../reads/public-even
 import { latestIdOf } from '../../../domain/workflows/chains.ts';
 import { getOrMake } from '../../../lib/get-or-make.ts';
 
-export interface WaitsOptions {
+export interface OutcomePollsOptions {
   readonly clock: Clock;
   readonly state: FleetState;
   readonly requestQueue: Pick<RequestQueue, 'answer' | 'limitFor'>;
@@ -36,8 +36,8 @@ const WAITED_MAX = 500_000;
 /** How long the first outcome waits for others: tasks that start together tend to end together. */
 const LINGER_MS = 20;
 
-export class Waits {
-  readonly #options: WaitsOptions;
+export class OutcomePolls {
+  readonly #options: OutcomePollsOptions;
   readonly #questions = new Set<Question>();
   readonly #byTask = new Map<TaskId, Question | Set<Question>>();
   /** The ids in `#byTask` whose task has a successor, by `chainOf`. */
@@ -45,7 +45,7 @@ export class Waits {
   #waited = 0;
   readonly #due = new Set<Question>();
 
-  constructor(options: WaitsOptions) {
+  constructor(options: OutcomePollsOptions) {
     this.#options = options;
   }
 

@@ -75,19 +75,19 @@ function tellToRejoin(leader: Reconciler, heartbeat: ReceivedHeartbeat): void {
 
 function stopUnknown(leader: Reconciler, member: Member, heartbeat: ReceivedHeartbeat): void {
   const strangers = heartbeat.running.filter(
-    ({ id, attempt }) => !isHis(leader.state, member, id as TaskId, attempt),
+    ({ id, attempt }) => !isHolder(leader.state, member, id as TaskId, attempt),
   );
   if (strangers.length === 0) return;
   leader.committer.afterFreshCommit(() => {
     for (const each of strangers) {
-      if (isHis(leader.state, member, each.id as TaskId, each.attempt)) continue;
+      if (isHolder(leader.state, member, each.id as TaskId, each.attempt)) continue;
       leader.dispatch.abort(member.id, each, NOT_ASSIGNED);
     }
     leader.dispatch.flush();
   });
 }
 
-function isHis(state: FleetState, member: Member, id: TaskId, attempt: number): boolean {
+function isHolder(state: FleetState, member: Member, id: TaskId, attempt: number): boolean {
   if (member.lingering.has(attemptKey(id, attempt))) return true;
   if (!member.held.has(id))
     return isResumable(state, { agent: member.id, incarnation: member.incarnation }, { id, attempt });

@@ -5,13 +5,13 @@
 import {
   contentBytes,
   journalBytes,
-  type DurableData,
+  type WorkflowState,
   type StoredValue,
   type StoredMessage,
 } from '../../../domain/workflows/workflow-state.ts';
 import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
-import { NEWS_CURSOR, type DurablePage, type Message } from '../../../wire/messages/workflows.ts';
+import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
 import { encodedFor } from '../../../wire/encoding/packed.ts';
 
 /** Upper bound of an item's size without its name and value. */
@@ -26,12 +26,12 @@ export interface PageOptions {
 }
 
 export function pageOf(
-  durable: DurableData,
+  durable: WorkflowState,
   { format, bytesMax, from }: PageOptions,
-): { readonly page: DurablePage; readonly bytes: number } {
+): { readonly page: WorkflowPage; readonly bytes: number } {
   const page = {
-    saved: [] as DurablePage['saved'][number][],
-    messages: [] as Message[],
+    saved: [] as WorkflowPage['saved'][number][],
+    messages: [] as MailboxMessage[],
     open: [] as string[],
   };
   let [position, bytes] = [0, 0];
@@ -58,11 +58,11 @@ export function pageOf(
 
 /** The unread messages after a number, for an attempt that waits for them while a step runs. They end before one that needs more than `version`. */
 export function newsOf(
-  durable: DurableData | undefined,
+  durable: WorkflowState | undefined,
   { format, bytesMax, from }: Required<PageOptions>,
   version: number,
-): DurablePage {
-  const page = { saved: [], messages: [] as Message[], open: [] };
+): WorkflowPage {
+  const page = { saved: [], messages: [] as MailboxMessage[], open: [] };
   let bytes = 0;
   for (let number = from + 1; number <= (durable?.numbered ?? 0); number += 1) {
     const message = durable?.mailbox.get(number);
@@ -78,7 +78,7 @@ export function newsOf(
 type Item = StoredValue | StoredMessage | string;
 
 /** The saved values, the messages that the attempt is shown, and the keys of the children whose end it is not shown. */
-function* itemsOf({ saved, mailbox, children, shown }: DurableData): Iterable<Item> {
+function* itemsOf({ saved, mailbox, children, shown }: WorkflowState): Iterable<Item> {
   yield* saved.values();
   for (const message of mailbox.values()) {
     if (message.number > shown) break;
@@ -95,7 +95,7 @@ function sizeOf(item: Item): number {
     : valueBytes(item.key) + contentBytes(item);
 }
 
-function messageFor(format: Format, message: StoredMessage): Message {
+function messageFor(format: Format, message: StoredMessage): MailboxMessage {
   switch (message.kind) {
     case 'sent': {
       const { kind, number, at, type, data } = message;

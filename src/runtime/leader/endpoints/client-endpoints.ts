@@ -15,7 +15,7 @@ import {
 import { decideRetry } from '../../../domain/tasks/decide-retry.ts';
 import { decideCancel, decideOnce } from '../../../domain/tasks/decide-tasks.ts';
 import { ConclaveError, invalid, problem, problemOf } from '../../../domain/base/errors.ts';
-import { ledgerTrouble } from '../../../domain/health/health.ts';
+import { ledgerFaultText } from '../../../domain/health/health.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
 import { LARGE_VALUE_HINT } from '../../../domain/base/value-bytes.ts';
 import { noTask, wasDropped } from '../../../domain/tasks/missing-task.ts';
@@ -99,7 +99,7 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
     const { queries, committer, requestQueue } = leader;
     const view = (): object => (terms ? { ...queries.status(), terms: queries.terms() } : queries.status());
     // A read waits for uncommitted entries, so it would hang for as long as the ledger fault lasts.
-    const why = ledgerTrouble(leader.stoppedBy);
+    const why = ledgerFaultText(leader.stoppedBy);
     if (why === null || committer.isSettled) requestQueue.read(message, view, false);
     else requestQueue.refuse(message, problem('NO_LEADER', why));
   },

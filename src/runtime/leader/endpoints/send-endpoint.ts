@@ -1,5 +1,5 @@
 /** Handles a client's message to a task, or a list of them. */
-import { decideSend, type AddressedLetter } from '../../../domain/tasks/decide-send.ts';
+import { decideSend, type AddressedMessage } from '../../../domain/tasks/decide-send.ts';
 import type { NamedRequest } from '../../../domain/keys/request-keys.ts';
 import { ConclaveError, invalidFields, problemOf } from '../../../domain/base/errors.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
@@ -10,7 +10,7 @@ import { unpacked } from '../../../wire/encoding/packed.ts';
 import type { SendMessage } from '../../../wire/messages/send.ts';
 import { wrongAddress } from '../../reads/workflow-views.ts';
 import type { Leader } from '../leader.ts';
-import { bytesOfLetter, checkSize, readLetter } from '../requests/read-changes.ts';
+import { bytesOfOutgoing, checkSize, readOutgoing } from '../requests/read-changes.ts';
 import { entryBytesMaxOf } from '../requests/request-queue.ts';
 import { nameOf } from '../requests/submission.ts';
 import { firstIdOf } from '../../../domain/workflows/chains.ts';
@@ -19,19 +19,19 @@ import { holderOf } from '../../../domain/workflows/names.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
-  const read = (sent: SendMessage, at: string): AddressedLetter => {
+  const read = (sent: SendMessage, at: string): AddressedMessage => {
     const fields = wrongAddress(sent).map((each) => ({ ...each, field: at + each.field }));
     if (fields.length > 0) throw invalidFields(fields);
     const { id, type = '', name = '' } = sent;
     const to = id === undefined ? { type, name } : { id: id as TaskId };
-    return { to, ...readLetter({ ...sent, to }, at, { message, settings }) };
+    return { to, ...readOutgoing({ ...sent, to }, at, { message, settings }) };
   };
-  let letters: AddressedLetter[];
+  let letters: AddressedMessage[];
   let bytes = 0;
   try {
     letters =
       'messages' in body ? body.messages.map((each, i) => read(each, `messages.${i}.`)) : [read(body, '')];
-    for (const letter of letters) bytes += bytesOfLetter(letter, leader.state);
+    for (const outgoing of letters) bytes += bytesOfOutgoing(outgoing, leader.state);
     checkSize('the request', bytes, entryBytesMaxOf(settings, bus));
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;
@@ -40,7 +40,7 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
   }
   const request =
     'idempotencyKey' in body
-      ? keyedRequest(leader.state, body.idempotencyKey, letters[0] as AddressedLetter)
+      ? keyedRequest(leader.state, body.idempotencyKey, letters[0] as AddressedMessage)
       : nameOf(body, message.data, () => random.id());
   const starts = letters.filter(({ start }) => start !== null && holderOf(leader.state, start) === undefined);
   if (starts.length > 0) leader.retention.makeRoom(starts.length);
@@ -52,8 +52,8 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
 }
 
 /** An idempotency key belongs to its address, so one event can be sent to many tasks under one key. A task's successors share its address. */
-function keyedRequest(state: FleetState, idempotencyKey: string, letter: AddressedLetter): NamedRequest {
-  const to = 'id' in letter.to ? { id: firstIdOf(state, letter.to.id) } : letter.to;
+function keyedRequest(state: FleetState, idempotencyKey: string, outgoing: AddressedMessage): NamedRequest {
+  const to = 'id' in outgoing.to ? { id: firstIdOf(state, outgoing.to.id) } : outgoing.to;
   const key = `${idempotencyKey} to ${'id' in to ? to.id : `${to.type} ${to.name}`}`;
-  return { key, digest: digestOfValue({ to, message: unpacked(letter.data) }), isIdempotency: true };
+  return { key, digest: digestOfValue({ to, message: unpacked(outgoing.data) }), isIdempotency: true };
 }

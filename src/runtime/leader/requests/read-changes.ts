@@ -1,7 +1,7 @@
 /** Validates the changes in a report and the messages in a request, and converts their values to the stored form. */
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX, SENDS_MAX } from '../../../domain/base/workflow-bounds.ts';
-import type { ChildRequest, Send, TaskChanges } from '../../../domain/reports/changes.ts';
-import type { Letter } from '../../../domain/tasks/decide-send.ts';
+import type { ChildRequest, ReportedMessage, TaskChanges } from '../../../domain/reports/changes.ts';
+import type { OutgoingMessage } from '../../../domain/tasks/decide-send.ts';
 import { journalBytes } from '../../../domain/workflows/workflow-state.ts';
 import { ConclaveError, errorOf, invalidField, invalidFields, renamed } from '../../../domain/base/errors.ts';
 import { given, isRecord } from '../../../domain/base/fields.ts';
@@ -87,9 +87,9 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
       ...others,
       proposal: readProposal({ proposer, ...(proposal as ProposeMessage) }, `votes.${i}.proposal.`, source),
     })),
-    sends: sends.map((send, i): Send => ({
-      to: send.to as Send['to'],
-      ...readLetter(send, `sends.${i}.`, source),
+    sends: sends.map((send, i): ReportedMessage => ({
+      to: send.to as ReportedMessage['to'],
+      ...readOutgoing(send, `sends.${i}.`, source),
     })),
     ...(starts.length > 0 && { starts: tasksOf(starts, 'starts') }),
     ...(payload !== undefined && { successor: { payload } }),
@@ -98,7 +98,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
 }
 
 /** `at` is the prefix for field names in errors. */
-export function readLetter(sent: Addressed, at: string, source: Reading): Letter {
+export function readOutgoing(sent: Addressed, at: string, source: Reading): OutgoingMessage {
   const { to, message, orStart, once, minVersion, machineVersion } = sent;
   const versions = given({ minVersion, machineVersion });
   const data = storedFrom(message, formatOf(source.message.data, source.message.headers));
@@ -131,7 +131,7 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   if (successor !== undefined) bytes += storedBytes(successor.payload as string);
   for (const key of cancel) bytes += EVENT_BYTES + valueBytes(key);
   for (const { key } of [...children, ...votes]) bytes += EVENT_BYTES + ITEM_BYTES + valueBytes(key);
-  for (const send of sends) bytes += bytesOfLetter(send, state);
+  for (const send of sends) bytes += bytesOfOutgoing(send, state);
   const proposals = votes.map(({ proposal }) => proposal);
   return (
     bytes +
@@ -159,7 +159,7 @@ export function inheritedBytesOf(
   return bytes + versionBytes + EVENT_BYTES + encode({ ...task.spec, payload: null }, 'msgpack').length;
 }
 
-export function bytesOfLetter({ type, data, start }: Letter, state: FleetState): number {
+export function bytesOfOutgoing({ type, data, start }: OutgoingMessage, state: FleetState): number {
   const startBytes = start === null ? 0 : EVENT_BYTES + bytesOfTasks([start], state);
   return EVENT_BYTES + FIELD_BYTES + valueBytes(type) + storedBytes(data as string) + startBytes;
 }

@@ -79,14 +79,15 @@ export function readSubmission(message: Incoming, options: SubmissionOptions): A
   );
   const wrong = limitsOf(tasks, options.settings);
   if (wrong !== null) return { kind: 'bad', problem: wrong };
-  const said = 'idempotencyKey' in list ? { ...list, toEach: undefined, tasks: tasks.map(comparable) } : list;
+  const content =
+    'idempotencyKey' in list ? { ...list, toEach: undefined, tasks: tasks.map(comparable) } : list;
   const sent = (i: number): TaskMessage => {
     const task = list.tasks[i] as TaskMessage;
     return task.payload === undefined ? task : { ...task, payload: unpacked(tasks[i]?.payload) };
   };
   return {
     kind: 'ok',
-    value: { request: Object.assign(nameOf(said, data, options.key), { tasks }), isMany, toEach, sent },
+    value: { request: Object.assign(nameOf(content, data, options.key), { tasks }), isMany, toEach, sent },
   };
 }
 

@@ -98,10 +98,10 @@ export class LedgerWatch {
 
   /** Tests write access, because a readable stream may still refuse appends. The replica reports a missing stream. */
   #rehearse(connection: LedgerConnection, bounds: BoundsOutcome): void {
-    const judge = (trouble: string | null): void => {
+    const judge = (fault: string | null): void => {
       if (this.#isClosed) return;
       // A failure on a closed connection says nothing about the ledger.
-      if (!connection.isClosed) this.#options.appender.looked(trouble);
+      if (!connection.isClosed) this.#options.appender.looked(fault);
       this.#schedulePoll();
     };
     if (bounds.kind === 'bounds') connection.rehearse(judge);
@@ -110,7 +110,7 @@ export class LedgerWatch {
 
   #schedulePoll(): void {
     const { appender, replica, settings } = this.#options;
-    const isWell = appender.trouble === null && replica.shortage === null;
+    const isWell = appender.fault === null && replica.shortage === null;
     const ms = isWell ? settings.snapshotLookMs : Math.min(FAULT_POLL_MS, settings.snapshotLookMs);
     this.#timer.set(ms, () => this.#look());
   }

@@ -36,7 +36,7 @@ export interface OverviewSources {
   readonly types: TypeStatistics;
   readonly unmet: readonly Unmet[];
   readonly problems: readonly WorkProblem[];
-  readonly trouble: string | null;
+  readonly fault: string | null;
   /** Recent notable events, newest first. */
   readonly news: readonly StoryView[];
   /** Election messages since the last term-start, oldest first. */

@@ -22,7 +22,7 @@ export interface Judged {
   readonly unmet: readonly Unmet[];
   readonly problems: readonly WorkProblem[];
   /** Why NATS or the ledger is unreachable, or null. */
-  readonly trouble: string | null;
+  readonly fault: string | null;
   readonly verb: InTense;
 }
 
@@ -33,12 +33,12 @@ function reason(tone: Reason['tone'], glyph: Reason['glyph'], text: string, more
 }
 
 export function reasonsOf(judged: Judged): Reason[] {
-  const { state, status, survey, trouble, verb } = judged;
+  const { state, status, survey, fault, verb } = judged;
   // A silent leader gets a reason of its own.
   const suspects = survey.suspects.filter(({ member }) => status.hasLeader || member.id !== state.leader?.id);
   if (status.health === 'healthy') return [];
   const reasons: Reason[] = [];
-  if (trouble !== null) reasons.push(reason('bad', 'attention', trouble));
+  if (fault !== null) reasons.push(reason('bad', 'attention', fault));
   if (!status.hasLeader) reasons.push(...leaderless(judged));
   else if (survey.members.length === 0)
     reasons.push(reason('bad', 'none', `there ${verb('are', 'were')} no agents`, { view: 'agents' }));

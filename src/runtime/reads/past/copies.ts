@@ -11,7 +11,7 @@ import type { Entry, LedgerEvent } from '../../../domain/base/events.ts';
 import { IdMap, IdSet } from '../../../domain/base/id-map.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import { isEnded, partsOfKey, type FleetState, type Member, type Task } from '../../../domain/base/state.ts';
-import { copyOfDurable } from '../../../domain/workflows/workflow-state.ts';
+import { copyOfWorkflow } from '../../../domain/workflows/workflow-state.ts';
 
 /** The fields whose values `apply` replaces and never changes in place. Any other field without a copy does not compile. */
 type ImmutableField =
@@ -71,7 +71,7 @@ function isShared(task: Task): boolean {
 
 function copyOfTask(task: Task): Task {
   const copy = { ...task, attempts: task.attempts.map((attempt) => ({ ...attempt })) };
-  if (task.durable !== undefined) copy.durable = copyOfDurable(task.durable);
+  if (task.durable !== undefined) copy.durable = copyOfWorkflow(task.durable);
   return copy;
 }
 
