@@ -13,6 +13,7 @@ import type { TaskId } from '../base/ids.ts';
 import { currentAttempt, type FleetState, type Task } from '../base/state.ts';
 import { failedBeforeStart } from './late-starts.ts';
 import { noTask } from './missing-task.ts';
+import { waitOf } from '../workflows/step-kinds.ts';
 
 export type RetryRequest = Omit<Discards, 'dropped'>;
 
@@ -171,7 +172,7 @@ function retryInOlderFormat(
 function blamesChildren(task: Task): boolean {
   const { step, message } = blameOf(task) ?? {};
   if (task.error?.name === CHILD_FAILED) return true;
-  return message === undefined && task.durable?.saved.get(step ?? '')?.kind === 'call';
+  return message === undefined && waitOf(task.durable?.saved.get(step ?? '')?.kind) === 'children';
 }
 
 /** The numbers of the messages that `skip` drops. A `call` submits a child again if its end is dropped. */

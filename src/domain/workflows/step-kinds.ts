@@ -16,8 +16,8 @@ export interface ShownRecord {
 }
 
 interface StepKindRow {
-  /** Whether the task can suspend for it. */
-  readonly isWait: boolean;
+  /** What the task suspends for, or null if it is not a wait. The record of a wait for `time` begins with `until`. */
+  readonly waitsFor: 'time' | 'children' | 'vote' | 'message' | null;
   /** What becomes of it if it is open when the handler returns. */
   readonly atReturn: 'finished' | 'finishedIfUnawaited' | 'withdrawn';
   /** Its result, in one line. */
@@ -33,30 +33,39 @@ function textIn(value: unknown, field: string): string {
 
 export const stepKinds = {
   step: {
-    isWait: false,
+    waitsFor: null,
     atReturn: 'finishedIfUnawaited',
     summary: ({ isOpen, value, line }) => (isOpen ? textIn(value, 'error') : line),
   },
-  sleep: { isWait: true, atReturn: 'withdrawn', summary: nothing },
+  sleep: { waitsFor: 'time', atReturn: 'withdrawn', summary: nothing },
   call: {
-    isWait: true,
+    waitsFor: 'children',
     atReturn: 'finishedIfUnawaited',
     summary: ({ numberIn }) => counted(numberIn('count') ?? 0, 'task'),
   },
   ask: {
-    isWait: true,
+    waitsFor: 'vote',
     atReturn: 'withdrawn',
     summary: ({ value, line }) => textIn(value, 'status') || (/"status":"(\w+)"/.exec(line)?.[1] ?? ''),
   },
-  receive: { isWait: true, atReturn: 'withdrawn', summary: receiveSummary },
-  start: { isWait: false, atReturn: 'finished', summary: ({ value }) => textIn(value, 'id') },
-  send: { isWait: false, atReturn: 'finished', summary: nothing },
+  receive: { waitsFor: 'message', atReturn: 'withdrawn', summary: receiveSummary },
+  start: { waitsFor: null, atReturn: 'finished', summary: ({ value }) => textIn(value, 'id') },
+  send: { waitsFor: null, atReturn: 'finished', summary: nothing },
 } as const satisfies Record<string, StepKindRow>;
 
 export type StepKind = keyof typeof stepKinds;
 
 export function isStepKind(kind: string | null | undefined): kind is StepKind {
   return Object.hasOwn(stepKinds, kind ?? '');
+}
+
+/** Null also for a kind of record that is not a step's. */
+export function waitOf(kind: string | null | undefined): StepKindRow['waitsFor'] {
+  return isStepKind(kind) ? stepKinds[kind].waitsFor : null;
+}
+
+export function isWait(kind: string | null | undefined): boolean {
+  return waitOf(kind) !== null;
 }
 
 /** The kinds of the other values that steps save. */

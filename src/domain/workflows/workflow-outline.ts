@@ -5,7 +5,7 @@
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { isRecord } from '../base/fields.ts';
 import type { JournalMark } from './workflows-model.ts';
-import { isStepKind, recordKinds, stepKinds } from './step-kinds.ts';
+import { isStepKind, recordKinds, stepKinds, isWait, waitOf } from './step-kinds.ts';
 
 /** Enough of a value for one line, and for the leading fields of a wait's record. */
 export const OUTLINE_PREVIEW_LENGTH = 200;
@@ -58,10 +58,6 @@ const markTexts: Readonly<Record<JournalMark, string>> = {
   dormant: 'no longer asked for',
 };
 
-function isWait(kind: string | null): boolean {
-  return isStepKind(kind) && stepKinds[kind].isWait;
-}
-
 /** In the order of their first save, without the parts that hold large values. */
 export function stepsOf(saved: readonly Saved[], owner: Owner, now: number): WorkflowStep[] {
   const steps: WorkflowStep[] = [];
@@ -95,6 +91,7 @@ function timesOf(
   { now, nextAt = Infinity }: { readonly now: number; readonly nextAt: number | undefined },
 ): Pick<WorkflowStep, 'state' | 'startedAt' | 'tookMs'> {
   const { kind, at, tookMs } = saved;
+  const waitsFor = waitOf(kind);
   const open = (startedAt: number): ReturnType<typeof timesOf> => ({
     state: endedAt !== null ? 'unfinished' : status === 'suspended' ? 'waiting' : 'woken',
     startedAt,
@@ -106,18 +103,18 @@ function timesOf(
     const hasFailed =
       kind === recordKinds.failure ||
       mark === 'refused' ||
-      (kind === 'call' && valueLine(saved).includes('"failure":{"id"'));
+      (waitsFor === 'children' && valueLine(saved).includes('"failure":{"id"'));
     const state = mark === 'cancelled' || mark === 'withdrawn' ? 'unfinished' : hasFailed ? 'failed' : 'done';
     if (saved.endedAt !== null) return { state, startedAt, tookMs };
     // The end of a sleep is saved only with the next step.
-    if (kind !== 'sleep') return open(startedAt);
+    if (waitsFor !== 'time') return open(startedAt);
   }
-  if (kind === 'sleep' && tookMs !== null) {
+  if (waitsFor === 'time' && tookMs !== null) {
     const until = numberIn(saved, 'until') ?? at + tookMs;
     const startedAt = until - tookMs;
     return until > now ? open(startedAt) : { state: 'done', startedAt, tookMs };
   }
-  if (!isWait(kind)) return { state: 'done', startedAt: at - (tookMs ?? 0), tookMs };
+  if (waitsFor === null) return { state: 'done', startedAt: at - (tookMs ?? 0), tookMs };
   const since = numberIn(saved, 'since');
   if (tookMs === null) return open(since ?? at);
   // The end of a wait is saved with the next step, which may have run for long.
@@ -192,7 +189,8 @@ export function childGroupsOf<Member extends Child>(
 ): ChildGroup<Member>[] {
   const steps = new Map(saved.map((each) => [each.name, each]));
   const groups = new Map<string, { readonly index: number; readonly child: Member }[]>();
-  for (const { name, kind } of saved) if (kind === 'call' || kind === 'ask') groups.set(name, []);
+  for (const { name, kind } of saved)
+    if (waitOf(kind) === 'children' || waitOf(kind) === 'vote') groups.set(name, []);
   for (const child of children) {
     const indexed = groups.has(child.key) ? null : /^(.+)\[(\d+)\]$/s.exec(child.key);
     getOrMake(groups, indexed?.[1] ?? child.key, () => []).push({ index: Number(indexed?.[2] ?? 0), child });
@@ -202,7 +200,8 @@ export function childGroupsOf<Member extends Child>(
     .map(([name, listed]) => {
       const members = listed.toSorted((a, b) => a.index - b.index).map(({ child }) => child);
       const step = steps.get(name);
-      const submitted = step?.kind === 'call' ? (numberIn(step, 'submitted') ?? 0) : 0;
+      const submitted =
+        step !== undefined && waitOf(step.kind) === 'children' ? (numberIn(step, 'submitted') ?? 0) : 0;
       return {
         name,
         members,

@@ -1,5 +1,5 @@
 /** The ends that every kind of step shares, and what their records give on replay. */
-import { recordKinds, stepKinds } from '../../domain/workflows/step-kinds.ts';
+import { recordKinds, isWait } from '../../domain/workflows/step-kinds.ts';
 import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import { Cancelled } from './cancelled.ts';
 import { chainOf, type FailureRecord } from './failures.ts';
@@ -28,7 +28,7 @@ export function asCancelled(end: End): End {
 
 /** The end of an operation that its signal or the cancellation cuts short. It gives up its children. */
 export function interruptedEnd({ kind, wait }: Operation, error: unknown): End {
-  if (!stepKinds[kind].isWait) return asCancelled(failedEnd(error));
+  if (!isWait(kind)) return asCancelled(failedEnd(error));
   const cancel = wait?.keys?.() ?? [];
   const mark = error instanceof Cancelled ? 'cancelled' : 'withdrawn';
   return {

@@ -2,7 +2,7 @@
  * The ends that earlier attempts recorded, and the order in which a replay delivers them. An end is held back only for earlier ends of
  * work that ran beside it, so a deployment may add, remove and reorder steps that run one after the other.
  */
-import { isStepKind, recordKinds, stepKinds } from '../../domain/workflows/step-kinds.ts';
+import { isStepKind, recordKinds, isWait } from '../../domain/workflows/step-kinds.ts';
 import { Heap } from '../../lib/heap.ts';
 import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import type { Operation, Settlement } from './operation.ts';
@@ -55,8 +55,7 @@ export class History {
         const order = kind === 'sleep' ? EARLIER_SLEEP_ORDER : position;
         this.#add(name, each, order, order);
       } else if (journal.order === undefined) {
-        if (isStepKind(kind) && stepKinds[kind].isWait && journal.mark === undefined)
-          this.unaskedWaits.set(name, each);
+        if (isWait(kind) && journal.mark === undefined) this.unaskedWaits.set(name, each);
       } else {
         this.lastOrder = Math.max(this.lastOrder, journal.order);
         if (journal.isInner === true) continue;

@@ -2,7 +2,7 @@
  * The steps and waits of one attempt. It makes a handler behave as in one process that never crashes: work that has a record is not
  * done again, and ends reach the handler in the same order in every attempt. docs/internals/design.md#the-journal has the rules.
  */
-import { failureName, stepKinds } from '../../domain/workflows/step-kinds.ts';
+import { failureName, isWait } from '../../domain/workflows/step-kinds.ts';
 import type { WorkflowAttempt, SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
 import { GracefulCancel } from './cleanup.ts';
@@ -264,7 +264,7 @@ export class Journal implements DeliveryHost {
 
   #claim(operation: Operation): Error | null {
     const { name, kind, scope } = operation;
-    if (scope !== null && stepKinds[kind].isWait)
+    if (scope !== null && isWait(kind))
       return misuse(
         `${kind} ${name} is called inside step ${scope.operation.name}, which cannot suspend; move it out of the step`,
       );
@@ -300,7 +300,7 @@ export class Journal implements DeliveryHost {
     if (journal?.mark === 'dropped') return;
     scope?.inner.push(operation);
     this.open.add(operation);
-    this.#openWaits += Number(stepKinds[kind].isWait);
+    this.#openWaits += Number(isWait(kind));
     const isEnd =
       journal === undefined
         ? saved !== undefined && behaviour.hasEnded?.(saved.value) !== false
@@ -322,7 +322,7 @@ export class Journal implements DeliveryHost {
   }
 
   #close(operation: Operation): void {
-    if (this.open.delete(operation)) this.#openWaits -= Number(stepKinds[operation.kind].isWait);
+    if (this.open.delete(operation)) this.#openWaits -= Number(isWait(operation.kind));
     operation.release?.();
     if (operation.scope !== null) this.delivery.poke();
   }

@@ -1,7 +1,7 @@
 /** The names that an attempt has used, and the room for their records. */
 import { SAVED_VALUES_MAX } from '../../domain/base/workflow-bounds.ts';
 import { ConclaveError, invalidField, type ErrorCode } from '../../domain/base/errors.ts';
-import { recordKinds, stepKinds, type StepKind } from '../../domain/workflows/step-kinds.ts';
+import { recordKinds, type StepKind, isWait } from '../../domain/workflows/step-kinds.ts';
 import { DoNotRetry } from '../../runtime/agent/attempts.ts';
 import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
 import type { Operation } from './operation.ts';
@@ -43,8 +43,7 @@ export class StepNames {
     const { name, kind } = operation;
     const used = this.#used.get(name);
     if (used !== undefined) {
-      const isFree =
-        used !== 'save' && used.hasFailed && used.promise.isObserved && !stepKinds[used.kind].isWait;
+      const isFree = used !== 'save' && used.hasFailed && used.promise.isObserved && !isWait(used.kind);
       if (!isFree) return usedTwice(name);
       operation.use = used.use + 1;
     }
