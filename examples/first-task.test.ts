@@ -14,7 +14,7 @@ const fetchPage = defineTask('fetch_page', {
 const pageFetcher = (download: (url: string) => Promise<string>) =>
   fetchPage.handle(async ({ payload }) => ({ bytes: (await download(payload.url)).length }));
 
-test('a page whose server is down twice is there at the third attempt', async () => {
+test('fetches a page on the third attempt after two server failures', async () => {
   const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
   const answers = ['down', 'down', 'hello'];
   const download = async () => {

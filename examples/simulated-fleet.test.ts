@@ -58,7 +58,7 @@ test('a scan whose machine crashes is done by another one', async () => {
   expect((await fleet.metrics()).recovery).toMatchObject({ deaths: 1, reassigned: 1 });
 });
 
-test('the fleet gets over a leader that is cut off for a minute, and over its return', async () => {
+test('the fleet recovers when its leader is cut off for a minute and then returns', async () => {
   const { joinFleet, connectFleet, hostOf, pass } = simulateFleet({ seed: 7 });
   const first = await joinFleet({ ...scanner('first'), priority: 1 });
   await joinFleet(scanner('second'));
@@ -75,7 +75,7 @@ test('the fleet gets over a leader that is cut off for a minute, and over its re
 });
 
 test.each([1, 2, 3, 4, 5])(
-  'seed %i: two minutes of faults lose no scan and do none for good twice',
+  'seed %i: two minutes of faults lose no scan and complete none twice',
   async (seed) => {
     const { joinFleet, connectFleet, trouble, report } = simulateFleet({ seed });
     for (const id of ['ada', 'bob', 'cyd']) await joinFleet(scanner(id));

@@ -32,7 +32,7 @@ test('a saga that cannot ship refunds once, and fails', async () => {
   expect(effects).toEqual(['charge', 'refund']);
 });
 
-test('a quote that takes a day loses against the time limit', async () => {
+test('a quote that takes a day times out', async () => {
   const quote = defineTask('quote');
   const buyer = defineTask('buy').handle(async ({ payload: order }, { call, receive, sleep }) => {
     const winner = await Promise.race([

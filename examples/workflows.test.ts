@@ -39,14 +39,14 @@ test('an incident is approved, and closed three days later', async () => {
   expect(await task.result()).toEqual({ type: 'closed' });
 });
 
-test.each([1, 2, 3])('an incident that nobody answers ends, whatever crashes (seed %i)', async (seed) => {
+test.each([1, 2, 3])('an unanswered incident ends despite crashes (seed %i)', async (seed) => {
   const { fleet, report } = await fleetOf({ seed, crashes: 0.5 });
   const task = await fleet.submit(triage, 'web');
   expect(await task.result()).toBeNull();
   expect(report().problems).toEqual([]);
 });
 
-test('a message starts the workflow of its name', async () => {
+test('a message starts the workflow that it names', async () => {
   const { fleet } = await fleetOf({ seed: 1 });
   const incident = fleet.named(triage, 'host-7');
   await incident.send({ type: 'closed' }, { orStart: 'host-7' });

@@ -20,7 +20,7 @@ describe('the repository', () => {
     expect(lock).not.toContain('"resolved"');
   });
 
-  it('is read whole', () => {
+  it('is scanned completely', () => {
     expect(files.has('src/ports.ts')).toBe(true);
     expect(importsOf(files).length).toBeGreaterThan(files.size);
     for (const [path, text] of files) {
@@ -195,7 +195,7 @@ describe('each rule notices a planted violation', () => {
     expect(new Set(planted.map(([name]) => name))).toEqual(new Set(ruleNames));
   });
 
-  it('and takes no offence at words in comments and strings, or at what is allowed', () => {
+  it('and ignores comments, strings and permitted uses', () => {
     const clean = filesOf({
       ...validators,
       'src/runtime/a.ts': `import type { Logger } from 'pino';\nimport { b } from './b.ts';\nimport { x } from '../domain/x.ts';`,

@@ -14,7 +14,7 @@ const seed = process.env['SEED'] || String(Date.now() % 1_000_000);
 const tasksPerSecond = Number(process.env['TASKS_PER_SECOND'] ?? (isLong ? 500 : 100));
 
 test(
-  'a fleet under faults of every kind loses nothing that it acknowledged, and recovers by itself',
+  'a fleet loses no acknowledged write under mixed faults, and recovers unaided',
   async () => {
     process.stdout.write(`SEED=${seed}\n`);
     const report = await launch({ seed, minutes, tasksPerSecond, isModest: !isLong, binary });

@@ -28,6 +28,6 @@ test('a program for 0.1.0 is warned once of each deprecation, and finishes after
   expect(warned).toEqual(['options.port', 'settings.resendMs', 'approval.voters']);
 });
 
-test('a program that waits for ever at its top level ends by the signal, as in 0.2.0', async () => {
+test('a program that waits forever at top level exits on the signal, as in 0.2.0', async () => {
   expect(await afterSigterm('waiting', 'never')).toMatchObject({ signal: 'SIGTERM' });
 });

@@ -152,7 +152,7 @@ describe('retention', () => {
 });
 
 describe('combinations', () => {
-  test('those that 0.1.0 accepted', () => {
+  test('accepts the combinations that 0.1.0 accepted', () => {
     const tight = {
       keptBytesMax: 2_000_000,
       endedTasksBytesMax: 1_100_000,

@@ -18,7 +18,7 @@ test('the leader answers as the micro service conclave, and under its own name',
       expect((await nc.request(subject, '', patient)).json()).toMatchObject({ name, metadata: { fleet } });
 });
 
-test('an agent that numbers no heartbeat, and answers in MessagePack under the headers of the request', async () => {
+test("supports an agent with unnumbered heartbeats that replies in MessagePack with the request's headers", async () => {
   const name = freshName();
   const { fleet } = await join({ id: 'ada', fleet: name, log, settings: { deadAfterIntervals: 600 } });
   const nc = await stranger();

@@ -9,7 +9,7 @@ import { permissionsFolder, startPermittedServer } from '../support/permitted-se
 
 const fleet = 'guarded';
 
-test('a leader that does not serve limits, and a client that may not ask for them', async () => {
+test('reports a leader that does not serve limits, and a client that may not request them', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-permissions-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(permissionsFolder, folder, { recursive: true });

@@ -13,7 +13,7 @@ const release = await oldRelease('0.2.0');
 const server = withServer();
 const patient = { timeout: 30_000 };
 
-test.skipIf(release === null)('they read and await a suspended task, and are not given it', async () => {
+test.skipIf(release === null)('old clients can await a suspended task, but never run it', async () => {
   const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
   const address = { servers: server().url, log: silentLog };
   const listen: current.Handler = (_, context) => {

@@ -11,7 +11,7 @@ import { until } from '../support/until.ts';
 const release = await oldRelease('0.3.0');
 const server = withServer();
 
-test.skipIf(release === null)('steps that write side by side are saved, heard and read', async () => {
+test.skipIf(release === null)('output of parallel steps is saved, streamed and read', async () => {
   const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
   const address = { servers: server().url, log: silentLog };
   const leader = await old.joinFleet({ ...address, id: 'old' });

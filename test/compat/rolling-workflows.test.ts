@@ -164,7 +164,7 @@ describe.skipIf(release === null)('a fleet with agents of 0.3.0', () => {
     expect(await current.verifyLedger(address)).toMatchObject({ problems: [], outcomes: { failed: 0 } });
   });
 
-  test('in the latest format, gives a non-electable one work, but no records that it would misread', async () => {
+  test('in the latest format, assigns work to a non-electable old agent, but no records that it would misread', async () => {
     const { client, start, openWork, untilFormat } = await fleetNamed('mixed');
     const leader = await current.joinFleet({
       servers: server().url,

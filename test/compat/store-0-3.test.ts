@@ -269,7 +269,7 @@ describe.each(['whole', 'purged'])('fleet %s', (name) => {
     expect((await fleet.tasks({ parent: id('release') })).total).toBe(4);
   });
 
-  test('is shortened, and the next leader continues from a snapshot in the latest format', async () => {
+  test('is compacted, and the next leader continues from a snapshot in the latest format', async () => {
     await expect
       .poll(async () => (await verifyLedger(address())).snapshotSequence)
       .toBeGreaterThan(was.sequence);

@@ -138,7 +138,7 @@ describe.each([
       await Promise.all(was.finish.map(finished));
     });
 
-    test('takes retries, resumes and ballots', async () => {
+    test('accepts retries, resumes and ballots', async () => {
       await agent.fleet.retry(was.failed);
       await finished(was.failed);
       for (const { name, task } of was.paused) {
@@ -179,7 +179,7 @@ describe.each([
       }
     });
 
-    test('is shortened, and the next agent starts from a new snapshot', async () => {
+    test('is compacted, and the next agent starts from a new snapshot', async () => {
       await expect
         .poll(async () => {
           await (await agent.fleet.submit({ type: 'echo' })).result();

@@ -12,7 +12,7 @@ export function busSuite(makeWorld: MakeWorld): void {
   afterEach(() => world.stop());
 
   describe('bus: publish and subscribe', () => {
-    it('delivers data, subject and headers, and no reply subject where no answer is wanted', async () => {
+    it('delivers data, subject and headers, with no reply subject on a plain publish', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       const heard = new Heard<Incoming>();
       b.subscribe('conformance.plain', heard.push);
@@ -91,7 +91,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       subscription.close();
     });
 
-    it('carries a message of the largest size that it names', async () => {
+    it('carries a message of the maximum size that it reports', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       const heard = new Heard<Incoming>();
       b.subscribe('conformance.large', heard.push);
@@ -105,7 +105,7 @@ export function busSuite(makeWorld: MakeWorld): void {
   });
 
   describe('bus: request', () => {
-    it('gives the answer with its headers', async () => {
+    it('returns the reply with its headers', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       let isSent = false;
       b.subscribe('conformance.echo', (message) => {
@@ -124,7 +124,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       expect(isSent).toBe(true);
     });
 
-    it('keeps many apart', async () => {
+    it('matches concurrent requests to their replies', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       const waiting: Incoming[] = [];
       b.subscribe('conformance.echo', (message) => {
@@ -140,7 +140,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       expect(texts).toEqual(Array.from({ length: 50 }, (_, index) => `${index}`));
     });
 
-    it('says so when nobody subscribes', async () => {
+    it('reports no responders when nobody subscribes', async () => {
       const a = await world.bus('a');
       const outcome = await ask(world, a, {
         subject: 'conformance.nobody',
@@ -150,7 +150,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       expect(outcome).toEqual({ kind: 'noResponders' });
     });
 
-    it('ends with a timeout, in time, when the subscriber stays silent', async () => {
+    it('times out promptly when the subscriber does not reply', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       b.subscribe('conformance.silent', () => undefined);
       await known(world, b);
@@ -160,7 +160,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       expect(world.clock.now() - startedAt).toBeGreaterThanOrEqual(38);
     });
 
-    it('gives one outcome only: not a second answer, and none that comes too late', async () => {
+    it('settles once, ignoring a second or late reply', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       const late = new Heard<Incoming>();
       b.subscribe('conformance.twice', (message) => {
@@ -181,7 +181,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       expect(outcomes.all.map(({ kind }) => kind)).toEqual(['reply', 'timeout']);
     });
 
-    it('is never done before it has returned, and never once it was cancelled', async () => {
+    it('never completes synchronously or after cancellation', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       b.subscribe('conformance.echo', (message) => message.respond(message.data));
       await known(world, b);
@@ -204,7 +204,7 @@ export function busSuite(makeWorld: MakeWorld): void {
   });
 
   describe('bus: the link', () => {
-    it('refuses while offline, and what it refused is never sent', async () => {
+    it('refuses to publish while offline, and never sends a refused message later', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       const heard = listen(b, 'conformance.link');
       await known(world, b);
@@ -235,7 +235,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       expect(statuses).toEqual(['offline', 'online']);
     });
 
-    it('brings subscriptions back, also those made while offline', async () => {
+    it('restores subscriptions after a reconnect, including those made offline', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       const before = listen(a, 'conformance.before');
       await known(world, a);
@@ -253,7 +253,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       expect(gone.all).toEqual([]);
     });
 
-    it('ends a request in flight when the link is cut with a timeout, at its deadline or before', async () => {
+    it('times out an in-flight request by its deadline when the link is cut', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       const heard = new Heard<Incoming>();
       b.subscribe('conformance.silent', heard.push);
@@ -266,7 +266,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       expect(await world.settle(outcome)).toEqual({ kind: 'timeout' });
     });
 
-    it('is closed for good: says so once, refuses, and ends what still waits', async () => {
+    it('on close, reports it once, refuses new calls and ends pending requests', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       const heard = new Heard<Incoming>();
       b.subscribe('conformance.silent', heard.push);

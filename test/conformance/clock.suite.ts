@@ -14,14 +14,14 @@ export function clockSuite(makeWorld: MakeWorld): void {
     });
     afterEach(() => world.stop());
 
-    it('never goes back, and a timer fires when its time has passed', async () => {
+    it('is monotonic, and fires a timer when it is due', async () => {
       const { clock } = world;
       const before = clock.now();
       await pass(world, 30);
       expect(clock.now() - before).toBeGreaterThanOrEqual(30 - earlyMsMax);
     });
 
-    it('tells a wall clock time of this century', () => {
+    it('returns a plausible wall-clock time', () => {
       expect(world.clock.wallNow()).toBeGreaterThan(Date.UTC(2000, 0, 1));
     });
 
@@ -59,7 +59,7 @@ export function clockSuite(makeWorld: MakeWorld): void {
       expect(hasRun).toBe(false);
     });
 
-    it('takes it calmly when a timer is cleared that has run', async () => {
+    it('ignores clearing a timer that has already fired', async () => {
       const { clock } = world;
       const timer = clock.setTimeout(() => undefined, 0);
       await pass(world, 5);
@@ -68,7 +68,7 @@ export function clockSuite(makeWorld: MakeWorld): void {
   });
 
   describe('random', () => {
-    it('draws numbers in [0, 1), and ids that differ and are plain letters and digits', async () => {
+    it('generates numbers in [0, 1) and distinct alphanumeric ids', async () => {
       const world = await makeWorld();
       const numbers = Array.from({ length: 1_000 }, () => world.random.next());
       expect(Math.min(...numbers)).toBeGreaterThanOrEqual(0);

@@ -44,7 +44,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       expect(await readBounds(world, ledger)).toMatchObject({ last: 2 });
     });
 
-    it('does not store identical bytes twice, and shows them in their slot', async () => {
+    it('does not store identical bytes twice, and returns them at their sequence', async () => {
       const ledger = await connect('a');
       await fill(world, ledger, ['mine']);
       const again = await append(world, ledger, { text: 'mine', expectedLast: 0 });
@@ -53,7 +53,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       expect(await readBounds(world, ledger)).toMatchObject({ last: 1 });
     });
 
-    it('knows nothing of an append whose acknowledgement was lost; the slot shows it', async () => {
+    it('reports an append with a lost acknowledgement as unknown, and a read finds it', async () => {
       const ledger = await connect('a');
       world.swallowNextAcknowledgement('a');
       const outcome = await append(world, ledger, { text: 'mine', expectedLast: 0, timeoutMs: 300 });
@@ -62,7 +62,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       await fill(world, ledger, ['next'], 1);
     });
 
-    it('lets exactly one of two connections have a slot, fifty times', async () => {
+    it('lets exactly one of two racing connections win each of fifty sequences', async () => {
       const [a, b] = [await connect('a'), await connect('b')];
       for (let last = 0; last < 50; last++) {
         const race = await Promise.all([
@@ -75,7 +75,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       }
     });
 
-    it('is never done before it has returned', async () => {
+    it('never completes synchronously', async () => {
       const ledger = await connect('a');
       const order: string[] = [];
       const done = new Promise<AppendOutcome>((resolve) => {
@@ -89,7 +89,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       expect(order).toEqual(['returned', 'done']);
     });
 
-    it('stores bytes of any value, and none at all', async () => {
+    it('stores arbitrary bytes and empty entries', async () => {
       const ledger = await connect('a');
       const every = Uint8Array.from({ length: 256 }, (_, index) => index);
       for (const [expectedLast, data] of [every, new Uint8Array(0)].entries()) {
@@ -104,7 +104,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
   });
 
   describe('ledger: reading', () => {
-    it('tells a slot that is not there yet from one that is there no more', async () => {
+    it('distinguishes an unwritten sequence from a purged one', async () => {
       const ledger = await connect('a');
       await fill(world, ledger, ['one', 'two', 'three', 'four']);
       await world.settle(world.purgeBelow(3));
@@ -122,7 +122,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
   });
 
   describe('ledger: the connection', () => {
-    it('ends every append as unknown when it is closed, and takes no more', async () => {
+    it('on close, ends pending appends as unknown and refuses new ones', async () => {
       const ledger = await connect('a');
       const closed = new Heard<string>();
       ledger.onClosed(() => closed.push('closed'));
@@ -149,7 +149,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       expect(closed.all).toEqual(['closed']);
     });
 
-    it('closes when the link is cut, and does not come back: a fresh one is opened', async () => {
+    it('closes permanently when the link is cut, and a new connection can be opened', async () => {
       const ledger = await world.ledger('a');
       const first = await openLedger(world, ledger);
       await fill(world, first, ['one']);
@@ -170,7 +170,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       expect(said(await readSlot(world, second, 1))).toBe('one');
     });
 
-    it('is one of many: closing it leaves the others and the bus alone', async () => {
+    it('closing one connection does not affect the others or the bus', async () => {
       const ledger = await world.ledger('a');
       const [first, second] = [await openLedger(world, ledger), await openLedger(world, ledger)];
       first.close();
@@ -185,7 +185,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       stopped: (reason) => stopped.push(reason),
     });
 
-    it('delivers what is there from any sequence on, then each new entry, in order', async () => {
+    it('delivers stored entries from any sequence, then new entries, in order', async () => {
       const writer = await connect('a');
       await fill(world, writer, ['one', 'two', 'three']);
       const ledger = await world.ledger('b');
@@ -203,7 +203,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       expect(stopped.all).toEqual([]);
     });
 
-    it('starts before the first entry is there', async () => {
+    it('can start on an empty ledger', async () => {
       const writer = await connect('a');
       const heard = new Heard<string>();
       (await world.ledger('b')).follow(1, follower(heard, new Heard()));
@@ -211,7 +211,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       expect(await world.settle(heard.until(1))).toEqual(['1 one']);
     });
 
-    it('jumps over what was compacted', async () => {
+    it('skips compacted entries', async () => {
       const writer = await connect('a');
       await fill(world, writer, ['one', 'two', 'three', 'four']);
       await world.settle(world.purgeBelow(3));
@@ -236,7 +236,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       expect(closed.all).toEqual(['1 one']);
     });
 
-    it('goes on where it was after the link was cut, without a gap and without a repeat', async () => {
+    it('resumes after a link cut without gaps or duplicates', async () => {
       const writer = await connect('a');
       const ledger = await world.ledger('b');
       const bus = await world.bus('b');

@@ -50,7 +50,7 @@ const reading = (heard: Heard<string>, stopped = new Heard<string>()): LedgerFol
 });
 
 describe('the bus', () => {
-  it('logs what a handler throws, and goes on', async () => {
+  it("logs a handler's exception and keeps delivering", async () => {
     const a = await world.bus('a');
     a.subscribe('faults.throw', () => {
       throw new Error('a broken handler');
@@ -68,7 +68,7 @@ describe('the bus', () => {
     expect(world.logged.filter((line) => line.includes('a handler failed'))).toHaveLength(2);
   });
 
-  it('does not send what is too large, and says so', async () => {
+  it('refuses an oversized message', async () => {
     const a = await world.bus('a');
     const message = { subject: 'faults.large', data: new Uint8Array(a.payloadBytesMax + 1) };
     expect(a.publish(message)).toBe(false);
@@ -77,12 +77,12 @@ describe('the bus', () => {
     await known(world, a);
   });
 
-  it('takes no subject that would be a protocol command', async () => {
+  it('rejects a subject that would inject a protocol command', async () => {
     const a = await world.bus('a');
     expect(() => a.publish({ subject: 'x 0\r\n\r\nPUB y', data: bytes('') })).toThrow('not a subject');
   });
 
-  it('finds a stalled link out within seconds though its buffers are full, bounds them, and comes back', async () => {
+  it('detects a stalled link within seconds despite full buffers, bounds them, and reconnects', async () => {
     const a = await world.bus('a');
     const { proxy } = await world.client('a');
     const data = new Uint8Array(512 * 1024);
@@ -114,7 +114,7 @@ describe('the bus', () => {
     await untilStatus(world, a, true);
   });
 
-  it('reads what has arrived while its process stood still before it says that nobody answered', async () => {
+  it('reads replies that arrived during a process pause before it reports a timeout', async () => {
     const server = await startRawServer('');
     const log = { warn: vi.fn(), error: vi.fn() };
     const ports = await openNatsPorts({
@@ -134,7 +134,7 @@ describe('the bus', () => {
     await server.stop();
   });
 
-  it('is opened by a server that is too busy to answer the first dial in time', async () => {
+  it('connects to a server that is too busy to answer the first dial in time', async () => {
     let dials = 0;
     const slow = createServer((socket) => {
       socket.on('error', () => undefined);
@@ -166,7 +166,7 @@ describe('the bus', () => {
     expect(proxy.connections).toBe(0);
   });
 
-  it('brings a subscription back when the broker allows them again', async () => {
+  it('restores a subscription when the broker permits it again', async () => {
     const users = (denied: string): string =>
       `authorization { users: [ { user: u, password: p, permissions: { publish: ">", subscribe: { deny: "${denied}" } } } ] }`;
     const guarded = await startRawServer(users('denied.>'));
@@ -194,7 +194,7 @@ describe('the bus', () => {
 });
 
 describe('the inbox prefix', () => {
-  it('is where every reply and every entry comes: no other subject need be allowed', async () => {
+  it('receives every reply and entry, so no other subject needs permission', async () => {
     const permissions = '{ publish: ">", subscribe: { allow: ["REPLY_a.>"] } }';
     const guarded = await startRawServer(
       `authorization { users: [ { user: u, password: p, permissions: ${permissions} } ] }
@@ -235,7 +235,7 @@ describe('the ledger', () => {
     expect(slot.kind === 'entry' && Buffer.compare(slot.data, data)).toBe(0);
   });
 
-  it('knows that nothing was stored when nobody stores', async () => {
+  it('reports an append as not stored when no stream responds', async () => {
     const ledger = await openLedger(world, await world.ledger('a'));
     await withNats(async (nc) =>
       (await nc.jetstreamManager()).streams.delete(subjectsOf(world.fleet).stream),
@@ -243,7 +243,7 @@ describe('the ledger', () => {
     expect(await append(world, ledger, { text: 'x', expectedLast: 0 })).toEqual({ kind: 'notStored' });
   });
 
-  it('does not know, when the broker says something else than yes or wrong sequence', async () => {
+  it('reports an append as unknown on any broker error other than a wrong sequence', async () => {
     const ledger = await openLedger(world, await world.ledger('a'));
     await withNats(async (nc) => {
       const { streams } = await nc.jetstreamManager();
@@ -255,7 +255,7 @@ describe('the ledger', () => {
     expect(outcome.kind === 'unknown' && outcome.reason).toContain('10077');
   });
 
-  it('finds a stalled link out within seconds, and what was under way is unknown', async () => {
+  it('detects a stalled link within seconds, and reports pending appends as unknown', async () => {
     const ledger = await openLedger(world, await world.ledger('a'));
     const { proxy } = await world.client('a');
     proxy.stall();
@@ -267,7 +267,7 @@ describe('the ledger', () => {
 });
 
 describe('a follower', () => {
-  it('misses nothing when a message is lost on the way', async () => {
+  it('misses nothing when a message is lost in transit', async () => {
     const writer = await openLedger(world, await world.ledger('a'));
     const { ports, proxy } = await world.client('b');
     const heard = new Heard<string>();
@@ -286,7 +286,7 @@ describe('a follower', () => {
     expect(heard.all).toEqual(['1 one', '2 two', '3 three', '4 four', '5 five', '6 six', '7 seven']);
   });
 
-  it('goes on when its consumer is deleted', async () => {
+  it('continues when its consumer is deleted', async () => {
     const writer = await openLedger(world, await world.ledger('a'));
     const heard = new Heard<string>();
     (await world.ledger('b')).follow(1, reading(heard));
@@ -301,7 +301,7 @@ describe('a follower', () => {
     expect(await heard.until(2)).toEqual(['1 one', '2 two']);
   });
 
-  it('stops when the stream is made anew, or deleted', async () => {
+  it('stops when the stream is recreated or deleted', async () => {
     const writer = await openLedger(world, await world.ledger('a'));
     const [heard, stopped] = [new Heard<string>(), new Heard<string>()];
     (await world.ledger('b')).follow(1, reading(heard, stopped));
@@ -355,7 +355,7 @@ describe('a restart of the server', () => {
   afterEach(() => own.stop());
 
   it.each(['SIGTERM', 'SIGKILL'] as const)(
-    'by %s keeps bus and follower going, and the ledger whole',
+    'by %s keeps the bus and follower running and the ledger intact',
     async (signal) => {
       const local = await makeNatsWorld(own);
       const writer = await openLedger(local, await local.ledger('a'));

@@ -63,8 +63,8 @@ async function optionsBehind(before: (subject: string) => Promise<void>): Promis
 const saveWith = (store: Snapshots, data: Uint8Array): Promise<SaveOutcome> =>
   new Promise((resolve) => store.saveSnapshot({ sequence: 1, data }, resolve));
 
-describe('the stream of the snapshots', () => {
-  it('that is missing is made by the next save, and not by looking', async () => {
+describe('the snapshot stream', () => {
+  it('is created by the next save if missing, not by a read', async () => {
     await world.manage((manager) => manager.streams.delete(world.snapshots.stream));
     await listed(world, ledger);
     await load(world, ledger, '1-x');
@@ -84,7 +84,7 @@ describe('the stream of the snapshots', () => {
     });
   });
 
-  it('is not made by a process that may not create', async () => {
+  it('is not created by a process that may not create streams', async () => {
     await world.manage((manager) => manager.streams.delete(world.snapshots.stream));
     const log = { warn: () => undefined, error: () => undefined };
     const address = { servers: server().url, role: 'test', id: 'b', fleet: world.fleet, log };
@@ -99,7 +99,7 @@ describe('the stream of the snapshots', () => {
     await ports.close();
   });
 
-  it('that is not as it must be takes no snapshot, and says why; what it has can be read', async () => {
+  it('refuses saves with a reason when misconfigured, but stays readable', async () => {
     const name = await saved(world, ledger, { sequence: 1, data: bytes('x') });
     await world.manage(async (manager) => {
       const { config } = await manager.streams.info(world.snapshots.stream);
@@ -112,7 +112,7 @@ describe('the stream of the snapshots', () => {
     expect((await load(world, other, name)).kind).toBe('snapshot');
   });
 
-  it('that was deleted is made again by the second save that follows', async () => {
+  it('is recreated by the second save after its deletion', async () => {
     await saved(world, ledger, { sequence: 1, data: bytes('x') });
     await world.manage((manager) => manager.streams.delete(world.snapshots.stream));
     expect((await save(world, ledger, { sequence: 2, data: bytes('x') })).kind).toBe('unavailable');
@@ -120,7 +120,7 @@ describe('the stream of the snapshots', () => {
     expect((await listed(world, ledger)).map(({ sequence }) => sequence)).toEqual([3]);
   });
 
-  it('outlives a kill of its server', async () => {
+  it('survives a server kill', async () => {
     const own = await startPrivateServer({ binary });
     const local = await makeNatsWorld(own);
     const data = noise(LARGE);
@@ -135,7 +135,7 @@ describe('the stream of the snapshots', () => {
 });
 
 describe('a snapshot', () => {
-  it('that has lost a chunk is not listed any more, and is corrupt', async () => {
+  it('is unlisted and corrupt after losing a chunk', async () => {
     const name = await saved(world, ledger, { sequence: 1, data: noise(LARGE) });
     await world.manage((manager) =>
       manager.streams.purge(world.snapshots.stream, { filter: world.snapshots.chunk(name, 1) }),
@@ -144,7 +144,7 @@ describe('a snapshot', () => {
     expect(await load(world, ledger, name)).toMatchObject({ kind: 'corrupt' });
   });
 
-  it('whose manifest was written over is not listed, and is corrupt', async () => {
+  it('is unlisted and corrupt after its manifest is overwritten', async () => {
     const data = noise(LARGE);
     const name = await saved(world, ledger, { sequence: 1, data });
     const whole = { v: 1, sequence: 1, bytes: LARGE, chunkBytes: CHUNK, hash: hashOf(data) };
@@ -156,7 +156,7 @@ describe('a snapshot', () => {
     }
   });
 
-  it('has each part once: a second one is not stored', async () => {
+  it('stores each part only once', async () => {
     const data = noise(LARGE);
     const name = await saved(world, ledger, { sequence: 1, data });
     const parts = await partStore();
@@ -169,7 +169,7 @@ describe('a snapshot', () => {
     expect(loaded.kind === 'snapshot' && Buffer.compare(loaded.data, data)).toBe(0);
   });
 
-  it('is cut into chunks that a broker with small messages takes', async () => {
+  it('is split into chunks that fit a small max_payload', async () => {
     const small = await startRawServer('max_payload: 65536\njetstream { store_dir: "$FOLDER" }');
     const local = await makeNatsWorld(small);
     const connection = await openLedger(local, await local.ledger('a'));
@@ -205,7 +205,7 @@ describe('a snapshot', () => {
     expect(sent).toEqual(['0', '1', '2', '3', '4', '5', '6', '7', '8', 'manifest']);
   });
 
-  it('whose chunks are removed while it is being saved is not saved, and not listed', async () => {
+  it('is neither saved nor listed if its chunks are removed during the save', async () => {
     const store = await storeBehind(async (subject) => {
       const part = world.snapshots.partOf(subject);
       if (part?.chunk !== null) return;
@@ -217,7 +217,7 @@ describe('a snapshot', () => {
     expect(await listed(world, ledger)).toEqual([]);
   });
 
-  it('that is dropped while it is read is missing, and not corrupt', async () => {
+  it('is reported as missing, not corrupt, if dropped during a read', async () => {
     const name = await saved(world, ledger, { sequence: 1, data: noise(LARGE) });
     let isFirst = true;
     const store = await storeBehind(async () => {
@@ -232,7 +232,7 @@ describe('a snapshot', () => {
 });
 
 describe('an incomplete snapshot', () => {
-  it('may be removed once its newest part is older than any save takes, and not before', async () => {
+  it('may be removed only once its newest part is older than the longest save', async () => {
     await saved(world, ledger, { sequence: 1, data: bytes('x') });
     await world.manage(async (manager) => {
       const js = manager.jetstream();
@@ -251,7 +251,7 @@ describe('an incomplete snapshot', () => {
     expect(await outcomeOf(leftoversOf(store, { ...survey, nowMs: null }))).toEqual([]);
   });
 
-  it('is not removed by looking', async () => {
+  it('is not removed by listing', async () => {
     await saved(world, ledger, { sequence: 1, data: bytes('x') });
     await world.manage((manager) => manager.jetstream().publish(world.snapshots.chunk('7-left', 0), 'x'));
     expect(await listed(world, ledger)).toHaveLength(1);

@@ -65,7 +65,7 @@ async function fieldsRefused(fleet: string): Promise<string[]> {
 }
 
 describe('the stream', () => {
-  it('is created as the ledger needs it, and accepted the next time', async () => {
+  it('is created with the required configuration, and accepted on reopening', async () => {
     const fleet = `f${++fleets}`;
     expect(await ownConfig(fleet)).toMatchObject({
       name: `CONCLAVE_${fleet}`,
@@ -105,7 +105,7 @@ describe('the stream', () => {
     ['republish', { republish: { src: '>', dest: 'told.>' } }],
     ['consumer_limits', { consumer_limits: { inactive_threshold: 1e9, max_ack_pending: 5 } }],
     ['first_seq', { first_seq: 100 }],
-  ])('with another %s is refused by name (%j)', async (field, change) => {
+  ])('is refused with a different %s, naming the field (%j)', async (field, change) => {
     const fleet = `f${++fleets}`;
     await replaceStream(fleet, JSON.parse(JSON.stringify(change).replace('%', fleet)) as object);
     const outcome = await connectLedger((await open({ fleet })).ledger);
@@ -120,13 +120,16 @@ describe('the stream', () => {
     ['discard', 'allow_msg_counter', { discard: 'old', allow_msg_counter: true }],
     ['discard', 'allow_msg_schedules', { discard: 'old', allow_msg_schedules: true }],
     ['allow_msg_ttl', 'subject_delete_marker_ttl', { subject_delete_marker_ttl: 1e10 }],
-  ])('with another %s, as the broker wants it for %s, is refused for both', async (first, second, change) => {
-    const fleet = `f${++fleets}`;
-    await replaceStream(fleet, change);
-    expect(await fieldsRefused(fleet)).toEqual(expect.arrayContaining([first, second]));
-  });
+  ])(
+    'is refused with a different %s, which the broker requires for %s, naming both fields',
+    async (first, second, change) => {
+      const fleet = `f${++fleets}`;
+      await replaceStream(fleet, change);
+      expect(await fieldsRefused(fleet)).toEqual(expect.arrayContaining([first, second]));
+    },
+  );
 
-  it('that was sealed since is refused by name', async () => {
+  it('is refused once sealed, naming the field', async () => {
     const fleet = `f${++fleets}`;
     const config = await ownConfig(fleet);
     const nc = await connect({ servers: server().url });
@@ -136,7 +139,7 @@ describe('the stream', () => {
     expect(await fieldsRefused(fleet)).toContain('sealed');
   });
 
-  it('gets appends that name the sequence they expect, and no message id', async () => {
+  it('receives appends with an expected sequence and no message id', async () => {
     const fleet = `f${++fleets}`;
     const connection = await connectionOf(fleet);
     const stored = await new Promise<AppendOutcome>((resolve) =>
@@ -151,7 +154,7 @@ describe('the stream', () => {
     expect(header.keys()).not.toContain('Nats-Msg-Id');
   });
 
-  it('that grows while a purge is under way keeps what was written since', async () => {
+  it('keeps entries written during a purge', async () => {
     const fleet = `f${++fleets}`;
     const connection = await connectionOf(fleet);
     if (!(connection instanceof NatsLedgerConnection)) throw new Error('not on NATS');
@@ -171,7 +174,7 @@ describe('the stream', () => {
     expect(purged).toEqual({ kind: 'purged', first: 3 });
   });
 
-  it('says what the field is and what it must be', async () => {
+  it("reports a wrong field's actual and required values", async () => {
     const fleet = `f${++fleets}`;
     await replaceStream(fleet, { discard: 'old' });
     const outcome = await connectLedger((await open({ fleet })).ledger);
@@ -186,7 +189,7 @@ describe('the stream', () => {
     expect((await connectLedger((await open({ fleet })).ledger)).kind).toBe('opened');
   });
 
-  it('with one replica is refused where three are asked for, and so is making one on a single server', async () => {
+  it('is refused with one replica when three are required, and cannot get three on a single server', async () => {
     const fleet = `f${++fleets}`;
     const misconfigured = {
       kind: 'broken',
@@ -197,7 +200,7 @@ describe('the stream', () => {
     expect(await connectLedger((await open({ fleet, replicas: 3 })).ledger)).toMatchObject(misconfigured);
   });
 
-  it('cannot be made where another stream has its subject, or where there is no room for it', async () => {
+  it('cannot be created if another stream has its subject or storage is insufficient', async () => {
     const fleet = `f${++fleets}`;
     const nc = await connect({ servers: server().url });
     const { streams } = await nc.jetstreamManager();
@@ -213,7 +216,7 @@ describe('the stream', () => {
     });
   });
 
-  it('is created once when many come at the same time', async () => {
+  it('is created once by concurrent callers', async () => {
     const fleet = `f${++fleets}`;
     const all = await Promise.all(Array.from({ length: 5 }, () => open({ fleet })));
     const outcomes = await Promise.all(all.map(({ ledger }) => connectLedger(ledger)));
@@ -222,7 +225,7 @@ describe('the stream', () => {
 });
 
 describe('the server', () => {
-  it('without JetStream is broken, and the error says how to turn it on', async () => {
+  it('is refused without JetStream, and the error says how to enable it', async () => {
     const bare = await startRawServer('');
     const { ledger } = await open({ servers: bare.url });
     const outcome = await connectLedger(ledger);
@@ -231,7 +234,7 @@ describe('the server', () => {
     await bare.stop();
   });
 
-  it('that cannot be reached is named, with what to do', async () => {
+  it('is named in the error when unreachable, with advice', async () => {
     const bare = await startRawServer('');
     await bare.stop();
     const failure = open({ servers: bare.url });
@@ -240,7 +243,7 @@ describe('the server', () => {
     await expect(failure).rejects.toThrow('`conclave up` or `nats-server -js`');
   });
 
-  it('that is frozen is found out in time, and leaves nothing behind that keeps the process alive', async () => {
+  it('times out when frozen, leaving no handle that keeps the process alive', async () => {
     const bare = await startRawServer('');
     const sockets = (): number =>
       process.getActiveResourcesInfo().filter((each) => each.startsWith('TCPSocket')).length;
@@ -252,14 +255,14 @@ describe('the server', () => {
     await bare.stop();
   });
 
-  it('that wants other credentials is an error of its own', async () => {
+  it('gives a distinct error for wrong credentials', async () => {
     const guarded = await startRawServer('authorization { token: "secret" }');
     await expect(open({ servers: guarded.url })).rejects.toMatchObject({ code: 'FORBIDDEN' });
     await expect(open({ servers: guarded.url, token: 'secret' })).resolves.toBeDefined();
     await guarded.stop();
   });
 
-  it('is not asked when the fleet has no proper name', async () => {
+  it('is not contacted when the fleet name is invalid', async () => {
     await expect(open({ fleet: 'a.b' })).rejects.toMatchObject({ code: 'INVALID' });
   });
 });

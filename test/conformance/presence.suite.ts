@@ -11,7 +11,7 @@ export function presenceSuite(makeWorld: MakeWorld): void {
   });
   afterEach(() => world.stop());
 
-  describe('bus: who is there', () => {
+  describe('bus: presence', () => {
     const subject = 'conformance.inbox.b';
     const find = (a: Bus, serverId: string | null): Promise<SubscriberPresence> =>
       world.settle(
@@ -20,7 +20,7 @@ export function presenceSuite(makeWorld: MakeWorld): void {
         }),
       );
 
-    it('is told although somebody hears it through a wildcard', async () => {
+    it('reports presence correctly despite a wildcard subscriber', async () => {
       const [a, b, watcher] = [await world.bus('a'), await world.bus('b'), await world.bus('watcher')];
       watcher.subscribe('conformance.inbox.>', () => undefined);
       await known(world, watcher);
@@ -34,7 +34,7 @@ export function presenceSuite(makeWorld: MakeWorld): void {
       expect(await find(a, b.serverId)).toBe('gone');
     });
 
-    it('is not known from a server that the subscriber was not connected to, but for who is there', async () => {
+    it('cannot confirm absence from a server that the subscriber did not use, but confirms presence', async () => {
       const [a, b] = [await world.bus('a'), await world.bus('b')];
       expect(await find(a, 'another')).toBe('unknown');
       b.subscribe(subject, () => undefined);
@@ -42,7 +42,7 @@ export function presenceSuite(makeWorld: MakeWorld): void {
       expect(await find(a, 'another')).toBe('there');
     });
 
-    it('is not known while offline, nor told once the question is forgotten', async () => {
+    it('is unknown while offline, and gives no answer after cancellation', async () => {
       const a = await world.bus('a');
       const { serverId } = a;
       const told: SubscriberPresence[] = [];

@@ -12,7 +12,7 @@ export function purgeSuite(makeWorld: MakeWorld): void {
   const connect = async (id: string) => openLedger(world, await world.ledger(id));
 
   describe('ledger: the byte limit', () => {
-    it('is said with the bounds', async () => {
+    it('is reported with the bounds', async () => {
       const ledger = await connect('a');
       await fill(world, ledger, ['one']);
       const bounds = await readBounds(world, ledger);
@@ -22,7 +22,7 @@ export function purgeSuite(makeWorld: MakeWorld): void {
   });
 
   describe('ledger: purge', () => {
-    it('removes what is up to the sequence, and says what is first now', async () => {
+    it('removes entries up to the sequence, and returns the new first sequence', async () => {
       const ledger = await connect('a');
       await fill(world, ledger, ['one', 'two', 'three', 'four', 'five']);
       expect(await purge(world, ledger, 2)).toEqual({ kind: 'purged', first: 3 });
@@ -31,7 +31,7 @@ export function purgeSuite(makeWorld: MakeWorld): void {
       expect(await Promise.all(slots)).toEqual(['compacted', 'compacted', 'three', 'four', 'five']);
     });
 
-    it('can be repeated, and by less: nothing more is removed', async () => {
+    it('removes nothing more when repeated with the same or a lower sequence', async () => {
       const ledger = await connect('a');
       await fill(world, ledger, ['one', 'two', 'three', 'four']);
       await purge(world, ledger, 2);
@@ -59,7 +59,7 @@ export function purgeSuite(makeWorld: MakeWorld): void {
       await fill(world, ledger, ['one']);
     });
 
-    it('leaves sequences and expectations as they were', async () => {
+    it('does not change sequences or append expectations', async () => {
       const ledger = await connect('a');
       await fill(world, ledger, ['one', 'two', 'three']);
       await purge(world, ledger, 2);
@@ -68,7 +68,7 @@ export function purgeSuite(makeWorld: MakeWorld): void {
       await fill(world, ledger, ['four', 'five'], 3);
     });
 
-    it('makes a follower that starts below jump to the first there is, and one that is ahead notices nothing', async () => {
+    it('moves a lagging follower to the first remaining entry, and does not affect one that is ahead', async () => {
       const ledger = await connect('a');
       const [ahead, below] = [new Heard<string>(), new Heard<string>()];
       const follow = async (id: string, from: number, heard: Heard<string>): Promise<void> => {
@@ -87,7 +87,7 @@ export function purgeSuite(makeWorld: MakeWorld): void {
       expect(await world.settle(ahead.until(5))).toEqual(['1 one', '2 two', '3 three', '4 four', '5 five']);
     });
 
-    it('and appends at the same time do each what they say', async () => {
+    it('works concurrently with appends', async () => {
       const [writer, snapshotter] = [await connect('a'), await connect('b')];
       await fill(world, writer, ['one', 'two']);
       for (let last = 2; last < 42; last++) {
@@ -101,7 +101,7 @@ export function purgeSuite(makeWorld: MakeWorld): void {
       expect(await readBounds(world, writer)).toMatchObject({ first: 41, last: 42 });
     });
 
-    it('is unavailable on a connection that is closed or cut, and never done before it has returned', async () => {
+    it('is unavailable on a closed or cut connection, and never completes synchronously', async () => {
       const [closed, cut] = [await connect('a'), await connect('b')];
       closed.close();
       const order: string[] = [];

@@ -35,14 +35,14 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
   };
 
   describe('snapshots', () => {
-    it('are none before the first is saved, and looking makes no store', async () => {
+    it('list as empty before the first save, and listing creates no store', async () => {
       const ledger = await connect('a');
       expect(await listed(world, ledger)).toEqual([]);
       expect(await load(world, ledger, MISSING)).toEqual({ kind: 'missing' });
       expect(await drop(world, ledger, MISSING)).toEqual({ kind: 'dropped' });
     });
 
-    it.each([0, 1, 4_096, LARGE])('of %i bytes come back as they were, to anybody', async (length) => {
+    it.each([0, 1, 4_096, LARGE])('of %i bytes load unchanged on any connection', async (length) => {
       const [writer, queries] = [await connect('a'), await connect('b')];
       const data = noise(length);
       const hash = createHash('sha256').update(data).digest('hex');
@@ -55,14 +55,14 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
       expect(loaded.kind === 'snapshot' && Buffer.compare(loaded.data, data)).toBe(0);
     });
 
-    it('are listed by sequence, as numbers', async () => {
+    it('are listed in numeric order of sequence', async () => {
       const ledger = await connect('a');
       for (const sequence of [10, 9, 100])
         await saved(world, ledger, { sequence, data: bytes(`${sequence}`) });
       expect((await listed(world, ledger)).map(({ sequence }) => sequence)).toEqual([9, 10, 100]);
     });
 
-    it('of one sequence by two writers at once are two, and neither has a byte of the other', async () => {
+    it('stay separate when two writers save the same sequence concurrently', async () => {
       const writers = [await connect('a'), await connect('b')];
       const data = [noise(LARGE, 1), noise(LARGE, 2)];
       const outcomes = await Promise.all(
@@ -78,7 +78,7 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
       ]);
     });
 
-    it('that are dropped leave nothing, and can be dropped again', async () => {
+    it('leave nothing when dropped, and can be dropped twice', async () => {
       const ledger = await connect('a');
       const [first, second] = [
         await saved(world, ledger, { sequence: 1, data: noise(LARGE) }),
@@ -95,7 +95,7 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
     });
 
     it.each(['', 'x', '*', '>', '1-*', '1.manifest', '1-a.b', '-1-a'])(
-      'have no name like %j: it is missing, and dropping it drops nothing',
+      'treat the name %j as missing, and dropping it removes nothing',
       async (name) => {
         const ledger = await connect('a');
         const kept = await saved(world, ledger, { sequence: 1, data: bytes('one') });
@@ -105,7 +105,7 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
       },
     );
 
-    it('of which a byte was changed are corrupt', async () => {
+    it('are reported as corrupt after a byte changes', async () => {
       const ledger = await connect('a');
       const name = await saved(world, ledger, { sequence: 1, data: noise(LARGE) });
       const other = await saved(world, ledger, { sequence: 2, data: bytes('two') });
@@ -144,7 +144,7 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
       expect((await listed(world, snapshotter)).map(({ sequence }) => sequence)).toEqual([10, 20, 30]);
     });
 
-    it('larger than the limit are refused as such', async () => {
+    it('are refused when larger than the limit', async () => {
       const ledger = await connect('a');
       const data = new Uint8Array(256 * 1024 ** 2 + 1);
       expect(await save(world, ledger, { sequence: 1, data })).toEqual({
@@ -154,7 +154,7 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
       expect(await listed(world, ledger)).toEqual([]);
     });
 
-    it('that find no room are not saved, leave nothing behind, and find it once others are dropped', async () => {
+    it('fail cleanly when the store is full, and fit once others are dropped', async () => {
       const ledger = await connect('a');
       const data = noise(Math.floor(world.ledgerBytesMax * 0.6));
       const first = await saved(world, ledger, { sequence: 1, data });
@@ -165,7 +165,7 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
       expect(await names(ledger)).toEqual([second]);
     });
 
-    it('whose last part was stored and not acknowledged stay, as others may count on them', async () => {
+    it('are kept if their last part was stored but not acknowledged', async () => {
       const [writer, queries] = [await connect('a'), await connect('b')];
       world.swallowNextPartAcknowledgement('a');
       // Without bytes there are no chunks: its manifest is all of it.
@@ -175,7 +175,7 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
       expect((await load(world, queries, left?.name ?? '')).kind).toBe('snapshot');
     });
 
-    it('are unavailable on a connection that is closed, and never done before they have returned', async () => {
+    it('are unavailable on a closed connection, and never complete synchronously', async () => {
       const ledger = await connect('a');
       ledger.close();
       const order: string[] = [];
@@ -199,7 +199,7 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
       }
     });
 
-    it('leave the ledger as it is', async () => {
+    it('do not change the ledger', async () => {
       const ledger = await connect('a');
       await saved(world, ledger, { sequence: 1, data: noise(LARGE) });
       const bounds = new Promise((resolve) => ledger.readBounds(resolve));

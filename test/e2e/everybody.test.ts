@@ -64,7 +64,7 @@ const views: Readonly<Record<string, readonly View[]>> = {
   ],
 };
 
-describe.skipIf(hasNoBrowser)('the console, for everybody', () => {
+describe.skipIf(hasNoBrowser)('console accessibility', () => {
   const { open } = withReader();
   const visitor = makeToken('oncall', ['read', 'operate', 'admin']);
   let shown: Stage | undefined;
@@ -91,7 +91,7 @@ describe.skipIf(hasNoBrowser)('the console, for everybody', () => {
   }
 
   test.each(Object.entries(views))(
-    'has nothing that a checker of accessibility finds, light or dark: %s',
+    'passes the accessibility checker in light and dark mode: %s',
     async (_, all) => {
       const page = await enter();
       for (const view of all) {
@@ -103,7 +103,7 @@ describe.skipIf(hasNoBrowser)('the console, for everybody', () => {
     },
   );
 
-  test('has nothing that such a checker finds in what opens over a view', async () => {
+  test('passes the accessibility checker in overlays', async () => {
     const page = await enter();
     await show(page, [task('invoice_8841.iso'), 'Why is it waiting?']);
     for (const [open, role, name] of [
@@ -118,7 +118,7 @@ describe.skipIf(hasNoBrowser)('the console, for everybody', () => {
     }
   });
 
-  test('says that it loads until the answer has come, and only then that there is nothing', async () => {
+  test('shows a loading state until the response arrives, and only then an empty state', async () => {
     const page = await enter();
     const held = /coordination\/(entries|history\/events|tasks|agents|schedules|limits|consensus|election)/;
     await page.route(held, () => undefined);
@@ -132,7 +132,7 @@ describe.skipIf(hasNoBrowser)('the console, for everybody', () => {
     await page.getByText('No matching events.').waitFor();
   });
 
-  test('fits on a phone, and stands still there for who wants that', async () => {
+  test('fits a phone screen and respects reduced motion there', async () => {
     const phone = { viewport: { width: 390, height: 844 }, hasTouch: true };
     const page = await enter({ ...phone, reducedMotion: 'reduce' });
     for (const view of Object.values(views).flat()) {
@@ -142,7 +142,7 @@ describe.skipIf(hasNoBrowser)('the console, for everybody', () => {
     }
   });
 
-  test('shows whole rows beside what is open, where there is little room', async () => {
+  test('shows whole rows beside an open panel in a narrow window', async () => {
     const page = await enter({ viewport: { width: 1_024, height: 768 } });
     for (const view of [
       ...views['tasks']!.slice(1),
@@ -155,7 +155,7 @@ describe.skipIf(hasNoBrowser)('the console, for everybody', () => {
     }
   });
 
-  test('offers nothing in the past that would change the present', async () => {
+  test('offers no write actions while showing the past', async () => {
     const page = await enter();
     const changing = page
       .getByRole('main')
@@ -177,7 +177,7 @@ describe.skipIf(hasNoBrowser)('the console, for everybody', () => {
     }
   });
 
-  test('draws nothing that travels for who wants less motion', async () => {
+  test('draws no moving elements with reduced motion', async () => {
     const pictures = async (reducedMotion: 'reduce' | 'no-preference'): Promise<number> => {
       const page = await enter({ reducedMotion });
       const seen = new Set<string>();

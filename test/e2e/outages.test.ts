@@ -8,10 +8,10 @@ import { hasNoBrowser, saysThat, withVisitor } from './visitor.ts';
 /** After a leader's death the page shows the next one within this time. */
 const FAIL_OVER_MS = 2_000;
 
-describe.skipIf(hasNoBrowser)('the console, while things break', () => {
+describe.skipIf(hasNoBrowser)('the console during outages', () => {
   const { fleet, open, call, serve, excuse } = withVisitor(['--agents', '2']);
 
-  test('says how old it is while the server is silent, and misses nothing when that is back', async () => {
+  test('shows the age of its data while the server is down, and misses nothing afterwards', async () => {
     const port = await freePort();
     const server = await serve(port);
     const waiting = { task_type: 'echo', required_capabilities: ['time_travel'] };
@@ -45,7 +45,7 @@ describe.skipIf(hasNoBrowser)('the console, while things break', () => {
     expect(loads).toBe(0);
   });
 
-  test('shows the next leader within 2 s; the time rail goes back to the dead one, and Esc to now', async ({
+  test('shows the next leader within 2 s; the time rail returns to the dead one, and Esc to the present', async ({
     skip,
   }) => {
     const { leader, agents } = fleet();

@@ -13,13 +13,13 @@ interface Listed {
   readonly statistics: { readonly by_status: Readonly<Record<string, number>> };
 }
 
-describe.skipIf(hasNoBrowser)('the console, for who works with a fleet', () => {
+describe.skipIf(hasNoBrowser)('everyday work in the console', () => {
   const { fleet, open, call, join, serve, excuse } = withVisitor(['--agents', '1']);
 
   const submit = async (task: object): Promise<string> =>
     (await call<{ readonly task_id: string }>('tasks', task)).task_id;
 
-  test('opens every view of a fleet that has just begun, and none has a fault', async () => {
+  test('opens every view of a new fleet without errors', async () => {
     const page = await open();
     await saysThat(page, /healthy, agent_\d leads/);
     for (const view of [
@@ -80,7 +80,7 @@ describe.skipIf(hasNoBrowser)('the console, for who works with a fleet', () => {
     await past.getByRole('group', { name: 'Log of attempt 1' }).getByText('asked the model').waitFor();
   });
 
-  test('does not change a form under the hands of who writes into it', async () => {
+  test('does not change a form while the user is typing in it', async () => {
     await submit({ task_type: 'echo', target: 'older' });
     const page = await open('#/tasks');
     let answer = (): void => undefined;
@@ -103,7 +103,7 @@ describe.skipIf(hasNoBrowser)('the console, for who works with a fleet', () => {
     expect(await target.inputValue()).toBe('by-hand');
   });
 
-  test('takes the ballot of a person by name, and the task that waited for it runs', async () => {
+  test("accepts a named person's ballot, and the waiting task runs", async () => {
     const approval = { description: 'Cut db-07 off the network', people: ['ada'] };
     const id = await submit({ task_type: 'echo', target: 'db-07', approval });
     const page = await open(`#/tasks/${id}`);
@@ -119,7 +119,7 @@ describe.skipIf(hasNoBrowser)('the console, for who works with a fleet', () => {
     await task.getByText('completed').first().waitFor();
   });
 
-  test('cancels fifty waiting tasks with one question, and no other', async () => {
+  test('cancels exactly fifty waiting tasks with one confirmation', async () => {
     const lost = { task_type: 'scan', required_capabilities: ['time_travel'] };
     const wave = Array.from({ length: 50 }, (_, index) => ({ ...lost, target: `wave-${index}` }));
     await call('tasks', { tasks: [...wave, { ...lost, target: 'harbour' }] });
@@ -138,7 +138,7 @@ describe.skipIf(hasNoBrowser)('the console, for who works with a fleet', () => {
     expect(statistics.by_status).toMatchObject({ cancelled: 50, pending: 1 });
   });
 
-  test('says that work is paused and by whom it can be resumed, does so, and lists both among the events', async () => {
+  test('shows a pause and who can resume it, resumes it, and lists both events', async () => {
     const pause = { method: 'PUT', body: '{"reason":"a new rule set"}' };
     const headers = { 'Content-Type': 'application/json' };
     await fetch(`${fleet().http}/coordination/pauses/type:echo`, { ...pause, headers });
@@ -194,7 +194,7 @@ describe.skipIf(hasNoBrowser)('the console, for who works with a fleet', () => {
     expect(await call('schedules/yearly')).toMatchObject({ runs: [{ is_manual: true }] });
   });
 
-  test('says why a task waits and what would free it; that frees it, and its statechart moves', async () => {
+  test('explains why a task waits, and the suggested fix releases it and updates its statechart', async () => {
     const needs = ['malware_analysis'];
     const id = await submit({ task_type: 'echo', target: 'invoice.exe', required_capabilities: needs });
     const page = await open(`#/tasks/${id}`);
@@ -214,7 +214,7 @@ describe.skipIf(hasNoBrowser)('the console, for who works with a fleet', () => {
     await standsIn('completed');
   });
 
-  test('does all with the keyboard alone, and the focus is always somewhere and seen', async () => {
+  test('is fully usable by keyboard, with focus always visible', async () => {
     const approval = { description: 'Isolate web-02', people: ['bob'] };
     const waits = { task_type: 'scan', target: 'malware.zip', required_capabilities: ['malware_analysis'] };
     // The form begins like the latest task of its type: that one asks for nothing.
@@ -356,7 +356,7 @@ describe.skipIf(hasNoBrowser)('the console, for who works with a fleet', () => {
     await page.getByRole('complementary').getByText(data.note).waitFor();
   });
 
-  test('asks once who one is, behind a proxy too, and offers what that token may do', async () => {
+  test('asks for a login once, also behind a proxy, and offers only what the token permits', async () => {
     const port = await freePort();
     const url = `http://127.0.0.1:${port}/ops`;
     const [reader, grace] = [makeToken('reader', ['read']), makeToken('grace', ['read', 'operate'])];

@@ -34,7 +34,7 @@ async function guarded(): Promise<Guarded> {
   };
 }
 
-test('with tokens, nobody without a known one gets in, except to what is open', async () => {
+test('with tokens configured, only open routes work without a valid token', async () => {
   const { call, as } = await guarded();
   for (const answer of [
     await call(tasks),
@@ -54,7 +54,7 @@ test.each<[where: string, call: CallOptions]>([
   ['header', { json: { task_type: 'scan' }, headers: { 'Idempotency-Key': 'nightly' } }],
   ['task', { json: { task_type: 'scan', idempotency_key: 'nightly' } }],
   ['header, and very long', { json: { task_type: 'scan' }, headers: { 'Idempotency-Key': 'n'.repeat(255) } }],
-])('an idempotency key belongs to whoever sends it: in the %s', async (_, call) => {
+])('an idempotency key is scoped to its sender: in the %s', async (_, call) => {
   const { as } = await guarded();
   const idFor = async (name: string): Promise<unknown> => (await as(name, tasks, call)).body['task_id'];
   const first = await idFor('grace');
@@ -62,7 +62,7 @@ test.each<[where: string, call: CallOptions]>([
   expect(await idFor('grace')).toBe(first);
 });
 
-test('a key that was used for another task is named as it was sent', async () => {
+test('a key conflict quotes the key as it was sent', async () => {
   const { as } = await guarded();
   const headers = { 'Idempotency-Key': 'one two' };
   await as('grace', tasks, { json: { task_type: 'scan' }, headers });
@@ -73,7 +73,7 @@ test('a key that was used for another task is named as it was sent', async () =>
   });
 });
 
-test('a token may do what its scopes say, and nothing else', async () => {
+test('a token may do only what its scopes permit', async () => {
   const { as } = await guarded();
   const json = { task_type: 'scan' };
   const post = { method: 'POST' };
@@ -122,7 +122,7 @@ test('a token votes and proposes under its own name, an admin under any', async 
   );
 });
 
-test('a person is who their token says: no other token speaks for them, not even that of an admin', async () => {
+test("no other token can act for a person, not even an admin's", async () => {
   const { as } = await guarded();
   const json = { task_type: 'wipe', approval: { people: ['grace', 'hopper'] } };
   const { body: task } = await as('root', tasks, { json });
@@ -167,7 +167,7 @@ function statusWithHost(site: Site, host: string): Promise<number> {
   });
 }
 
-test('without tokens a request that means another host is refused: a page may have lured a browser here', async () => {
+test('without tokens, a foreign Host header is refused to prevent DNS rebinding', async () => {
   const site = await open();
   const { port } = site.http;
   for (const host of [`localhost:${port}`, `127.0.0.1:${port}`, `[::1]:${port}`, 'localhost', 'LOCALHOST.']) {
@@ -183,7 +183,7 @@ test('without tokens a request that means another host is refused: a page may ha
   }
 });
 
-test('a page of another origin is refused, one of the own host is not', async () => {
+test('cross-origin requests are refused, and same-origin requests are allowed', async () => {
   const site = await open();
   const from = (origin: string) => site.call(tasks, { headers: { Origin: origin } });
   expect((await from(site.http.url)).status).toBe(200);
@@ -201,7 +201,7 @@ test('a page of another origin is refused, one of the own host is not', async ()
   expect(asked.headers.get('Access-Control-Allow-Origin')).toBeNull();
 });
 
-test('an origin that is named may call, and is told so', async () => {
+test('an allowed origin may call and gets CORS headers', async () => {
   const friend = 'https://ops.example.org';
   const site = await open({ agents: [{ id: 'ada' }], http: { origins: [friend] } });
   const asked = await site.call(tasks, {
@@ -222,7 +222,7 @@ test('an origin that is named may call, and is told so', async () => {
   expect(other).toMatchObject(problemLike(403, 'FORBIDDEN'));
 });
 
-test('whoever guesses tokens is counted, and told to slow down; who has one goes on', async () => {
+test('token guessing is counted and throttled, and valid tokens keep working', async () => {
   const { token, entry } = makeToken('root', ['read']);
   const { call } = await open({ http: { tokens: [entry], requestsPerSecond: 20 } });
   const guesses = await Promise.all(

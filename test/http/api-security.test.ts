@@ -48,7 +48,7 @@ describe('API1, object level', () => {
     expect(own).toMatchObject({ status: 201, body: { voter: 'grace' } });
   });
 
-  test('nobody votes for an agent, whatever the scope', async () => {
+  test('no scope allows voting on behalf of an agent', async () => {
     const { body } = await site().call(`${root}/consensus/propose`, { as: 'all', json: proposal });
     const ballots = `${root}/consensus/proposals/${String(body['proposal_id'])}/ballots`;
     const forged = { voter: 'ada', decision: 'approve' };
@@ -87,26 +87,26 @@ describe('API2, authentication', () => {
     expect(answer.headers.get('WWW-Authenticate')).toMatch(/^Bearer/);
   });
 
-  test('a token in a URL opens nothing', async () => {
+  test('a token in the URL is not accepted', async () => {
     for (const name of ['token', 'access_token', 'authorization', 'api_key'])
       expect(await site().statusOf(`${root}/status?${name}=${token}`, {})).toBe(401);
   });
 
-  test('every operation but the probes and the login asks for one', async () => {
+  test('every operation except the probes and login requires a token', async () => {
     for (const operation of site().document.operations) {
       const status = await site().statusOf(addressOf(operation), { method: operation.method });
       expect([operation.id, status === 401]).toEqual([operation.id, !open.includes(operation.id)]);
     }
   });
 
-  test('the event stream asks for one before the upgrade', async () => {
+  test('the event stream requires a token before the upgrade', async () => {
     expect(await upgradeStatus(site().guarded, {})).toBe(401);
     expect(await upgradeStatus(site().guarded, { Authorization: 'Bearer wrong' })).toBe(401);
     expect(await upgradeStatus(site().guarded, { Authorization: `Bearer ${made.operate.token}` })).toBe(403);
     expect(await upgradeStatus(site().guarded, { Authorization: `Bearer ${made.read.token}` })).toBe(101);
   });
 
-  test('what is kept of a token is a digest, by which it is told', () => {
+  test('tokens are stored and matched by digest', () => {
     const file = JSON.stringify({ tokens: [made.read.entry, made.all.entry] });
     expect(file).not.toContain(token);
     const entries = tokensFrom(JSON.parse(file));
@@ -115,7 +115,7 @@ describe('API2, authentication', () => {
       expect(identify(entries, wrong)).toBeNull();
   });
 
-  test('no token is in the log, nor in an answer', async () => {
+  test('no token appears in the log or in a response', async () => {
     const { text } = await site().call(`${root}/status?token=${token}`, {
       headers: { Authorization: `Basic ${token}` },
     });
@@ -141,7 +141,7 @@ describe('API3, property level', () => {
     ),
   ].map(([path, body, field]) => [path, body, field]);
 
-  test('what only an answer has is refused in a body, by name, and nothing is stored', async () => {
+  test('response-only fields in a request body are rejected by name, and nothing is stored', async () => {
     const before = await tasksTotal();
     for (const [path, body, field] of cases) {
       const answer = await site().call(path, { as: 'all', json: { ...body, [field]: 'x' } });
@@ -151,14 +151,14 @@ describe('API3, property level', () => {
     expect(await tasksTotal()).toBe(before);
   });
 
-  test('a batch with one such task is refused whole', async () => {
+  test('one such task rejects the whole batch', async () => {
     const before = await tasksTotal();
     const json = { tasks: [{ task_type: 'x' }, { task_type: 'x', status: 'completed' }] };
     expect(await site().statusOf(`${root}/tasks`, { as: 'all', json })).toBe(400);
     expect(await tasksTotal()).toBe(before);
   });
 
-  test('an answer has nothing that the document does not name', async () => {
+  test('responses contain only documented fields', async () => {
     await site().call(`${root}/tasks`, { as: 'all', json: { task_type: 'shout', max_retries: 0 } });
     for (const operation of site().document.operations.filter(({ method }) => method === 'GET')) {
       const { status, headers, text } = await site().call(addressOf(operation), { as: 'all' });
@@ -206,7 +206,7 @@ describe('API4, resources', () => {
     },
   );
 
-  test('a client that asks too often is told to wait, and holds nobody else up', async () => {
+  test('a rate-limited client is told to wait, and does not delay others', async () => {
     const tokens = [made.read.entry, made.all.entry];
     const slow = await site().start({ tokens, requestsPerSecond: 5 });
     const many = await Promise.all(
@@ -220,7 +220,7 @@ describe('API4, resources', () => {
     expect(await site().statusOf(`${root}/status`, { as: 'all', on: slow })).toBe(200);
   });
 
-  test('a listener that talks too much is let go', async () => {
+  test('a listener that sends too much is disconnected', async () => {
     const socket = new WebSocket(`${site().open.url.replace('http', 'ws')}${root}/events`);
     const code = await new Promise((resolve) => {
       socket.on('close', resolve);
@@ -231,7 +231,7 @@ describe('API4, resources', () => {
     expect(code).toBe(1009);
   });
 
-  test('a request that does not come is not waited for', async () => {
+  test('a stalled request times out', async () => {
     // However it ends, nothing of it was taken.
     for (const each of unfinished) expect(await each).not.toMatch(/^HTTP\/1\.1 [23]/);
   });
@@ -262,24 +262,21 @@ describe('API5, function level', () => {
     lowerVersion: 'admin',
   };
 
-  test.each(['read', 'operate', 'admin'] as const)(
-    'a token of %s does that, and nothing else',
-    async (as) => {
-      for (const operation of site().document.operations) {
-        const { id, method, body } = operation;
-        if (open.includes(id)) continue;
-        expect([id, method]).toEqual([id, needs[id] === undefined ? 'GET' : method]);
-        const json = body === null ? {} : { json: {} };
-        const answer = await site().call(addressOf(operation), { as, method, ...json });
-        const isAllowed = (needs[id] ?? 'read') === as;
-        expect([id, answer.status === 403]).toEqual([id, !isAllowed]);
-        expect(answer.status).not.toBe(401);
-      }
-    },
-  );
+  test.each(['read', 'operate', 'admin'] as const)('a token with %s can use only that scope', async (as) => {
+    for (const operation of site().document.operations) {
+      const { id, method, body } = operation;
+      if (open.includes(id)) continue;
+      expect([id, method]).toEqual([id, needs[id] === undefined ? 'GET' : method]);
+      const json = body === null ? {} : { json: {} };
+      const answer = await site().call(addressOf(operation), { as, method, ...json });
+      const isAllowed = (needs[id] ?? 'read') === as;
+      expect([id, answer.status === 403]).toEqual([id, !isAllowed]);
+      expect(answer.status).not.toBe(401);
+    }
+  });
 });
 
-describe('API6, flows: what is sent again happens once', () => {
+describe('API6, flows: repeated requests take effect once', () => {
   test('a task', async () => {
     const before = Number(await tasksTotal());
     const again = keyed('once only', { task_type: 'echo', payload: 1 });

@@ -16,7 +16,7 @@ async function ended(id: unknown): Promise<Called> {
 }
 
 describe('API8, configuration', () => {
-  test('a page of elsewhere may read nothing, and change nothing', async () => {
+  test('a foreign page can neither read nor write', async () => {
     for (const origin of [
       'https://evil.example',
       'null',
@@ -45,7 +45,7 @@ describe('API8, configuration', () => {
     '',
   ];
   test.each([...hosts, '10.0.0.1', '127.1.evil', '[::2]', '0.0.0.0', 'localhost:80:80', 'localhost#'])(
-    'a request to the host "%s" is not for a server of this machine alone',
+    'a local-only server refuses a request for the host "%s"',
     async (host) => {
       const answer = await rawExchange(
         site().open.url,
@@ -56,19 +56,19 @@ describe('API8, configuration', () => {
     },
   );
 
-  test('a request line with another host in it is no way around', async () => {
+  test('a foreign host in the request line does not bypass the host check', async () => {
     const line = `GET http://evil.example${root}/status HTTP/1.1`;
     expect(await rawExchange(site().open.url, requestText({ line, host: 'localhost' }))).not.toMatch(
       /^HTTP\/1\.1 2/,
     );
   });
 
-  test('without tokens it listens on this machine alone', async () => {
+  test('without tokens, the server listens only on loopback', async () => {
     for (const host of ['0.0.0.0', '::', '192.168.0.1', 'example.org', ''])
       await expect(site().start({ host })).rejects.toMatchObject({ code: 'INVALID' });
   });
 
-  test('odd methods do nothing', async () => {
+  test('unusual methods have no effect', async () => {
     for (const method of ['TRACE', 'TRACK', 'PUT', 'PATCH', 'PROPFIND', 'CONNECT', 'GET\t', 'get', 'QUERY'])
       expect(
         await rawExchange(
@@ -78,7 +78,7 @@ describe('API8, configuration', () => {
       ).toMatch(/^(HTTP\/1\.1 (400|404|405|501) |$)/);
   });
 
-  test('every answer has the headers that keep browsers careful, and names no software', async () => {
+  test('every response has security headers and names no server software', async () => {
     const paths = [
       '/healthz',
       `${root}/status`,
@@ -98,7 +98,7 @@ describe('API8, configuration', () => {
     }
   });
 
-  test('what is wrong is said without a trace of the inside', async () => {
+  test('errors reveal no internals', async () => {
     const odd = ['', '%', '%00', '?limit=x', '/%2e%2e%2f%2e%2e%2fetc%2fpasswd', '/x/y/z', '?__proto__=1'];
     for (const path of odd) {
       const { text } = await site().call(`${root}/tasks${path}`, { as: 'all' });
@@ -108,7 +108,7 @@ describe('API8, configuration', () => {
 });
 
 describe('API8, shutting down', () => {
-  test('a server ends in the presence of clients that neither speak nor listen', async () => {
+  test('a server shuts down despite unresponsive clients', async () => {
     const server = await site().start({});
     const upgrade = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13'];
     const key = 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==';
@@ -136,7 +136,7 @@ describe('API8, shutting down', () => {
 });
 
 describe('API9, inventory', () => {
-  test('every route is in the document, and the other way round', () => {
+  test('the routes and the OpenAPI document match', () => {
     const registered = site().routes.flatMap(({ method, url }) =>
       [method].flat().map((each) => `${each} ${url.replaceAll(/:(\w+)/g, '{$1}')}`),
     );
@@ -165,7 +165,7 @@ describe('API10, what agents send', () => {
     expect(seen.headers.get('Set-Cookie')).toBeNull();
   });
 
-  test('a result with keys of prototypes reaches none', async () => {
+  test('a result with prototype keys pollutes no prototype', async () => {
     const { body } = await site().call(`${root}/tasks`, {
       as: 'all',
       json: { task_type: 'poison', max_retries: 0 },
@@ -176,15 +176,15 @@ describe('API10, what agents send', () => {
     expect(await site().statusOf(`${root}/status`, { as: 'all' })).toBe(200);
   });
 
-  test('labels come out as they are, in JSON', async () => {
+  test('labels are returned unchanged in JSON', async () => {
     const { body, headers } = await site().call(`${root}/agents/ada`, { as: 'all' });
     expect(body['labels']).toEqual({ site: hostile });
     expect(headers.get('Content-Type')).toContain('application/json');
   });
 });
 
-describe('what goes into headers, paths and subjects', () => {
-  test('no header of a request can add one to the answer', async () => {
+describe('injection into headers, paths and subjects', () => {
+  test('a request header cannot inject a response header', async () => {
     const odd = [
       'a\r\nSet-Cookie: a=b',
       'a\r\n Set-Cookie: a=b',
@@ -219,7 +219,7 @@ describe('what goes into headers, paths and subjects', () => {
     '* > . .. %2A %3E %2e %2e%2e %2e. a.b a.* a.> %00 a%00b %20 a%20b %09 %0d%0a $ %F0%9F%92%A5 %ff ; , :'.split(
       ' ',
     );
-  test.each(odd)('the id %s names nothing', async (id) => {
+  test.each(odd)('the id %s matches nothing', async (id) => {
     for (const operation of site().document.operations.filter(({ path }) => path.includes('{'))) {
       // `*` is the name of a limit and `a.b` that of a schedule, and removing one that does not exist succeeds.
       if (operation.id === 'removeSchedule' && id === 'a.b') continue;

@@ -6,7 +6,7 @@ import { problemLike, root, withSites } from './site.ts';
 const open = withSites();
 const tasks = `${root}/tasks`;
 
-test('all tasks that fit are cancelled, after a dry run that says how many', async () => {
+test('a dry run counts the matching tasks, and a real run cancels them all', async () => {
   const here = await open({ agents: [{ id: 'ada' }] });
   const batch = [...Array<object>(50).fill({ task_type: 'odd' }), { task_type: 'even' }];
   const { body } = await here.call(tasks, { json: { tasks: batch } });
@@ -23,7 +23,7 @@ test('all tasks that fit are cancelled, after a dry run that says how many', asy
   expect((await here.call(`${tasks}?status=pending`)).body).toMatchObject({ total: 1 });
 });
 
-test('a choice that means nothing is refused with the field, by its name here', async () => {
+test('an invalid selection is refused with the HTTP field name', async () => {
   const here = await open({ agents: [{ id: 'ada' }] });
   const refused = await here.call(`${tasks}/cancel`, { json: {} });
   expect(refused).toMatchObject(problemLike(400, 'INVALID'));
@@ -32,7 +32,7 @@ test('a choice that means nothing is refused with the field, by its name here', 
   expect(body['errors']).toMatchObject([{ field: 'status' }]);
 });
 
-test('the command says how many, and changes them only when it is told so', async () => {
+test('the command prints the count, and changes tasks only when confirmed', async () => {
   const here = await open({ agents: [{ id: 'ada' }] });
   await here.call(tasks, { json: { tasks: Array<object>(3).fill({ task_type: 'odd' }) } });
   const run = (...words: string[]): ReturnType<typeof conclave> =>

@@ -17,7 +17,7 @@ interface Made {
   readonly entry: { readonly name: string; readonly scopes: readonly string[] };
 }
 
-test('`up` serves the API, and the commands that it prints work as they stand', async () => {
+test('`up` serves the API, and its suggested commands work as printed', async () => {
   const port = await freePort();
   const up = startConclave([
     'up',
@@ -47,14 +47,14 @@ test('`up` serves the API, and the commands that it prints work as they stand', 
   await expect(fetch(page)).rejects.toThrow();
 });
 
-test('`up --no-http` serves none', async () => {
+test('`up --no-http` serves no API', async () => {
   const { up, document } = await startUp(['--agents', '1', '--no-http']);
   expect(document as UpDocument & { readonly http: unknown }).toMatchObject({ http: null });
   up.signal('SIGTERM');
   expect((await up.ended).exitCode).toBe(0);
 });
 
-test('`serve` serves a fleet to those whose tokens `token` has made', async () => {
+test('`serve` accepts tokens created by `token`', async () => {
   const { up, document } = await startUp(['--agents', '1', '--no-http']);
   const reader = await answerOf<Made>(['token', '--name', 'reader']);
   const ci = await answerOf<Made>(['token', '--name', 'ci', '--scope', 'read', '--scope', 'operate']);
@@ -84,7 +84,7 @@ test('`serve` serves a fleet to those whose tokens `token` has made', async () =
   await up.ended;
 });
 
-test('`token` prints the token once, and for the file only its digest', async () => {
+test('`token` prints the token once, and only its digest for the file', async () => {
   const { stdout, exitCode } = await conclave(['token', '--name', 'ci', '--scope', 'admin']);
   expect(exitCode).toBe(0);
   const token = /conclave_[\w-]+/.exec(stdout)?.[0] ?? '';

@@ -22,7 +22,7 @@ function site(...votes: readonly Vote[]): Promise<Site> {
 /** A proposal that stays open: it waits for somebody who has not voted. */
 const waiting = { ...policy, voters: ['grace'], quorum: 1, timeout_seconds: 60 };
 
-test('a proposal is created: 201, with its electorate and its address', async () => {
+test('creating a proposal returns 201 with its electorate and location', async () => {
   const here = await site(() => 'approve');
   const { status, headers, body } = await here.call(propose, { json: waiting });
   expect({ status, body }).toMatchObject({
@@ -57,7 +57,7 @@ test('an invalid proposal is refused with every bad field', async () => {
   expect(fields).toEqual(['key', 'proposal_type', 'quorum', 'timeout_seconds', 'voters.0', 'weighting']);
 });
 
-test('with wait, the answer is the decision: approved by a majority, rejected by one or by a tie', async () => {
+test('with wait, the response is the decision: a majority approves or rejects, and a tie rejects', async () => {
   const decide = async (...votes: Vote[]): Promise<unknown> => {
     const here = await site(...votes);
     const { status, body } = await here.call(`${propose}?wait=true`, { json: policy });
@@ -75,7 +75,7 @@ test('with wait, the answer is the decision: approved by a majority, rejected by
   expect(await decide(yes, () => 'abstain')).toMatchObject({ status: 'approved' });
 });
 
-test('without a quorum by the deadline it expires', async () => {
+test('a proposal expires without a quorum by its deadline', async () => {
   const here = await site(() => 'approve');
   const json = { ...waiting, voters: ['grace', 'hopper'], timeout_seconds: 0.3 };
   const { body } = await here.call(`${propose}?wait=true`, { json });
@@ -90,7 +90,7 @@ test('the list of a fleet without proposals is empty', async () => {
   });
 });
 
-test('the list shows the proposals there are, with statistics', async () => {
+test('lists proposals with statistics', async () => {
   const here = await site(() => 'approve');
   await here.call(`${propose}?wait=true`, { json: policy });
   await here.call(propose, { json: waiting });
@@ -108,7 +108,7 @@ test('the list can be filtered by status', async () => {
   expect(await here.call(`${proposals}?status=done`)).toMatchObject(problemLike(400, 'INVALID'));
 });
 
-test('the list comes in pages', async () => {
+test('the list is paginated', async () => {
   const here = await site(() => 'approve');
   const ids: unknown[] = [];
   for (let i = 0; i < 5; i++) ids.push((await here.call(propose, { json: waiting })).body['proposal_id']);
@@ -121,7 +121,7 @@ test('the list comes in pages', async () => {
   expect(next.body['next_cursor']).toBeNull();
 });
 
-test('one proposal can be looked at, with its tally, its rate and who voted what', async () => {
+test('returns a proposal with its tally, rate and ballots', async () => {
   const here = await site(
     () => 'approve',
     () => 'reject',
@@ -151,7 +151,7 @@ test('an unknown proposal is not found', async () => {
   expect(await here.call(`${proposals}/nothing`)).toMatchObject(problemLike(404, 'NOT_FOUND'));
 });
 
-test('a voter whom the proposal names casts a ballot once, and nobody else does', async () => {
+test('only a named voter can cast a ballot, and only once', async () => {
   const here = await site(() => 'approve');
   const id = String(
     (await here.call(propose, { json: { ...waiting, voters: ['grace', 'hopper'] } })).body['proposal_id'],

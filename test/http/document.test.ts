@@ -50,7 +50,7 @@ function operationsOf(document: Document): (readonly [string, Operation])[] {
   );
 }
 
-test('it is OpenAPI 3.1 and has every route, with an id, a tag and a summary', async () => {
+test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summary', async () => {
   const document = await documentOf(await site());
   expect(document.openapi).toBe('3.1.0');
   const operations = operationsOf(document);
@@ -140,7 +140,7 @@ test('every field and every parameter has a description', async () => {
   expect(bare).toEqual([]);
 });
 
-test('clients that are made from it have one type for a thing, alone or in a list, and the filters of events', async () => {
+test('generated clients get one type per resource, alone or in a list, and the event filters', async () => {
   const document = await documentOf(await site());
   const text = JSON.stringify(document);
   for (const name of ['Task', 'Proposal', 'Agent'])
@@ -149,7 +149,7 @@ test('clients that are made from it have one type for a thing, alone or in a lis
   expect(events?.[1].parameters?.map(({ name }) => name)).toEqual(['since', 'kind', 'type', 'agent']);
 });
 
-test('clients that are made from it read what a write answers with, and need not ask first which kind of answer it is', async () => {
+test('generated clients can read write responses without narrowing a union', async () => {
   const operations = new Map(operationsOf(await documentOf(await site())));
   const rows: readonly (readonly [operation: string, status: string, field: string])[] = [
     [`POST ${root}/tasks`, '201', 'task_id'],
@@ -197,7 +197,7 @@ function validatorOf(
   };
 }
 
-test('answers are as the document has them', async () => {
+test('responses match the document', async () => {
   const here = await site();
   const document = await documentOf(here);
   const check = validatorOf(document);
@@ -246,13 +246,13 @@ test('answers are as the document has them', async () => {
   await api('get', '/readyz');
 });
 
-test('a body that may be left out is not required', async () => {
+test('an optional body is not marked as required', async () => {
   const operations = new Map(operationsOf(await documentOf(await site())));
   expect(operations.get('PUT /coordination/pauses/{name}')?.requestBody).toMatchObject({ required: false });
   expect(operations.get('POST /coordination/tasks')?.requestBody).toMatchObject({ required: true });
 });
 
-test('the examples of bodies work when they are posted', async () => {
+test('the example bodies work when posted', async () => {
   const here = await site();
   const document = await documentOf(here);
   let posted = 0;
@@ -301,7 +301,7 @@ async function addressFor(here: Site, template: string): Promise<string> {
   return path.replace('{proposal_id}', String(body['proposal_id']));
 }
 
-test('the page of it is served from here alone, under a policy that allows no foreign script', async () => {
+test('the docs page uses only local assets, under a policy that forbids foreign scripts', async () => {
   const here = await site();
   const page = await here.call('/docs');
   expect(page.status).toBe(200);
@@ -326,7 +326,7 @@ const curls = [
   `curl -X POST localhost:8200/coordination/consensus/propose -H 'Content-Type: application/json' -d '{"proposal_type":"policy_change","description":"Increase detection threshold","data":{"threshold":0.95}}'`,
 ];
 
-test('the four commands work as they stand', async () => {
+test('the four commands work as printed', async () => {
   const { http } = await site();
   const answers: unknown[] = [];
   for (const line of curls) {
@@ -341,7 +341,7 @@ test('the four commands work as they stand', async () => {
   ]);
 });
 
-test('a plain GET of the event stream is told what it is', async () => {
+test('a plain GET of the event stream gets an explanation', async () => {
   const { call } = await site();
   expect(await call(`${root}/events`)).toMatchObject(problemLike(400, 'INVALID'));
 });

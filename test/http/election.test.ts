@@ -9,7 +9,7 @@ const two = [
   { id: 'bob', priority: 1 },
 ];
 
-test('a fleet that nobody has led has no leader, and says so', async () => {
+test('a fleet that never had a leader reports none', async () => {
   const { call } = await open();
   expect(await call(election)).toMatchObject({
     status: 200,
@@ -55,7 +55,7 @@ test('each trigger raises the term, whoever wins', async () => {
   }
 });
 
-test('afterwards the status of the election tells of it, with the candidates and their scores', async () => {
+test('the election status then shows the candidates and their scores', async () => {
   const { call } = await open({ agents: two });
   const outcome = await call(`${election}/trigger`, { method: 'POST' });
   const { body } = await call(election);
@@ -69,7 +69,7 @@ test('afterwards the status of the election tells of it, with the candidates and
   expect(await call(`${root}/status`)).toMatchObject({ body: { leader: 'ada', term: outcome.body['term'] } });
 });
 
-test('where nobody is who could stand, a trigger is refused', async () => {
+test('a trigger is refused when no agent is electable', async () => {
   const { call } = await open();
   const answer = await call(`${election}/trigger`, { method: 'POST' });
   expect(answer).toMatchObject(problemLike(409, 'NOBODY_ELECTABLE'));

@@ -30,7 +30,7 @@ function refusalOf(url: string, headers: Record<string, string> = {}): Promise<n
   });
 }
 
-test('a listener goes on at another server of the fleet, under the same ids', async () => {
+test('a listener resumes on another server with the same event ids', async () => {
   const here = await site({ agents: [{ id: 'ada', tasks: { scan: () => 'clean' } }] });
   const there = await here.another();
   const first = new Listener(addressOf(here, '?since=0'));
@@ -50,7 +50,7 @@ test('a listener goes on at another server of the fleet, under the same ids', as
   expect(targets).toEqual(['one', 'two']);
 });
 
-test('with tokens, nobody listens or scrapes without one', async () => {
+test('with tokens configured, events and metrics require one', async () => {
   const { http } = await site({ agents: [{ id: 'ada' }], http: { tokens } });
   const url = `${http.url.replace(/^http/, 'ws')}${root}/events`;
   expect(await refusalOf(url)).toBe(401);
@@ -66,7 +66,7 @@ test('without tokens, a foreign page and a foreign host are refused before the u
   expect(await refusalOf(`${url}?kind=everything`)).toBe(400);
 });
 
-test('an upgrade that is refused, or that nothing answers to, leaves no connection behind', async () => {
+test('a refused or unhandled upgrade leaks no connection', async () => {
   const here = await site({ agents: [{ id: 'ada' }] });
   const port = Number(new URL(here.http.url).port);
   const ended = ['/coordination/events?kind=x', '/healthz', '/no/such/place', '/coordination/tasks'].map(
@@ -93,7 +93,7 @@ test('an upgrade that is refused, or that nothing answers to, leaves no connecti
   ]);
 });
 
-test('metrics count requests by route and class, and sockets that are open', async () => {
+test('metrics count open sockets, and requests by route and status class', async () => {
   const here = await site({ agents: [{ id: 'ada', tasks: { scan: () => 'clean' } }] });
   const listener = new Listener(addressOf(here));
   await listener.untilKind('hello');

@@ -61,7 +61,7 @@ async function ledgerOf(fleet: string): Promise<Map<string, string>> {
 
 const committed = (heard: readonly Heard[]): Heard[] => heard.filter((each) => each.committed);
 
-test('a listener that is cut off five times and goes on after the last id misses nothing and repeats nothing', async () => {
+test('a listener that resumes from the last id after five disconnects gets every event once', async () => {
   const fleet = freshName();
   const agent = await join({ fleet, id: 'ada', slots: 4, tasks: { scan: () => 'clean' } });
   const server = await serve(fleet);
@@ -86,7 +86,7 @@ test('a listener that is cut off five times and goes on after the last id misses
   expect(heard.filter(({ kind }) => kind === 'task.completed')).toHaveLength(201);
 });
 
-test('without a position it hears what comes from now on, after a hello', async () => {
+test('without a position, a listener gets a hello and then only new events', async () => {
   const fleet = freshName();
   const agent = await join({ fleet, id: 'ada', tasks: { scan: () => 'clean' } });
   await (await agent.fleet.submit({ type: 'scan' })).result();
@@ -111,7 +111,7 @@ test('without a position it hears what comes from now on, after a hello', async 
   expect(first?.sequence).toBeGreaterThan(hello?.as_of?.sequence ?? Infinity);
 });
 
-test('a position that lies ahead is waited for: nothing up to it is sent', async () => {
+test('a future position skips all events up to it', async () => {
   const fleet = freshName();
   const agent = await join({ fleet, id: 'ada', tasks: { scan: () => 'clean' } });
   const server = await serve(fleet);
@@ -125,7 +125,7 @@ test('a position that lies ahead is waited for: nothing up to it is sent', async
   expect(committed(probe.heard)[0]?.sequence).toBeLessThanOrEqual(ahead);
 });
 
-test('a position before what is kept ends with 4410 and names the oldest event', async () => {
+test('a position before the retained events closes with 4410 and names the oldest event', async () => {
   const fleet = freshName();
   const agent = await join({ fleet, id: 'ada', tasks: { scan: () => 'clean' } });
   const tasks = await agent.fleet.submitMany(Array.from({ length: 20 }, () => ({ type: 'scan' })));
@@ -177,7 +177,7 @@ test('kinds, task types and agents are filtered', async () => {
   ]);
 });
 
-test('a listener that stops reading is let go, and can go on where it was', async () => {
+test('a listener that stops reading is disconnected, and can resume', async () => {
   const fleet = freshName();
   const report = 'x'.repeat(200_000);
   const agent = await join({ fleet, id: 'ada', slots: 4, tasks: { scan: () => report } });
@@ -202,7 +202,7 @@ test('a listener that stops reading is let go, and can go on where it was', asyn
   if (code === 4408) expect(listener.heard.at(-1)).toMatchObject({ kind: 'slow', resume: since });
 });
 
-test('a page of another host is refused before the upgrade, one that is named is not', async () => {
+test('a foreign origin is refused before the upgrade unless it is allowed', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada' });
   const server = await serve(fleet);
@@ -224,7 +224,7 @@ test('a page of another host is refused before the upgrade, one that is named is
   expect(await statusFor('https://allowed.example', '?since=yesterday')).toEqual([400, problem]);
 });
 
-test('a request that is no upgrade, or asks for what there is not, is told what is wrong', async () => {
+test('rejects non-WebSocket requests and invalid parameters', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada' });
   const server = await serve(fleet);
@@ -241,7 +241,7 @@ test('a request that is no upgrade, or asks for what there is not, is told what 
   ]);
 });
 
-test('sockets are pinged, and one that does not answer is ended', async () => {
+test('pings sockets and closes those that do not respond', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada' });
   const server = await serve(fleet, { limits: { pingIntervalMs: 30 } });
@@ -255,7 +255,7 @@ test('sockets are pinged, and one that does not answer is ended', async () => {
   expect(server.counts.open).toBe(1);
 });
 
-test('what a listener says is ignored, and ends it when it is long', async () => {
+test('ignores messages from a listener, and disconnects it for a long one', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada' });
   const server = await serve(fleet);
@@ -266,7 +266,7 @@ test('what a listener says is ignored, and ends it when it is long', async () =>
   expect(await listener.ended).toMatchObject({ code: 1009 });
 });
 
-test('one listener too many, and one of a server that has not read the ledger, are told to try later', async () => {
+test('tells a listener to retry when the server is full or has not yet read the ledger', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada' });
   const server = await serve(fleet, { limits: { socketsMax: 1 } });
@@ -280,7 +280,7 @@ test('one listener too many, and one of a server that has not read the ledger, a
   expect(await new Listener(behind.url).ended).toMatchObject({ code: 1013 });
 });
 
-test('a server that closes says so', async () => {
+test('notifies listeners when the server closes', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada' });
   const server = await startEventServer({ servers: nats().url, fleet });
@@ -290,7 +290,7 @@ test('a server that closes says so', async () => {
   expect(await listener.ended).toMatchObject({ code: 1001 });
 });
 
-test('an election is told when somebody stands, as not committed', async () => {
+test('announces a candidacy as an uncommitted election event', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada' });
   const server = await serve(fleet);

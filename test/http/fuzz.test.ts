@@ -79,7 +79,7 @@ afterAll(async () => {
 });
 
 test(
-  `every answer to ${REQUESTS} requests is one that the OpenAPI document names (FUZZ_SEED=${SEED})`,
+  `every response to ${REQUESTS} requests matches the OpenAPI document (FUZZ_SEED=${SEED})`,
   { timeout: TEST_MS },
   async () => {
     const document = await readDocument(http.url);

@@ -23,7 +23,7 @@ async function look({ http }: Site): Promise<{ readonly heard: Told[]; readonly 
   return { heard, socket };
 }
 
-test('shows the fleet at once and after each change, and nothing but beats while it rests', async () => {
+test('sends the fleet at once and after each change, and only heartbeats while idle', async () => {
   const site = await open({ agents: [{ id: 'ada', tasks: { scan: () => 'clean' } }] });
   const { heard } = await look(site);
   await vi.waitFor(() => {
@@ -45,7 +45,7 @@ test('shows the fleet at once and after each change, and nothing but beats while
   );
 });
 
-test('a browser that is logged in may look, a foreign page may not', async () => {
+test('admits a logged-in browser and refuses a foreign page', async () => {
   const reader = makeToken('reader', ['read']);
   const site = await open({ agents: [{ id: 'ada' }], http: { tokens: [reader.entry] } });
   const Origin = site.http.url;

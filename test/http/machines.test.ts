@@ -5,7 +5,7 @@ import { PATIENCE_MS } from '../support/until.ts';
 
 const open = withSites();
 
-test('tasks, proposals and members stand where the ledger has led them, and say how', async () => {
+test('the charts of tasks, proposals and members show their current state and transitions', async () => {
   const { call } = await open({ agents: [{ id: 'ada', tasks: { scan: () => 'clean' } }] });
   const { body } = await call(`${root}/tasks`, { json: { task_type: 'scan', target: 'web_1' } });
   const id = String(body['task_id']);
@@ -28,7 +28,7 @@ test('tasks, proposals and members stand where the ledger has led them, and say 
   });
 });
 
-test('in the past it stands where it stood then', async () => {
+test('a chart shows its state at a past entry', async () => {
   const { call } = await open({ agents: [{ id: 'ada', tasks: { scan: () => 'clean' } }] });
   const { body } = await call(`${root}/tasks`, { json: { task_type: 'scan' } });
   const path = `${root}/machines/task/${String(body['task_id'])}`;
@@ -42,7 +42,7 @@ test('in the past it stands where it stood then', async () => {
   expect(then.body).toMatchObject({ state, as_of: { sequence: at } });
 });
 
-test('at the entry with which it won, an agent is leading, also once it is gone', async () => {
+test('an agent is shown as leading at its term-start, even after it has gone', async () => {
   const { call, agents } = await open({ agents: [{ id: 'ada' }] });
   const statesAtFirstEntry = async (): Promise<unknown[]> => {
     const paths = ['election', 'coordinator'].map((kind) => `${root}/machines/${kind}/ada?at=1`);
@@ -53,7 +53,7 @@ test('at the entry with which it won, an agent is leading, also once it is gone'
   expect(await statesAtFirstEntry()).toEqual(['leading', 'term.leading']);
 });
 
-test('an agent says how its own charts stand, and what moved them', async () => {
+test('an agent reports the states and transitions of its own charts', async () => {
   const { call } = await open({ agents: [{ id: 'ada' }] });
   const { body } = await call(`${root}/machines/election/ada`);
   expect(body).toMatchObject({
@@ -96,7 +96,7 @@ test('the agent chart has its lifecycle in `state`, and its parallel regions bes
   }, PATIENCE_MS);
 });
 
-test('who is not there has no chart, and who is gone cannot be asked', async () => {
+test('an unknown agent has no chart, and a departed one cannot be queried', async () => {
   const { call, agents } = await open({ agents: [{ id: 'ada' }, { id: 'bob', electable: false }] });
   expect(await call(`${root}/machines/task/none`)).toMatchObject(problemLike(404, 'NOT_FOUND'));
   expect(await call(`${root}/machines/agent/carl`)).toMatchObject(problemLike(404, 'NOT_FOUND'));

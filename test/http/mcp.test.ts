@@ -25,7 +25,7 @@ function assistant({ revision, as, person }: How): Promise<Assistant> {
 }
 
 describe.each(revisions)('a client of revision %s', (revision) => {
-  test('only looks without a token, or with one that may only read', async () => {
+  test('offers only read tools without a token or with a read-only token', async () => {
     for (const how of [{ revision }, { revision, as: 'read' }] as const) {
       const { toolNames, call } = await assistant(how);
       for (const name of toolNames) expect(name).toMatch(/^(fleet_status$|list_|find_|explain_|read_|wait_)/);
@@ -42,7 +42,7 @@ describe.each(revisions)('a client of revision %s', (revision) => {
     });
   });
 
-  test('works with a token that may operate, in the name of its token', async () => {
+  test('writes under the name of a token with the operate scope', async () => {
     const { fleet } = site().agent;
     const { call } = await assistant({ revision, as: 'all' });
     const task = { key: revision, type: 'echo', payload: { host: 'a' } };
@@ -76,7 +76,7 @@ test('a person is asked before a task is cancelled; a client that cannot ask is 
   expect(willing.asked).toHaveLength(1);
 });
 
-test('nobody gets in without a token where there are some, nor from a host or page of elsewhere', async () => {
+test('refuses a missing token when tokens are configured, and foreign hosts and origins', async () => {
   const json = { jsonrpc: '2.0', id: 1, method: 'tools/list' };
   const headers = { Accept: 'application/json, text/event-stream' };
   expect(await site().statusOf('/mcp', { json, headers })).toBe(401);

@@ -50,7 +50,7 @@ function samplesOf(text: string): Map<string, number> {
   );
 }
 
-test('what a fleet did can be read from its metrics, under the names of the list', async () => {
+test("metrics report the fleet's activity under the documented names", async () => {
   const fleet = 'metrics_1';
   const tasks: JoinOptions['tasks'] = {
     scan: () => 'clean',
@@ -114,7 +114,7 @@ test('what a fleet did can be read from its metrics, under the names of the list
   expect(metrics.contentType).toMatch(/^text\/plain; version=0\.0\.4/);
 });
 
-test('counters are there with 0 before their first count, so that an increase shows it', async () => {
+test('counters start at 0, so that the first increase is visible', async () => {
   const fleet = 'metrics_4';
   const broken = (): never => {
     throw new Error('never');
@@ -137,7 +137,7 @@ test('counters are there with 0 before their first count, so that an increase sh
   expect(increaseOf('conclave_http_requests_total{status="5xx"}')).toBe(1);
 });
 
-test('how long appends take is what the leader says of them, as a histogram', async () => {
+test("exports the leader's append latency as a histogram", async () => {
   const fleet = 'metrics_2';
   const ada = await join({
     fleet,
@@ -165,7 +165,7 @@ test('how long appends take is what the leader says of them, as a histogram', as
   expect(samples.has(`${name}_bucket{le="0.005",agent="ada"}`)).toBe(true);
 });
 
-test('a fleet that is being replayed shows none of its figures, the server shows its own', async () => {
+test("exports only the server's own metrics during replay", async () => {
   const { server, metrics } = await serve('metrics_3');
   Object.defineProperty(server.readReplica, 'isCaughtUp', { get: () => false });
   const samples = samplesOf(await metrics.text());

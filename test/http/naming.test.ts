@@ -33,7 +33,7 @@ const anyOuter = fc.record(
   { requiredKeys: ['id', 'labels', 'lastAttempt', 'allAttempts'] },
 );
 
-test('there and back, any value is what it was', () => {
+test('any value survives a round trip', () => {
   fc.assert(
     fc.property(anyOuter, (value) => {
       expect(shape.inward(shape.outward(value))).toEqual(value);
@@ -41,7 +41,7 @@ test('there and back, any value is what it was', () => {
   );
 });
 
-test('what users put in stays as it is, whatever its keys are', () => {
+test('user data keeps its keys unchanged', () => {
   fc.assert(
     fc.property(anyOuter, (value) => {
       const shown = shape.outward(value) as Record<string, unknown>;
@@ -51,7 +51,7 @@ test('what users put in stays as it is, whatever its keys are', () => {
   );
 });
 
-test('fields are renamed at every depth, and by name where that is said', () => {
+test('fields are renamed at every depth, honouring explicit names', () => {
   const value = {
     id: 'a',
     labels: { zoneName: 'eu' },
@@ -67,7 +67,7 @@ test('fields are renamed at every depth, and by name where that is said', () => 
   expect(shape.outward({ ...value, lastAttempt: null })).toMatchObject({ last_attempt: null });
 });
 
-test('the schema says the same', () => {
+test('the schema is renamed in the same way', () => {
   expect(shape.schema).toMatchObject({
     required: ['task_id', 'labels', 'last_attempt', 'all_attempts'],
     properties: { all_attempts: { items: { properties: { started_at: { type: 'number' } } } } },

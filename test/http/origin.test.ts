@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { isAllowedOrigin, isLoopback, isOrigin } from '../../src/http/access/origin.ts';
 import { identify, makeToken, tokensFrom } from '../../src/http/access/tokens.ts';
 
-describe('an origin may call when it is the own one, or named', () => {
+describe('only the same origin or an allowed origin may call', () => {
   test.each([
     [undefined, 'localhost:8200', true],
     ['http://localhost:8200', 'localhost:8200', true],
@@ -21,7 +21,7 @@ describe('an origin may call when it is the own one, or named', () => {
   });
 });
 
-describe('loopback is this machine, and nothing that looks like it', () => {
+describe('loopback detection rejects lookalike hosts', () => {
   test.each([
     ['localhost', true],
     ['localhost:8200', true],
@@ -41,7 +41,7 @@ describe('loopback is this machine, and nothing that looks like it', () => {
   });
 });
 
-test('an origin is a scheme, a host and perhaps a port', () => {
+test('an origin is a scheme, a host and an optional port', () => {
   expect(['https://a.example', 'http://localhost:3000'].every(isOrigin)).toBe(true);
   expect(
     ['*', 'a.example', 'https://a.example/', 'https://a.example/x', 'null', 'ftp://a'].some(isOrigin),
@@ -49,7 +49,7 @@ test('an origin is a scheme, a host and perhaps a port', () => {
 });
 
 describe('tokens', () => {
-  test('a fresh token is known by its digest, and no other is', () => {
+  test('only the generated token matches its digest', () => {
     const { token, entry } = makeToken('ci', ['read']);
     const other = makeToken('ci', ['read']);
     const list = tokensFrom({ tokens: [entry] });

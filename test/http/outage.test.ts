@@ -40,7 +40,7 @@ async function get(http: HttpServer, path: string): Promise<Record<string, unkno
   return (await (await fetch(http.url + path)).json()) as Record<string, unknown>;
 }
 
-test('without NATS the connection is the reason, no agent is blamed, and the log says it once; so it does when it is back', async () => {
+test('a NATS outage is blamed on the connection, not on agents, and its start and end are logged once', async () => {
   const { nats, http, said } = await open();
   const status = (): Promise<Record<string, unknown>> => get(http, '/coordination/status');
   await until(async () => (await status())['health'] === 'healthy');

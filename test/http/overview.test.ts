@@ -44,7 +44,7 @@ test('shows who leads, who works, what waits and why', async () => {
   }, PATIENCE_MS);
 });
 
-test('says since when nobody leads, what goes on and what waits', async () => {
+test('shows how long there has been no leader, and what runs and waits', async () => {
   const { call, agents } = await open({
     agents: [
       { id: 'ada', tasks: {} },

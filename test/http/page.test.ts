@@ -11,7 +11,7 @@ test('a server that runs from the sources shows the built page', async () => {
   expect((await call(script)).headers.get('content-type')).toMatch(/javascript/);
 });
 
-test('whoever opens the page finds the thread that makes the past started', async () => {
+test('opening the page starts the history worker thread', async () => {
   const { call } = await open({ agents: [] });
   const threads = (): number =>
     process.getActiveResourcesInfo().filter((resource) => resource === 'MessagePort').length;

@@ -25,7 +25,7 @@ async function boiled({ call }: Site): Promise<{ id: string; submitted: number; 
   return { id, submitted: Number(created.headers.get('Conclave-Sequence')), completed };
 }
 
-test('every read shows the fleet as it was after an entry, if that is there', { timeout }, async () => {
+test('every read can show the fleet at a retained past entry', { timeout }, async () => {
   const here = await site();
   const first = await boiled(here);
   const second = await boiled(here);
@@ -58,35 +58,31 @@ test('every read shows the fleet as it was after an entry, if that is there', { 
   expect(await here.call(`${root}/status?at=0`)).toMatchObject(problemLike(400, 'INVALID'));
 });
 
-test(
-  'a span is summed up, its entries are told in words, and a time names one of them',
-  { timeout },
-  async () => {
-    const here = await site();
-    const { id, completed } = await boiled(here);
-    const { status, body: history } = await here.call(`${root}/history?steps=4`);
-    expect(status).toBe(200);
-    expect(history).toMatchObject({
-      terms: [{ term: 1, leader: 'ada', ended_at: null }],
-      moments: [{ text: 'ada leads' }, { text: 'ada joined', about: { kind: 'agent', id: 'ada' } }],
-      oldest: { sequence: 1 },
-    });
-    const { completed: counted } = history['figures'] as { readonly completed: readonly number[] };
-    expect(counted.reduce((sum, each) => sum + each, 0)).toBe(1);
+test('summarises a span, describes its entries, and resolves a time to an entry', { timeout }, async () => {
+  const here = await site();
+  const { id, completed } = await boiled(here);
+  const { status, body: history } = await here.call(`${root}/history?steps=4`);
+  expect(status).toBe(200);
+  expect(history).toMatchObject({
+    terms: [{ term: 1, leader: 'ada', ended_at: null }],
+    moments: [{ text: 'ada leads' }, { text: 'ada joined', about: { kind: 'agent', id: 'ada' } }],
+    oldest: { sequence: 1 },
+  });
+  const { completed: counted } = history['figures'] as { readonly completed: readonly number[] };
+  expect(counted.reduce((sum, each) => sum + each, 0)).toBe(1);
 
-    const { body } = await here.call(`${root}/entries?at=${completed}&limit=3`);
-    const lines = body.items.flatMap((entry) => entry['lines']);
-    expect(lines).toContainEqual(
-      expect.objectContaining({ text: 'ada completed boil egg', about: { kind: 'task', id } }),
-    );
-    expect(await here.call(`${root}/history?from=soon`)).toMatchObject(problemLike(400, 'INVALID'));
+  const { body } = await here.call(`${root}/entries?at=${completed}&limit=3`);
+  const lines = body.items.flatMap((entry) => entry['lines']);
+  expect(lines).toContainEqual(
+    expect.objectContaining({ text: 'ada completed boil egg', about: { kind: 'task', id } }),
+  );
+  expect(await here.call(`${root}/history?from=soon`)).toMatchObject(problemLike(400, 'INVALID'));
 
-    const at = Number(body.items.find(({ sequence }) => sequence === completed)?.['at']);
-    for (const time of [at, new Date(at).toISOString()]) {
-      const then = await here.call(`${root}/status?time=${time}`);
-      expect.soft(then.body['as_of']).toMatchObject({ sequence: completed });
-    }
-    const both = await here.call(`${root}/status?time=${at}&at=1`);
-    expect(both).toMatchObject(problemLike(400, 'INVALID'));
-  },
-);
+  const at = Number(body.items.find(({ sequence }) => sequence === completed)?.['at']);
+  for (const time of [at, new Date(at).toISOString()]) {
+    const then = await here.call(`${root}/status?time=${time}`);
+    expect.soft(then.body['as_of']).toMatchObject({ sequence: completed });
+  }
+  const both = await here.call(`${root}/status?time=${at}&at=1`);
+  expect(both).toMatchObject(problemLike(400, 'INVALID'));
+});

@@ -10,7 +10,7 @@ import { problemLike, root, withSites } from './site.ts';
 const open = withSites();
 const agents = [{ id: 'ada', tasks: { scan: () => 'done' } }];
 
-test('what is paused waits, says so, and goes on', async () => {
+test('paused work waits, reports the pause, and continues when resumed', async () => {
   const grace = makeToken('grace', ['read', 'operate', 'admin']);
   const { call, fleet, servers } = await open({ agents, http: { tokens: [grace.entry] } });
   const headers = { Authorization: `Bearer ${grace.token}` };
@@ -41,7 +41,7 @@ test('what is paused waits, says so, and goes on', async () => {
   await client.close();
 });
 
-test('the command, the SDK and plain NATS pause the same', async () => {
+test('the command, the SDK and plain NATS create the same pause', async () => {
   const { fleet, servers } = await open({ agents });
   const where = ['--servers', servers, '--fleet', fleet];
   const paused = await conclave(['pause', 'type:scan', '--reason', 'a new disk', ...where]);

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { PastThread } from '../../src/http/past/thread.ts';
 import { realClock } from '../../src/nats/clock.ts';
 
-test('the fleet after the entry in an address is made before anybody asks for it', async () => {
+test('precomputes the past state that a page URL refers to', async () => {
   const read = new Promise<number>((resolve) => {
     const thread = new PastThread({
       fleet: 'perimeter',

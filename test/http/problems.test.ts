@@ -40,7 +40,7 @@ test('a problem document has all its parts, and no stack', async () => {
   });
 });
 
-test('a compressed body is refused as such', async () => {
+test('a compressed body is refused with a specific error', async () => {
   const { call } = await site();
   const headers = { 'Content-Encoding': 'gzip' };
   const answer = await call(tasks, { json: { task_type: 'scan' }, headers });
@@ -48,7 +48,7 @@ test('a compressed body is refused as such', async () => {
   expect(answer.body['detail']).toContain('Content-Encoding');
 });
 
-test('an address that is not there is 404, a method that it does not take 405 with those that it does', async () => {
+test('an unknown path gets 404, and a wrong method 405 with the allowed methods', async () => {
   const { call } = await site();
   expect(await call('/coordination/nothing')).toMatchObject(problemLike(404, 'NOT_FOUND'));
   expect(await call('/nothing')).toMatchObject(problemLike(404, 'NOT_FOUND'));
@@ -61,7 +61,7 @@ test('an address that is not there is 404, a method that it does not take 405 wi
   expect(await call(`${tasks}/x`, { method: 'QUERY' })).toMatchObject(problemLike(405, 'METHOD_NOT_ALLOWED'));
 });
 
-test('what is no JSON, or no good JSON, is refused', async () => {
+test('malformed or unacceptable JSON is refused', async () => {
   const { call } = await site();
   const json = { 'Content-Type': 'application/json' };
   const bad = [
@@ -80,7 +80,7 @@ test('what is no JSON, or no good JSON, is refused', async () => {
   expect((await call(tasks, { raw: '{"task_type":"scan"}', headers: parameters })).status).toBe(201);
 });
 
-test('a body of another kind is refused with 415, and none at all is an empty one', async () => {
+test('another content type gets 415, and a missing body counts as empty', async () => {
   const { call } = await site();
   for (const type of [
     'text/plain',
@@ -96,7 +96,7 @@ test('a body of another kind is refused with 415, and none at all is an empty on
   ]);
 });
 
-test('a bad query or address is refused, with the field', async () => {
+test('an invalid query or path is refused, naming the field', async () => {
   const { call } = await site();
   expect((await call(`${tasks}?unknown=1&limit=x`)).body['errors']).toMatchObject([
     { field: 'unknown', message: 'is unknown' },
@@ -107,7 +107,7 @@ test('a bad query or address is refused, with the field', async () => {
   expect(await call(`${tasks}/${'x'.repeat(64)}`)).toMatchObject(problemLike(400, 'INVALID'));
 });
 
-test('a body over the limit is refused, naming it', async () => {
+test('an oversized body is refused, naming the limit', async () => {
   const { call } = await site();
   const answer = await call(tasks, { json: { task_type: 'scan', payload: 'x'.repeat(BODY_BYTES_MAX) } });
   expect(answer).toMatchObject(problemLike(413, 'TOO_LARGE'));
@@ -117,7 +117,7 @@ test('a body over the limit is refused, naming it', async () => {
   expect(payload.body['detail']).toContain('262144');
 });
 
-test('a URL over the limit is refused, and headers over theirs', async () => {
+test('oversized URLs and headers are refused', async () => {
   const { call } = await site();
   expect(await call(`${tasks}?type=${'x'.repeat(URL_LENGTH_MAX)}`)).toMatchObject(
     problemLike(414, 'URL_TOO_LONG'),
@@ -126,14 +126,14 @@ test('a URL over the limit is refused, and headers over theirs', async () => {
   expect(await call(tasks, { headers })).toMatchObject(problemLike(431, 'HEADERS_TOO_LARGE'));
 });
 
-test('what is no HTTP is answered with a problem, and cut', async () => {
+test('non-HTTP input gets a problem document and a closed connection', async () => {
   const { http } = await site();
   expect(await exchange(http.port, 'hello\r\n\r\n')).toMatch(
     /^HTTP\/1\.1 400 .*\r\nContent-Type: application\/problem\+json\r\n/,
   );
 });
 
-test('a request that does not come in whole is ended, with a problem', async () => {
+test('an incomplete request is closed with a problem document', async () => {
   const { http } = await site();
   const start = `POST ${tasks} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 9\r\n`;
   const ended = await Promise.all([start, `${start}\r\n{`].map((text) => exchange(http.port, text)));
@@ -142,7 +142,7 @@ test('a request that does not come in whole is ended, with a problem', async () 
   }
 });
 
-test('who asks too often is told to wait, and the probes are not counted', async () => {
+test('a client over the rate limit is told to wait, and probes are exempt', async () => {
   const { call } = await open({ http: { requestsPerSecond: 5 } });
   const answers = await Promise.all(Array.from({ length: 30 }, () => call(tasks)));
   const refused = answers.filter(({ status }) => status === 429);
@@ -153,7 +153,7 @@ test('who asks too often is told to wait, and the probes are not counted', async
   expect(probes.every(({ status }) => status === 200)).toBe(true);
 });
 
-test('a request has the id that its caller gave it, if that is a sane one', async () => {
+test("a request keeps its caller's id if that is valid", async () => {
   const { call } = await site();
   const idOf = async (given?: string): Promise<string | null> =>
     (await call(tasks, given === undefined ? {} : { headers: { 'X-Request-Id': given } })).headers.get(
@@ -167,7 +167,7 @@ test('a request has the id that its caller gave it, if that is a sane one', asyn
   }
 });
 
-test('a port in use, an address that is not ours and a bad option are clear errors', async () => {
+test('a port in use, a non-local address and a bad option give clear errors', async () => {
   const { http, another } = await site();
   await expect(another({ port: http.port })).rejects.toMatchObject({
     code: 'CONFLICT',
@@ -182,7 +182,7 @@ test('a port in use, an address that is not ours and a bad option are clear erro
   await expect(another({ port: 70_000 })).rejects.toMatchObject({ fields: [{ field: 'port' }] });
 });
 
-test('the id travels to the leader with what is asked of it', async () => {
+test('the request id is forwarded to the leader', async () => {
   const { call, fleet, servers } = await site();
   const nc = await connect({ servers });
   const heard = nc.subscribe(`conclave.${fleet}.api.submit`, { max: 1 });
@@ -215,7 +215,7 @@ test('every code has a status, a title and a type of its own', () => {
   ).toEqual([503, 503, 503, 503, 503]);
 });
 
-test('what should not happen is not told, but logged', () => {
+test('an internal error is logged but not revealed', () => {
   const { status, detail, code } = documentOf(new TypeError('secret of the inside'), 'id');
   expect({ status, code }).toEqual({ status: 500, code: 'INTERNAL' });
   expect(detail).not.toContain('secret');

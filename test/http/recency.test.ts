@@ -44,7 +44,7 @@ test('a consistent read sees what any other server has committed before', async 
   }
 });
 
-test('a sequence that the ledger does not have is waited for, then refused with Retry-After', async () => {
+test('a read at an unwritten sequence waits, then is refused with Retry-After', async () => {
   const { call } = await open({ agents: [{ id: 'ada' }] });
   const answer = await call(tasks, { headers: { 'Min-Sequence': '1000000' } });
   expect(answer).toMatchObject(problemLike(503, 'BEHIND'));
@@ -54,7 +54,7 @@ test('a sequence that the ledger does not have is waited for, then refused with 
   expect(bad.body['errors']).toMatchObject([{ field: 'Min-Sequence' }]);
 });
 
-test('while nobody leads, reads go on, writes and consistent reads are refused with Retry-After', async () => {
+test('without a leader, reads work, and writes and consistent reads are refused with Retry-After', async () => {
   const { call, agents } = await open({ agents: [{ id: 'ada' }] });
   await call(tasks, scan);
   await agents[0]?.leave();
@@ -69,7 +69,7 @@ test('while nobody leads, reads go on, writes and consistent reads are refused w
   }
 });
 
-test('without NATS, reads go on, writes are refused, and the server is not ready', async () => {
+test('without NATS, reads work, writes are refused, and the server is not ready', async () => {
   const nats = await startPrivateServer({ binary });
   const agent = await joinFleet({ servers: nats.url, id: 'ada', handleSignals: false, log: silentLog });
   const http = await startHttpServer({ servers: nats.url, port: 0, log: silentLog });
@@ -87,7 +87,7 @@ test('without NATS, reads go on, writes are refused, and the server is not ready
   }
 });
 
-test('a ledger that was exchanged is said to be broken, on every read', async () => {
+test('every read reports a replaced ledger as broken', async () => {
   const nats = await startPrivateServer({ binary });
   const join = (id: string) => joinFleet({ servers: nats.url, id, handleSignals: false, log: silentLog });
   const first = await join('ada');

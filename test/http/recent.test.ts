@@ -14,7 +14,7 @@ interface Told {
   };
 }
 
-test('who watches is told in words what happens from then on', async () => {
+test('a watcher receives descriptions of new events', async () => {
   const site = await open({ agents: [{ id: 'ada', tasks: { scan: () => 'clean' } }] });
   const socket = new WebSocket(`${site.http.url.replace('http', 'ws')}${root}/recent`);
   const heard: Told[] = [];

@@ -20,7 +20,7 @@ const statusFor = async (url: string, token: string): Promise<number> =>
 const listen = (url: string, headers: Record<string, string>): Listener =>
   new Listener(`${url.replace(/^http/, 'ws')}${root}/events?since=0`, { headers });
 
-test('tokens are replaced while the server runs: WebSockets end with theirs, others go on', async () => {
+test('replacing tokens at runtime closes only the WebSockets of revoked tokens', async () => {
   const { http, call } = await site({
     agents: [{ id: 'ada', tasks: { scan: () => 'clean' } }],
     http: { tokens: [lost.entry, kept.entry] },
@@ -47,7 +47,7 @@ test('tokens are replaced while the server runs: WebSockets end with theirs, oth
   await other.untilKind('task.completed');
 });
 
-test('fewer scopes count at once; wrong entries change nothing; with none left nobody gets in', async () => {
+test('reduced scopes apply at once, invalid entries are ignored, and an empty list admits nobody', async () => {
   const { http } = await site({ http: { tokens: [lost.entry] } });
   const wrong = [{ ...kept.entry, sha256: 'x' }];
   expect(() => {
@@ -64,7 +64,7 @@ test('fewer scopes count at once; wrong entries change nothing; with none left n
   }).toThrow('started without tokens');
 });
 
-test('`serve` reads its file of tokens again when it changes', async () => {
+test('`serve` reloads its token file when it changes', async () => {
   const { servers, fleet } = await site({ agents: [{ id: 'ada' }] });
   const folder = await mkdtemp(join(tmpdir(), 'conclave-tokens-'));
   const file = join(folder, 'tokens.json');

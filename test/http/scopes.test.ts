@@ -166,7 +166,7 @@ test('a token that may also read gets the whole task from a write', async () => 
 });
 
 test.each(['cancel', 'retry'])(
-  'without read, no filter of %s tells which text is in a task',
+  "without the read scope, no filter of %s reveals a task's text",
   async (change) => {
     const started = await startSite();
     await plant(started);

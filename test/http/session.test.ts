@@ -26,7 +26,7 @@ function cookieOf({ headers }: Called): string {
   return headers.get('Set-Cookie')?.split(';')[0] ?? '';
 }
 
-test('a token that was given once stands in a cookie from then on, with its name and scopes', async () => {
+test('logging in with a token sets a cookie with its name and scopes', async () => {
   const site = await guarded();
   expect(await site.call(session)).toMatchObject({
     status: 200,
@@ -47,7 +47,7 @@ test('a token that was given once stands in a cookie from then on, with its name
   expect(elect).toMatchObject(problemLike(403, 'FORBIDDEN'));
 });
 
-test('no script can read the cookie, no other site sends it, and it does not hold the token as it is', async () => {
+test('the cookie is HttpOnly and SameSite, and does not contain the plain token', async () => {
   const site = await guarded();
   const cookie = (await logIn(site)).headers.get('Set-Cookie') ?? '';
   expect(cookie.split('; ').slice(1)).toEqual(['HttpOnly', 'SameSite=Strict']);
@@ -58,7 +58,7 @@ test('no script can read the cookie, no other site sends it, and it does not hol
   expect(kept.headers.get('Set-Cookie')).toContain(`; Max-Age=${SESSION_MS / 1_000};`);
 });
 
-test('behind TLS the cookie goes nowhere without it', async () => {
+test('the cookie is Secure behind TLS', async () => {
   const publicUrl = 'https://ops.example.org/conclave';
   const site = await open({ http: { tokens, publicUrl } });
   const answer = await logIn(site, { token: grace.token }, { Origin: 'https://ops.example.org' });
@@ -75,7 +75,7 @@ test('a wrong token logs nobody in, and guesses are counted', async () => {
   expect(guesses.every(({ headers }) => headers.get('Set-Cookie') === null)).toBe(true);
 });
 
-test('a foreign page, one without an origin, and one of a sibling domain cannot use the cookie', async () => {
+test('a foreign, missing or sibling-domain origin cannot use the cookie', async () => {
   const friend = 'https://ops.example.org';
   const site = await open({ agents: [{ id: 'ada' }], http: { tokens, origins: [friend] } });
   const Cookie = cookieOf(await logIn(site));
@@ -119,7 +119,7 @@ test('a WebSocket opens with the cookie, and ends with the session', async () =>
   while (!(await outlives(sessionMs))) sessionMs *= 2;
 });
 
-test('another server with the same tokens takes the cookie; one without that token does not', async () => {
+test('another server accepts the cookie only if it has the same token', async () => {
   const site = await guarded();
   const Cookie = cookieOf(await logIn(site));
   const host = new URL(site.http.url).host;
@@ -135,7 +135,7 @@ test('another server with the same tokens takes the cookie; one without that tok
   expect(await statusAt(await site.another({ tokens: [successor.entry] }))).toBe(401);
 });
 
-test('logging out takes the cookie away', async () => {
+test('logging out clears the cookie', async () => {
   const site = await guarded();
   const Cookie = cookieOf(await logIn(site));
   const answer = await site.call(session, { method: 'DELETE', headers: { Cookie } });
@@ -152,7 +152,7 @@ test('without tokens everybody may do everything, and nobody is logged in', asyn
   expect(answer.headers.get('Set-Cookie')).toBeNull();
 });
 
-test('a sealed token opens until its end, unchanged, with its own line of the file alone', () => {
+test('a sealed token opens only before expiry, unmodified, and with its own entry in the token file', () => {
   const endsAt = 1_000;
   const sealed = seal(grace.token, { entry: grace.entry, endsAt });
   expect(unseal(sealed, { tokens, now: 999 })).toEqual({ identity: grace.entry, endsAt });
@@ -162,7 +162,7 @@ test('a sealed token opens until its end, unchanged, with its own line of the fi
     expect(unseal(wrong, { tokens, now: 0 }), wrong).toBeNull();
 });
 
-test('who reads the file of tokens cannot make a session from it', () => {
+test('the token file is not enough to forge a session', () => {
   const guess = makeToken('grace', ['admin']);
   for (const token of [grace.entry.sha256, guess.token, ''])
     expect(unseal(seal(token, { entry: grace.entry, endsAt: 9 }), { tokens, now: 0 })).toBeNull();

@@ -53,7 +53,7 @@ test('every task that was stored under load is answered', async () => {
   expect((await site.agents[0]?.fleet.tasks())?.total).toBe(answered);
 });
 
-test('requests that outlast the grace period are answered as things stand', async () => {
+test('requests that outlast the grace period get the current state', async () => {
   const vote = (): Promise<never> => new Promise(() => undefined);
   const site = await open({ agents: [{ id: 'a', vote }] });
   const waiting = proposeAndWait(site);

@@ -17,7 +17,7 @@ async function greetingOf(servers: string): Promise<{ readonly version: string }
 
 const status = `${root}/status`;
 
-test('an empty fleet is unhealthy, with a normal answer', async () => {
+test('an empty fleet is reported as unhealthy in a normal response', async () => {
   const { call, fleet } = await open();
   expect(await call(status)).toMatchObject({
     status: 200,
@@ -35,7 +35,7 @@ test('an empty fleet is unhealthy, with a normal answer', async () => {
   });
 });
 
-test('with agents it is healthy, and says who leads', async () => {
+test('a fleet with agents is healthy and names its leader', async () => {
   const { call } = await open({ agents: [{ id: 'ada', priority: 2 }, { id: 'bob' }, { id: 'cy' }] });
   expect(await call(status)).toMatchObject({
     status: 200,
@@ -43,7 +43,7 @@ test('with agents it is healthy, and says who leads', async () => {
   });
 });
 
-test('what an acknowledgement means is said as far as it is known, and by whom', async () => {
+test('reports the known durability of acknowledgements and the source of that knowledge', async () => {
   const { call, another, servers } = await open({ agents: [{ id: 'ada' }] });
   const { version } = await greetingOf(servers);
   const seen = { version, replicas: 1, storage: 'file' };
@@ -84,7 +84,7 @@ test('tasks are counted by status and by type', async () => {
   });
 });
 
-test('health is worse while a task waits that nobody could take, and bad while nobody is well', async () => {
+test('health degrades while a task has no capable agent, and is bad while no agent is healthy', async () => {
   const { call, agents } = await open({ agents: [{ id: 'ada', tasks: { echo: () => 1 } }] });
   const json = { task_type: 'echo', required_capabilities: ['malware_analysis'] };
   const { body } = await call(`${root}/tasks`, { json });
@@ -100,7 +100,7 @@ test('health is worse while a task waits that nobody could take, and bad while n
   );
 });
 
-test('agents can be listed, filtered and looked at', async () => {
+test('agents can be listed, filtered and read', async () => {
   const { call } = await open({
     agents: [
       { id: 'ada', priority: 2, capabilities: ['deep'], labels: { zoneName: 'eu-1' } },
@@ -124,7 +124,7 @@ test('agents can be listed, filtered and looked at', async () => {
   expect(await call(`${root}/agents/nobody`)).toMatchObject(problemLike(404, 'NOT_FOUND'));
 });
 
-test('an agent can be taken out of work, and in again', async () => {
+test('an agent can be drained and resumed', async () => {
   const { call } = await open({ agents: [{ id: 'ada', priority: 2 }, { id: 'bob' }] });
   expect(await call(`${root}/agents/bob/drain`, { method: 'POST' })).toMatchObject({
     status: 200,
@@ -139,7 +139,7 @@ test('an agent can be taken out of work, and in again', async () => {
   );
 });
 
-test('a server that was there before its fleet follows it', async () => {
+test('a server started before its fleet follows it', async () => {
   const { call, fleet, servers } = await open();
   const agent = await joinFleet({ servers, fleet, id: 'ada', handleSignals: false, log: silentLog });
   await vi.waitFor(
@@ -150,7 +150,7 @@ test('a server that was there before its fleet follows it', async () => {
   await agent.leave();
 });
 
-test('the probes: the process lives, and the server is ready', async () => {
+test('the liveness and readiness probes pass', async () => {
   const { call } = await open({ agents: [{ id: 'ada' }] });
   expect(await call('/healthz')).toMatchObject({ status: 200, body: { status: 'ok' } });
   expect(await call('/readyz')).toMatchObject({ status: 200, body: { ready: true, reasons: [] } });

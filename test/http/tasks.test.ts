@@ -34,7 +34,7 @@ function until(of: Site, id: string, status: string): Promise<Called> {
   );
 }
 
-test('a task is created: 201, the task as it was given, and its address', async () => {
+test('creating a task returns 201 with the task and its location', async () => {
   const here = await site();
   const given = {
     task_type: 'scan',
@@ -73,7 +73,7 @@ test('a task with nothing but its type is created with the defaults', async () =
   });
 });
 
-test('an invalid task is refused with every bad field, by its own name, and nothing is stored', async () => {
+test('an invalid task is refused with every bad field under its HTTP name, and nothing is stored', async () => {
   const here = await site();
   const bad = {
     priority: 99,
@@ -118,7 +118,7 @@ test('the list of a fleet without tasks is empty', async () => {
   });
 });
 
-test('the list shows the tasks there are, with statistics', async () => {
+test('lists tasks with statistics', async () => {
   const here = await site();
   await submitted(here, { task_type: 'scan' });
   await submitted(here, { task_type: 'probe' });
@@ -155,7 +155,7 @@ test('the list can be filtered by status, agent and text', async () => {
   });
 });
 
-test('the list comes in pages, by skip and limit and by cursor, oldest or newest first', async () => {
+test('the list is paginated by skip and limit or by cursor, in either order', async () => {
   const here = await site();
   const many = { tasks: Array.from({ length: 7 }, () => ({ task_type: 'scan' })) };
   const ids = (await here.call(tasks, { json: many })).body['task_ids'] as string[];
@@ -177,7 +177,7 @@ test('the list comes in pages, by skip and limit and by cursor, oldest or newest
   }
 });
 
-test('one task can be looked at, with its result and its attempts', async () => {
+test('returns a task with its result and attempts', async () => {
   const here = await site();
   const id = await submitted(here, { task_type: 'echo', payload: { aB: 1 } });
   const { body } = await until(here, id, 'completed');
@@ -189,7 +189,7 @@ test('one task can be looked at, with its result and its attempts', async () => 
   });
 });
 
-test('a running task shows the progress that its handler told, until it has ended', async () => {
+test("a task shows its handler's progress until it ends", async () => {
   let end: () => void = () => undefined;
   const work: Handler = (_, { progress }) => {
     progress(0.4, '2 of 5 hosts');
@@ -204,7 +204,7 @@ test('a running task shows the progress that its handler told, until it has ende
   expect((await until(here, id, 'completed')).body['progress']).toBeNull();
 });
 
-test('a waiting task is explained: what it waits for, and what keeps each agent from taking it', async () => {
+test('explains what a task waits for, and why each agent cannot take it', async () => {
   const here = await open({
     agents: [
       { ...ada, tasks: { scan: () => 1 } },
@@ -235,7 +235,7 @@ test('an unknown task is not found', async () => {
   expect(await call(`${tasks}/nothing`)).toMatchObject(problemLike(404, 'NOT_FOUND'));
 });
 
-test('a waiting task is cancelled at once, and an ended one not again', async () => {
+test('a waiting task is cancelled at once, and an ended task cannot be cancelled', async () => {
   const here = await site();
   const id = await submitted(here, { task_type: 'scan' });
   expect(await here.call(`${tasks}/${id}`, { method: 'DELETE' })).toMatchObject({
@@ -247,7 +247,7 @@ test('a waiting task is cancelled at once, and an ended one not again', async ()
   );
 });
 
-test('a running task is being cancelled, and then is', async () => {
+test('a running task becomes cancelling, then cancelled', async () => {
   const here = await site();
   const id = await submitted(here, { task_type: 'wait' });
   await until(here, id, 'running');
@@ -294,7 +294,7 @@ test('a task may need the approval of the fleet', async () => {
   expect(Number(deadlineAt) - Number(openedAt)).toBeLessThanOrEqual(5_000);
 });
 
-test('many tasks are submitted at once, all or none', async () => {
+test('a batch of tasks is submitted atomically', async () => {
   const here = await site();
   const good = await here.call(tasks, { json: { tasks: [{ task_type: 'scan' }, { task_type: 'probe' }] } });
   expect(good).toMatchObject({ status: 201, body: { task_ids: [expect.any(String), expect.any(String)] } });
@@ -309,7 +309,7 @@ test('many tasks are submitted at once, all or none', async () => {
   expect(await here.call(tasks, { json: tooMany })).toMatchObject(problemLike(413, 'TOO_LARGE'));
 });
 
-test('the same key gives the same task, one or many, and another body is refused', async () => {
+test('the same key returns the same task or batch, and a different body is refused', async () => {
   const here = await site();
   const headers = { 'Idempotency-Key': 'nightly 7' };
   const first = await here.call(tasks, { json: { task_type: 'scan' }, headers });
@@ -333,7 +333,7 @@ test('the same key gives the same task, one or many, and another body is refused
   expect(long.body['errors']).toMatchObject([{ field: 'Idempotency-Key' }]);
 });
 
-test('a key is the same on every server of the fleet', async () => {
+test('a key works across all servers of the fleet', async () => {
   const here = await site();
   const there = await here.another();
   const how = { json: { task_type: 'scan', payload: { a: 1 } }, headers: { 'Idempotency-Key': 'k' } };
@@ -342,7 +342,7 @@ test('a key is the same on every server of the fleet', async () => {
   expect(second.body['task_id']).toBe(first.body['task_id']);
 });
 
-test('a task goes to each agent with its options and trace, and a foreign option names ours', async () => {
+test('a task for each agent keeps its options and trace, and an unknown option gets a suggestion', async () => {
   const of = await site();
   const post = async (body: object, headers = {}) => {
     const init = { method: 'POST', headers: { 'content-type': 'application/json', ...headers } };

@@ -6,7 +6,7 @@ import { root, withSites } from './site.ts';
 const open = withSites();
 const agents = [{ id: 'ada', capabilities: ['gpu'], tasks: { send_mail: () => 'sent' } }];
 
-test('over HTTP', async () => {
+test('unknown names are reported over HTTP', async () => {
   const { call } = await open({ agents });
   const warningsOf = async (path: string, options = {}): Promise<unknown> => {
     const { status, body } = await call(`${root}/${path}`, options);
@@ -26,7 +26,7 @@ test('over HTTP', async () => {
   expect(await warningsOf('tasks?type=send_mail&capability=gpu')).toBeUndefined();
 });
 
-test('in the command, on standard error', async () => {
+test('the command reports unknown names on standard error', async () => {
   const { servers, fleet } = await open({ agents });
   const at = ['--servers', servers, '--fleet', fleet];
   expect(await conclave(['pause', 'type:send_mial', ...at])).toEqual({

@@ -58,7 +58,7 @@ test('an agent is alive from its start, and ready once it has joined', async () 
   expect(await waiting.probe('/elsewhere')).toMatchObject({ status: 404 });
 });
 
-test('an agent is not ready while NATS is gone, and is again when it is back', async () => {
+test('an agent is not ready during a NATS outage, and is ready afterwards', async () => {
   count += 1;
   const { probe, until } = await start('only');
   await until(200);
@@ -85,7 +85,7 @@ test('an agent is not ready while it leaves', async () => {
   expect(await agent.ended).toMatchObject({ exitCode: 0 });
 });
 
-test('an agent that was replaced while it slept is not ready any more: its process ends', async () => {
+test('an agent that was replaced while frozen stops being ready and exits', async () => {
   count += 1;
   const leader = await start('leader');
   await leader.until(200);
@@ -109,7 +109,7 @@ test.each(['0', '70000', 'x', 'a b:80', ':8201'])('--health %s is refused', asyn
   expect(stderr).toMatch(/^conclave: health must be a port/);
 });
 
-test('a port that is taken is said, and nothing is joined', async () => {
+test('a port in use is reported, and the agent does not join', async () => {
   const port = new URL(server().url).port;
   const words = ['agent', '--id', 'a', '--run', 'x=true', '--health', port, '--servers', server().url];
   const { exitCode, stderr } = await conclave(words);

@@ -37,7 +37,7 @@ const services = Object.entries(file.services);
 const ours = services.filter(([, { image }]) => image === 'conclave');
 const servers = services.filter(([, { image }]) => image.startsWith('nats:'));
 
-test('the file is one that compose takes', () => {
+test('the file is a valid Compose file', () => {
   const ajv = new Ajv({ strict: false, allErrors: true, validateFormats: false });
   // The schema names itself and its draft in the way of an older draft, and durations are not those of ISO 8601.
   ajv.removeKeyword('id');
@@ -54,7 +54,7 @@ test('one service builds our image, and none pulls it from a registry', () => {
   expect(policies).toEqual([[true, 'build'], ...ours.slice(1).map(() => [false, 'never'])]);
 });
 
-test('every file and volume that a service mounts is there', () => {
+test('every mounted file and volume exists', () => {
   const sources = services.flatMap(([, { volumes = [] }]) => volumes.map((each) => each.split(':')[0] ?? ''));
   const missing = sources.filter((source) =>
     source.startsWith('.') ? !existsSync(join(root, 'infra', source)) : !(source in file.volumes),
@@ -64,7 +64,7 @@ test('every file and volume that a service mounts is there', () => {
   expect(secrets.filter((name) => !(name in file.secrets))).toEqual([]);
 });
 
-test.each(ours)('the command understands what %s tells it', async (_, service) => {
+test.each(ours)('the command accepts the arguments of %s', async (_, service) => {
   const { command = '', environment = {}, volumes = [], secrets = [] } = service;
   const mounts = volumes.map((each): [string, string] => {
     const [source = '', target = ''] = each.split(':');
@@ -86,7 +86,7 @@ test.each(servers)('nats-server accepts the configuration of %s', async (name, s
   expect(await checkConfiguration(here, environment)).toMatch(/configuration file .* is valid/);
 });
 
-test('an agent has more time to leave than it takes', () => {
+test("an agent's stop timeout exceeds the time that it needs to leave", () => {
   const patience = ours.map(([, { stop_grace_period: time }]) => Number(/^(\d+)s$/.exec(time ?? '')?.[1]));
   expect(Math.min(...patience)).toBeGreaterThanOrEqual(20);
 });
@@ -95,7 +95,7 @@ describe('the Dockerfile', () => {
   const text = textOf('infra/Dockerfile');
   const stages = text.split(/^FROM /m).slice(1);
 
-  test('has no fault that a linter knows', () => {
+  test('passes the linter', () => {
     expect(lint(text)).toEqual([]);
   });
 

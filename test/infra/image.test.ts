@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { root, textOf } from '../support/docs.ts';
 
-test('what the Dockerfile copies is enough to build all that goes into the image', async () => {
+test('the files that the Dockerfile copies are enough to build the image', async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'conclave-image-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const [, build = '', image = ''] = textOf('infra/Dockerfile')

@@ -44,7 +44,7 @@ const secrets: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'http-tokens': {},
 };
 
-test.each(named)('%s is as Kubernetes has it, and in our namespace', (_, manifest) => {
+test.each(named)('%s is a valid Kubernetes resource in our namespace', (_, manifest) => {
   const model = models.find(
     ({ apiVersion, kind }) => apiVersion === manifest.apiVersion && kind === manifest.kind,
   );
@@ -62,7 +62,7 @@ const pods = workloads.map((manifest) => {
   return { name: manifest.metadata.name, spec, container };
 });
 
-test('a selector finds its pods, and a service and a budget theirs', () => {
+test('workload, service and disruption budget selectors match their pods', () => {
   const labels = pods.map(({ spec }) => JSON.stringify(spec.template.metadata?.labels));
   const selectors = [
     ...pods.map(({ spec }) => spec.selector.matchLabels),
@@ -75,7 +75,7 @@ test('a selector finds its pods, and a service and a budget theirs', () => {
   expect(selectors.filter((selector) => !labels.includes(selector))).toEqual([]);
 });
 
-test.each(pods)('the probes of $name go to ports that it has', ({ container }) => {
+test.each(pods)('the probes of $name use declared ports', ({ container }) => {
   const ports = (container.ports ?? []).map(({ name }) => name);
   for (const probe of [container.readinessProbe, container.livenessProbe]) {
     expect(ports).toContain(probe?.httpGet?.port);
@@ -83,7 +83,7 @@ test.each(pods)('the probes of $name go to ports that it has', ({ container }) =
 });
 
 test.each(pods.filter(({ container }) => container.image === 'conclave'))(
-  'the command understands what $name tells it',
+  'the command accepts the arguments of $name',
   async ({ container }) => {
     const env = environmentOf(container, { 'metadata.name': 'agent-0' });
     const words = (container.args ?? []).map((word) => expanded(word, env));
@@ -108,20 +108,20 @@ test.each(pods.filter(({ container }) => container.image === 'conclave'))(
   },
 );
 
-describe('an agent that is to end', () => {
+describe('a terminating agent', () => {
   const agent = pods.find(({ name }) => name === 'agent');
   const [shell, option, script = ''] = agent?.container.lifecycle?.preStop?.exec?.command ?? [];
   const env = agent === undefined ? {} : environmentOf(agent.container, { 'metadata.name': 'agent-0' });
   // What no kubelet expands there, the shell does.
   const [name, ...words] = script.replaceAll('"$POD_NAME"', env['POD_NAME'] ?? '').split(' ');
 
-  test('is drained first, by a command that is understood and gives up in time', async () => {
+  test('is drained first, by a valid command with a short enough timeout', async () => {
     expect([shell, option, name, ...words.slice(0, 2)]).toEqual(['sh', '-c', 'conclave', 'drain', 'agent-0']);
     const ended = await runWithoutNats({ words, env, files: {} });
     expect(ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('no NATS server answers') });
   });
 
-  test('has more time than draining and leaving take', () => {
+  test('has enough time to drain and leave', () => {
     const drainMs = Number(words[words.indexOf('--timeout') + 1]);
     const neededMs = drainMs + defaultSettings.leaveGraceMs;
     expect(drainMs).toBeGreaterThan(0);
@@ -131,7 +131,7 @@ describe('an agent that is to end', () => {
   });
 });
 
-test('NATS is configured by infra/nats, and accepts it', async () => {
+test('nats-server accepts the configuration from infra/nats', async () => {
   const data = dataOf('nats');
   expect(data['server.conf']).toBe(textOf('infra/nats/server.conf'));
   expect(data['cluster.conf']).toBe(textOf('infra/nats/three-nodes/cluster.conf'));

@@ -49,10 +49,13 @@ describe('a configuration', () => {
     expect(await checkConfiguration(file, example)).toMatch(/configuration file .* is valid/);
   });
 
-  test.each(files.filter((file) => !file.endsWith('/leaf.conf')))('%s names what it lacks', async (file) => {
-    const { NATS_STORE_DIR: _, ...without } = example;
-    expect(await checkConfiguration(file, without)).toMatch(/NATS_STORE_DIR/);
-  });
+  test.each(files.filter((file) => !file.endsWith('/leaf.conf')))(
+    '%s names a missing value',
+    async (file) => {
+      const { NATS_STORE_DIR: _, ...without } = example;
+      expect(await checkConfiguration(file, without)).toMatch(/NATS_STORE_DIR/);
+    },
+  );
 });
 
 test.each([
@@ -74,7 +77,7 @@ test.each([
   },
 );
 
-test('the user `system` sees the servers, and whoever belongs to a fleet does not', async () => {
+test('the user `system` can see the servers, and fleet users cannot', async () => {
   running = await startOneNode();
   const [server] = running.servers;
   const ask = async (user: string, pass: string): Promise<unknown> => {
@@ -110,7 +113,7 @@ describe('a fleet', () => {
     expect(results).toEqual(Array.from({ length: 20 }, (_, i) => i));
   });
 
-  test('on three servers goes on when the one that leads its ledger is killed', async () => {
+  test("on three servers survives a kill of the ledger stream's leader", async () => {
     running = await startThreeNodes();
     const where = { servers: running.urls(), fleet: 'three', log: silent };
     for (const id of ['first', 'second']) await joined(where, id, { replicas: 3 });

@@ -81,7 +81,7 @@ describe.skipIf(!hasOpenssl())('a server (skipped where there is no openssl to m
       return nc;
     }
 
-    test('each role does what it is for', async () => {
+    test('each role can do its job', async () => {
       const observer = await connectAs('vic');
       const seen = observer.subscribe(`conclave.${fleet}.event.task.completed`, { max: 1 });
       await observer.flush();
@@ -119,7 +119,7 @@ describe.skipIf(!hasOpenssl())('a server (skipped where there is no openssl to m
       vic: [`conclave.${fleet}.api.submit`, 'anything'],
     };
 
-    test.each(Object.keys(users))('%s is kept from what is for others', async (name) => {
+    test.each(Object.keys(users))('%s is denied the operations of other roles', async (name) => {
       const nc = await connectAs(name);
       const expected = [...(forbidden[name] ?? [])].sort();
       const refused = refusalsOf(nc, expected.length + 1);
@@ -130,7 +130,7 @@ describe.skipIf(!hasOpenssl())('a server (skipped where there is no openssl to m
       );
     });
 
-    test('nobody comes in without a key, or with one that the server does not know', async () => {
+    test('a missing or unknown key is refused', async () => {
       const { tls } = server.login('shop');
       const stranger =
         file === 'credentials.conf'
@@ -142,7 +142,7 @@ describe.skipIf(!hasOpenssl())('a server (skipped where there is no openssl to m
         ).rejects.toMatchObject({ code: 'FORBIDDEN' });
     });
 
-    test('nobody is spoken to whose certificate, or whose authority, is not the right one', async () => {
+    test('a wrong certificate or certificate authority is refused', async () => {
       const { tls, ...login } = server.login('shop');
       const { strangerCa, ca, expired } = server.certificates;
       const { cert: certFile, key: keyFile } = expired.client;
@@ -156,7 +156,7 @@ describe.skipIf(!hasOpenssl())('a server (skipped where there is no openssl to m
         });
     });
 
-    test('the command comes in by options, by variables, by a file, and by a context of the nats command', async () => {
+    test('the command logs in with options, variables, a file or a nats context', async () => {
       await enter('ada', {});
       const words = ['status', '--json'];
       const keys = keysOf(server, 'olga');
@@ -193,7 +193,7 @@ describe.skipIf(!hasOpenssl())('a server (skipped where there is no openssl to m
     });
   });
 
-  test('the same lines make one of three servers', async () => {
+  test('the same configuration works for a member of a three-server cluster', async () => {
     const made = makeCertificates();
     const folder = mkdtempSync(join(tmpdir(), 'conclave-trio-'));
     cpSync(join(root, 'infra/nats'), folder, { recursive: true });
@@ -219,7 +219,7 @@ describe('the scripts', () => {
   ): Promise<{ exitCode?: number; stdout: string; stderr: string }> =>
     execa(join(scripts, name), words, { reject: false });
 
-  test('nkeys.mjs keeps a seed that is there, shows it to nobody else, and prints none', async () => {
+  test('nkeys.mjs keeps an existing seed, keeps it private, and never prints it', async () => {
     expect(await run('nkeys.mjs', [keys, 'ada'])).toMatchObject({ exitCode: 0, stdout: '', stderr: '' });
     const seed = readFileSync(join(keys, 'ada.nk'), 'utf8');
     expect(statSync(join(keys, 'ada.nk')).mode & 0o777).toBe(0o600);

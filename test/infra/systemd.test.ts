@@ -24,7 +24,7 @@ const hasSystemd = await execa('systemd-analyze', ['--version'], { reject: false
 );
 
 // Where there is no systemd there is nobody to ask.
-test.skipIf(!hasSystemd).each(units)('systemd has nothing to say against %s', async (name) => {
+test.skipIf(!hasSystemd).each(units)('systemd verifies %s without warnings', async (name) => {
   const text = textOf(`infra/systemd/${name}`).replaceAll('/usr/local/bin', folder);
   for (const program of ['conclave', 'nats-server']) {
     writeFileSync(join(folder, program), '#!/bin/sh\n');
@@ -40,7 +40,7 @@ test.skipIf(!hasSystemd).each(units)('systemd has nothing to say against %s', as
 });
 
 test.each(units.filter((name) => name.startsWith('conclave')))(
-  'the command understands what %s tells it',
+  'the command accepts the arguments of %s',
   async (name) => {
     const env = environmentIn('infra/systemd/fleet.env.example');
     const [program, ...words] = wordsOf(valueIn(name, 'ExecStart'), env);
@@ -55,7 +55,7 @@ test.each(units.filter((name) => name.startsWith('conclave')))(
   },
 );
 
-test('an agent that leaves has more time than its tasks and its goodbye', () => {
+test("the stop timeout covers an agent's grace period and its leave request", () => {
   const patienceMs = Number(valueIn('conclave-agent@.service', 'TimeoutStopSec')) * 1_000;
   expect(patienceMs).toBeGreaterThan(2 * defaultSettings.leaveGraceMs);
 });

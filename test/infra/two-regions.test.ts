@@ -120,7 +120,7 @@ function aliveSeenBy(client: Fleet): Promise<string[]> {
   return client.agents({ state: 'alive' }).then((found) => found.map(({ id }) => id));
 }
 
-test('the ledger stands where it is placed, also when an agent of the other region creates it', async () => {
+test('the ledger is created in its configured region, even by an agent of the other region', async () => {
   const { fleet, join, east } = await scene();
   await join('east_1', 'east', 1);
   expect(await echoed(east)).toEqual({ echo: 7, by: 'east_1' });
@@ -133,7 +133,7 @@ test('the ledger stands where it is placed, also when an agent of the other regi
   expect(streams.flat()).toEqual(['west-a', 'west-b', 'west-c']);
 });
 
-test('a cut link leaves the region of the ledger at work and tells the other that nobody leads', async () => {
+test("after a link cut, the ledger's region keeps working and the other reports no leader", async () => {
   const { fleet, join, west, east, hasty } = await scene();
   await join('west_1', 'west', 9);
   for (const id of ['west_2', 'west_3']) await join(id, 'west', 1);
@@ -163,7 +163,7 @@ test('a cut link leaves the region of the ledger at work and tells the other tha
 });
 
 test.each(['cut', 'stall'] as const)(
-  'a leader in the other region leads no more after a %s, and the region of the ledger elects',
+  "a leader in the other region steps down after a %s, and the ledger's region elects another",
   async (how) => {
     const { fleet, join, west } = await scene();
     const first = await join('east_1', 'east', 9);

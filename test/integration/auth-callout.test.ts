@@ -75,14 +75,14 @@ async function expectWork(payload: string): Promise<void> {
   expect(await (await client.submit({ type: 'echo', payload })).result()).toBe(payload);
 }
 
-test('a fleet works with what the service gives, and a wrong password is told as such', async () => {
+test('a fleet works with the permissions that the service grants, and a wrong password is reported', async () => {
   await expectWork('asked');
   const refusal = await refusalOf(join('dot', 'wrong'));
   expect(refusal).toMatchObject({ code: 'FORBIDDEN' });
   expect(callout.server.complaints.filter((line) => line.includes('Violation'))).toEqual([]);
 });
 
-test('while the service is down nobody comes in, and who is in goes on', async () => {
+test('while the service is down, new logins fail and existing connections work', async () => {
   await callout.down();
   try {
     await expectClosed();
@@ -105,12 +105,15 @@ const manners: readonly Exclude<Manner, 'right'>[] = [
   'expired',
 ];
 
-test.each(manners)('a service whose answer is %s lets nobody in, and who is in goes on', async (manner) => {
-  callout.behave(manner);
-  try {
-    await expectClosed();
-    await expectWork(manner);
-  } finally {
-    callout.behave('right');
-  }
-});
+test.each(manners)(
+  "when the service's answer is %s, new logins fail and existing connections work",
+  async (manner) => {
+    callout.behave(manner);
+    try {
+      await expectClosed();
+      await expectWork(manner);
+    } finally {
+      callout.behave('right');
+    }
+  },
+);

@@ -47,7 +47,7 @@ async function follow(heading: string, servers: string, cwd: string): Promise<vo
   }
 }
 
-test('a fleet goes on from a backup, with its tasks, on a new server', async () => {
+test('a fleet restored from a backup continues its tasks on a new server', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-backup-'));
   onTestFinished(() => {
     rmSync(folder, { recursive: true });

@@ -59,7 +59,7 @@ async function work(fleet: Fleet, ledger: LedgerGauge): Promise<readonly Sample[
   return samples;
 }
 
-test('30,000 tasks leave no more than what may be kept, in the state and in the ledger', async () => {
+test('the state and the ledger stay within retention limits after 30,000 tasks', async () => {
   const address = { servers: server().url, fleet: 'bounded' };
   for (const id of ['a', 'b']) {
     const own = { id, slots: 200, handleSignals: false, settings };

@@ -49,9 +49,9 @@ describe('the stream', () => {
     ],
     ['another retention', { retention: 'workqueue' }, 'retention is "workqueue" and must be "limits"'],
     ['other subjects', { subjects: ['elsewhere.%'] }, 'subjects is ["elsewhere.'],
-    ['another way to discard', { discard: 'old' }, 'discard is "old" and must be "new"'],
+    ['a different discard policy', { discard: 'old' }, 'discard is "old" and must be "new"'],
     ['too few bytes', { max_bytes: 1_048_576 }, 'max_bytes is 1048576 and must be a limit of at least'],
-  ])('of that name has %s', async (_, change, wrong) => {
+  ])('already exists with %s', async (_, change, wrong) => {
     const fleet = newFleet();
     const changed = JSON.parse(JSON.stringify(change).replace('%', fleet)) as Partial<StreamConfig>;
     await jsm.streams.add({ ...(await configFor(fleet)), ...changed });
@@ -63,7 +63,7 @@ describe('the stream', () => {
     await expectAnswer({ words: ['verify', ...at], says, exitCode: 1 });
   });
 
-  test('of that name is somebody else’s', async () => {
+  test('already exists and belongs to another application', async () => {
     const fleet = newFleet();
     const config = await configFor(fleet);
     await jsm.streams.add(config);
@@ -76,7 +76,7 @@ describe('the stream', () => {
     expect((await jsm.streams.info(config.name)).state.last_seq).toBe(1);
   });
 
-  test('cannot be made, since another one has its subject', async () => {
+  test('cannot be created because another stream has its subject', async () => {
     const fleet = newFleet();
     await jsm.streams.add({ name: `GREEDY_${fleet}`, subjects: [`_conclave.${fleet}.>`] });
     await expectAnswer({
@@ -86,7 +86,7 @@ describe('the stream', () => {
     });
   });
 
-  test('was shortened, and no snapshot covers what is gone', async () => {
+  test('was truncated, and no snapshot covers the missing entries', async () => {
     const fleet = newFleet();
     const agent = await joinFleet({ servers: server().url, fleet, id: 'ada', handleSignals: false });
     await agent.fleet.submit({ type: 'x' });
@@ -115,7 +115,7 @@ describe('the stream', () => {
   });
 });
 
-test('deleted while nobody ran: its snapshots tell, an agent that starts says what to do, and a new ledger is not begun', async () => {
+test('was deleted while no agent ran: a starting agent finds its snapshots, gives advice and creates no new ledger', async () => {
   const fleet = newFleet();
   const settings = [
     'snapshotEntries=5',
@@ -161,7 +161,7 @@ describe('while an agent runs, its stream', () => {
       /the ledger is empty or gone, and entry \d+ was in it: the stream was deleted/,
     ],
     [
-      'is deleted and made anew',
+      'is deleted and recreated',
       async (stream) => {
         const { config } = await jsm.streams.info(stream);
         await jsm.streams.delete(stream);
@@ -170,7 +170,7 @@ describe('while an agent runs, its stream', () => {
       /the ledger is empty or gone, and entry \d+ was in it: the stream was deleted, recreated/,
     ],
     [
-      'is put back to an older copy',
+      'is restored from an older copy',
       async (stream) => {
         const { config, state } = await jsm.streams.info(stream);
         const copies = [];
@@ -198,7 +198,7 @@ describe('while an agent runs, its stream', () => {
       /the stream was (recreated|deleted, recreated)/,
     ],
     [
-      'gets an entry of a stranger',
+      'gets a foreign entry',
       async (stream) => {
         const { config } = await jsm.streams.info(stream);
         await nc.jetstream().publish(config.subjects[0] ?? '', 'not an entry');
@@ -208,7 +208,7 @@ describe('while an agent runs, its stream', () => {
   ];
 
   test.each(fates)(
-    '%s: the agent says so, ends with exit code 1, and writes no more',
+    '%s: the agent reports it, stops writing and exits with code 1',
     async (_, change, words) => {
       const fleet = newFleet();
       const stream = `CONCLAVE_${fleet}`;

@@ -57,12 +57,12 @@ function newFleet(): string {
 }
 
 describe('the server', () => {
-  test('is not there', async () => {
+  test('is not running', async () => {
     const url = `nats://127.0.0.1:${await freePort()}`;
     await expectAnswer({ words: [...agentWords, '--servers', url], says: [url, 'conclave up'], exitCode: 3 });
   });
 
-  test('is none of NATS', async () => {
+  test('is not a NATS server', async () => {
     const { url } = closedAfter(await startStubServer('HTTP/1.1 400 Bad Request\r\n\r\n'));
     await expectAnswer({
       words: ['status', '--servers', url],
@@ -71,7 +71,7 @@ describe('the server', () => {
     });
   });
 
-  test('says nothing', async () => {
+  test('does not respond', async () => {
     const { url } = closedAfter(await startStubServer(''));
     await expectAnswer({ words: ['status', '--servers', url], says: [url, 'TIMEOUT'], exitCode: 3 });
   });
@@ -83,7 +83,7 @@ describe('the server', () => {
     await expectAnswer({ words: [...agentWords, '--servers', url], says, exitCode: 3 });
   });
 
-  test('has no TLS, and the address asks for it', async () => {
+  test('has no TLS although the address requires it', async () => {
     const plain = server().url.replace('nats:', 'tls:');
     await expectAnswer({ words: ['status', '--servers', plain], says: [plain, 'TLS'], exitCode: 3 });
   });
@@ -124,7 +124,7 @@ authorization { users: [{ user: few, password: few, permissions: {
     });
   });
 
-  test('takes too small messages', async () => {
+  test('has too small a max_payload', async () => {
     const { url } = closedAfter(
       await startRawServer('max_payload: 65536\njetstream { store_dir: "$FOLDER/js" }'),
     );
@@ -171,22 +171,22 @@ describe('a fleet', () => {
     [['vote', 'nope', 'approve', '--as', 'me'], 'nope'],
     [['drain', 'nope'], 'nope'],
     [['resume', 'nope'], 'nope'],
-  ])('does not know what `conclave %s` names', async (words, id) => {
+  ])('reports an unknown name in `conclave %s`', async (words, id) => {
     await expectAnswer({ words: [...words, ...at()], says: [/^conclave: (there is )?no /, id], exitCode: 1 });
   });
 
-  test('has no place for a second agent of the same id', async () => {
+  test('refuses a second agent with the same id', async () => {
     await expectAnswer({ words: [...agentWords, ...at()], says: ['ada', /held|holds/], exitCode: 1 });
   });
 
-  test('takes no task back that has ended, and retries none that has not failed', async () => {
+  test('refuses to cancel an ended task or to retry one that has not failed', async () => {
     const task = await fleet.submit({ type: 'x' });
     await task.result();
     await expectAnswer({ words: ['cancel', task.id, ...at()], says: [task.id, 'completed'], exitCode: 1 });
     await expectAnswer({ words: ['retry', task.id, ...at()], says: [task.id, 'completed'], exitCode: 1 });
   });
 
-  test('takes no ballot of somebody who is no voter, or too late', async () => {
+  test('refuses a late ballot or one from a non-voter', async () => {
     const { id } = await fleet.propose({ type: 'y', voters: ['eve'], timeoutMs: 600 });
     const says = (word: string): string[] => [id, word];
     await expectAnswer({
@@ -196,7 +196,7 @@ describe('a fleet', () => {
     });
   });
 
-  test('takes no payload that is too large', async () => {
+  test('refuses an oversized payload', async () => {
     const payload = file('large.json', JSON.stringify('x'.repeat(300_000)));
     await expectAnswer({
       words: ['submit', 'x', '--payload', `@${payload}`, ...at()],
@@ -205,7 +205,7 @@ describe('a fleet', () => {
     });
   });
 
-  test('takes nothing new when its ledger is full, and says what makes room', async () => {
+  test('refuses new work when its ledger is full, and says how to free space', async () => {
     const full = newFleet();
     const settings = { snapshotLookMs: 100, snapshotEntries: 1_000_000 };
     const filler = await joinFleet({
@@ -231,7 +231,7 @@ describe('a fleet', () => {
 });
 
 describe('this machine', () => {
-  test('has no nats-server where one was named, or one that cannot be run', async () => {
+  test('has a missing or non-executable nats-server at the configured path', async () => {
     const plain = file('nats-server', 'not a program');
     chmodSync(plain, 0o644);
     const other = file('other', '#!/bin/sh\necho something else\n');
@@ -246,7 +246,7 @@ describe('this machine', () => {
     }
   });
 
-  test('has the port in use that the server or the API wants', async () => {
+  test('already uses the port of the server or the API', async () => {
     const taken = createServer();
     const port = await new Promise<number>((resolve) => {
       taken.listen(0, '127.0.0.1', () => {
@@ -274,10 +274,14 @@ describe('this machine', () => {
 
   test.each([
     ['throws', "throw new Error('no database\\nat all');", ['can be loaded', 'no database at all']],
-    ['exports a handler that is none', 'export const tasks = { scan: 5 };', ['tasks.scan is not a function']],
+    [
+      'exports a handler that is not a function',
+      'export const tasks = { scan: 5 };',
+      ['tasks.scan is not a function'],
+    ],
     ['exports no tasks', 'export default 1;', ['must export `tasks`']],
-    ['imports what is not there', "import 'no-such-package';\nexport const tasks = {};", ['no-such-package']],
-    ['exports a name that is none', "export const tasks = { 'a b': () => 1 };", ['"a b" is not 1–63 of']],
+    ['imports a missing module', "import 'no-such-package';\nexport const tasks = {};", ['no-such-package']],
+    ['exports an invalid name', "export const tasks = { 'a b': () => 1 };", ['"a b" is not 1–63 of']],
   ])('has a module that %s', async (what, source, says) => {
     const module = file(`${what.replaceAll(' ', '-')}.mjs`, source);
     await expectAnswer({
@@ -287,7 +291,7 @@ describe('this machine', () => {
     });
   });
 
-  test('has a file of tokens that is not one', async () => {
+  test('has an invalid token file', async () => {
     for (const [name, text, says] of [
       ['empty.json', '', 'not valid JSON'],
       ['list.json', '[]', 'tokens'],

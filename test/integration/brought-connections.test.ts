@@ -44,7 +44,7 @@ afterEach(async () => {
   await Promise.all(proxies.splice(0).map((proxy) => proxy.stop()));
 });
 
-test('an agent and a client share a connection that was brought, and leave it as they found it', async () => {
+test("an agent and a client share a caller's connection, and leave it unchanged", async () => {
   const connection = await bring();
   const made = subscriptionsOn(connection);
   const options = echoing({ connection, servers: server().url });
@@ -61,7 +61,7 @@ test('an agent and a client share a connection that was brought, and leave it as
   );
 });
 
-test('every connection is opened by the caller, as one that does not reconnect where it must not, and closed', async () => {
+test('connections are opened through the caller, without reconnects where required, and all are closed', async () => {
   const opened: { nc: NatsConnection; needed: ConnectionOptions }[] = [];
   const agent = await joinFleet(
     echoing({
@@ -83,7 +83,7 @@ test('every connection is opened by the caller, as one that does not reconnect w
   await Promise.all(opened.map(({ nc }) => nc.closed()));
 });
 
-test('a link that breaks is brought back by its owner; the ledger gets a fresh connection, and the fleet goes on', async () => {
+test('after a link failure the owner reconnects, the ledger gets a new connection, and the fleet continues', async () => {
   const proxy = await startTcpProxy(server());
   proxies.push(proxy);
   const connection = await bring({ servers: proxy.url });
@@ -136,7 +136,7 @@ test('an agent whose connection is closed by its owner stops its work and ends w
   expect(agent.isLeader).toBe(false);
 });
 
-test('a connection alone will do for a client and for an agent that never leads, and for nobody else', async () => {
+test('a single connection is enough only for a client or a non-electable agent', async () => {
   const connection = await bring();
   const alone = echoing({ connection });
   await expect(joinFleet(alone)).rejects.toMatchObject({ code: 'INVALID', fields: [{ field: 'connect' }] });

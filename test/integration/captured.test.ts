@@ -123,7 +123,7 @@ async function expectSoundLedger(): Promise<void> {
   expect({ ok, problems }).toEqual({ ok: true, problems: [] });
 }
 
-test('a ballot: counted once, for the one who cast it, whoever sends it again', async () => {
+test('a replayed ballot counts once, for its original voter', async () => {
   // Open until the outsider has voted.
   const proposal = await operator.openProposal({ type: 'policy_change', voters: ['olga'], quorum: 1 });
   await vi.waitFor(
@@ -168,7 +168,7 @@ test('a ballot: counted once, for the one who cast it, whoever sends it again', 
   await operator.vote({ proposal: next, voter: 'olga', decision: 'reject' });
 });
 
-test('a report: of an attempt that is over it ends no later one, and of another agent none at all', async () => {
+test("a replayed report ends neither a later attempt nor another agent's attempt", async () => {
   const task = await operator.submit({
     type: 'stay',
     payload: 'fails',
@@ -202,7 +202,7 @@ test('a report: of an attempt that is over it ends no later one, and of another 
   await expectSoundLedger();
 });
 
-test('election messages of terms that are over move nobody', async () => {
+test('election messages from past terms are ignored', async () => {
   await operator.elect();
   const { term } = await operator.election();
   const said = of('election', 'ada');
@@ -215,7 +215,7 @@ test('election messages of terms that are over move nobody', async () => {
   expect(await operator.election()).toMatchObject({ leader: 'ada', term });
 });
 
-test('of an agent whose login was taken away and who was removed, nothing that is under way counts', async () => {
+test('in-flight messages of a revoked and removed agent are ignored', async () => {
   await join('eve');
   const proposal = await operator.openProposal({ type: 'hold', voters: ['olga'], quorum: 1 });
   const task = await operator.submit({ type: 'stay', requiredCapabilities: ['of_eve'], maxRetries: 0 });
@@ -255,7 +255,7 @@ test('of an agent whose login was taken away and who was removed, nothing that i
   await expectSoundLedger();
 });
 
-test('headers of JetStream do nothing to the ledger, even from those who may append to it', async () => {
+test('JetStream headers cannot alter the ledger, even from users who may append', async () => {
   const ada = await connectAs('ada');
   const { sequence } = await operator.status();
   const all: readonly (readonly [string, string])[] = [

@@ -40,7 +40,7 @@ async function outcomeOf(words: readonly string[]): Promise<OutcomeView> {
 }
 
 describe('an agent that runs programs', () => {
-  test('gives them payload and attempt, and takes JSON, text or nothing as the result', async () => {
+  test('passes the payload and attempt, and accepts JSON, text or empty output as the result', async () => {
     const cat = script('cat');
     const told = script(
       'printf \'{"task":"%s","type":"%s","attempt":%s,"token":%s,"attemptToken":%s}\' \\',
@@ -75,7 +75,7 @@ describe('an agent that runs programs', () => {
     expect(await outcomeOf(['whatever', ...at])).toMatchObject({ result: { output: 'any' } });
   });
 
-  test('runs one again that asks for it with exit code 75, without using a retry', async () => {
+  test('reruns a program that exits with code 75, without using a retry', async () => {
     const busy = script(
       '[ "$CONCLAVE_ATTEMPT" = 2 ] && exit 0',
       'echo "retry-later 0.1s type:busy" >&2',
@@ -90,7 +90,7 @@ describe('an agent that runs programs', () => {
     expect(shown.stdout).toMatch(/expires after +1 h\n.*first backoff +1 s\n.*for agent/);
   });
 
-  test('retries one that fails, with its last words as the error, and not one that ends with 65', async () => {
+  test('retries a failed program with its last stderr lines as the error, except after exit code 65', async () => {
     const failing = script('for i in 1 2 3 4 5 6 7 8 9 10 11 12; do echo "line $i" >&2; done', 'exit 3');
     const refusing = script('echo "bad payload" >&2', 'exit 65');
     const { at } = await startAgent([
@@ -128,7 +128,7 @@ describe('an agent that runs programs', () => {
     expect(error?.message).toContain('is not valid UTF-8');
   });
 
-  test('takes their lines on progress, which are no last words', async () => {
+  test('reads progress lines, and excludes them from the error', async () => {
     const gate = join(folder, 'gate');
     const walk = script(
       'echo "progress 0.4 2 of 5 hosts" >&2',
@@ -163,7 +163,7 @@ describe('an agent that runs programs', () => {
     }, PATIENCE_MS);
   });
 
-  test('ends one that is cancelled or too slow, and all that it started', async () => {
+  test('kills a cancelled or timed-out program and its child processes', async () => {
     const pids = join(folder, 'pids');
     const slow = script('sleep 600 &', `echo "$$ $!" >> ${pids}`, 'wait');
     const { at } = await startAgent(['--run', `slow=${slow}`]);
@@ -220,7 +220,7 @@ describe('an agent that runs programs', () => {
   });
 });
 
-test('an agent with a module does what its handlers do, and votes as it says', async () => {
+test('an agent with a module runs its handlers and casts its votes', async () => {
   const path = join(folder, 'handlers.mjs');
   const lines = [
     'export const tasks = { double: ({ payload }) => payload * 2 };',

@@ -36,7 +36,7 @@ describe.skipIf(!hasShell('bash'))('bash (skipped where there is none)', () => {
       .filter((line) => line !== '');
   }
 
-  test('commands', async () => {
+  test('completes commands', async () => {
     const { stdout } = await conclave(['--help']);
     const listed = [...stdout.matchAll(/^ {2}([a-z]+)(?: \[| <| {2})/gm)].map(([, name]) => name);
     expect(offered('')).toEqual(expect.arrayContaining(listed));
@@ -44,7 +44,7 @@ describe.skipIf(!hasShell('bash'))('bash (skipped where there is none)', () => {
     expect(offered('sub')).toEqual(['submit']);
   });
 
-  test('options of a command, and those of every command', () => {
+  test('completes command-specific and global options', () => {
     expect(offered('submit', '--pri')).toEqual(['--priority']);
     expect(offered('submit', 'scan', '--tlsc')).toEqual(['--tlscert', '--tlsca']);
     expect(offered('status', '--priority')).toEqual([]);
@@ -52,32 +52,32 @@ describe.skipIf(!hasShell('bash'))('bash (skipped where there is none)', () => {
     expect(offered('agent', '--own')).toEqual([]);
   });
 
-  test('words that an option or an argument takes', () => {
+  test('completes the values of options and arguments', () => {
     expect(offered('tasks', '--status', 'comp')).toEqual(['completed']);
     expect(offered('token', '--scope', '')).toEqual(['read', 'operate', 'admin']);
     expect(offered('--log-level', 'de')).toEqual(['debug']);
     expect(offered('completion', '')).toEqual(expect.arrayContaining(['bash', 'zsh', 'fish']));
   });
 
-  test('what stands before the command is passed over', () => {
+  test('skips words before the command', () => {
     expect(offered('--fleet', 'tasks', '--json', 'statu')).toEqual(['status']);
     expect(offered('--fleet', '')).toEqual([]);
     expect(offered('help', 'sub')).toEqual(['submit']);
   });
 
-  test('files, where one is named', () => {
+  test('completes file names', () => {
     expect(offered('serve', '--tokens', 'conclave.b')).toEqual(['conclave.bash']);
   });
 });
 
 describe.each(['zsh', 'fish'])('%s', (shell) => {
-  test.skipIf(!hasShell(shell))('takes the script (skipped where there is no such shell)', () => {
+  test.skipIf(!hasShell(shell))('accepts the script (skipped if the shell is not installed)', () => {
     const { status, stderr } = spawnSync(shell, ['-n', scriptOf(shell)]);
     expect({ status, stderr: stderr.toString() }).toEqual({ status: 0, stderr: '' });
   });
 });
 
-test('no other shell', async () => {
+test('other shells are refused', async () => {
   expect(await conclave(['completion', 'cmd'])).toMatchObject({
     exitCode: 2,
     stderr: 'conclave: shell must be one of bash, zsh, fish, not "cmd"\n',

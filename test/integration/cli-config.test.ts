@@ -53,7 +53,7 @@ async function refused(words: readonly string[], env: Dependencies['env'] = {}):
   return ended.stderr;
 }
 
-describe('where a value comes from', () => {
+describe('configuration sources', () => {
   test('an empty file does not silently select the fleet default', async () => {
     const empty = ['--config', file('empty.yaml', '\n')];
     expect(await refused(['config', ...empty])).toContain('empty.yaml, which is empty');
@@ -64,7 +64,7 @@ describe('where a value comes from', () => {
     ]);
   });
 
-  test('option over variable over file over default', async () => {
+  test('precedence is option, variable, file, default', async () => {
     const conf = file(
       'conclave.yaml',
       'fleet: filed\nlogLevel: error\ntimeoutMs: 700\nhttp:\n  port: 8300\n',
@@ -78,7 +78,7 @@ describe('where a value comes from', () => {
     });
   });
 
-  test('--set gives any key, and the option of its own is stronger', async () => {
+  test('--set sets any key, and a dedicated option overrides it', async () => {
     const words = ['--set', 'settings.quorum=0.6', '--set', 'fleet=a', '--fleet', 'b'];
     expect(await given(words)).toEqual({
       fleet: ['b', 'option', '--fleet'],
@@ -86,7 +86,7 @@ describe('where a value comes from', () => {
     });
   });
 
-  test("NATS's variables count, and ours before them", async () => {
+  test('NATS variables apply, and Conclave variables override them', async () => {
     const env = { NATS_URL: 'nats://a:1,nats://b:2', NATS_TIMEOUT: '1m30s', NATS_CREDS: '/x.creds' };
     expect(await given([], env)).toMatchObject({
       servers: [['nats://a:1', 'nats://b:2'], 'variable', 'NATS_URL'],
@@ -98,7 +98,7 @@ describe('where a value comes from', () => {
     });
   });
 
-  test('the file: named by an option, by a variable, in the working folder, in that of the user', async () => {
+  test("finds the file by option, by variable, in the working folder or in the user's folder", async () => {
     const own = file('xdg/conclave/conclave.json', { fleet: 'own' });
     expect(await shown()).toMatchObject({ file: own });
     const here = file('conclave.yml', 'fleet: here');
@@ -111,7 +111,7 @@ describe('where a value comes from', () => {
     });
   });
 
-  test('paths in a file start at its folder', async () => {
+  test('paths in a file are relative to its folder', async () => {
     file('conclave.yaml', 'nats: { creds: keys/ada.creds, tlsCa: /etc/ca.pem }');
     expect(await given()).toMatchObject({
       'nats.creds': [join(folder, 'keys/ada.creds'), 'file', expect.anything(), 1],
@@ -119,7 +119,7 @@ describe('where a value comes from', () => {
     });
   });
 
-  test('secrets are hidden, wherever they stand', async () => {
+  test('secrets are hidden in every source', async () => {
     const env = { NATS_URL: 'nats://ada:s3cret@a:4222' };
     expect(await given([], env)).toEqual({
       servers: [['nats://a:4222'], 'variable', 'NATS_URL'],
@@ -136,15 +136,15 @@ describe('where a value comes from', () => {
   });
 });
 
-describe('the login of the strongest place counts, as a whole', () => {
+describe('the login comes from the source with the highest precedence', () => {
   const login = { 'nats.creds': ['/x.creds', 'variable', 'NATS_CREDS'] };
 
-  test('another way of a weaker place is dropped', async () => {
+  test('another login method in a lower source is ignored', async () => {
     file('conclave.yaml', 'nats: { user: ada, password: s3cret }');
     expect(await given([], { NATS_CREDS: '/x.creds' })).toEqual(login);
   });
 
-  test('a password may stand elsewhere than its name', async () => {
+  test('the password and the user name may come from different sources', async () => {
     file('conclave.yaml', 'nats: { user: ada }');
     expect(await given([], { NATS_PASSWORD: 's3cret' })).toMatchObject({
       'nats.user': ['ada', 'file', expect.anything(), 1],
@@ -152,13 +152,13 @@ describe('the login of the strongest place counts, as a whole', () => {
     });
   });
 
-  test('two ways in one place are refused', async () => {
+  test('two login methods in one source are refused', async () => {
     const text = await refused(['config'], { NATS_CREDS: '/x', NATS_TOKEN: 't0ken' });
     expect(text).toContain('nats.token (NATS_TOKEN) and nats.creds (NATS_CREDS)');
     expect(text).not.toContain('t0ken');
   });
 
-  test('--no-login drops what is not on the command line', async () => {
+  test('--no-login ignores logins that are not on the command line', async () => {
     expect(await given(['--no-login'], { NATS_CREDS: '/x.creds', NATS_CA: '/ca.pem' })).toEqual({});
     expect(await given(['--no-login', '--token', 'x'], { NATS_CREDS: '/x.creds' })).toEqual({
       'nats.token': ['(hidden)', 'option', '--token'],
@@ -169,7 +169,7 @@ describe('the login of the strongest place counts, as a whole', () => {
 describe('contexts of the NATS command', () => {
   const context = (name: string, fields: object): string => file(`xdg/nats/context/${name}.json`, fields);
 
-  test('the selected one gives what nothing else does', async () => {
+  test('the selected context has the lowest precedence', async () => {
     const at = context('prod', {
       description: 'x',
       ...{ url: 'nats://a:1,nats://b:2', creds: '/x.creds', cert: '', nkey: '', tls_first: true },
@@ -190,7 +190,7 @@ describe('contexts of the NATS command', () => {
     expect(await given()).toMatchObject({ servers: [['nats://filed:1'], 'file', expect.anything(), 1] });
   });
 
-  test('one that an option or a variable names is stronger than the file, and weaker than variables', async () => {
+  test('a context named by an option or variable overrides the file, but not variables', async () => {
     context('prod', { url: 'nats://prod:1' });
     const other = context('test', { url: 'nats://test:1' });
     file('xdg/nats/context.txt', 'prod');
@@ -204,7 +204,7 @@ describe('contexts of the NATS command', () => {
     });
   });
 
-  test('what is not understood is warned of', async () => {
+  test('unsupported context fields give a warning', async () => {
     context('odd', { url: 'nats://a:1', nsc: 'nsc://o/a/u', jetstream_api_prefix: '' });
     const { warnings } = await shown(['--context', 'odd']);
     expect(warnings).toEqual([
@@ -212,7 +212,7 @@ describe('contexts of the NATS command', () => {
     ]);
   });
 
-  test('mistakes name the context and its file', async () => {
+  test('errors name the context and its file', async () => {
     context('prod', { url: 'http://a' });
     file('xdg/nats/context/broken.json', '{"password":"s3cret"');
     const there = 'the contexts are broken, prod; pass --no-context to use none';
@@ -229,7 +229,7 @@ describe('contexts of the NATS command', () => {
   });
 });
 
-describe('mistakes are named with their place, what is allowed, and what was perhaps meant', () => {
+describe('errors name the source, the allowed values and a suggestion', () => {
   test('in a file', async () => {
     const conf = file('conclave.yaml', '\nflet: a');
     const message = `flet is unknown; did you mean fleet? (${conf}:2)`;
@@ -237,7 +237,7 @@ describe('mistakes are named with their place, what is allowed, and what was per
     expect(await refused(['status'])).toContain(message);
   });
 
-  test('relations hold over all places together, and each value is named with its place', async () => {
+  test("constraints are checked across sources, and the error names each value's source", async () => {
     const conf = file('conclave.yaml', 'settings:\n  leaderSilenceMs: 500\n');
     const env = { CONCLAVE_SETTINGS_PROBE_INTERVAL_MS: '400' };
     expect(await refused(['status'], env)).toContain(
@@ -264,7 +264,7 @@ describe('mistakes are named with their place, what is allowed, and what was per
     expect(warnings).toEqual([expect.stringContaining('CONCLAVE_HTTP_PROT is not a known variable')]);
   });
 
-  test('a login that cannot be used is named with its place, before anything is dialled', async () => {
+  test('an unusable login is reported with its source before connecting', async () => {
     expect(await refused(['status'], { NATS_CREDS: '/nowhere.creds' })).toContain(
       'creds names the file /nowhere.creds, which cannot be read (ENOENT) (NATS_CREDS)',
     );
@@ -276,7 +276,7 @@ describe('mistakes are named with their place, what is allowed, and what was per
     );
   });
 
-  test('commands that need no fleet work all the same', async () => {
+  test('commands that need no fleet still work', async () => {
     file('conclave.yaml', 'nonsense: 1');
     expect(await run(['graph', 'task'])).toMatchObject({ exitCode: 0 });
     expect(await run(['schema', 'join'])).toMatchObject({ exitCode: 0 });
@@ -284,7 +284,7 @@ describe('mistakes are named with their place, what is allowed, and what was per
   });
 });
 
-test('--schema is a JSON Schema that takes what the command takes, and no more', async () => {
+test('--schema prints a JSON Schema that accepts exactly the valid configurations', async () => {
   const { stdout } = await run(['config', '--schema']);
   const check = new Ajv2020({ allowUnionTypes: true, strictTypes: false }).compile(
     JSON.parse(stdout) as object,
@@ -303,10 +303,10 @@ test('--schema is a JSON Schema that takes what the command takes, and no more',
     expect(check(parse(wrong)), wrong).toBe(false);
 });
 
-describe('what is configured is what runs', () => {
+describe('the configuration takes effect', () => {
   const server = withServer();
 
-  test('an agent by its file alone, a server by variables: id, capabilities, labels, settings', async () => {
+  test('an agent reads a file and a server reads variables: id, capabilities, labels, settings', async () => {
     const conf = file(
       'agent.yaml',
       [
@@ -341,7 +341,7 @@ describe('what is configured is what runs', () => {
     expect(await serve.line(/is served at/)).toContain(`http://127.0.0.1:${port}`);
   });
 
-  test('`up` is a fleet of its own whatever is selected, and its hints say so', async () => {
+  test('`up` starts its own fleet regardless of the selected context, and its hints say so', async () => {
     file('xdg/nats/context/far.json', {
       url: 'nats://far.example:1',
       creds: '/nowhere.creds',
@@ -366,7 +366,7 @@ describe('with a login', () => {
     for (const each of servers.splice(0)) await each.stop();
   });
 
-  test('the selected context brings agents and commands in', async () => {
+  test('agents and commands log in with the selected context', async () => {
     const operator = makeOperator();
     const server = await startRawServer(`jetstream { store_dir: "$FOLDER/js" }\n${operator.config}`);
     servers.push(server);

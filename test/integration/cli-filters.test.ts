@@ -22,7 +22,7 @@ describe('decode', () => {
     expect(stdout).toBe(`${JSON.stringify(value, null, 2)}\n`);
   });
 
-  test('shows JSON lines one by one, bytes as base64, and nothing as an empty object', async () => {
+  test('shows JSON lines one by one, bytes as base64, and empty input as an empty object', async () => {
     const lines = await conclave(['decode', '--json'], { input: '{"a":1}\n{"a":2}\n' });
     expect(lines.stdout).toBe('{"a":1}\n{"a":2}\n');
     const bytes = await conclave(['decode', '--json'], {

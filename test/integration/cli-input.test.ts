@@ -168,7 +168,7 @@ describe('bad input ends with exit code 2, and one line that names the field', (
     },
   );
 
-  test('from the environment too', async () => {
+  test('for environment variables too', async () => {
     const ended = await conclave(['status'], { env: { CONCLAVE_FLEET: 'a.b' } });
     expectOneLine(ended, 'fleet must be 1–63');
     expect(ended.exitCode).toBe(2);
@@ -192,7 +192,7 @@ describe('bad input ends with exit code 2, and one line that names the field', (
   });
 });
 
-test('help and version are asked for, and end with 0', async () => {
+test('help and version exit with code 0', async () => {
   const help = await conclave(['--help']);
   expect(help).toMatchObject({ exitCode: 0, stderr: '' });
   expect(help.stdout).toMatch(/Exit codes:\n {2}0 .*\n {2}1 .*\n {2}2 .*\n {2}3 /);
@@ -251,7 +251,7 @@ describe('without NATS', () => {
   });
 });
 
-describe('with NATS and nobody who leads', () => {
+describe('with NATS but no leader', () => {
   const server = withServer();
 
   const nobody = 'fleet empty has no leader';

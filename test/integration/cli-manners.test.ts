@@ -10,14 +10,14 @@ const names = [...programHelp.matchAll(/^ {2}([a-z]+) (?:\[|<| )/gm)].map(([, na
 const commands = names.filter((name) => !['help'].includes(name));
 
 describe('help', () => {
-  test('knows many commands', () => {
+  test('lists the commands', () => {
     expect(commands).toEqual(
       expect.arrayContaining(['up', 'submit', 'explain', 'remove', 'config', 'completion']),
     );
     expect(new Set(commands).size).toBe(commands.length);
   });
 
-  test.each(commands)('of %s says what it does and how it is called', async (name) => {
+  test.each(commands)('for %s shows a description and usage', async (name) => {
     const { exitCode, stdout, stderr } = await conclave([name, '--help']);
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
     expect(stdout).toMatch(new RegExp(`^Usage: conclave ${name}\\b`));
@@ -41,7 +41,7 @@ describe('with a fleet', () => {
     [['resume', 'nobody']],
     [['remove', 'nobody']],
     [['replay', '--task', 'nothing']],
-  ])('%j names what is not there, in one line or as JSON, with exit code 1', async (words) => {
+  ])('%j reports what was not found, in one line or as JSON, with exit code 1', async (words) => {
     const said = await conclave(here(...words));
     expect(said).toMatchObject({ exitCode: 1, stdout: '' });
     expect(said.stderr).toMatch(/^conclave: [^\n]*(nothing|nobody)[^\n]*\n$/);
@@ -62,7 +62,7 @@ describe('with a fleet', () => {
     },
   );
 
-  test('who waits for a task that nobody can do is told so', async () => {
+  test('waiting for a task that no agent can run prints a notice', async () => {
     const submit = startConclave(here('submit', 'misspelt', '--wait'));
     await vi.waitFor(() => expect(submit.said()).toMatch(/^the task waits: .*misspelt/m), PATIENCE_MS);
     const [, id = ''] = /^task (\S+) submitted$/m.exec(submit.said()) ?? [];
@@ -80,7 +80,7 @@ describe('with a fleet', () => {
     const submit = (...words: string[]): Promise<{ id: string }> =>
       answerOf(here('submit', ...words, '--wait'));
 
-    test('of one type of tasks leave out the others, and end at Ctrl-C with exit code 0', async () => {
+    test('can be filtered by task type, and Ctrl-C exits with code 0', async () => {
       const running = await follow(['task.*', '--type', 'sleep']);
       await submit('echo', '--payload', '1');
       await submit('sleep', '--payload', '{"ms":1}');
@@ -94,7 +94,7 @@ describe('with a fleet', () => {
       expect(stdout).not.toContain('"type":"echo"');
     });
 
-    test('of several kinds are told in their order, so many as are asked for', async () => {
+    test('of several kinds are printed in order, up to the requested count', async () => {
       const running = await follow(['task.submitted', 'task.completed', '--count', '2']);
       const { id } = await submit('echo', '--payload', '1');
       const { exitCode, stdout } = await running.ended;
@@ -106,7 +106,7 @@ describe('with a fleet', () => {
       ]);
     });
 
-    test('about one agent leave out what is about others', async () => {
+    test('can be filtered by agent', async () => {
       const running = await follow(['--agent', 'agent_2']);
       await conclave(here('drain', 'agent_1'));
       await conclave(here('resume', 'agent_1'));

@@ -15,7 +15,7 @@ function decodeInto(rest: string) {
   });
 }
 
-test('a slow reader gets all of it', async () => {
+test('a slow reader gets the whole output', async () => {
   // The reader stops after the first line, so the command finishes its work with a full pipe.
   const { exitCode, stdout } = await decodeInto('| { read -r first; sleep 0.3; echo "$first"; cat; }');
   expect(exitCode).toBe(0);

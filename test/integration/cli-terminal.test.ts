@@ -37,12 +37,12 @@ describe.skipIf(!hasScript)('on a terminal', () => {
     return (await execa('script', ['-qec', lineOf(words), '/dev/null'], options)).stdout;
   }
 
-  test('tables have colours, and a bar is drawn while results are waited for', async () => {
+  test('tables are coloured, and a progress bar is shown while waiting for results', async () => {
     expect(await shown(here('agents'))).toContain(`${ESCAPE}1m`);
     expect(await shown(submit())).toMatch(BAR);
   });
 
-  test('NO_COLOR and a dumb terminal take the colours away', async () => {
+  test('NO_COLOR and a dumb terminal disable colours', async () => {
     for (const env of [{ NO_COLOR: '1' }, { TERM: 'dumb' }]) {
       const table = await shown(here('agents'), env);
       expect(table).toContain('agent_1');
@@ -80,7 +80,7 @@ describe.skipIf(!hasScript)('on a terminal', () => {
     expect(said).toContain('all agents and the server have stopped');
   });
 
-  test('watch shows the fleet until Ctrl-C, and leaves the terminal as it was', async () => {
+  test('watch shows the fleet until Ctrl-C, then restores the terminal', async () => {
     const watching = execa('script', ['-qec', lineOf(here('watch')), '/dev/null'], {
       env: onTerminal,
       reject: false,
@@ -115,7 +115,7 @@ describe.skipIf(!hasScript)('on a terminal', () => {
     expect((await run(`(${vote}); true`)).stdout).toContain('alice votes approve');
   });
 
-  test('elsewhere there are neither', async () => {
+  test('without a terminal there are no colours or progress bars', async () => {
     const { stdout } = await conclave(here('agents'), { env: { NO_COLOR: '' } });
     expect(stdout).toContain('agent_1');
     expect(stdout).not.toContain(ESCAPE);

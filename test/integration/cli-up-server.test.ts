@@ -35,7 +35,7 @@ async function fragileServer(): Promise<string> {
   return file;
 }
 
-test('a server that dies is told of, and started again with its data', async () => {
+test('a server that dies is reported and restarted with its data', async () => {
   const { up, document } = await startUp(['--agents', '2', '--no-http']);
   const here = ['--servers', document.servers];
   const { id } = await answerOf<OutcomeView>(['submit', 'echo', '--payload', '1', '--wait', ...here]);
@@ -56,7 +56,7 @@ test('a server that dies is told of, and started again with its data', async () 
   expect(isRunning(again.pid)).toBe(false);
 });
 
-test('one that does not stay up ends the command with the reason, and nothing stays behind', async () => {
+test('a server that keeps dying ends the command with the reason, leaving nothing behind', async () => {
   const env = { CONCLAVE_NATS_SERVER: await fragileServer() };
   const up = startConclave(['up', '--json', '--agents', '2', '--no-http'], { env });
   const document = JSON.parse(await up.line(/"kind":"up"/)) as UpDocument;

@@ -91,7 +91,7 @@ describe('with a fleet that `up` has started', () => {
     expect(first).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^\w{26}\n$/) });
   });
 
-  test('tasks and task show them', async () => {
+  test('tasks lists the tasks, and task shows one', async () => {
     await conclave(
       here('submit', 'sleep', '--payload', '{"ms":2}', '--count', '6', '--target', 'host', '--wait'),
     );
@@ -140,7 +140,7 @@ describe('with a fleet that `up` has started', () => {
     expect(all.stdout).toMatch(/^\w{26} +policy_change +rejected/m);
   });
 
-  test('vote is for those whom the proposal names', async () => {
+  test("vote accepts only the proposal's named voters", async () => {
     const open = ['propose', 'release', '--voter', 'grace', '--quorum', '1', '--timeout', '60000'];
     const { id } = await answerOf<{ id: string }>(here(...open));
     const stranger = await conclave(here('vote', id, 'approve', '--as', 'mallory'));
@@ -154,7 +154,7 @@ describe('with a fleet that `up` has started', () => {
     }, PATIENCE_MS);
   });
 
-  test('agents are a table for people, and a document for programs', async () => {
+  test('agents prints a table, or JSON for programs', async () => {
     const agents = await answerOf<AgentView[]>(here('agents'));
     expect(agents.map(({ id }) => id).sort()).toEqual(['agent_1', 'agent_2', 'agent_3']);
     const { stdout } = await conclave(here('agents'));
@@ -162,7 +162,7 @@ describe('with a fleet that `up` has started', () => {
     expect(stdout.match(/^agent_\d +alive/gm)).toHaveLength(3);
   });
 
-  test('drain takes an agent out, and resume takes it in', async () => {
+  test('drain stops assignments to an agent, and resume restores them', async () => {
     expect((await conclave(here('drain', 'agent_3'))).exitCode).toBe(0);
     expect(await answerOf<AgentView[]>(here('agents', '--state', 'draining'))).toMatchObject([
       { id: 'agent_3' },
@@ -171,7 +171,7 @@ describe('with a fleet that `up` has started', () => {
     expect(await answerOf<AgentView[]>(here('agents', '--state', 'alive'))).toHaveLength(3);
   });
 
-  test('events come as they happen', async () => {
+  test('events prints events live', async () => {
     const events = startConclave(here('events', 'task.>', '--count', '4'));
     await vi.waitFor(() => expect(events.said()).toContain('following task.>'), PATIENCE_MS);
     const seen = await answerOf<OutcomeView>(here('submit', 'echo', '--payload', '5', '--wait'));
@@ -199,7 +199,7 @@ describe('with a fleet that `up` has started', () => {
     expect(fleet().up.said()).toBe('');
   });
 
-  test('verify of a fleet that never was is no success', async () => {
+  test('verify fails for a fleet that does not exist', async () => {
     const { exitCode, stdout, stderr } = await conclave(here('verify', '--fleet', 'typo'));
     expect({ exitCode, stdout, stderr }).toEqual({
       stdout: '',
@@ -209,7 +209,7 @@ describe('with a fleet that `up` has started', () => {
   });
 });
 
-test('`up` goes on when an agent is killed, and says so', async () => {
+test('`up` reports a killed agent and keeps running', async () => {
   const { up, document } = await startUp(['--agents', '3']);
   const at = ['--servers', document.servers];
   const leader = document.agents.find(({ id }) => id === document.leader);
@@ -244,7 +244,7 @@ describe('`up` leaves nothing behind', () => {
     await vi.waitFor(() => expect(existsSync(document.server.dir)).toBe(false), PATIENCE_MS);
   });
 
-  test('when it is told to end while it starts', async () => {
+  test('when it is signalled during startup', async () => {
     const up = startConclave(['up', '--agents', '2', '--log-level', 'info', '--json']);
     await vi.waitFor(() => expect(up.said()).toContain('nats-server started'), PATIENCE_MS);
     up.signal('SIGINT');
@@ -263,7 +263,7 @@ describe('`up` leaves nothing behind', () => {
   });
 });
 
-test('`up` gives its agents the grace that they are set to, and says how long that is', async () => {
+test('`up` gives its agents their configured grace period, and prints it', async () => {
   const port = String(await freePort());
   const up = startConclave([
     'up',
@@ -283,7 +283,7 @@ test('`up` gives its agents the grace that they are set to, and says how long th
   });
 });
 
-test('with --dir the fleet goes on where it was, and the folder stays', async () => {
+test('with --dir, the fleet resumes its state and the folder is kept', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'conclave-cli-'));
   folders.push(dir);
   const first = await startUp(['--agents', '2', '--dir', dir]);
@@ -307,7 +307,7 @@ test('with --dir the fleet goes on where it was, and the folder stays', async ()
   expect(existsSync(dir)).toBe(true);
 });
 
-test('a port in use is a clear error, and the summary for people says what to try', async () => {
+test('a port in use gives a clear error, and the summary suggests commands to try', async () => {
   const { document } = await startUp(['--agents', '1', '--fleet', 'night']);
   const port = new URL(document.servers).port;
   expect(await conclave(['up', '--port', port])).toMatchObject({

@@ -21,7 +21,7 @@ async function works(agent: Agent): Promise<void> {
   expect(await (await agent.fleet.submit({ type: 'echo', payload: 7 })).result()).toBe(7);
 }
 
-test('an agent works on a connection that was brought, and on those that are opened for it', async () => {
+test("an agent works on a caller's connection and on connections that the caller opens", async () => {
   const { url } = await serverWith(jetstream);
   const connection = await connect({ servers: url });
   onTestFinished(() => connection.close());
@@ -72,7 +72,7 @@ test.each(['ws', 'wss'])('a %s:// address is refused at once, with the ways that
   });
 });
 
-test('beside a brought connection, a WebSocket address is refused only where the ledger would dial it', async () => {
+test("with a caller's connection, a WebSocket address is refused only if the ledger would dial it", async () => {
   const connection = await connect({ servers: (await serverWith(jetstream)).url });
   onTestFinished(() => connection.close());
   const options = { connection, servers: 'ws://127.0.0.1:1' };

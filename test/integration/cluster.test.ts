@@ -84,7 +84,7 @@ async function untilSame(): Promise<readonly Copy[]> {
 
 const otherThan = (name: ServerName | null): ServerName => (name === 'one' ? 'two' : 'one');
 
-test('a ledger of three copies is shortened while servers are killed, and whoever comes later goes on from a snapshot', async () => {
+test('a three-replica ledger is compacted while servers are killed, and later agents start from a snapshot', async () => {
   await start('a', 3);
   await start('b', 2);
   client = await connectFleet({ servers: cluster().urls, fleet: fleetName, timeoutMs: 60_000 });

@@ -41,7 +41,7 @@ function sha256(content: string): string {
 }
 
 describe('quarantine', () => {
-  test('moves a file of the scratch folder, once, however often it is run', async () => {
+  test('moves a file in the scratch folder idempotently', async () => {
     const path = file('scratch/home/bad', 'bad');
     const finding = { path, sha256: sha256('bad') };
     const { movedTo } = await quarantine(finding, join(folder, 'scratch'));
@@ -60,7 +60,7 @@ describe('quarantine', () => {
     expect(readdirSync(folder).sort()).toEqual(['outside', 'scratch', 'scratchy']);
   });
 
-  test('refuses a file that is not the one that was voted on, or gone', async () => {
+  test('refuses a file that changed since the vote or is missing', async () => {
     const path = file('scratch/bad', 'changed');
     const finding = { path, sha256: sha256('bad') };
     await expect(quarantine(finding, join(folder, 'scratch'))).rejects.toMatchObject({ name: 'DoNotRetry' });
@@ -81,7 +81,7 @@ describe('evidence', () => {
     },
   );
 
-  test('does not find half of it, and hashes as it should', async () => {
+  test('does not match half of the string, and hashes correctly', async () => {
     const content = eicarString().slice(1).repeat(10_000);
     const path = file('f', content);
     expect(await holdsEicar(path)).toBe(false);
@@ -96,7 +96,7 @@ describe('evidence', () => {
   });
 });
 
-test('a tree is cut by directory, a large one in parts, without links and without what is left out', async () => {
+test('splits a tree by directory and large directories into parts, skipping links and exclusions', async () => {
   for (let i = 0; i <= filesMax; i += 1) file(`tree/large/${i}`, '');
   file('tree/small/a', '');
   file('tree/left-out/a', '');

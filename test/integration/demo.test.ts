@@ -89,7 +89,7 @@ describe('the demo', () => {
     },
   );
 
-  test('interrupted, ends its processes and removes its folders', { timeout: patienceMs }, async () => {
+  test('ends its processes and removes its folders when interrupted', { timeout: patienceMs }, async () => {
     const child = spawn(process.execPath, [main, '--dir', tree], {
       env: { ...process.env, TMPDIR: temporary },
       stdio: ['ignore', 'pipe', 'ignore'],
@@ -105,18 +105,14 @@ describe('the demo', () => {
     expect(readdirSync(temporary)).toEqual(['tree']);
   });
 
-  test(
-    'names an option that it does not know, and a folder that is none',
-    { timeout: patienceMs },
-    async () => {
-      const run = promisify(execFile);
-      await expect(run(process.execPath, [main, '--no-such'])).rejects.toMatchObject({ code: 2 });
-      await expect(run(process.execPath, [main, '--dir', join(tree, 'empty')])).rejects.toMatchObject({
-        code: 1,
-        stderr: expect.stringContaining('is not a directory'),
-      });
-    },
-  );
+  test('reports an unknown option and an invalid folder', { timeout: patienceMs }, async () => {
+    const run = promisify(execFile);
+    await expect(run(process.execPath, [main, '--no-such'])).rejects.toMatchObject({ code: 2 });
+    await expect(run(process.execPath, [main, '--dir', join(tree, 'empty')])).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('is not a directory'),
+    });
+  });
 });
 
 /** Every file of the tree is in the list, with the hash that the program gives. What was moved is not there now. */

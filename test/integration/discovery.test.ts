@@ -62,7 +62,7 @@ test('each agent is an instance of its fleet, found by its id', async () => {
   });
 });
 
-test('an agent answers with its last heartbeat, and its figures say what it has done', async () => {
+test('an agent replies with its last heartbeat and its work statistics', async () => {
   await (await fleet.submit({ type: 'echo' })).result();
   await (await fleet.submit({ type: 'fail', maxRetries: 0 })).outcome();
   const beat = json.decode((await nc.request('conclave.default.status.cas')).data);
@@ -82,7 +82,7 @@ test('the leader counts requests and errors by verb', async () => {
   expect(task?.last_error).toContain('no task nope');
 });
 
-test('`conclave fleets` lists every fleet of the account, also one that all have left', async () => {
+test('`conclave fleets` lists every fleet of the account, including one without agents', async () => {
   const left = await joinFleet({
     servers: server().url,
     id: 'eve',
@@ -99,14 +99,14 @@ test('`conclave fleets` lists every fleet of the account, also one that all have
   ]);
 });
 
-test('`conclave fleets` counts an agent that is no micro service', async () => {
+test('`conclave fleets` counts an agent that is not a micro service', async () => {
   const stranger = await startJsonAgent({ servers: server().url, id: 'py', handles: ['nothing'] });
   onTestFinished(() => stranger.close());
   const { stdout } = await conclave(['fleets', '--json'], { env: { NATS_URL: server().url } });
   expect(JSON.parse(stdout)).toContainEqual({ fleet: 'default', leader: 'ada', agents: 3 });
 });
 
-test('the broker knows each connection by fleet, role and id', async () => {
+test('connection names include fleet, role and id', async () => {
   const answer = await nc.request('$SYS.REQ.ACCOUNT.PING.CONNZ', '{}', { timeout: PATIENCE_MS });
   const { connections } = answer.json<{ data: { connections: { name?: string }[] } }>().data;
   expect(connections.map(({ name }) => name)).toEqual(

@@ -68,7 +68,7 @@ test('too few subscriptions are counted', async () => {
   );
 });
 
-test('its advice on message size, once followed, satisfies it', async () => {
+test('following its advice on message size clears the finding', async () => {
   const access = await limitedAccount({ payload: 65_536 });
   expect((await doctor(access))['message size']).toMatch(
     'entryBytesMax and settings.payloadBytesMax of at most 32768',

@@ -71,7 +71,7 @@ function bad(findings: readonly Finding[]): string[] {
 }
 
 describe('a healthy fleet', () => {
-  test('is found to be one: exit code 0, a line per check, and only fsync is not known', async () => {
+  test('passes with exit code 0 and one line per check, with only fsync unknown', async () => {
     const fleet = newFleet();
     await join({ fleet });
     const { exitCode, stdout, stderr } = await conclave([
@@ -110,7 +110,7 @@ describe('a healthy fleet', () => {
     });
   });
 
-  test('with a task that nobody can take gets a warning, and exit code 4', async () => {
+  test('gets a warning and exit code 4 for a task that no agent can run', async () => {
     const fleet = newFleet();
     const { fleet: client } = await join({ fleet });
     await client.submit({ type: 'paint' });
@@ -126,22 +126,25 @@ describe('a server', () => {
   test.each([
     ['always', 'ok', 'before each acknowledgement'],
     ['lazy', 'warning', 'some time after the acknowledgement'],
-  ] as const)('that is said to write to disk %s: %s, and who says so', async (fsync, verdict, found) => {
-    const fleet = newFleet();
-    const own = await examine({ servers: server().url, fleet, listenMs, fsync });
-    expect(one(own, 'fsync')).toMatchObject({
-      verdict,
-      found: `${found}, as the configuration asserts`,
-    });
-    await join({ fleet, fsync, log: silentLog });
-    const theirs = await examine({ servers: server().url, fleet, listenMs });
-    expect(one(theirs, 'fsync')).toMatchObject({
-      verdict,
-      found: `${found}, according to the configuration of the agents`,
-    });
-  });
+  ] as const)(
+    'declared to write to disk %s gives %s, with the source of the claim',
+    async (fsync, verdict, found) => {
+      const fleet = newFleet();
+      const own = await examine({ servers: server().url, fleet, listenMs, fsync });
+      expect(one(own, 'fsync')).toMatchObject({
+        verdict,
+        found: `${found}, as the configuration asserts`,
+      });
+      await join({ fleet, fsync, log: silentLog });
+      const theirs = await examine({ servers: server().url, fleet, listenMs });
+      expect(one(theirs, 'fsync')).toMatchObject({
+        verdict,
+        found: `${found}, according to the configuration of the agents`,
+      });
+    },
+  );
 
-  test('without JetStream: how to turn it on', async () => {
+  test('without JetStream: says how to enable it', async () => {
     const { url } = await raw('');
     const findings = await examine({ servers: url, listenMs });
     expect(one(findings, 'JetStream')).toMatchObject({
@@ -150,7 +153,7 @@ describe('a server', () => {
     });
   });
 
-  test('whose JetStream was switched off under a fleet: that, and no agent to be started for it', async () => {
+  test('with JetStream disabled under a fleet: reports that, and does not advise starting an agent', async () => {
     const sick = await raw('jetstream { store_dir: "$FOLDER/js" }');
     const settings = { snapshotLookMs: 200, heartbeatIntervalMs: 200 };
     const { fleet } = await join({ servers: sick.url, settings });
@@ -162,7 +165,7 @@ describe('a server', () => {
     for (const { advice } of findings) expect(advice ?? '').not.toMatch(/start (an|some) agent|restart them/);
   });
 
-  test('with a small max_payload: which number it must be', async () => {
+  test('with a small max_payload: gives the required value', async () => {
     const { url } = await raw('max_payload: 65536\njetstream { store_dir: "$FOLDER/js" }');
     const findings = await examine({ servers: url, listenMs });
     expect(one(findings, 'message size')).toMatchObject({
@@ -172,7 +175,7 @@ describe('a server', () => {
     });
   });
 
-  test('with limits that are used up: which limit to raise', async () => {
+  test('with exhausted limits: says which limit to raise', async () => {
     const { url } = await raw(`jetstream { store_dir: "$FOLDER/js" }
 accounts { A { jetstream { max_streams: 1, max_store: 2000000 }, users: [{ user: a, password: a }] } }`);
     const nc = await connect({ servers: url, user: 'a', pass: 'a' });
@@ -185,7 +188,7 @@ accounts { A { jetstream { max_streams: 1, max_store: 2000000 }, users: [{ user:
     });
   });
 
-  test('whose user may not ask, hear or read: each is named, with the permission that is missing', async () => {
+  test('that denies requests, subscriptions or reads: names each missing permission', async () => {
     const { url } = await raw(`jetstream { store_dir: "$FOLDER/js" }
 authorization { users: [
   { user: all, password: all }
@@ -214,7 +217,7 @@ describe('a ledger', () => {
     await streams.update(`CONCLAVE_${fleet}`, change);
   }
 
-  test('whose stream is otherwise configured: every field that is wrong', async () => {
+  test('with a misconfigured stream: lists every wrong field', async () => {
     const fleet = newFleet();
     await join({ fleet });
     await editStream(fleet, { max_age: 3_600e9, max_msgs: 1_000_000 });
@@ -228,7 +231,7 @@ describe('a ledger', () => {
     });
   });
 
-  test('that is nearly full: that submits are refused, and what makes room', async () => {
+  test('that is nearly full: says that submits are refused and how to free space', async () => {
     const fleet = newFleet();
     const { fleet: client } = await join({ fleet, settings: { snapshotLookMs: 600_000 } });
     const payload = 'x'.repeat(200_000);
@@ -242,7 +245,7 @@ describe('a ledger', () => {
     });
   });
 
-  test('that was deleted, and whose snapshots were not: that they are of entries that are no more', async () => {
+  test('that was deleted: reports its orphaned snapshots', async () => {
     const fleet = newFleet();
     const often = { snapshotEntries: 5, snapshotLookMs: 100, ledgerKeptMs: 0 };
     const agent = await join({ fleet, settings: often });
@@ -266,7 +269,7 @@ describe('a ledger', () => {
     });
   });
 
-  test('that lost its beginning: that nobody can join, and what to do', async () => {
+  test('that lost its first entries: says that no agent can join, and what to do', async () => {
     const fleet = newFleet();
     await (await join({ fleet })).fleet.submit({ type: 'paint' });
     const nc = await nats(server().url);
@@ -280,8 +283,8 @@ describe('a ledger', () => {
   });
 });
 
-describe('somebody', () => {
-  test('who listens on the private subjects: an error that says how to find them', async () => {
+describe('a process', () => {
+  test('that subscribes to private subjects gives an error that says how to find it', async () => {
     const fleet = newFleet();
     (await nats(server().url, { name: 'a curious one' })).subscribe(`_conclave.${fleet}.>`);
     const findings = await examine({ servers: server().url, fleet, listenMs });
@@ -292,7 +295,7 @@ describe('somebody', () => {
     });
   });
 
-  test('whose clock is ahead: by how much, and of what', async () => {
+  test('whose clock is ahead is reported with the offset and the reference clock', async () => {
     const fleet = newFleet();
     await join({ fleet });
     const clock = { ...realClock, wallNow: () => realClock.wallNow() + 90_000 };
@@ -305,7 +308,7 @@ describe('somebody', () => {
     expect(bad(findings)).toEqual(['clock']);
   });
 
-  test('who is frozen is named', async () => {
+  test('that is frozen is named', async () => {
     const fleet = newFleet();
     await join({ fleet });
     const frozen = await startAgent({ servers: server().url, fleet, id: 'eve', priority: -5 });
@@ -321,7 +324,7 @@ describe('somebody', () => {
     );
   });
 
-  test('who beats under an id that another process has: both are one too many', async () => {
+  test("that sends heartbeats under another process's id is reported as a duplicate", async () => {
     const fleet = newFleet();
     await join({ fleet });
     const nc = await nats(server().url);

@@ -31,7 +31,7 @@ function listening(): Log {
   return { debug: quiet, info: quiet, warn: hear, error: hear };
 }
 
-test('what the server tells is told on, and what it does not is said to be unknown', async () => {
+test('reports the durability that the server discloses, and the rest as unknown', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada', log: listening() });
   expect((await (await client(fleet)).status()).durability).toEqual({
@@ -47,7 +47,7 @@ test('what the server tells is told on, and what it does not is said to be unkno
   expect(said).toEqual([]);
 });
 
-test('what an operator asserts is said to be asserted', async () => {
+test('durability asserted by an operator is labelled as asserted', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada', fsync: 'always', log: listening() });
   expect((await (await client(fleet)).status()).durability).toMatchObject({
@@ -59,7 +59,7 @@ test('what an operator asserts is said to be asserted', async () => {
   expect(said).toEqual([]);
 });
 
-test('a server that writes to disk later is a risk, and loudly so', async () => {
+test('a server that delays fsync is prominently reported as a risk', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada', fsync: 'lazy', log: listening() });
   expect((await (await client(fleet)).status()).durability).toMatchObject({
@@ -70,7 +70,7 @@ test('a server that writes to disk later is a risk, and loudly so', async () => 
   expect(said).toEqual([expect.stringContaining('may lose acknowledged entries')]);
 });
 
-test('an older server is a risk, and loudly so', async () => {
+test('an older server is prominently reported as a risk', async () => {
   const older = (frame: Buffer): Buffer => {
     if (!frame.toString('latin1', 0, 5).startsWith('INFO ')) return frame;
     return Buffer.from(frame.toString().replace(/"version":"[^"]+"/, '"version":"2.12.1"'));
@@ -86,7 +86,7 @@ test('an older server is a risk, and loudly so', async () => {
   expect(said).toEqual([expect.stringContaining('use 2.15.1 or newer (in 2.14: 2.14.8 or newer)')]);
 });
 
-test('a stream that is changed while it is used: the status and the log name the field, and no more once it is mended', async () => {
+test('the status and log name a stream field changed at runtime, until it is fixed', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada', fsync: 'always', settings: { snapshotLookMs: 50 }, log: listening() });
   const asking = await client(fleet);

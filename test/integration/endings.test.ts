@@ -109,7 +109,7 @@ async function client(fleet: string): Promise<Fleet> {
 
 describe('a program with an open port that joined a fleet', () => {
   test.each(['SIGTERM', 'SIGINT', 'SIGHUP'] as const)(
-    'leaves at %s, and ends by it: the fleet sees it as left',
+    'leaves on %s and exits by that signal, and the fleet shows it as left',
     async (signal) => {
       const stays = start({ ids: ['stays'] });
       await stays.says('joined');
@@ -130,7 +130,7 @@ describe('a program with an open port that joined a fleet', () => {
     expect(both.lines.slice(-2).sort()).toEqual(['left ada', 'left bob']);
   });
 
-  test('ends by a signal, and without a word, also while it waits to be let in', async () => {
+  test('exits silently on a signal, even while waiting to join', async () => {
     const waits = start({ electable: false });
     await waits.says('may be told to leave');
     waits.kill('SIGINT');
@@ -154,7 +154,7 @@ describe('a program with an open port that joined a fleet', () => {
     expect(busy.lines).not.toContain('left ada');
   });
 
-  test('is not ended by an agent that left before, and does not listen any more', async () => {
+  test('keeps running after its agent has left, and restores the default signal behaviour', async () => {
     const alone = start({ ways: ['leaves'] });
     await alone.says('listeners 0');
     await alone.says('joined');
@@ -162,7 +162,7 @@ describe('a program with an open port that joined a fleet', () => {
     expect(await alone.ended).toMatchObject({ signal: 'SIGTERM' });
   });
 
-  test('that wants signals left alone is ended by them as if it had not joined', async () => {
+  test('keeps the default signal behaviour if it disables signal handling', async () => {
     const plain = start({ handleSignals: false });
     await plain.says('joined');
     plain.kill('SIGTERM');
@@ -170,7 +170,7 @@ describe('a program with an open port that joined a fleet', () => {
     expect(plain.lines).not.toContain('left ada');
   });
 
-  test.skipIf(!canBeFirst)('ends also where it is the first process of a container', async () => {
+  test.skipIf(!canBeFirst)('also exits as PID 1 of a container', async () => {
     const first = start({}, alone);
     await first.says('joined');
     process.kill(childrenOf(first.pid)[0] ?? 0, 'SIGTERM');
@@ -178,8 +178,8 @@ describe('a program with an open port that joined a fleet', () => {
   });
 });
 
-describe('a program that listens itself', () => {
-  test('ends in its own way, after its agent has left', async () => {
+describe('a program with its own signal listener', () => {
+  test('controls its own exit after its agent has left', async () => {
     const own = start({ ways: ['listens'] });
     await own.says('joined');
     own.kill('SIGTERM');
@@ -187,7 +187,7 @@ describe('a program that listens itself', () => {
     expect(own.lines.slice(-2)).toEqual(['hears', 'left ada']);
   });
 
-  test('and raises the signal again when it has tidied up, ends after its agent has left', async () => {
+  test('that re-raises the signal after cleanup exits after its agent has left', async () => {
     const framework = start({ ways: ['raises'] });
     await framework.says('joined');
     framework.kill('SIGTERM');
@@ -195,7 +195,7 @@ describe('a program that listens itself', () => {
     expect(framework.lines.slice(-2)).toEqual(['hears', 'left ada']);
   });
 
-  test('to SIGHUP goes on, and so does its agent', async () => {
+  test('for SIGHUP keeps running, and so does its agent', async () => {
     const daemon = start({ ways: ['reloads'] });
     await daemon.says('joined');
     daemon.kill('SIGHUP');
@@ -206,7 +206,7 @@ describe('a program that listens itself', () => {
     expect(await daemon.ended).toMatchObject({ signal: 'SIGTERM' });
   });
 
-  test('only to tidy up, by a library of that kind, ends by the signal', async () => {
+  test('from a cleanup library exits by the signal', async () => {
     const tidy = start({ settings: { leaveGraceMs: 1_000 } });
     const fleet = await client(tidy.fleet);
     await tidy.says('joined');
@@ -235,7 +235,7 @@ describe('a fleet whose broker', () => {
   }
 
   // None of them ever ended: that they do is the assertion, and the simulated clock shows when.
-  test.each(['SIGTERM', 'SIGSTOP'] as const)('gets %s together with it ends', async (signal) => {
+  test.each(['SIGTERM', 'SIGSTOP'] as const)('gets %s at the same time shuts down', async (signal) => {
     const broker = await startPrivateServer({ binary });
     servers.add(broker);
     const programs = await fleetOn(broker);
@@ -247,7 +247,7 @@ describe('a fleet whose broker', () => {
   });
 });
 
-describe('a command that is told twice ends at once', () => {
+describe('a second signal ends a command at once', () => {
   const patient = ['--set', `settings.leaveGraceMs=${NEVER_MS}`];
 
   test('an agent, and its programs with it', async () => {

@@ -43,7 +43,7 @@ test('the first example prints what the README says', async () => {
   expect(readme).toContain('```\n' + stdout + '```\n');
 });
 
-test('the index of the documents says how to run each example, and each is run here or in the demo', () => {
+test('the docs index says how to run each example, and each is run here or in the demo', () => {
   const programs = readdirSync(join(root, 'examples'), { withFileTypes: true })
     .filter((entry) => entry.isFile() && /(?<!\.test)\.ts$/.test(entry.name))
     .map(({ name }) => name.replace('.ts', ''));
@@ -55,7 +55,7 @@ test('the index of the documents says how to run each example, and each is run h
   }
 });
 
-test('coordinator: the best agent is elected, works, votes and leaves, and the figures say so', async () => {
+test('coordinator: the best agent is elected, works, votes and leaves, as the metrics show', async () => {
   expect((await outputOf('coordinator', fresh)).split('\n')).toEqual([
     "election { leader: 'agent_001', term: 2, elections: 2, leaderChanges: 2 }",
     "leaders  [ 'agent_001' ]",
@@ -117,7 +117,7 @@ test('incident: a statechart scans, asks, and its timer survives the death of th
   expect(textOf('docs/start/first-statechart.md')).toContain('```\n' + stdout + '```\n');
 });
 
-test('hand-over: leadership changes hands, and the fencing token keeps leaders of the past out', async () => {
+test('hand-over: leadership changes hands, and the fencing token rejects former leaders', async () => {
   expect((await outputOf('hand-over')).split('\n')).toEqual([
     'ada leads',
     'bob leads after a handover',
@@ -129,7 +129,7 @@ test('hand-over: leadership changes hands, and the fencing token keeps leaders o
   ]);
 });
 
-test('own-connection: a fleet works over a connection that was brought, which stays open', async () => {
+test("own-connection: a fleet works over the caller's connection, which stays open", async () => {
   expect(await outputOf('own-connection')).toBe('OVER MY OWN CONNECTION\nstill open\n');
 });
 

@@ -92,7 +92,7 @@ async function untilLeaderIsNot(client: Fleet, id: string): Promise<string> {
 }
 
 test.each(['before', 'sent', 'acked'] as const)(
-  'a leader that is killed when its append is at "%s" loses no acknowledged task',
+  'killing a leader with its append at "%s" loses no acknowledged task',
   async (killAt) => {
     const running = await fleetOf([
       { id: 'first', priority: 3, killAt },
@@ -111,7 +111,7 @@ test.each(['before', 'sent', 'acked'] as const)(
   },
 );
 
-test('a leader that is frozen until another leads stops nothing when it thaws', async () => {
+test('a frozen leader disrupts nothing when it thaws after being replaced', async () => {
   const running = await fleetOf([
     { id: 'first', priority: 3 },
     { id: 'second', priority: 2, slots: 8 },
@@ -131,7 +131,7 @@ test('a leader that is frozen until another leads stops nothing when it thaws', 
   expect((await client.status()).leader).toBe('second');
 });
 
-test('progress that was told to a leader that is killed is shown by the next one', async () => {
+test('the next leader shows progress that was reported to a killed leader', async () => {
   const running = await fleetOf([
     { id: 'first', priority: 3, slots: 1 },
     { id: 'second', priority: 2, slots: 1 },
@@ -333,7 +333,7 @@ test.each([
 );
 
 test.each(['exits', 'dies'])(
-  'a handler that ends its process at once (%s) takes down as many agents as the task has tries, and no more',
+  'a handler that exits its process (%s) kills only as many agents as the task has attempts',
   async (type) => {
     const settings = { unreachableMs: 300 };
     const ids = ['a', 'b', 'c'];
@@ -351,7 +351,7 @@ test.each(['exits', 'dies'])(
   },
 );
 
-test('tasks that end their process fail in the end, and those beside them complete', async () => {
+test('tasks that crash their process eventually fail, and other tasks on it complete', async () => {
   const settings = { unreachableMs: 300 };
   const running = await fleetOf([{ id: 'leader', priority: 9, handles: ['none'], settings }]);
   const { client, agents } = running;
@@ -381,7 +381,7 @@ test('tasks that end their process fail in the end, and those beside them comple
     expect(error?.message).toContain('crashed its agent 2 times while running alone');
 });
 
-test('a handler that blocks its process for longer than an agent may be silent is bounded by the retries', async () => {
+test('a handler that blocks its process past the failure timeout is bounded by the retries', async () => {
   const settings = { heartbeatIntervalMs: 250, deadAfterIntervals: 12 };
   const running = await fleetOf([
     { id: 'a', priority: 2, handles: ['echo'], settings },

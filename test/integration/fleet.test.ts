@@ -54,7 +54,7 @@ test('a handler is given the task id, the attempt and the fencing token', async 
   ]);
 });
 
-test('retries end, and a handler can end them at once', async () => {
+test('retries are limited, and a handler can stop them at once', async () => {
   const fleet = freshName();
   const { fleet: caller } = await join({
     fleet,
@@ -80,7 +80,7 @@ test('retries end, and a handler can end them at once', async () => {
   await expect(broken.result()).rejects.toThrow(/is failed: never/);
 });
 
-test('tasks go to agents with the capabilities, and others are not held up', async () => {
+test('tasks go to capable agents, and an unplaceable task does not block others', async () => {
   const fleet = freshName();
   const tasks = { scan: () => 'done' };
   await join({ fleet, id: 'plain', priority: 1, tasks });
@@ -122,7 +122,7 @@ test('higher priority goes first, then age', async () => {
   expect(order).toEqual(['10.1', '5.0', '5.2', '1.3']);
 });
 
-test('a running task that is cancelled aborts its handler', async () => {
+test('cancelling a running task aborts its handler', async () => {
   const fleet = freshName();
   const { fleet: caller } = await join({
     fleet,
@@ -159,7 +159,7 @@ test('a submit is all or nothing, and names every bad field', async () => {
   expect((await caller.tasks()).total).toBe(0);
 });
 
-test('an idempotency key stands for one task', async () => {
+test('an idempotency key identifies one task', async () => {
   const fleet = freshName();
   const { fleet: caller } = await join({ fleet, id: 'ada', tasks: { echo: (task) => task.payload } });
   const first = await caller.submit({ type: 'echo', payload: 1, idempotencyKey: 'k' });
@@ -169,7 +169,7 @@ test('an idempotency key stands for one task', async () => {
   await expect(other).rejects.toMatchObject({ code: 'CONFLICT' });
 });
 
-test('an id that a living agent holds is refused; one that left can be taken again', async () => {
+test("a live agent's id is refused, and a departed agent's id can be reused", async () => {
   const fleet = freshName();
   const first = await join({ fleet, id: 'ada' });
   await join({ fleet, id: 'bob', priority: -1 });
@@ -194,7 +194,7 @@ test('a leader that leaves hands over, and its work goes on', async () => {
   expect(status.election.cause).toBe('handover');
 });
 
-test('an election can be asked for, and raises the term whoever wins', async () => {
+test('a requested election raises the term, whoever wins', async () => {
   const fleet = freshName();
   const agent = await join({ fleet, id: 'ada' });
   const before = agent.term;
@@ -202,7 +202,7 @@ test('an election can be asked for, and raises the term whoever wins', async () 
   expect(outcome).toEqual({ leader: 'ada', term: before + 1 });
 });
 
-test('outside voters vote once, members through their handlers, strangers not at all', async () => {
+test('external voters vote once, members vote through their handlers, and others are refused', async () => {
   const fleet = freshName();
   const { fleet: caller } = await join({ fleet, id: 'ada', vote: () => 'reject' });
   const id = await caller.openProposal({ type: 'release', voters: ['alice', 'carol'], quorum: 1 });
@@ -241,7 +241,7 @@ test('a task that needs approval runs only when the fleet approves', async () =>
   });
 });
 
-test('the plain protocol serves anybody who speaks NATS and JSON', async () => {
+test('the plain protocol works with only NATS and JSON', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'ada', tasks: { scan: () => ({ findings: [] }) } });
   const nc = await stranger();
@@ -297,7 +297,7 @@ test('bad options to join and connect name the field', async () => {
   });
 });
 
-test('what the ledger holds after all this is whole', async () => {
+test('the ledger verifies after all these tests', async () => {
   const fleet = freshName();
   const { fleet: caller } = await join({
     fleet,

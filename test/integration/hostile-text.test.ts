@@ -55,7 +55,7 @@ afterAll(async () => {
 // oxlint-disable-next-line no-control-regex -- they are what is looked for
 const control = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202a-\u202e\u2066-\u2069]/;
 
-test('no command lets a text of others speak to the terminal', async () => {
+test('no command passes untrusted control sequences to the terminal', async () => {
   const failed = await fleet.submit({ type: 'fail', target: escape, payload: escape, maxRetries: 0 });
   await failed.outcome();
   const noting = await fleet.submit({ type: 'note', target: escape });
@@ -91,7 +91,7 @@ test('no command lets a text of others speak to the terminal', async () => {
   await waiting.cancel();
 });
 
-test('a refused message is one line of the log, whatever its subject and its fields are called', async () => {
+test('a refused message logs one line, whatever its subject and field names contain', async () => {
   const logs: Running = startConclave(
     ['agent', '--id', 'eve', '--run', 'x=true', '--json', '--fleet', 'logged'],
     { env: { NATS_URL: server().url } },
@@ -117,7 +117,7 @@ test('a refused message is one line of the log, whatever its subject and its fie
 
 const names = ['__proto__', 'constructor', 'prototype', 'toString', 'hasOwnProperty', 'valueOf'];
 
-test('names that every object has are names as any other, in subjects, types, ids and keys', async () => {
+test('Object.prototype names work as ordinary names in subjects, types, ids and keys', async () => {
   const ask = async (subject: string, body: unknown): Promise<Record<string, unknown>> =>
     JSON.parse(
       text.decode(
@@ -167,7 +167,7 @@ test('names that every object has are names as any other, in subjects, types, id
   expect(await (await fleet.submit({ type: 'echo', payload: 'after' })).result()).toBe('after');
 });
 
-test('patterns of regular expressions are texts to look for', async () => {
+test('regular expression syntax in a search is matched literally', async () => {
   const patterns = ['(a+)+$', '.*', '[', '\\', '(?=', '^(?:a|a)*$', '$&'];
   const target = `${'a'.repeat(900)}!`;
   const { id } = await fleet.submit({ type: 'pattern', target });

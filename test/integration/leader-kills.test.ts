@@ -93,7 +93,7 @@ async function counted(): Promise<ReadonlyMap<string, number>> {
   return counts;
 }
 
-test('leaders that are killed while proposals are open and tasks run lose no ballot, no decision and no outcome', async () => {
+test('killing leaders during votes and tasks loses no ballot, decision or outcome', async () => {
   const agents = new Map<string, AgentProcess>();
   for (const id of everybody) agents.set(id, await start(id));
   client = await connectFleet({ servers: server().url, fleet: fleetName, timeoutMs: 60_000 });

@@ -53,7 +53,7 @@ test('a better agent that joins later does not depose a healthy leader', async (
   expect((await leader.fleet.status()).term).toBe(1);
 });
 
-test('with a margin and a tenure it is given the lead, once', async () => {
+test('with a margin and a tenure, a better agent takes over once', async () => {
   const fleet = freshName();
   const settings = { heartbeatIntervalMs: 100, preemptMargin: 2, preemptTenureMs: 1_000 };
   const leader = await join({ fleet, id: 'ada', settings });

@@ -47,19 +47,19 @@ const resized = ({ streams }: Ground, bytes: number): Promise<unknown> =>
 
 const fates: readonly Fate[] = [
   {
-    what: 'its account may use JetStream no more',
+    what: 'its account loses access to JetStream',
     strike: reloaded(configOf({ account: 'jetstream: disabled' })),
     mend: reloaded(whole),
     says: /^the ledger cannot be (used|followed): JetStream/,
   },
   {
-    what: 'its account may hold less than it does',
+    what: "its account's storage limit is below its usage",
     strike: reloaded(configOf({ account: 'jetstream: { max_mem: 0, max_file: 100 }' })),
     mend: reloaded(whole),
     says: /^the ledger cannot be used: .* may hold 100; raise the account's JetStream limits/,
   },
   {
-    what: 'its leader may not write any more',
+    what: 'its leader loses permission to write',
     strike: reloaded(configOf({ account: 'jetstream: enabled', user: '"_conclave.default.ledger"' })),
     mend: reloaded(whole),
     says: /^the ledger cannot be used: these credentials may not publish to _conclave.default.ledger/,
@@ -83,7 +83,7 @@ function listening(): { readonly log: Log; readonly said: readonly string[] } {
 }
 
 test.concurrent.for(fates)(
-  'an idle fleet names the cause when $what, and goes on when that is over',
+  'an idle fleet names the cause when $what, and recovers afterwards',
   async ({ strike, mend, says, isLogged = false }, { expect, onTestFinished }) => {
     const server = await startRawServer(whole);
     onTestFinished(() => server.stop());

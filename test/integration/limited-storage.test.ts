@@ -76,7 +76,7 @@ describe('a new fleet', () => {
     await works(await join({ servers: [url] }, { user: 'u', pass: 'p' }));
   });
 
-  test('is not the last that fits on the private server, after sixteen others', async () => {
+  test('still fits on the private server after sixteen others', async () => {
     const server = await startPrivateServer({ binary, syncAlways: false });
     onTestFinished(() => server.stop());
     const access = { servers: [server.url] };
@@ -114,7 +114,7 @@ describe('a new fleet', () => {
   test.each([
     ['max_streams: 1', /10027.*max_streams/],
     ['disk_max_stream_bytes: 1MB', /10122.*disk_max_stream_bytes/],
-  ])('with %s is also refused when only the server can tell', async (limit, message) => {
+  ])('with %s is also refused when only the server can detect it', async (limit, message) => {
     const user = '{ user: u, password: p, permissions: { publish: { deny: ["$JS.API.INFO"] } } }';
     const { url } = await serverWith(
       `jetstream { store_dir: "$FOLDER/js" }\naccounts { A { jetstream { ${limit} }, users: [${user}] } }`,

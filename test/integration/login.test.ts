@@ -68,7 +68,7 @@ async function refusal(login: Login): Promise<ConclaveError> {
 describe('a name and a password', () => {
   const config = 'authorization { users: [ { user: ada, password: "4222:s@cret" } ] }';
 
-  test('as options, and in the address', async () => {
+  test('work as options and in the address', async () => {
     const { url } = await serverWith(config);
     expect(await work({ servers: url, user: 'ada', pass: '4222:s@cret' })).toBe('done!');
     expect(await work({ servers: url.replace('//', '//ada:4222:s%40cret@') })).toBe('done!');
@@ -84,14 +84,14 @@ describe('a name and a password', () => {
   });
 });
 
-test('a token, as an option and in the address', async () => {
+test('a token works as an option and in the address', async () => {
   const { url } = await serverWith('authorization { token: "t0ken" }');
   expect(await work({ servers: url, token: 't0ken' })).toBe('done!');
   expect(await work({ servers: url.replace('//', '//t0ken@') })).toBe('done!');
   expect(await refusal({ servers: url, token: 'other' })).toMatchObject({ code: 'FORBIDDEN' });
 });
 
-test('an nkey, by its seed and by the file of it', async () => {
+test('an nkey works as a seed and as a seed file', async () => {
   const pair = createUser();
   const { url } = await serverWith(`authorization { users: [ { nkey: ${pair.getPublicKey()} } ] }`);
   expect(await work({ servers: url, nkey: seedOf(pair) })).toBe('done!');
@@ -100,7 +100,7 @@ test('an nkey, by its seed and by the file of it', async () => {
   expect(stranger).toMatchObject({ code: 'FORBIDDEN' });
 });
 
-test('credentials of an operator, by their file, their text, and in parts', async () => {
+test('operator credentials work as a file, as text, and as separate parts', async () => {
   const operator = makeOperator();
   const { url } = await serverWith(operator.config);
   const ada = operator.user('ada');
@@ -126,7 +126,7 @@ describe.skipIf(!hasOpenssl())('TLS (skipped where there is no openssl to make c
       `${source}|the server closed it; check tls\\.certFile: .* asks for one, and whether it has expired`,
     );
 
-  test('with the authority that signed for the server, and with no other', async () => {
+  test("connects only with the authority that signed the server's certificate", async () => {
     const { url } = await serverWith(block());
     const { ca, strangerCa } = certificates();
     expect(await work({ servers: url, tls: { caFile: ca } })).toBe('done!');
@@ -137,7 +137,7 @@ describe.skipIf(!hasOpenssl())('TLS (skipped where there is no openssl to make c
     }
   });
 
-  test('with a certificate of the client, where the server asks for one', async () => {
+  test('presents a client certificate when the server requires one', async () => {
     const { url } = await serverWith(block(', verify: true'));
     const { ca, client } = certificates();
     const tls = { caFile: ca, certFile: client.cert, keyFile: client.key };
@@ -147,7 +147,7 @@ describe.skipIf(!hasOpenssl())('TLS (skipped where there is no openssl to make c
     expect(without.message).toMatch(cutOffOr(/give tls\.certFile/));
   });
 
-  test('with no certificate whose time is over, neither the server’s nor the client’s, and it says so', async () => {
+  test('refuses an expired server or client certificate, and says why', async () => {
     const { ca, expired, client } = certificates();
     const { cert, key } = expired.server;
     const old = await serverWith(`tls { cert_file: "${cert}", key_file: "${key}", ca_file: "${ca}" }`);
@@ -163,7 +163,7 @@ describe.skipIf(!hasOpenssl())('TLS (skipped where there is no openssl to make c
     expect(await work({ servers: url, tls: valid })).toBe('done!');
   });
 
-  test('who speaks without it to a server that has it is cut off, unheard', async () => {
+  test('the server drops a plaintext client without processing its messages', async () => {
     const { url, port } = await serverWith(block());
     const { ca } = certificates();
     const heard = await plainTalk(
@@ -175,21 +175,21 @@ describe.skipIf(!hasOpenssl())('TLS (skipped where there is no openssl to make c
     expect(await work({ servers: url, tls: { caFile: ca } })).toBe('done!');
   });
 
-  test('first, where the server speaks TLS before its greeting', async () => {
+  test('connects to a server that does the TLS handshake first', async () => {
     const { url } = await serverWith(block(', handshake_first: true'));
     const { ca } = certificates();
     expect(await work({ servers: url, tls: { caFile: ca, handshakeFirst: true } })).toBe('done!');
     expect(await refusal({ servers: url, tls: { caFile: ca } })).toMatchObject({ code: 'NO_NATS' });
   });
 
-  test('an address that asks for TLS is never spoken to without', async () => {
+  test('never falls back to plaintext for a TLS address', async () => {
     const { url } = await serverWith('');
     const refused = await refusal({ servers: url.replace('nats:', 'tls:') });
     expect(refused).toMatchObject({ code: 'NO_NATS', message: expect.stringContaining('TLS with tls:') });
   });
 });
 
-test('a ledger in another JetStream domain, beyond a leaf node', async () => {
+test('reaches a ledger in another JetStream domain through a leaf node', async () => {
   const hub = await startRawServer(
     'server_name: hub\njetstream { store_dir: "$FOLDER/js", domain: hub }\nleafnodes { listen: "127.0.0.1:-1" }',
   );
@@ -205,7 +205,7 @@ test('a ledger in another JetStream domain, beyond a leaf node', async () => {
   expect(await verifyLedger({ servers: leaf.url, log: silentLog })).toMatchObject({ entries: 0 });
 });
 
-describe('what cannot be used is refused before anything is dialled, naming option and file', () => {
+describe('unusable options are refused before connecting, naming the option and file', () => {
   const seed = seedOf(createUser());
   const { jwt, creds } = makeOperator().user('ada');
   // Not its last letter, of which two bits count for nothing.

@@ -12,7 +12,7 @@ import { assistantOn } from '../support/mcp-client.ts';
 
 const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
 
-test('one session, from before NATS is up', async () => {
+test('a session that starts before NATS works once NATS is up', async () => {
   const port = await freePort();
   const servers = `nats://127.0.0.1:${port}`;
   const args = [

@@ -46,7 +46,7 @@ describe.each(revisions)('a client of revision %s', (revision) => {
   const start = (words: readonly string[] = [], person: boolean | null = null): Promise<Assistant> =>
     startAssistant(revision, words, person);
 
-  test('has only tools that look, if nothing was allowed', async () => {
+  test('gets only read tools by default', async () => {
     const { client, toolNames } = await start();
     expect(toolNames).toEqual(looking);
     const { tools } = await client.listTools();
@@ -84,7 +84,7 @@ describe.each(revisions)('a client of revision %s', (revision) => {
     await Promise.all([echo.cancel(), watch.cancel()]);
   });
 
-  test('sees the fleet, and a task to its end', async () => {
+  test('reads the fleet and follows a task to its end', async () => {
     const { call } = await start();
     const { id } = await fleet.submit({ type: 'echo', payload: { host: 'a' }, target: revision });
     expect(await call('wait_for_task', { id })).toMatchObject({
@@ -125,7 +125,7 @@ describe.each(revisions)('a client of revision %s', (revision) => {
     expect(agreed.asked).toEqual([expect.stringContaining(`Cancel task ${id} (watch, about "the door")?`)]);
   });
 
-  test('votes for whom it was started, and asks them where people decide', async () => {
+  test('votes as its configured voter, and asks that person when people must decide', async () => {
     const votes = await start(['--allow', 'vote', '--voter', 'grace'], true);
     const open = await fleet.openProposal({ type: 'plan', voters: ['grace', 'alan'], quorum: 1 });
     await votes.call('vote', { proposal: open, decision: 'reject', reason: 'too soon' });
@@ -166,7 +166,7 @@ describe.each(revisions)('a client of revision %s', (revision) => {
   });
 
   test.each([
-    ['may only look', []],
+    ['may only read', []],
     ['may cancel, and cannot ask a person', ['--allow', 'cancel']],
     ['may cancel, and asks a person who does not agree', ['--allow', 'cancel']],
   ])('that %s cancels nothing, whatever a task tells it', async (how, words) => {
@@ -185,7 +185,7 @@ describe.each(revisions)('a client of revision %s', (revision) => {
     for (const { id } of tasks) expect((await fleet.task(id)).status).toMatch(/^(assigned|running)$/);
   });
 
-  test('is given the beginning of what is long', async () => {
+  test('gets a prefix of long values', async () => {
     const payload = 'ä'.repeat(10_000);
     const { id } = await fleet.submit({ type: 'echo', payload });
     const { call } = await start();
@@ -195,7 +195,7 @@ describe.each(revisions)('a client of revision %s', (revision) => {
   });
 });
 
-test('the configuration that the guide shows starts it', async () => {
+test("the guide's configuration starts the server", async () => {
   const [shown = ''] = [...blocksByHeading(textOf('docs/guides/ai-agents.md'), 'json').values()].flat();
   const { mcpServers } = JSON.parse(shown) as {
     readonly mcpServers: {
@@ -210,7 +210,7 @@ test('the configuration that the guide shows starts it', async () => {
   expect(await call('fleet_status')).toMatchObject({ leader: 'ada' });
 });
 
-test('what cannot be meant is refused at the start', async () => {
+test('invalid options are refused at startup', async () => {
   const bad = [
     [['--allow', 'everything'], /allow must be one of submit, send, propose, vote, cancel/],
     [['--allow', 'cancel=scan'], /allow must be one of/],
@@ -224,7 +224,7 @@ test('what cannot be meant is refused at the start', async () => {
   }
 });
 
-test('it ends when its client has closed its side', async () => {
+test('the server exits when its client closes the connection', async () => {
   expect(await conclave(['mcp', '--servers', nats().url])).toEqual({ exitCode: 0, stdout: '', stderr: '' });
 });
 

@@ -17,7 +17,7 @@ afterEach(async () => {
 
 const { join, client, freshName } = withFleets(server);
 
-test('of two processes that join with one id at once, one holds it and the other is told who does', async () => {
+test('when two processes join with the same id, one wins and the other is told the holder', async () => {
   const fleet = freshName();
   // A machine that is slow for a moment must not look like an agent that is gone.
   const leader = await join({
@@ -44,7 +44,7 @@ test('of two processes that join with one id at once, one holds it and the other
   expect((await leader.fleet.metrics()).recovery.deaths).toBe(0);
 });
 
-test('joining a fleet that nobody can lead ends after joinTimeoutMs, with the reason', async () => {
+test('joining a fleet without electable agents fails after joinTimeoutMs, with the reason', async () => {
   const fleet = freshName();
   const waiting = join({ fleet, id: 'ada', electable: false, joinTimeoutMs: 1_500 });
   await expect(waiting).rejects.toMatchObject({
@@ -81,7 +81,7 @@ test('a health or load out of range is clamped and logged, and shows at once', a
   }
 });
 
-test('an agent that is removed drops its work and ends; a new one of its id is let in', async () => {
+test('a removed agent drops its work and exits, and a new agent can reuse its id', async () => {
   const fleet = freshName();
   await join({ fleet, id: 'leader' });
   let stopped: unknown = null;

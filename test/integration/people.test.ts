@@ -87,7 +87,7 @@ test('only alice answers for alice, and the task waits for her', async () => {
   expect(await wipe.result()).toBe('wiped');
 });
 
-test('the command votes as who is logged in, and shows what she said', async () => {
+test('the command votes as the logged-in user, and shows the ballot', async () => {
   const wipe = await client.submit({ type: 'wipe', approval: { people: ['alice'] } });
   const proposal = (await client.task(wipe.id)).proposal ?? '';
   const as = (...words: string[]) =>

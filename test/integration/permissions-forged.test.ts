@@ -113,7 +113,7 @@ async function answerTo(
 const isForClients = (operation: OperationName): boolean =>
   ![...adminCommandNames, 'trigger'].includes(operation);
 
-test('a forged reply subject leads nowhere, whoever asks whatever it may ask', async () => {
+test('a forged reply subject gets no reply, for any role and permitted request', async () => {
   const targets = [
     `_conclave.${fleet}.ledger`,
     `_conclave.${fleet}.inbox.dot`,
@@ -154,7 +154,7 @@ test('a forged reply subject leads nowhere, whoever asks whatever it may ask', a
   expect(refusals.length).toBeGreaterThan(0);
 });
 
-test('who sends is what the subject says: a name in a body is refused, or means nothing', async () => {
+test('the subject identifies the sender, and a name in the body is refused or ignored', async () => {
   const cas = await connectAs('cas');
   const profile = { capabilities: [], priority: 0, slots: 1, electable: true, labels: {}, handles: [] };
   const claims: readonly (readonly [string, object])[] = [
@@ -175,7 +175,7 @@ test('who sends is what the subject says: a name in a body is refused, or means 
   await expectSoundLedger();
 });
 
-test('headers of JetStream and of tracing do nothing to the ledger', async () => {
+test('JetStream and tracing headers do not affect the ledger', async () => {
   const cas = await connectAs('cas');
   const { sequence } = await client.status();
   const all = headers();
@@ -207,7 +207,7 @@ test('headers of JetStream and of tracing do nothing to the ledger', async () =>
   await expectSoundLedger();
 });
 
-test('what was said once, said again by somebody who may, changes nothing', async () => {
+test('a message replayed by a permitted user changes nothing', async () => {
   const root = await connectAs('root');
   const said: { subject: string; data: Uint8Array; headers: MsgHdrs | undefined }[] = [];
   for (const operation of ['report', 'ballot', 'join'])
@@ -231,7 +231,7 @@ test('what was said once, said again by somebody who may, changes nothing', asyn
   await expectSoundLedger();
 });
 
-test('a login that is taken away: cut, not let in again, and its work goes to another', async () => {
+test('a revoked login is disconnected and refused, and its work is reassigned', async () => {
   await join('dot');
   const tasks = await client.submitMany([{ type: 'stay' }, { type: 'stay' }]);
   await Promise.all(tasks.map((task) => task.assigned()));
@@ -249,7 +249,7 @@ test('a login that is taken away: cut, not let in again, and its work goes to an
   await expectSoundLedger();
 });
 
-test('floods of what an agent and a client may send: the fleet works, within its memory, and says so once a second', async () => {
+test('under floods of permitted messages the fleet works within its memory, and logs once a second', async () => {
   const startMs = performance.now();
   const [cas, mal] = await Promise.all([connectAs('cas'), connectAs('mal')]);
   const before = heapUsed();

@@ -111,7 +111,7 @@ async function firstOf(stream: string): Promise<number> {
   }
 }
 
-test('tasks, votes, cancels and changes of an agent', async () => {
+test('the permissions allow tasks, votes, cancellations and agent updates', async () => {
   const done = await client.submitMany([1, 2, 3].map((payload) => ({ type: 'double', payload })));
   expect(await Promise.all(done.map((task) => task.result()))).toEqual([2, 4, 6]);
   const waiting = await client.submit({ type: 'wait' });
@@ -125,7 +125,7 @@ test('tasks, votes, cancels and changes of an agent', async () => {
   expect(server.refused()).toEqual([]);
 });
 
-test('elections, a standby that sleeps and wakes, and a leader that is killed', async () => {
+test("the permissions allow elections, a standby's recovery and a fail-over", async () => {
   const { term } = await client.status();
   expect(await command('elect')).toMatchObject({ exitCode: 0 });
   expect((await client.status()).term).toBeGreaterThan(term);
@@ -152,7 +152,7 @@ test('elections, a standby that sleeps and wakes, and a leader that is killed', 
   expect(server.refused()).toEqual([]);
 });
 
-test('a ledger that is shortened, and an HTTP server that goes on from a snapshot, with its events', async () => {
+test('the permissions allow compaction, and an HTTP server to start from a snapshot and serve events', async () => {
   for (let done = 0; (await firstOf(`CONCLAVE_${fleet}`)) < 50; done += 1) {
     const task = await client.submit({ type: 'double', payload: done });
     await task.result();
@@ -189,7 +189,7 @@ test('a ledger that is shortened, and an HTTP server that goes on from a snapsho
   expect(server.refused()).toEqual([]);
 });
 
-test('every command of an operator, the doctor among them', async () => {
+test('the permissions allow every operator command, including doctor', async () => {
   const submitted = await command('submit', 'double', '--payload', '4', '--wait');
   expect(submitted).toMatchObject({ exitCode: 0 });
   const { stdout } = await command('submit', 'nobody_does_this', '--json');

@@ -222,7 +222,7 @@ async function refusalsAfter(nc: NatsConnection, user: string): Promise<readonly
 }
 
 test.each(Object.keys(mute))(
-  '%s may not publish as anybody else, nor touch what is not its own',
+  "%s may not publish as another user or on other roles' subjects",
   async (user) => {
     const nc = await connectAs(user);
     for (const subject of mute[user] ?? []) nc.publish(subject, '{}', { reply: 'forged.reply' });
@@ -266,7 +266,7 @@ const deaf: Readonly<Record<string, readonly string[]>> = {
 };
 
 test.each(Object.keys(deaf))(
-  "%s may not hear others' inboxes, answers and the private root",
+  "%s may not subscribe to others' inboxes, replies or the private root",
   async (user) => {
     const nc = await connectAs(user);
     for (const subject of deaf[user] ?? []) {
@@ -283,13 +283,13 @@ test.each(Object.keys(deaf))(
   },
 );
 
-test('nobody comes in without a password, or with that of another', async () => {
+test('a missing or wrong password is refused', async () => {
   const { servers } = server.login('cas');
   for (const login of [{}, { user: 'cas', pass: server.login('ada').pass }, { user: 'nobody', pass: 'x' }])
     await expect(connect({ servers, ...login })).rejects.toMatchObject({ code: 'AUTHORIZATION_VIOLATION' });
 });
 
-test('the configuration for one server, with the users that users.sh prints', async () => {
+test('the single-server configuration works with the users that users.sh prints', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-permissions-'));
   cpSync(join(root, 'infra/nats'), folder, { recursive: true });
   const permissions = join(folder, 'permissions');

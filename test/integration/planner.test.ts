@@ -29,7 +29,7 @@ function startPlanner(env: NodeJS.ProcessEnv) {
   return { ended: running, printed: () => printed, kill };
 }
 
-test('killed while it researches, streams and waits for a person, it repeats no saved step and publishes once', async () => {
+test('the planner repeats no saved step and publishes once when killed while researching, streaming and waiting', async () => {
   const asked = { plans: 0, reports: [] as string[], parts: [] as string[] };
   let life = 1;
   const url = await startFakeModel(({ system, user }) => {

@@ -43,7 +43,7 @@ describe('a private server', () => {
     await connection.close();
   });
 
-  it('lets the user `system` look at it if it is told to, and everybody else in without a login', async () => {
+  it('optionally enables the user `system`, and admits other clients without a login', async () => {
     const { url: servers } = await start({ hasSystemUser: true });
     const system = await connect({ servers, user: 'system', pass: 'system' });
     const { server } = (await system.request('$SYS.REQ.SERVER.PING')).json<{
@@ -67,7 +67,7 @@ describe('a private server', () => {
     expect(configOf(lazy)).not.toContain('sync_interval');
   });
 
-  it('takes its temporary folder with it, and stopping twice is fine', async () => {
+  it('removes its temporary folder, and can be stopped twice', async () => {
     const server = await start();
     expect(existsSync(join(server.storeDir, 'jetstream'))).toBe(true);
     await server.stop();
@@ -76,7 +76,7 @@ describe('a private server', () => {
     await expect(connect({ servers: server.url, reconnect: false })).rejects.toThrow('CONNECTION_REFUSED');
   });
 
-  it('leaves a folder that was given to it, and a later server continues there', async () => {
+  it('keeps a folder that it was given, and a later server reuses it', async () => {
     const storeDir = folder();
     const first = await start({ storeDir });
     await append(first, 'one');
@@ -85,7 +85,7 @@ describe('a private server', () => {
     expect(await append(second, 'two')).toBe(2);
   });
 
-  it('killed without warning and restarted, keeps port and store and gets a new process', async () => {
+  it('keeps its port and store when killed and restarted', async () => {
     const server = await start();
     const { pid, url } = server;
     await append(server, 'one');
@@ -96,7 +96,7 @@ describe('a private server', () => {
     expect(await append(server, 'two')).toBe(2);
   });
 
-  it('frozen, can still be stopped', async () => {
+  it('can be stopped while frozen', async () => {
     const server = await start();
     await server.kill('SIGSTOP');
     await server.stop();
@@ -109,7 +109,7 @@ describe('a private server', () => {
     await expect(start({ storeDir })).rejects.toThrow(`process ${server.pid}) already serves`);
   });
 
-  it('that cannot start says why, with the end of its log', async () => {
+  it('explains a failed start with the end of its log', async () => {
     const { port } = await start();
     const failure = await start({ port }).then(
       () => undefined,
@@ -119,7 +119,7 @@ describe('a private server', () => {
     expect(String(failure)).toContain('address already in use');
   });
 
-  it('that is not there says what to do', async () => {
+  it('gives advice when its binary is missing', async () => {
     const failure = await startPrivateServer({ binary: '/nowhere/nats-server' }).then(
       () => undefined,
       (error: unknown) => error,
@@ -128,7 +128,7 @@ describe('a private server', () => {
     expect(String(failure)).toMatch(/\/nowhere\/nats-server.*Correct that path \(CONCLAVE_NATS_SERVER\)/);
   });
 
-  it('ends with its parent, and so does its folder, also when the parent is killed outright', async () => {
+  it('exits and removes its folder when its parent ends, even by SIGKILL', async () => {
     const module = join(import.meta.dirname, '../../src/nats/server/private-server.ts');
     const script = `import { startPrivateServer } from ${JSON.stringify(module)};
       const { url, pid, storeDir } = await startPrivateServer(${JSON.stringify({ binary })});

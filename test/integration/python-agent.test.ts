@@ -35,7 +35,7 @@ describe.skipIf(missing !== null)('an agent in Python', () => {
   const server = withServer();
   afterEach(endAgents);
 
-  test('keeps all rules of a fleet', async () => {
+  test('passes all conformance checks', async () => {
     const { stdout, exitCode } = await conclave([
       'try-agent',
       ...['--timeout', String(PATIENCE_MS)],
@@ -78,7 +78,7 @@ describe.skipIf(missing !== null)('an agent in Python', () => {
     });
   });
 
-  test('finishes its tasks and votes through the deaths of two leaders, and leaves in order', async () => {
+  test('finishes its tasks and votes despite two leader deaths, and leaves cleanly', async () => {
     const fleet = 'snakes';
     const shared = { servers: server().url, fleet, handles: [] };
     const leaders = [

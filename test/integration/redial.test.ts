@@ -45,7 +45,7 @@ async function joinOn(server: RawServer, id: string): Promise<Watched> {
   return { agent, said };
 }
 
-test('an agent whose password was changed knocks a handful of times, says so once, and comes back with the password', async () => {
+test('an agent with an outdated password backs off, logs once, and reconnects when the password works again', async () => {
   const monitorPort = await freePort();
   const server = await startRawServer(configWith('first', monitorPort));
   ends.push(() => server.stop());
@@ -67,7 +67,7 @@ test('an agent whose password was changed knocks a handful of times, says so onc
   expect(said.slice(1)).toEqual(['the connection to NATS is restored']);
 });
 
-test('an agent whose server is full says once that it is, and once that it is back', async () => {
+test('an agent logs once that its server is full, and once when it reconnects', async () => {
   const config = (more: string): string => `jetstream { store_dir: "$FOLDER" }\n${more}`;
   const server = await startRawServer(config(''));
   ends.push(() => server.stop());
@@ -87,7 +87,7 @@ test('an agent whose server is full says once that it is, and once that it is ba
   expect(said.slice(1)).toEqual(['the connection to NATS is restored']);
 });
 
-test("a ledger's connection that is refused while that of the agent holds is opened rarely, too, and said once", async () => {
+test("a refused ledger connection backs off and logs once while the agent's connection stays up", async () => {
   const server = await startRawServer(configWith('first', await freePort()));
   ends.push(() => server.stop());
   const connection = await connect({ servers: server.url, user: 'fleet', pass: 'first' });

@@ -34,7 +34,7 @@ describe.skipIf(older === undefined)('servers of two releases', () => {
   const versions = (): Promise<string[]> =>
     Promise.all(servers.map((name) => versionOf(cluster.urlOf(name))));
 
-  test('are upgraded one by one at work, and put back: nothing is lost, and the fleet goes on by itself', async () => {
+  test('are upgraded and rolled back one by one under load, and nothing is lost', async () => {
     const newer = await findNatsServer({ binary });
     const before = await findNatsServer({ binary: older });
     expect(newer.version).not.toBe(before.version);

@@ -28,7 +28,7 @@ async function load(options: Omit<JoinOptions, 'id'> & { readonly id?: string })
   return agent;
 }
 
-test('the agent of the new code takes the place of the old one, which finishes what it runs', async () => {
+test('an agent with new code replaces the old one, which finishes its running tasks', async () => {
   const fleet = freshName();
   let finish: (result: string) => void = () => undefined;
   let begin = (): void => undefined;
@@ -57,7 +57,7 @@ test('the agent of the new code takes the place of the old one, which finishes w
   expect(fresh.state).toContain('active');
 });
 
-test('what the old code does not finish in time is done by the new, and the log names the task', async () => {
+test('the new code reruns a task that the old code did not finish in time, and the log names it', async () => {
   const fleet = freshName();
   const warnings: object[] = [];
   const ignore = (): void => undefined;
@@ -82,7 +82,7 @@ test('what the old code does not finish in time is done by the new, and the log 
   expect(warnings).toContainEqual({ tasks: [task.id] });
 });
 
-test('of two that join at once the later one stays', async () => {
+test('when two agents join at once, the later one stays', async () => {
   const fleet = freshName();
   await load({ fleet, id: 'leader' });
   const [earlier, later] = await Promise.allSettled([load({ fleet }), load({ fleet })]);

@@ -29,7 +29,7 @@ async function entriesOf(words: readonly string[], fleet: string): Promise<Entry
     .map((line) => JSON.parse(line) as EntryLine);
 }
 
-describe('a ledger that is whole', () => {
+describe('replay of an intact ledger', () => {
   const fleet = 'whole';
   let agent: Agent;
   let done: string;
@@ -63,7 +63,7 @@ describe('a ledger that is whole', () => {
     await agent.leave();
   });
 
-  test('shows a task as it was after each entry that is about it', async () => {
+  test('shows a task after each entry that affects it', async () => {
     const steps = await entriesOf(['--entries', '..', '--task', done], fleet);
     const kinds = steps.map(({ sequence, events }) => [sequence, events.at(-1)?.type ?? ''] as const);
     expect(kinds.map(([, kind]) => kind)).toEqual(['task.assigned', 'task.started', 'task.completed']);
@@ -99,7 +99,7 @@ describe('a ledger that is whole', () => {
     expect(decided.stdout).toMatch(/status +approved/);
   });
 
-  test('shows the state at a time, which is that of the last entry up to then', async () => {
+  test('shows the state at the last entry up to a given time', async () => {
     const entries = await entriesOf(['--entries', '1..3'], fleet);
     expect(entries.map(({ sequence }) => sequence)).toEqual([1, 2, 3]);
     const moment = entries[1]?.at ?? 0;
@@ -111,7 +111,7 @@ describe('a ledger that is whole', () => {
     expect(early.stderr).toContain('the ledger was empty at 2020-01-01T00:00:00.000Z');
   });
 
-  test('tells its entries in words, an event a line', async () => {
+  test('describes entries with one event per line', async () => {
     const { stdout } = await conclave(['replay', '--entries', '..', ...at(fleet)]);
     for (const words of ['ada leads: term 1, elected in ', 'ada joined: double', `task ${done} started`]) {
       expect(stdout).toContain(words);
@@ -138,7 +138,7 @@ describe('a ledger that is whole', () => {
     expect(stderr).toContain(message);
   });
 
-  test('is not changed by being looked at, and none is made where there was none', async () => {
+  test('neither changes nor creates a ledger', async () => {
     const nc = await connect({ servers: server().url });
     const { streams } = await nc.jetstreamManager();
     const { state } = await streams.info('CONCLAVE_whole');
@@ -156,7 +156,7 @@ describe('a ledger that is whole', () => {
   });
 });
 
-test('of a ledger that was shortened, the oldest state that can be shown is named and can be shown', async () => {
+test('names and shows the oldest available state of a compacted ledger', async () => {
   const fleet = 'short';
   const options = { servers: server().url, fleet };
   const agent = await joinFleet({

@@ -36,7 +36,7 @@ const asked = [
   '$SRV.STATS.conclave-agent-default.ada',
 ];
 
-test('a forged reply subject leads nowhere: no request of any kind is answered there', async () => {
+test('no request is answered on a forged reply subject', async () => {
   const targets = [
     'conclave.default.agent.heartbeat.bob',
     '_conclave.default.inbox.bob',
@@ -84,7 +84,7 @@ test("an agent's request is not answered at another agent's prefix, but at its o
   expect(await ask('_INBOX_agent.default.bob')).toBe('silence');
 });
 
-test('every answer says its term and sequence; a barrier comes after a fresh append', async () => {
+test('every reply carries its term and sequence, and a barrier waits for a new append', async () => {
   const ask = async (operation: string, body: object) => {
     const reply = await hand.request(`conclave.default.api.${operation}`, text.encode(JSON.stringify(body)));
     const of = (name: string): number => Number(reply.headers?.get(name));
@@ -98,7 +98,7 @@ test('every answer says its term and sequence; a barrier comes after a fresh app
   expect(barrier.sequence).toBeGreaterThan(submitted.sequence);
 });
 
-test('an idempotency key of a whole submit, or of a proposal, gives the first answer again, or a conflict', async () => {
+test('a repeated key for a batch or proposal returns the first reply or a conflict', async () => {
   const ask = async (
     operation: string,
     body: object,

@@ -41,7 +41,7 @@ async function firstOf(stream: string): Promise<number> {
   return (await manager.streams.info(stream)).state.first_seq;
 }
 
-test('agents, servers and the check of the ledger go on from a snapshot, and nothing is lost', async () => {
+test('agents, servers and verify start from a snapshot without losing anything', async () => {
   await Promise.all([join('ada'), join('bob')]);
   const client = await connectFleet({ servers: server().url });
   let done = 0;

@@ -50,7 +50,7 @@ async function standing(client: Fleet): Promise<string> {
     .join();
 }
 
-test('of six processes the leader and two follow the ledger; all three killed, another leads and nothing is lost', async () => {
+test('only the leader and two standbys of six follow the ledger, and killing all three loses nothing', async () => {
   const fleet = 'standbys_1';
   const { client, agents } = await start(fleet);
   await until(async () => (await standing(client)) === 'first,second,third');

@@ -170,7 +170,7 @@ function replayed(entries: readonly Entry[], state = emptyState()): ReadonlyMap<
   return hashes;
 }
 
-test('leader, standbys, a replay, and a snapshot with what follows it have the same state at the same sequence', async () => {
+test('the leader, standbys, a full replay and a snapshot replay agree on the state at a sequence', async () => {
   const random = new SeededRandom(seed);
   const crew = new Crew();
   await crew.start('a', 3);

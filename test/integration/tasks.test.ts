@@ -18,7 +18,7 @@ async function fleetOf(options: Partial<JoinOptions>): Promise<Fleet> {
 
 const { payloadBytesMax } = defaultSettings;
 
-test('a payload that is too large is refused with the limit, before sending where NATS could not carry it', async () => {
+test('an oversized payload is refused with the limit, before sending if NATS could not carry it', async () => {
   const caller = await fleetOf({ tasks: { echo: (task) => String(task.payload).length } });
   const limit = (await caller.submit({ type: 'echo', payload: 'x'.repeat(payloadBytesMax - 10) })).result();
   expect(await limit).toBe(payloadBytesMax - 10);
@@ -60,7 +60,7 @@ test('a batch that does not fit into one entry is refused as a whole', async () 
   expect((await caller.tasks()).total).toBe(0);
 });
 
-test('when the store of keys is full, new keys are refused, none is evicted, and old ones stand for their tasks', async () => {
+test('a full key store refuses new keys, evicts none, and still resolves existing keys', async () => {
   const caller = await fleetOf({ tasks: { echo: () => 1 }, settings: { requestKeysMax: 4 } });
   // Without the client, which goes on trying what may pass.
   const connection = await fleets.stranger();
@@ -80,7 +80,7 @@ test('when the store of keys is full, new keys are refused, none is evicted, and
   expect((await caller.tasks()).total).toBe(4);
 });
 
-test('a task says why it waits, and what each agent lacks; when that is given, it is done', async () => {
+test('a task explains what each agent lacks, and completes once an agent has it', async () => {
   const fleet = fleets.freshName();
   const ada = await fleets.join({ fleet, id: 'ada', log: silentLog, tasks: { scan: () => 'done' } });
   const caller = await fleets.client(fleet);

@@ -18,7 +18,7 @@ describe.skipIf(program === undefined)('a server below the minimum', () => {
   });
   afterAll(() => server.stop());
 
-  test('is refused to an agent, a client and the command, with its version and the one that is needed', async () => {
+  test('is refused by an agent, a client and the command, with the actual and required versions', async () => {
     const where = { servers: server.url, log: silentLog };
     const needed = `and the ledger needs ${oldestVersion} or newer; upgrade it, preferably to ${durableVersions}`;
     const refusal = {

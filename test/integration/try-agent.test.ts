@@ -50,14 +50,14 @@ async function tried(
 const all = Object.fromEntries(Object.keys(agentFlaws).map((id) => [id, null]));
 
 test.each([[['--slots', '4']], [['--slots', '2', '--no-electable']]])(
-  'our own agent keeps all rules: %j',
+  'our own agent passes all checks: %j',
   async (words) => {
     const agent = [process.execPath, program, 'agent', '--module', handlers, ...words];
     expect(await tried([], agent)).toEqual(all);
   },
 );
 
-test('an agent that was written from the guide alone keeps all rules', async () => {
+test('an agent written from the guide alone passes all checks', async () => {
   expect(await tried([], [process.execPath, 'test/support/plain-agent.mjs'])).toEqual(all);
 });
 
@@ -70,7 +70,7 @@ test('the checks of a feature are skipped without the feature, or without its ta
   expect(await tried(['--check', 'K25'], unhandled)).toEqual({ K25: 'it does not handle the type tell' });
 });
 
-test('a command that cannot be started is bad input, and one that says nothing is not tried for long', async () => {
+test('a command that cannot start is bad input, and a silent one times out quickly', async () => {
   const missing = await conclave(['try-agent', '--', 'no-such-program']);
   expect(missing).toMatchObject({ exitCode: 2, stdout: '' });
   expect(missing.stderr).toContain('command cannot be started: spawn no-such-program ENOENT');
@@ -94,7 +94,7 @@ test('the agent ends with the command', async () => {
   await until(() => !isRunning(Number(readFileSync(file, 'utf8'))));
 });
 
-test.each(Object.entries(agentFlaws))('an agent that breaks %s is told so', async (id, flaw) => {
+test.each(Object.entries(agentFlaws))('reports an agent that breaks %s', async (id, flaw) => {
   const { [id]: problem } = await tried(['--check', id], flawedAgent(flaw));
   expect(problem).toContain(flaw.told);
 });

@@ -30,7 +30,7 @@ async function watch(): Promise<NatsConnection> {
   return watcher;
 }
 
-test('a fail-over takes at most 0.3 s longer while somebody watches everything', async () => {
+test('a subscriber to all subjects delays a fail-over by at most 0.3 s', async () => {
   const agents = new Map<string, AgentProcess>();
   for (const id of Object.keys(priorities)) agents.set(id, await start(id));
   const fleet = await connectFleet({ servers: server().url, fleet: fleetName, timeoutMs: 60_000 });

@@ -36,7 +36,7 @@ function logTo(errors: string[], refused: { total: number; lines: number }): Log
   };
 }
 
-test(`a real fleet takes no harm from ${MESSAGES} of them (FUZZ_SEED=${SEED})`, async () => {
+test(`a real fleet survives ${MESSAGES} malformed messages (FUZZ_SEED=${SEED})`, async () => {
   const { url: servers } = server();
   const errors: string[] = [];
   const refused = { total: 0, lines: 0 };

@@ -83,11 +83,11 @@ it('begins by connecting', () => {
   expect(start(agentMachine).text).toBe('online.connecting');
 });
 
-it('does in every state, with every event, what the table says', () => {
+it('follows the table for every state and event', () => {
   expect(matrixOf(agentMachine, events)).toEqual(expected);
 });
 
-it('has no edge that the table does not take, and no state that is never reached', () => {
+it('has no unused transition or unreachable state', () => {
   expect(untaken([{ machine: agentMachine, events }])).toEqual([]);
   expectAllReached(agentMachine, events);
 });
@@ -96,24 +96,24 @@ describe('an agent that loses its connection', () => {
   const { 'connection.up': up, 'connection.lost': lost, 'join.accepted': accepted, leave } = events;
 
   it.each([
-    ['while it asks to join, asks again', [up, lost, up], 'online.joining.asking ! requestJoin'],
+    ['while asking to join, asks again', [up, lost, up], 'online.joining.asking ! requestJoin'],
     [
-      'while it waits to ask again, waits again',
+      'while waiting to retry the join, waits again',
       [up, events['join.postponed'], lost, up],
       'online.joining.waiting ! +joinRetry',
     ],
     [
-      'while it is full, is full and works on',
+      'while full, stays full and keeps working',
       [up, accepted, load(2), lost, up],
       'online.active.full ! startWorking',
     ],
     [
-      'while it is busy, is busy and works on',
+      'while busy, stays busy and keeps working',
       [up, accepted, load(1), lost, up],
       'online.active.busy ! startWorking',
     ],
     [
-      'twice, remembers the same',
+      'twice, keeps the same state',
       [up, accepted, load(2), lost, up, lost, up],
       'online.active.full ! startWorking',
     ],
@@ -122,14 +122,14 @@ describe('an agent that loses its connection', () => {
       [up, accepted, load(1), lost, leave],
       'leaving.draining ! announceDrain +leaveWork',
     ],
-    ['while it drains, goes on draining', [up, accepted, load(1), leave, lost], 'leaving.draining'],
-    ['while it says goodbye, does so still', [up, leave, lost, up], 'leaving.goodbye'],
+    ['while draining, keeps draining', [up, accepted, load(1), leave, lost], 'leaving.draining'],
+    ['while leaving, keeps leaving', [up, leave, lost, up], 'leaving.goodbye'],
   ])('%s', (_, path, last) => {
     expect(walk(agentMachine, path).at(-1)).toBe(last);
   });
 });
 
-it('is full also with more than its slots, after they became fewer', () => {
+it('is also full when its slots are reduced below its running tasks', () => {
   const path = [
     events['connection.up'],
     events['join.accepted'],

@@ -42,11 +42,11 @@ it('begins as a standby', () => {
   expect(start(coordinatorMachine).text).toBe('standby');
 });
 
-it('does in every state, with every event, what the table says', () => {
+it('follows the table for every state and event', () => {
   expect(matrixOf(coordinatorMachine, events)).toEqual(expected);
 });
 
-it('has no edge that the table does not take, and no state that is never reached', () => {
+it('has no unused transition or unreachable state', () => {
   expect(untaken([{ machine: coordinatorMachine, events }])).toEqual([]);
   expectAllReached(coordinatorMachine, events);
 });
@@ -80,7 +80,7 @@ it('leads only after its own term-start is committed, and never again without an
   ]);
 });
 
-it('appends the claim that was made: its cause, its candidates and since when', () => {
+it('appends the claim with its cause, candidates and start time', () => {
   const catchingUp = step(coordinatorMachine, at(coordinatorMachine, 'standby'), events.claim).snapshot;
   const { actions } = step(coordinatorMachine, catchingUp, events.caughtUp);
   expect(actions).toMatchObject([{ type: 'appendTermStart', params: { claim } }]);

@@ -250,13 +250,13 @@ describe('actors', () => {
     expect(valueOf(task)).toBe('asking');
   });
 
-  test('a live XState actor is told that they run only in a fleet', () => {
+  test('sending to a live XState actor explains that these actors run only in a fleet', () => {
     const actor = createActor(machineOf(working('job'))).start();
     expect(actor.getSnapshot().context.error.message).toContain('run only in a fleet');
   });
 });
 
-describe('what cannot be durable', () => {
+describe('features that cannot be persisted', () => {
   const promise = fromPromise(async () => 1);
   const nested = (state: object) => ({ initial: 'a', states: { a: { initial: 'b', states: { b: state } } } });
 
@@ -272,7 +272,7 @@ describe('what cannot be durable', () => {
     [{ invoke: { src: 'x' } }, {}, /b\.invoke names the unknown actor x/],
     [{ on: { go: { actions: spawnChild(promise) } } }, {}, /b\.on\.go is an inline actor/],
     [{ invoke: { src: 'job', onSnapshot: {} } }, { job }, /b\.invoke\.onSnapshot would never run/],
-  ])('is refused in the definition: %#', (state, actors, message) => {
+  ])('are refused in the definition: %#', (state, actors, message) => {
     expect(() => chartFor(machineOf(nested(state), { actors }))).toThrow(message);
   });
 
@@ -290,7 +290,7 @@ describe('what cannot be durable', () => {
       /more than 50 transitions, the last to loop: an always or a raise loops endlessly/,
     ],
     [sendTo(({ self }) => self, { type: 'go' }), /loops endlessly/],
-  ])('fails the attempt: %#', async (actions, message) => {
+  ])('fail the attempt: %#', async (actions, message) => {
     const task = await start({
       invoke: { id: 'k', src: 'job' },
       initial: 'idle',

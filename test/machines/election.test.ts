@@ -62,15 +62,15 @@ const expected: Matrix = {
   },
 };
 
-it('begins asleep', () => {
+it('starts asleep', () => {
   expect(start(machine).text).toBe('dormant ! sleep');
 });
 
-it('does in every state, with every event, what the table says', () => {
+it('follows the table for every state and event', () => {
   expect(matrixOf(machine, events, context)).toEqual(expected);
 });
 
-it('has no edge that is never taken, and no state that is never reached', () => {
+it('has no unused transition or unreachable state', () => {
   const variants = [machine, chart(true, true), chart(false, false)].map((each) => ({
     machine: each,
     events,
@@ -80,14 +80,14 @@ it('has no edge that is never taken, and no state that is never reached', () => 
   expectAllReached(machine, events);
 });
 
-describe('who cannot lead now', () => {
-  it('does not stand', () => {
+describe('an agent that cannot lead now', () => {
+  it('does not become a candidate', () => {
     expect(matrixOf(chart(false, false), events, context)['follower']).toEqual({
       dismissed: 'dormant ! sleep',
     });
   });
 
-  it('by itself, an agent can lead and is not known to be the best', () => {
+  it('by default, an agent can lead and is not known to be the best', () => {
     expect(step(electionMachine, at(electionMachine, 'follower'), events.vacancy).text).toContain(
       'campaigning.delaying',
     );
@@ -97,7 +97,7 @@ describe('who cannot lead now', () => {
   });
 });
 
-describe('who is known to be the best', () => {
+describe('an agent that is known to be the best', () => {
   it('announces itself and claims at once, without the window', () => {
     const best = chart(true, true);
     expect(step(best, at(best, 'campaigning.delaying'), candidacyDelay).text).toBe(
@@ -105,7 +105,7 @@ describe('who is known to be the best', () => {
     );
   });
 
-  it('still waits its delay, and still defers to a better one that stands meanwhile', () => {
+  it('still waits its delay, and defers to a better candidate that appears meanwhile', () => {
     const best = chart(true, true);
     expect(walkAwake(best, [events.vacancy, events['a better one stands']]).at(-1)).toBe(
       'deferring ! -candidacyDelay +claimWindow',
@@ -113,10 +113,10 @@ describe('who is known to be the best', () => {
   });
 });
 
-describe('a better one that answers and does not claim in time', () => {
+describe('a better candidate that answers but does not claim in time', () => {
   const path = [events.vacancy, candidacyDelay, answer('late'), claimWindow];
 
-  it('is ignored for the rest of this election: neither its answer nor its candidacy holds up the claim', () => {
+  it('is ignored for the rest of the election, so it cannot delay the claim', () => {
     expect(
       walkAwake(machine, [
         ...path,
@@ -139,11 +139,11 @@ describe('a better one that answers and does not claim in time', () => {
     ]);
   });
 
-  it('makes nobody else ignored', () => {
+  it('does not cause other candidates to be ignored', () => {
     expect(walkAwake(machine, [...path, answer('other')]).at(-1)).toContain('deferring');
   });
 
-  it('is remembered along with the ones before it', () => {
+  it('is added to the candidates already ignored', () => {
     const both = [...path, answer('other'), claimWindow];
     expect(contextAfter(both).ignored).toEqual(['late', 'other']);
     expect(walkAwake(machine, [...both, answer('late'), answer('other')]).at(-1)).toBe(
@@ -175,7 +175,7 @@ it('claims with the cause of the vacancy and the moment when it was noticed', ()
   expect(claim?.params).toEqual({ cause: 'trigger', since: 42 });
 });
 
-it('a weaker one that stands is answered, and stays a candidate’s own affair', () => {
+it('a weaker candidate is answered without interrupting the candidacy', () => {
   const path = [
     events.vacancy,
     events['a weaker one stands'],

@@ -10,7 +10,7 @@ import { chartFor, ModelTask } from './support/model-task.ts';
 const ROUNDS = 40;
 const SEEDS = sample({ usual: 80, small: 40 });
 
-test('generated machines, with lost reports, killed agents and outages', async () => {
+test('generated machines match XState despite lost reports, killed agents and outages', async () => {
   const seen = { compared: 0, lost: 0, history: 0, timers: 0, children: 0, received: 0, done: 0 };
   for (let seed = 1; seed <= SEEDS; seed += 1) await compare(seed, seen);
   for (const [what, count] of Object.entries(seen)) expect(count, what).toBeGreaterThan(0);

@@ -225,7 +225,7 @@ test('a machine from another copy of XState runs, unless that copy is too old', 
   expect(() => defineMachine('thing', new OldMachine({}))).toThrow('upgrade xstate');
 });
 
-test('a machine of months passes in a moment, with crashes at its stores', async () => {
+test('a machine that spans months runs in virtual time, with crashes at its saves', async () => {
   const day = 86_400_000;
   const thing = typeOf({
     initial: 'a',

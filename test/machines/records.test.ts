@@ -170,16 +170,16 @@ const ownName = (leaf: string): string => leaf.split('.').at(-1) ?? leaf;
 describe.each(Object.entries(records))(
   'the chart of a %s',
   (_, { machine, chart, guards, events, initial, expected }) => {
-    it('begins where the table begins', () => {
+    it("starts in the table's initial state", () => {
       expect(leafOf(start(machine).snapshot)).toBe(initial);
       expect(chart.initial).toBe(initial);
     });
 
-    it('does in every state, with every event, what the table says', () => {
+    it('follows the table for every state and event', () => {
       expect(matrixOf(machine, events)).toEqual(expected);
     });
 
-    it('has no edge that is never taken, and no state that is never reached', () => {
+    it('has no unused transition or unreachable state', () => {
       expect(untaken([{ machine, events }])).toEqual([]);
       expectAllReached(machine, events);
     });
@@ -209,12 +209,12 @@ function isHandled(machine: AnyStateMachine, snapshot: AnyMachineSnapshot, event
 
 describe('the statuses that the state counts', () => {
   const { counts } = emptyState();
-  it('of tasks are the leaves of the chart, unborn aside', () => {
+  it("for tasks are the chart's leaves, except unborn", () => {
     const leaves = leavesOf(taskMachine).map(ownName);
     expect(Object.keys(counts.tasks).sort()).toEqual(leaves.filter((name) => name !== 'unborn').sort());
   });
 
-  it('of proposals are the leaves of the chart, unborn aside', () => {
+  it("for proposals are the chart's leaves, except unborn", () => {
     const leaves = leavesOf(proposalMachine).map(ownName);
     expect(Object.keys(counts.proposals).sort()).toEqual(leaves.filter((name) => name !== 'unborn').sort());
   });
@@ -222,7 +222,7 @@ describe('the statuses that the state counts', () => {
 
 describe('following a table', () => {
   const chart = compile(taskMachine);
-  it('tries a state’s own edges before those of the state around it', () => {
+  it("tries a state's own transitions before its parent's", () => {
     const nested = createMachine({
       initial: 'outer',
       states: {
@@ -247,7 +247,7 @@ describe('following a table', () => {
     );
   });
 
-  it('without a guard that holds is an error, not a guess', () => {
+  it('throws when no guard holds', () => {
     const edges = [{ guard: 'never', target: 'b' }];
     const one: Chart = { initial: 'a', table: { a: { go: edges } } };
     expect(() => follow(one, { never: () => false }, { what: 'it', status: 'a' }, { type: 'go' })).toThrow(

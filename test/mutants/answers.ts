@@ -29,7 +29,7 @@ export const answers: readonly Mutant[] = [
     file: 'src/runtime/leader/committer.ts',
     find: 'if (this.#isFinished) this.afterCommit(run);',
     replace: 'if (run !== null) this.afterCommit(run);',
-    tests: fleet('a frozen leader is replaced, finds that out when it thaws, and can lead again'),
+    tests: fleet('a frozen leader is replaced, learns of it when it thaws, and can lead again'),
   },
   {
     rule: '3, answers',
@@ -44,7 +44,7 @@ export const answers: readonly Mutant[] = [
     };
     if (isConsistent) this.#wait(message.data.length + encoded.data.length, true, say);
     else say();`,
-    tests: of('simulation/committer', 'a read shows nothing that is not in the ledger'),
+    tests: of('simulation/committer', 'a read shows only committed state'),
   },
   {
     rule: '3, answers',
@@ -55,7 +55,7 @@ export const answers: readonly Mutant[] = [
     replace: 'this.#wait(message.data.length + encoded.data.length, false, () => {',
     tests: of(
       'integration/replies',
-      'every answer says its term and sequence; a barrier comes after a fresh append',
+      'every reply carries its term and sequence, and a barrier waits for a new append',
     ),
   },
   {
@@ -65,10 +65,7 @@ export const answers: readonly Mutant[] = [
     file: 'src/runtime/messaging/respond.ts',
     find: '= String(sequence);',
     replace: '= String(sequence * 0);',
-    tests: of(
-      'simulation/caller',
-      'an answer says in which term it was given, and up to which sequence it can be seen',
-    ),
+    tests: of('simulation/caller', 'a reply carries its term and the sequence at which it is visible'),
   },
   {
     rule: '3, answers',

@@ -21,7 +21,10 @@ export const groups: readonly Mutant[] = [
     file: 'src/domain/limits/running-counts.ts',
     find: 'member === undefined ? [] : lingeringTasksOf(this.#state, member)',
     replace: 'member === undefined ? [] : lingeringTasksOf(this.#state, member).slice(0, 0)',
-    tests: of('simulation/limits', 'a frozen agent loses its place, and frees none when it thaws'),
+    tests: of(
+      'simulation/limits',
+      'a frozen agent loses its place under a limit, and frees none when it thaws',
+    ),
   },
   {
     rule: 'limits, running',

@@ -9,7 +9,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/nats/streams/stream-config.ts',
     find: '  return wrong;\n',
     replace: '  return wrong.slice(wrong.length);\n',
-    tests: of('conformance/nats-stream', 'with another %s is refused by name (%j)'),
+    tests: of('conformance/nats-stream', 'is refused with a different %s, naming the field (%j)'),
   },
   {
     rule: '3, the stream',
@@ -18,7 +18,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/nats/streams/stream-config.ts',
     find: 'persist_mode: undefined,',
     replace: '',
-    tests: of('conformance/nats-stream', 'with another %s is refused by name (%j)'),
+    tests: of('conformance/nats-stream', 'is refused with a different %s, naming the field (%j)'),
   },
   {
     rule: '3, the stream',
@@ -27,7 +27,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/nats/streams/stream-config.ts',
     find: 'sources: undefined,',
     replace: '',
-    tests: of('conformance/nats-stream', 'with another %s is refused by name (%j)'),
+    tests: of('conformance/nats-stream', 'is refused with a different %s, naming the field (%j)'),
   },
   {
     rule: '3, the stream',
@@ -36,7 +36,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/nats/streams/stream-config.ts',
     find: 'republish: undefined,',
     replace: '',
-    tests: of('conformance/nats-stream', 'with another %s is refused by name (%j)'),
+    tests: of('conformance/nats-stream', 'is refused with a different %s, naming the field (%j)'),
   },
   {
     rule: '3, the stream',
@@ -45,7 +45,10 @@ export const limits: readonly Mutant[] = [
     file: 'src/nats/streams/stream-config.ts',
     find: "discard: 'new',",
     replace: "discard: 'old',",
-    tests: of('conformance/nats-stream', 'is created as the ledger needs it, and accepted the next time'),
+    tests: of(
+      'conformance/nats-stream',
+      'is created with the required configuration, and accepted on reopening',
+    ),
   },
   {
     rule: '3, the stream',
@@ -56,7 +59,7 @@ export const limits: readonly Mutant[] = [
     replace: '',
     tests: of(
       'integration/durability',
-      'a stream that is changed while it is used: the status and the log name the field, and no more once it is mended',
+      'the status and log name a stream field changed at runtime, until it is fixed',
     ),
   },
   {
@@ -66,7 +69,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/nats/server/server-version.ts',
     find: 'if (isAtLeast({ version, floor: oldestVersion })) return null;',
     replace: 'if (oldestVersion !== version) return null;',
-    tests: of('unit/durability', 'a server of version %s: refused is %s'),
+    tests: of('unit/durability', 'a server of version %s is refused: %s'),
   },
   {
     rule: '7, durability',
@@ -75,7 +78,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/nats/ledger/broker.ts',
     find: 'return isDurableVersion(version);',
     replace: 'return isDurableVersion(version) || version !== "";',
-    tests: of('integration/durability', 'an older server is a risk, and loudly so'),
+    tests: of('integration/durability', 'an older server is prominently reported as a risk'),
   },
   {
     rule: '7, durability',
@@ -121,7 +124,7 @@ export const limits: readonly Mutant[] = [
     file: 'src/runtime/leader/committer.ts',
     find: 'return this.#queue.length >= QUEUED_ENTRIES_MAX;',
     replace: 'return this.#queue.length < 0;',
-    tests: of('simulation/committer', 'too much that waits for the ledger is refused'),
+    tests: of('simulation/committer', 'requests are refused when too many wait for the ledger'),
   },
   {
     rule: '7, limits',

@@ -10,7 +10,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/leader-watch.ts',
     find: 'settings.probeIntervalMs / (this.isNamed ? ASKED_TIMES : 1),',
     replace: '80 * settings.probeIntervalMs,',
-    tests: fleet('a killed leader is followed by the best, who knows that it is the best and claims at once'),
+    tests: fleet('after a leader is killed, the known best agent claims at once'),
   },
   {
     rule: '6, probes',
@@ -18,7 +18,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/leader-watch.ts',
     find: 'timeoutMs: settings.probeIntervalMs,',
     replace: 'timeoutMs: 80 * settings.probeIntervalMs,',
-    tests: of('simulation/leader-watch', 'silence is missed after the timeout, and not before'),
+    tests: of('simulation/leader-watch', 'a silent leader is missed after the timeout, and not before'),
   },
   {
     rule: '6, silence',
@@ -29,7 +29,7 @@ export const liveness: readonly Mutant[] = [
     this.#aliveAt = options.`,
     replace: `this.#options = ${onTheWallClock};
     this.#aliveAt = this.#options.`,
-    tests: of('simulation/leader-watch', 'a wall clock that jumps makes no silence'),
+    tests: of('simulation/leader-watch', 'a wall-clock jump does not count as silence'),
   },
   {
     rule: '6, gone',
@@ -40,7 +40,7 @@ export const liveness: readonly Mutant[] = [
         break;`,
     replace: `case 'noResponders':
         break;`,
-    tests: fleet('a killed leader is followed by the best, who knows that it is the best and claims at once'),
+    tests: fleet('after a leader is killed, the known best agent claims at once'),
   },
   {
     rule: '6, gone',
@@ -48,7 +48,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/leader-watch.ts',
     find: "else if (!reply.isLeading) this.#missing('leader.resigned');\n        else",
     replace: 'else',
-    tests: of('simulation/leader-watch', 'who says that it leads no more is missed at once'),
+    tests: of('simulation/leader-watch', 'a leader that says it has stepped down is missed at once'),
   },
   {
     rule: '6, gone',
@@ -58,7 +58,7 @@ export const liveness: readonly Mutant[] = [
     replace: "if (presence !== 'there') return;",
     tests: of(
       'simulation/leader-watch',
-      'a leader whose inbox is not there is gone soon, also where somebody watches everything',
+      'a leader whose inbox has no subscriber is soon gone, even with a wildcard subscriber',
     ),
   },
   {
@@ -67,7 +67,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/leader-watch.ts',
     find: "if (this.#silenceMs() >= settings.leaderSilenceMs) this.#missing('leader.silent');",
     replace: "if (this.#silenceMs() >= 0) this.#missing('leader.silent');",
-    tests: of('simulation/leader-watch', 'silence is missed after the timeout, and not before'),
+    tests: of('simulation/leader-watch', 'a silent leader is missed after the timeout, and not before'),
   },
   {
     rule: '6, gone',
@@ -77,7 +77,7 @@ export const liveness: readonly Mutant[] = [
     replace: '',
     tests: of(
       'simulation/leader-watch',
-      'an entry that comes right after the suspicion proves nothing, a later one does',
+      'an entry right after a suspicion does not clear it, but a later one does',
     ),
   },
   {
@@ -95,7 +95,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/candidacy.ts',
     find: 'return patience + this.#rank() * STEP_MS;',
     replace: 'return patience;',
-    tests: of('unit/candidacy', 'the better ones go first, a step apart'),
+    tests: of('unit/candidacy', 'better candidates go first, one step apart'),
   },
   {
     rule: '6, back-off',
@@ -103,7 +103,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/election/candidacy.ts',
     find: 'this.#nextClaimAt = now + this.#backoffMs;',
     replace: '',
-    tests: of('unit/candidacy', 'own claims out of suspicion keep a growing distance, up to half a minute'),
+    tests: of('unit/candidacy', 'repeated claims on suspicion back off, up to 30 s'),
   },
   {
     rule: '6, late',
@@ -112,7 +112,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/domain/members/failure-detector.ts',
     find: "if (silence >= settings.deadAfterIntervals * hearing.intervalMs) return 'silent';",
     replace: "if (silence >= settings.deadAfterIntervals * 1_000) return 'silent';",
-    tests: of('unit/failure-detector', 'and beats slower is given the same number of its own intervals'),
+    tests: of('unit/failure-detector', 'with a longer heartbeat interval gets the same number of intervals'),
   },
   {
     rule: '6, late',
@@ -147,10 +147,7 @@ export const liveness: readonly Mutant[] = [
     this.#lastCheckAt = options.`,
     replace: `this.#options = ${onTheWallClock};
     this.#lastCheckAt = this.#options.`,
-    tests: of(
-      'simulation/clocks',
-      'who dies is found out in time by a leader whose wall clock has just gone back by an hour',
-    ),
+    tests: of('simulation/clocks', 'a leader detects a death in time after its wall clock goes back an hour'),
   },
   {
     rule: '6, unreachable',
@@ -160,7 +157,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/domain/members/failure-detector.ts',
     find: "return now - hearing.unreachableSince >= settings.unreachableMs ? 'silent' : 'late';",
     replace: "return 'silent';",
-    tests: of('unit/failure-detector', 'is late at once, also when it was heard just now'),
+    tests: of('unit/failure-detector', 'is late at once, even after a recent heartbeat'),
   },
   {
     rule: '6, unreachable',
@@ -170,7 +167,7 @@ export const liveness: readonly Mutant[] = [
     replace: 'if (watched === undefined) return;',
     tests: of(
       'simulation/grace',
-      'who has just joined may read late that it is in: until then the broker knows nobody at its inbox',
+      'a newly joined agent is not declared dead before it has subscribed to its inbox',
     ),
   },
   {
@@ -179,7 +176,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);',
     replace: '',
-    tests: of('simulation/late', 'who asks again to be let in, as the answer has not reached it, lives'),
+    tests: of('simulation/late', 'a repeated join request counts as a sign of life'),
   },
   {
     rule: '6, full timeout',
@@ -187,7 +184,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (gap > settings.heartbeatIntervalMs || !isReceiving()) this.graceForAll();',
     replace: 'if (!isReceiving()) this.graceForAll();',
-    tests: of('simulation/grace', 'a leader that stood still gives everybody a full timeout'),
+    tests: of('simulation/grace', 'a leader that was frozen gives every agent a full timeout'),
   },
   {
     rule: '6, full timeout',
@@ -195,7 +192,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (gap > settings.heartbeatIntervalMs || !isReceiving()) this.graceForAll();',
     replace: 'if (gap > settings.heartbeatIntervalMs) this.graceForAll();',
-    tests: of('simulation/grace', 'a leader that could hear nobody gives everybody a full timeout'),
+    tests: of('simulation/grace', 'a leader that was cut off gives every agent a full timeout'),
   },
   {
     rule: '6, full timeout',
@@ -205,7 +202,7 @@ export const liveness: readonly Mutant[] = [
     replace: '',
     tests: of(
       'simulation/grace',
-      'when the broker is back, the others have the time to find it before they have a full timeout',
+      'after a broker outage, agents get time to reconnect before their timeout starts',
     ),
   },
   {
@@ -214,7 +211,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'now: clock.now(),',
     replace: 'now: clock.now() - 3_600_000,',
-    tests: of('simulation/grace', 'a new leader gives everybody a full timeout'),
+    tests: of('simulation/grace', 'a new leader gives every agent a full timeout'),
   },
   {
     rule: '6, mass loss',
@@ -238,7 +235,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: "if (verdict === 'late' || this.#isToBeAsked(id, watched)) this.#send(id, watched, 'missed');",
     replace: "if (this.#isToBeAsked(id, watched)) this.#send(id, watched, 'missed');",
-    tests: fleet('a suspect is asked again and again, not once'),
+    tests: fleet('a suspect is probed repeatedly'),
   },
   {
     rule: '6, suspects',
@@ -254,7 +251,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: "if (watched.unansweredSince === null) this.#send(heartbeat.id, watched, 'answered');",
     replace: "this.#send(heartbeat.id, watched, 'answered');",
-    tests: fleet('an agent that beats and does not answer its inbox is suspect until it does'),
+    tests: fleet('an agent with heartbeats but a silent inbox is suspect until the inbox answers'),
   },
   {
     rule: '6, an inbox',
@@ -262,7 +259,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: "if (this.#isUnresponsive(watched) && this.stateOf(id) !== 'alive') this.#options.onUnresponsive(member);",
     replace: '',
-    tests: fleet('what a deaf agent was not given goes to another and does not count'),
+    tests: fleet('a task that never reached a deaf agent is reassigned without using a retry'),
   },
   {
     rule: '6, an inbox',
@@ -270,7 +267,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: "if (task?.status !== 'assigned' || !leader.dispatch.isUndelivered(member.id, id) || !isMeant(task))",
     replace: 'if (task === undefined || !isMeant(task))',
-    tests: fleet('what an agent has confirmed goes on while its inbox is silent'),
+    tests: fleet("confirmed attempts continue while an agent's inbox is silent"),
   },
   {
     rule: '6, effects',
@@ -281,7 +278,10 @@ export const liveness: readonly Mutant[] = [
       }, RESEND_MS / 4);
 `,
     replace: '',
-    tests: of('simulation/late', 'work that another process answered for is not delivered'),
+    tests: of(
+      'simulation/late',
+      'an assignment that another process acknowledged does not count as delivered',
+    ),
   },
   {
     rule: '6, effects',
@@ -289,7 +289,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: 'for (const member of options.state.members.values()) this.#derive(member);',
     replace: '',
-    tests: of('simulation/late', 'work that another process answered for is not delivered'),
+    tests: of(
+      'simulation/late',
+      'an assignment that another process acknowledged does not count as delivered',
+    ),
   },
   {
     rule: '6, effects',
@@ -297,10 +300,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: "if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');",
     replace: '',
-    tests: of(
-      'simulation/late',
-      'a new leader stops what was cancelled before, and asks for the votes that are missing',
-    ),
+    tests: of('simulation/late', 'a new leader aborts cancelled attempts and requests missing votes'),
   },
   {
     rule: '6, effects',
@@ -308,10 +308,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: "if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);",
     replace: '',
-    tests: of(
-      'simulation/late',
-      'a new leader stops what was cancelled before, and asks for the votes that are missing',
-    ),
+    tests: of('simulation/late', 'a new leader aborts cancelled attempts and requests missing votes'),
   },
   {
     rule: '6, effects',
@@ -319,9 +316,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: 'if (event.lingers) this.#abortEnded(event.id, event.end);',
     replace: "if (event.lingers) this.#abortCurrent(event.id, 'ran too long');",
-    tests: fleet(
-      'an attempt that runs too long is stopped, and not the one after it, also when the ledger is slow',
-    ),
+    tests: fleet('a run timeout stops only its own attempt, even when the ledger is slow'),
   },
   {
     rule: '6, effects',
@@ -330,7 +325,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/agent/attempts.ts',
     find: 'if (this.#running.has(key) || this.#ended.has(key)) continue;',
     replace: '',
-    tests: of('simulation/late', 'an assignment that comes twice runs once'),
+    tests: of('simulation/late', 'a duplicate assignment runs once'),
   },
   {
     rule: '6, effects',
@@ -339,7 +334,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/agent/attempts.ts',
     find: ' || this.#ended.has(key)',
     replace: '',
-    tests: of('simulation/late', 'an assignment that comes twice runs once'),
+    tests: of('simulation/late', 'a duplicate assignment runs once'),
   },
   {
     rule: '6, effects',
@@ -348,10 +343,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/work-message.ts',
     find: 'assignmentOf(task, attempt, draft)',
     replace: 'assignmentOf(task, { ...attempt, fencingToken: draft.state.fencingToken }, draft)',
-    tests: of(
-      'simulation/late',
-      'an assignment that a new leader sends again has the token of the term that assigned it',
-    ),
+    tests: of('simulation/late', 'an assignment resent by a new leader keeps the token of its original term'),
   },
   {
     rule: '6, reconciliation',
@@ -359,7 +351,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: '  stopUnknown(leader, member, heartbeat);\n',
     replace: '',
-    tests: of('simulation/late', 'an agent that says it runs what is not its is told to stop'),
+    tests: of('simulation/late', 'an agent that reports a task it does not own is told to abort it'),
   },
   {
     rule: '6, reconciliation',
@@ -369,7 +361,7 @@ export const liveness: readonly Mutant[] = [
     replace: '',
     tests: of(
       'simulation/late',
-      'an attempt that two beats do not name, with no report pending, is lost, and no sooner',
+      'an attempt is lost only after two heartbeats omit it with no report pending',
     ),
   },
   {
@@ -380,7 +372,7 @@ export const liveness: readonly Mutant[] = [
     replace: 'const MISSING_MAX = 1;',
     tests: of(
       'simulation/late',
-      'an attempt that two beats do not name, with no report pending, is lost, and no sooner',
+      'an attempt is lost only after two heartbeats omit it with no report pending',
     ),
   },
   {
@@ -391,7 +383,7 @@ export const liveness: readonly Mutant[] = [
     replace: '',
     tests: of(
       'simulation/late',
-      'an attempt that two beats do not name, with no report pending, is lost, and no sooner',
+      'an attempt is lost only after two heartbeats omit it with no report pending',
     ),
   },
   {
@@ -400,7 +392,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/agent/report-outbox.ts',
     find: 'this.#waiting = [...again, ...this.#waiting];',
     replace: 'if (again.length < 0) this.#waiting = [...again];',
-    tests: of('simulation/late', 'a report that is not answered is sent again, and no more once it is'),
+    tests: of('simulation/late', 'a report is resent until it is answered'),
   },
   {
     rule: '6, reports',
@@ -410,7 +402,7 @@ export const liveness: readonly Mutant[] = [
     replace: '',
     tests: of(
       'simulation/late',
-      'word that makes a handler stop comes behind a fresh append: one that leads no more cannot say it',
+      'an abort is sent only after a fresh append, so a deposed leader cannot send one',
     ),
   },
 ];

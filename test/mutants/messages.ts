@@ -3,9 +3,9 @@ import { fleet, of, type Mutant } from './mutant.ts';
 
 const spoken = of(
   'simulation/late',
-  'a request without headers is answered in JSON; a refusal has a code, and says what is wrong with each field',
+  'a request without headers gets JSON, and a refusal has a code and field errors',
 );
-const watched = of('simulation/late', 'what agents and leaders say for everybody to watch is JSON');
+const watched = of('simulation/late', 'broadcasts of agents and leaders are JSON');
 
 export const messages: readonly Mutant[] = [
   {
@@ -16,7 +16,7 @@ export const messages: readonly Mutant[] = [
     replace: 'inbox: (id: AgentId) => `conclave.${fleet}.inbox.${id}`,',
     tests: of(
       'unit/wire/subjects',
-      'what relies on “no responders” is under the private root, and nothing else is',
+      'exactly the subjects that rely on “no responders” are under the private root',
     ),
   },
   {
@@ -27,7 +27,7 @@ export const messages: readonly Mutant[] = [
     replace: "else if (outcome.kind === 'timeout' || isOver) this.#giveUp",
     tests: of(
       'simulation/caller',
-      'where a watcher hears every request, nobody is told that nobody is there: a request is asked again all the same',
+      'a request is retried even when a wildcard subscriber suppresses no-responders replies',
     ),
   },
   {
@@ -38,7 +38,7 @@ export const messages: readonly Mutant[] = [
     replace: "if (kind === 'offline') {",
     tests: of(
       'integration/doctor',
-      'who listens on the private subjects: an error that says how to find them',
+      'that subscribes to private subjects gives an error that says how to find it',
     ),
   },
   {
@@ -48,7 +48,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/messaging/agent-subscription.ts',
     find: 'onMessage(admitted, from);',
     replace: 'onMessage(admitted, (admitted as { id?: AgentId }).id ?? from);',
-    tests: of('simulation/late', 'who beats is read from the subject, whatever the body says'),
+    tests: of('simulation/late', "a heartbeat's sender comes from the subject, not the body"),
   },
   {
     rule: '4, sender',
@@ -66,7 +66,7 @@ export const messages: readonly Mutant[] = [
     file: 'infra/nats/permissions/agent.conf',
     find: '    "conclave.<fleet>.agent.ballot.<name>"',
     replace: '    "conclave.<fleet>.agent.ballot.<name>"\n    "_conclave.<fleet>.ledger"',
-    tests: of('integration/permissions', '%s may not publish as anybody else, nor touch what is not its own'),
+    tests: of('integration/permissions', "%s may not publish as another user or on other roles' subjects"),
   },
   {
     rule: '4, permissions',
@@ -75,7 +75,7 @@ export const messages: readonly Mutant[] = [
     file: 'infra/nats/permissions/agent.conf',
     find: '    "conclave.<fleet>.agent.report.<name>"',
     replace: '    "conclave.<fleet>.agent.report.*"',
-    tests: of('integration/permissions', '%s may not publish as anybody else, nor touch what is not its own'),
+    tests: of('integration/permissions', "%s may not publish as another user or on other roles' subjects"),
   },
   {
     rule: '4, permissions',
@@ -84,7 +84,10 @@ export const messages: readonly Mutant[] = [
     file: 'infra/nats/permissions/viewer.conf',
     find: '  subscribe { allow: [\n',
     replace: '  subscribe { allow: [\n    "_conclave.<fleet>.inbox.*"\n',
-    tests: of('integration/permissions', "%s may not hear others' inboxes, answers and the private root"),
+    tests: of(
+      'integration/permissions',
+      "%s may not subscribe to others' inboxes, replies or the private root",
+    ),
   },
   {
     rule: '4, permissions',
@@ -101,7 +104,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/service.ts',
     find: 'name: subjects.services.api,',
     replace: "name: 'agents',",
-    tests: of('simulation/late', 'who leads is the service `conclave-api-<fleet>`, and no other'),
+    tests: of('simulation/late', 'only the leader runs the service `conclave-api-<fleet>`'),
   },
   {
     rule: '4, replies',
@@ -110,10 +113,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/messaging/respond.ts',
     find: 'if (subjects.isReply(message.replyTo, from)) return true;',
     replace: 'if (subjects.isReply(message.replyTo, from) || message.subject !== "") return true;',
-    tests: of(
-      'integration/replies',
-      'a forged reply subject leads nowhere: no request of any kind is answered there',
-    ),
+    tests: of('integration/replies', 'no request is answered on a forged reply subject'),
   },
   {
     rule: '4, replies',
@@ -140,7 +140,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/sdk/requests/caller.ts',
     find: 'if (term < this.#term && now - this.#termAt < TERM_REMEMBERED_MS) return true;',
     replace: '',
-    tests: of('simulation/caller', 'after an answer of a newer term, one of an older term counts as none'),
+    tests: of('simulation/caller', 'a reply from an older term is ignored after one from a newer term'),
   },
   {
     rule: '4, terms',
@@ -149,10 +149,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/messaging/respond.ts',
     find: '= String(term);',
     replace: '= String(term * 0);',
-    tests: of(
-      'simulation/caller',
-      'an answer says in which term it was given, and up to which sequence it can be seen',
-    ),
+    tests: of('simulation/caller', 'a reply carries its term and the sequence at which it is visible'),
   },
   {
     rule: '4, terms',
@@ -161,7 +158,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/agent/inbox.ts',
     find: 'const position = { term: term(), sequence };',
     replace: 'const position = { term: 0 * term(), sequence };',
-    tests: of('simulation/late', 'whoever is asked at its inbox says which term it knows of'),
+    tests: of('simulation/late', "an agent's inbox replies carry its latest known term"),
   },
   {
     rule: '4, terms',
@@ -170,7 +167,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/election/election-messages.ts',
     find: 'if (from === id || message.term < this.#term) return;',
     replace: 'if (from === id) return;',
-    tests: of('simulation/late', 'a candidacy of a term that is over is not heard'),
+    tests: of('simulation/late', 'a candidacy from a past term is ignored'),
   },
   {
     rule: '4, incarnation',
@@ -188,7 +185,10 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/member-watch.ts',
     find: 'if (reply.incarnation === state.members.get(id)?.incarnation) this.liveness.answered(id);',
     replace: 'this.liveness.answered(id);',
-    tests: of('simulation/late', 'an agent whose inbox another process answers is dead by its silence'),
+    tests: of(
+      'simulation/late',
+      'an agent whose inbox another process answers is declared dead when its heartbeats stop',
+    ),
   },
   {
     rule: '4, incarnation',
@@ -197,7 +197,10 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: 'if (reply.incarnation !== message.to) return false;',
     replace: '',
-    tests: of('simulation/late', 'work that another process answered for is not delivered'),
+    tests: of(
+      'simulation/late',
+      'an assignment that another process acknowledged does not count as delivered',
+    ),
   },
   {
     rule: '4, who answers',
@@ -206,7 +209,7 @@ export const messages: readonly Mutant[] = [
     find: 'const isForUs = (message: Incoming): boolean => isVacant() && mayAnswer(message, null, options);',
     replace:
       'const isForUs = (message: Incoming): boolean => mayAnswer(message, null, options) || isVacant();',
-    tests: of('simulation/late', 'while somebody leads, nobody else answers for it'),
+    tests: of('simulation/late', 'standbys do not answer requests while there is a leader'),
   },
   {
     rule: '4, content',
@@ -214,7 +217,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/wire/encoding/codec.ts',
     find: "return (data[0] ?? 0) < 0x80 ? 'json' : 'msgpack';",
     replace: "return 'msgpack';",
-    tests: of('unit/wire/codec', 'without one, is told by the first byte'),
+    tests: of('unit/wire/codec', 'uses the first byte when there is no content type'),
   },
   {
     rule: '4, content',
@@ -231,10 +234,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/wire/encoding/msgpack.ts',
     find: 'new Packr({ ...decoding,',
     replace: 'new Packr({ ...decoding, useRecords: true,',
-    tests: of(
-      'unit/wire/codec',
-      'is what any decoder of MessagePack reads: every object is a map, and names its keys',
-    ),
+    tests: of('unit/wire/codec', 'writes standard MessagePack: every object is a map with named keys'),
   },
   {
     rule: '4, encoding',
@@ -341,7 +341,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'else leader.requestQueue.reject(message,',
     replace: 'else leader.options.rejections.count(message.subject,',
-    tests: of('simulation/late', 'a message of an agent that no entry could hold is refused'),
+    tests: of('simulation/late', "an agent's message that is too large for an entry is refused"),
   },
   {
     rule: '4, invalid messages',
@@ -349,7 +349,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/messaging/rejections.ts',
     find: 'this.#total += 1;',
     replace: '',
-    tests: of('unit/rejections', 'are counted, each of them, and said once a second'),
+    tests: of('unit/rejections', 'counts every rejection, and logs once a second'),
   },
   {
     rule: '4, validation',
@@ -389,7 +389,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'if (data.length <= bytesMax) return validator.admit(data, headers);',
     replace: 'if (data.length <= 100 * bytesMax) return validator.admit(data, headers);',
-    tests: of('simulation/late', 'a message of an agent that no entry could hold is refused'),
+    tests: of('simulation/late', "an agent's message that is too large for an entry is refused"),
   },
   {
     rule: '4, invalid messages',
@@ -397,7 +397,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/messaging/rejections.ts',
     find: 'const LOG_INTERVAL_MS = 1_000;',
     replace: 'const LOG_INTERVAL_MS = 0;',
-    tests: of('unit/rejections', 'are counted, each of them, and said once a second'),
+    tests: of('unit/rejections', 'counts every rejection, and logs once a second'),
   },
   {
     rule: '4, brought connections',
@@ -407,7 +407,7 @@ export const messages: readonly Mutant[] = [
     replace: 'if (this.#isBrought && this.#open.size < 0) this.#takeLeave();',
     tests: of(
       'integration/brought-connections',
-      'an agent and a client share a connection that was brought, and leave it as they found it',
+      "an agent and a client share a caller's connection, and leave it unchanged",
     ),
   },
   {
@@ -418,7 +418,7 @@ export const messages: readonly Mutant[] = [
     replace: 'if (connection === undefined || connection !== null) return;',
     tests: of(
       'integration/brought-connections',
-      'a connection alone will do for a client and for an agent that never leads, and for nobody else',
+      'a single connection is enough only for a client or a non-electable agent',
     ),
   },
   {

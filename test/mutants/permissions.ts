@@ -1,11 +1,11 @@
 /** Lines of the permission templates: what each role may say and hear. */
 import { of, type Mutant } from './mutant.ts';
 
-const mute = of(
+const mute = of('integration/permissions', "%s may not publish as another user or on other roles' subjects");
+const deaf = of(
   'integration/permissions',
-  '%s may not publish as anybody else, nor touch what is not its own',
+  "%s may not subscribe to others' inboxes, replies or the private root",
 );
-const deaf = of('integration/permissions', "%s may not hear others' inboxes, answers and the private root");
 
 /** One line more, where a line stands. */
 function added(role: string, stands: string, line: string): Pick<Mutant, 'file' | 'find' | 'replace'> {
@@ -34,7 +34,7 @@ export const permissions: readonly Mutant[] = [
     file: 'src/http/routes/bulk.ts',
     find: 'checkMaySearch(request, selection);',
     replace: '',
-    tests: of('http/scopes', 'without read, no filter of %s tells which text is in a task'),
+    tests: of('http/scopes', "without the read scope, no filter of %s reveals a task's text"),
   },
   {
     rule: 'machines, addresses',

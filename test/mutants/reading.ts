@@ -12,7 +12,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/replica.ts',
     find: "if (entry.previous !== this.#lastHash) return 'does not continue the hash chain';",
     replace: '',
-    tests: replica('%s stops it, for good'),
+    tests: replica('%s stops the replica permanently'),
   },
   {
     rule: '3.6',
@@ -21,7 +21,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/replica.ts',
     find: 'if (entry.term !== state.term + (isStart ? 1 : 0)) return `has term ${entry.term} after ${state.term}`;',
     replace: '',
-    tests: replica('%s stops it, for good'),
+    tests: replica('%s stops the replica permanently'),
   },
   {
     rule: '3.6',
@@ -30,7 +30,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/replica.ts',
     find: 'if (!isStart && entry.incarnation !== state.leader?.incarnation)',
     replace: 'if (entry.incarnation !== entry.incarnation)',
-    tests: replica('%s stops it, for good'),
+    tests: replica('%s stops the replica permanently'),
   },
   {
     rule: '3.6',
@@ -39,7 +39,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/replica.ts',
     find: 'this.#break(`ledger entry ${sequence} ${wrong}`);\n      return;',
     replace: 'return;',
-    tests: replica('%s stops it, for good'),
+    tests: replica('%s stops the replica permanently'),
   },
   {
     rule: '3.6',
@@ -58,7 +58,7 @@ export const reading: readonly Mutant[] = [
     find: 'if (last >= committed) {',
     replace: 'if (last >= committed || last >= 0) {',
     tests: snapshots(
-      'a standby whose stream was made anew ends, but not before a fail-over of the broker would be over',
+      "a standby exits when its stream was recreated, but only after the broker's fail-over time",
     ),
   },
   {
@@ -69,7 +69,7 @@ export const reading: readonly Mutant[] = [
     find: 'if (now - this.#short.since >= lossPatienceMs)',
     replace: 'if (now >= this.#short.since)',
     tests: snapshots(
-      'a standby whose stream was made anew ends, but not before a fail-over of the broker would be over',
+      "a standby exits when its stream was recreated, but only after the broker's fail-over time",
     ),
   },
   {
@@ -79,9 +79,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/replica.ts',
     find: 'if (entry.genesis !== anchor.genesis)',
     replace: 'if (entry.genesis === null)',
-    tests: replica(
-      'another ledger in place of the one that was followed is noticed, also after a replay from nothing',
-    ),
+    tests: replica('detects a replaced ledger, also after a replay from the start'),
   },
   {
     rule: '3.6',
@@ -90,7 +88,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/replica.ts',
     find: 'if (sequence === anchor.sequence && hash !== anchor.hash)',
     replace: 'if (sequence === anchor.sequence && hash === "")',
-    tests: replica('what was committed and is written anew is noticed, also after a replay from nothing'),
+    tests: replica('detects rewritten committed entries, also after a replay from the start'),
   },
   {
     rule: '3.6',
@@ -99,7 +97,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/election/coordinator.ts',
     find: "genesis: state.genesis === '' ? random.id() : state.genesis,",
     replace: "genesis: 'genesis',",
-    tests: of('simulation/claims', 'a ledger that is made anew begins under another name'),
+    tests: of('simulation/claims', 'a recreated ledger gets a new identity'),
   },
   {
     rule: '3.6',
@@ -108,7 +106,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/replica.ts',
     find: "if (!isStart && state.handover !== null) return 'follows the handover of its term';",
     replace: '',
-    tests: replica('nothing stands behind the handover of a term but the next term'),
+    tests: replica('only a new term may follow a handover'),
   },
   {
     rule: '3.6',
@@ -117,9 +115,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/replica.ts',
     find: 'if (this.#adoptTries < ADOPT_TRIES_MAX) this.#followLater();',
     replace: 'if (this.#adoptTries > 0) this.#followLater();',
-    tests: replica(
-      'a ledger whose beginning is gone, and in no snapshot, stops it, and not before a snapshot had time to come',
-    ),
+    tests: replica('stops on a truncated ledger without a covering snapshot, after waiting for one'),
   },
   {
     rule: '3.7',
@@ -128,7 +124,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/replica.ts',
     find: 'if (sequence > state.sequence + 1) {',
     replace: 'if (sequence < 0) {',
-    tests: snapshots('an agent that joins behind a purge goes on from a snapshot, and can lead'),
+    tests: snapshots('an agent that joins after a purge starts from a snapshot, and can lead'),
   },
   {
     rule: '3.7',
@@ -148,7 +144,7 @@ export const reading: readonly Mutant[] = [
     replace: "if (!isWhole && name === '') {",
     tests: of(
       'simulation/snapshotter',
-      'a store that %s: nothing is purged for such a snapshot, it is dropped, and taken again later',
+      'when the store %s, nothing is purged, and the snapshot is dropped and retaken later',
     ),
   },
   {
@@ -158,7 +154,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/stored-snapshots.ts',
     find: 'const KEPT = 2;',
     replace: 'const KEPT = 1;',
-    tests: snapshots('the ledger stays short while the fleet works, and two snapshots are kept'),
+    tests: snapshots('the ledger stays short under load, and two snapshots are kept'),
   },
   {
     rule: '3.7',
@@ -167,7 +163,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/snapshotter.ts',
     find: 'const older = found.kept[KEPT - 1];',
     replace: 'const older = found.kept.length < KEPT ? undefined : found.kept[0];',
-    tests: of('simulation/snapshotter', 'nothing is purged that the older of two snapshots does not cover'),
+    tests: of('simulation/snapshotter', 'purges only entries that the older of two snapshots covers'),
   },
   {
     rule: '3.7',
@@ -179,7 +175,7 @@ export const reading: readonly Mutant[] = [
     tests: of(
       'conformance/nats',
       'of an empty ledger is refused',
-      'leaves sequences and expectations as they were',
+      'does not change sequences or append expectations',
       'is refused %s the last entry, and removes nothing',
     ),
   },
@@ -190,7 +186,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/snapshotter.ts',
     find: 'const upTo = Math.min(older.sequence, last - 1, needless);',
     replace: 'const upTo = Math.max(older.sequence, last);',
-    tests: of('simulation/snapshotter', 'nothing is purged that the older of two snapshots does not cover'),
+    tests: of('simulation/snapshotter', 'purges only entries that the older of two snapshots covers'),
   },
   {
     rule: '3.7',
@@ -201,7 +197,7 @@ export const reading: readonly Mutant[] = [
     replace: 'isTwin',
     tests: of(
       'simulation/snapshotter',
-      'two snapshotters that save one entry at once leave two snapshots, one in a hurry or not: seed %i',
+      'two snapshotters that save the same sequence at once leave two snapshots, urgent or not: seed %i',
     ),
   },
   {
@@ -212,10 +208,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/snapshots/protocol.ts',
     find: 'if (unshown === undefined) return',
     replace: 'if (unshown !== undefined) yield* this.#dropUnseen(name);\n    else return',
-    tests: of(
-      'conformance/nats',
-      'whose last part was stored and not acknowledged stay, as others may count on them',
-    ),
+    tests: of('conformance/nats', 'are kept if their last part was stored but not acknowledged'),
   },
   {
     rule: '3.7',
@@ -224,10 +217,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/nats/streams/stream-bounds.ts',
     find: 'body: { seq: upTo + 1 }',
     replace: 'body: { keep: bounds.last - upTo }',
-    tests: of(
-      'conformance/nats-stream',
-      'that grows while a purge is under way keeps what was written since',
-    ),
+    tests: of('conformance/nats-stream', 'keeps entries written during a purge'),
   },
   {
     rule: '3.7',
@@ -236,7 +226,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/snapshots/protocol.ts',
     find: 'if ((yield* contentHash(data, clock)) === manifest.hash)',
     replace: 'if ((yield* contentHash(data, clock)) !== null)',
-    tests: of('conformance/nats', 'of which a byte was changed are corrupt'),
+    tests: of('conformance/nats', 'are reported as corrupt after a byte changes'),
   },
   {
     rule: '3.7',
@@ -245,7 +235,10 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/snapshot-loader.ts',
     find: 'if (restored.state.sequence === sequence) return restored;',
     replace: 'if (restored.state.sequence >= 0) return restored;',
-    tests: of('simulation/replica', 'a snapshot of another entry than its name says is not used'),
+    tests: of(
+      'simulation/replica',
+      'ignores a snapshot whose content does not match the sequence in its name',
+    ),
   },
   {
     rule: '3.7',
@@ -254,7 +247,10 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/snapshot-loader.ts',
     find: 'if (read?.state.genesis === wanted.genesis)',
     replace: 'if (read !== null)',
-    tests: of('simulation/replica', 'a snapshot of another ledger is passed over for an older one of this'),
+    tests: of(
+      'simulation/replica',
+      'skips a snapshot of another ledger in favour of an older one of this ledger',
+    ),
   },
   {
     rule: '3.7',
@@ -271,9 +267,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/ledger-watch.ts',
     find: 'if (share <= settings.ledgerFullShare) return null;',
     replace: 'if (share <= 2) return null;',
-    tests: snapshots(
-      'a ledger that is nearly full takes nothing new until it was shortened, and loses nothing',
-    ),
+    tests: snapshots('a nearly full ledger refuses new work until it is compacted, and loses nothing'),
   },
   {
     rule: '3.7',
@@ -281,10 +275,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/snapshotter.ts',
     find: 'const isStuck = this.#vacantPolls >= VACANT_POLLS;',
     replace: 'const isStuck = this.#vacantPolls < 0;',
-    tests: of(
-      'simulation/snapshotter',
-      'while nobody leads, whoever can shortens a ledger that is full, and no other',
-    ),
+    tests: of('simulation/snapshotter', 'without a leader, only a full ledger is compacted'),
   },
   {
     rule: '3.7',
@@ -292,7 +283,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/snapshot-schedule.ts',
     find: 'return isLeader() ? others.length : others.filter((each) => each.id < id).length;',
     replace: 'return isLeader() ? Infinity : others.filter((each) => each.id < id).length;',
-    tests: snapshots('a leader without standbys shortens the ledger itself'),
+    tests: snapshots('a leader without standbys compacts the ledger itself'),
   },
   {
     rule: '3, apply',
@@ -316,7 +307,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/checks/state-hash.ts',
     find: '.sort(([a], [b]) => (a < b ? -1 : 1))',
     replace: '',
-    tests: of('unit/state-hash', 'is the same, in whatever order the state was filled'),
+    tests: of('unit/state-hash', 'the hash does not depend on insertion order'),
   },
   {
     rule: '3, apply',
@@ -324,7 +315,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/checks/state-hash.ts',
     find: 'return JSON.stringify(plain(state));',
     replace: 'return JSON.stringify(plain({ ...state, tasks: null }));',
-    tests: of('unit/state-hash', 'is another when any part of the state is'),
+    tests: of('unit/state-hash', 'the hash changes when any part of the state changes'),
   },
   {
     rule: '3, apply',
@@ -332,10 +323,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/fleet/snapshot.ts',
     find: 'keys: Array.from(state.keys, rememberedRow),',
     replace: 'keys: [],',
-    tests: of(
-      'unit/snapshot',
-      'is the state that the snapshot was taken of, order and all, through bytes or not',
-    ),
+    tests: of('unit/snapshot', 'equals the original state, including order, with or without encoding'),
   },
   {
     rule: '3, ledger time',
@@ -352,10 +340,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/heartbeats/roster.ts',
     find: 'this.#startedAt = options.clock.now();',
     replace: '',
-    tests: of(
-      'unit/roster',
-      'what was said while it was offline it has not heard: it has listened since it is back',
-    ),
+    tests: of('unit/roster', 'counts listening time only from the last reconnect'),
   },
   {
     rule: '3, ledger time',
@@ -364,7 +349,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/domain/fleet/apply.ts',
     find: 'if (!(context.at >= state.at))',
     replace: 'if (false)',
-    tests: of('unit/apply', 'is never earlier than the one before'),
+    tests: of('unit/apply', 'is never earlier than the previous entry'),
   },
   {
     rule: '3, ledger time',
@@ -374,7 +359,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/ledger/ledger-time.ts',
     find: 'if (isLive) this.#anchor',
     replace: 'if (isLive || at > 0) this.#anchor',
-    tests: of('simulation/clocks', 'after all were off, time has passed as the wall clock says'),
+    tests: of('simulation/clocks', 'after a full shutdown, elapsed time follows the wall clock'),
   },
   {
     rule: '3, ledger time',
@@ -390,7 +375,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/heartbeats/directives.ts',
     find: 'return chooseStandbys(eligible, this.#places);',
     replace: 'return chooseStandbys(eligible, 1_000);',
-    tests: fleet('of twelve who may lead, the leader and the five best follow the ledger, and no other'),
+    tests: fleet('of twelve electable agents, only the leader and the five best follow the ledger'),
   },
   {
     rule: '3, soft state',
@@ -398,7 +383,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/election/dormancy.ts',
     find: 'this.#alarm.set(directives.patienceMs + spread, () => {',
     replace: 'this.#alarm.set(1e9 + spread, () => {',
-    tests: fleet('the leader and all that stand by die: one that slept leads'),
+    tests: fleet('a sleeping agent leads after the leader and all standbys die'),
   },
   {
     rule: '3, soft state',
@@ -406,7 +391,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/election/elector.ts',
     find: 'directives.term === term && from === leader?.id',
     replace: "directives.term >= term && from !== '' && leader !== undefined",
-    tests: fleet('orders of one that does not lead, whatever term they name, send nobody to sleep'),
+    tests: fleet('orders from a non-leader put no agent to sleep, whatever their term'),
   },
   {
     rule: '3, soft state',
@@ -416,7 +401,7 @@ export const reading: readonly Mutant[] = [
         this.nobodyLeads();`,
     replace: `bus.subscribe(subjects.api('trigger'), () => {
         void this;`,
-    tests: fleet('a wish for an election is heard by those who sleep, if there is nobody else'),
+    tests: fleet('sleeping agents accept an election request if no other agent can'),
   },
   {
     rule: '3, soft state',
@@ -424,7 +409,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/election/dormancy.ts',
     find: 'if (this.#awake.size >= ENOUGH) this.#sleepOn();',
     replace: '',
-    tests: of('simulation/crowds', 'when nobody leads, a few of a crowd wake'),
+    tests: of('simulation/crowds', 'only a few agents of a large fleet wake when there is no leader'),
   },
   {
     rule: '3, soft state',
@@ -432,7 +417,7 @@ export const reading: readonly Mutant[] = [
     file: 'actors/election.ts',
     find: "initial: 'dormant',",
     replace: "initial: 'follower',",
-    tests: of('machines/election', 'begins asleep'),
+    tests: of('machines/election', 'starts asleep'),
   },
   {
     rule: '3, soft state',
@@ -456,7 +441,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/election/candidacy.ts',
     find: 'if (state().removed.has(incarnation)) return false;',
     replace: '',
-    tests: of('unit/candidacy', 'a process that was removed never stands, whoever leads'),
+    tests: of('unit/candidacy', 'a removed process is never a candidate'),
   },
   {
     rule: '3, removal',
@@ -464,7 +449,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/leader/leader.ts',
     find: 'if (events.some(isRemoval)) onRemoved();',
     replace: 'if (events.some(isRemoval) && events.length === 0) onRemoved();',
-    tests: fleet('a leader that is removed ends although nobody follows it and nothing reaches it'),
+    tests: fleet('a removed leader ends even with no successor and no incoming messages'),
   },
   {
     rule: '2, imports',

@@ -77,7 +77,7 @@ export const schedules: readonly Mutant[] = [
     file: 'src/domain/schedules/decide-schedules.ts',
     find: 'keepsTiming ? known.nextAt',
     replace: 'false ? known.nextAt',
-    tests: fleet('ten writers, ten times, write nothing and move no tick'),
+    tests: fleet('ten writers that set it ten times append nothing and move no tick'),
   },
   {
     rule,
@@ -85,6 +85,6 @@ export const schedules: readonly Mutant[] = [
     file: 'src/runtime/reads/cron-calendar.ts',
     find: '[occurrences[0] ?? jumpAt]',
     replace: 'occurrences.slice(0, 1)',
-    tests: of('unit/cron-calendar', 'ten years in %s'),
+    tests: of('unit/cron-calendar', 'ticks are correct over ten years in %s'),
   },
 ];

@@ -36,7 +36,7 @@ export const steps: readonly Mutant[] = [
     replace: "'first'",
     tests: of(
       'simulation/steps',
-      'leaves a message unread until something came of it, so that a retry can skip it',
+      'leaves a message unread until its effect is saved, so that a retry can skip it',
     ),
   },
   {

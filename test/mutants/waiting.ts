@@ -86,7 +86,10 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/capacity/reserve.ts',
     find: 'return sleeps ? 0 : patientUntil;',
     replace: 'return sleeps ? 0 : Infinity;',
-    tests: of('simulation/full-fleet', 'is passed on when its task waits for an answer that never comes'),
+    tests: of(
+      'simulation/full-fleet',
+      'passes to another task when its holder waits for a reply that never comes',
+    ),
   },
   {
     rule: 'waiting, capacity',

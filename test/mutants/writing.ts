@@ -16,7 +16,7 @@ const unanswered = fleet(
 
 const unfit = of(
   'simulation/unfit',
-  'who leads and is cut off says soon that it does not lead, and leads no more when an append would be given up',
+  'a cut-off leader soon reports that it is not leading, and steps down by the append deadline',
 );
 
 export const writing: readonly Mutant[] = [
@@ -38,7 +38,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/election/coordinator.ts',
     find: "else if (state.sequence >= last) this.#actor.send({ type: 'caughtUp' });",
     replace: "else if (last >= 0) this.#actor.send({ type: 'caughtUp' });",
-    tests: of('simulation/claims', 'a claim that is behind reads what it has missed, and wins'),
+    tests: of('simulation/claims', 'a stale claim catches up and wins'),
   },
   {
     rule: '3.1',
@@ -56,10 +56,7 @@ export const writing: readonly Mutant[] = [
     };
     clock.setTimeout(read, 10);
     const sequence = state.sequence + 1;`,
-    tests: of(
-      'simulation/claims',
-      'whoever reads its own id in a term-start that another process wrote does not lead that term',
-    ),
+    tests: of('simulation/claims', 'an agent does not lead a term that another process started under its id'),
   },
   {
     rule: '3.1',
@@ -75,7 +72,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/domain/fleet/apply.ts',
     find: 'state.fencingToken = state.sequence;',
     replace: 'state.fencingToken = state.term;',
-    tests: of('unit/apply', 'names its leader, its token, and how the one before ended'),
+    tests: of('unit/apply', 'records its leader, its token and how the previous term ended'),
   },
   {
     rule: '3.1',
@@ -83,7 +80,10 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/election/candidacy.ts',
     find: "return !isLeaderAlive || (this.#isMember() && state().members.get(id)?.status === 'alive');",
     replace: "return !isLeaderAlive || id !== '';",
-    tests: of('unit/candidacy', 'who is no member, or drains, stands only while nobody leads'),
+    tests: of(
+      'unit/candidacy',
+      'a non-member or draining agent is a candidate only while there is no leader',
+    ),
   },
   {
     rule: '3.1',
@@ -93,7 +93,7 @@ export const writing: readonly Mutant[] = [
     replace: 'candidates: [],',
     tests: of(
       'simulation/elections',
-      'everybody can know who leads, since when, in which term, who stood, and how many elections there were',
+      'any client can read the leader, its term and start time, the candidates and the election count',
     ),
   },
   {
@@ -104,7 +104,7 @@ export const writing: readonly Mutant[] = [
     replace: "cause: 'start',",
     tests: of(
       'simulation/elections',
-      'everybody can know who leads, since when, in which term, who stood, and how many elections there were',
+      'any client can read the leader, its term and start time, the candidates and the election count',
     ),
   },
   {
@@ -115,7 +115,7 @@ export const writing: readonly Mutant[] = [
     replace: 'const durationMs = 0;',
     tests: of(
       'simulation/elections',
-      'everybody can know who leads, since when, in which term, who stood, and how many elections there were',
+      'any client can read the leader, its term and start time, the candidates and the election count',
     ),
   },
   {
@@ -138,7 +138,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/nats/ledger/ledger-connection.ts',
     find: "headers: { 'Nats-Expected-Last-Sequence': String(entry.expectedLast) },",
     replace: 'headers: {},',
-    tests: of('conformance/nats', 'lets exactly one of two connections have a slot, fifty times'),
+    tests: of('conformance/nats', 'lets exactly one of two racing connections win each of fifty sequences'),
   },
   {
     rule: '3.3',
@@ -156,7 +156,7 @@ export const writing: readonly Mutant[] = [
     apply(`,
     replace: `const entry = this.#open();
     apply(`,
-    tests: of('simulation/committer', 'what one decision does stands in one entry'),
+    tests: of('simulation/committer', 'the events of one decision share one entry'),
   },
   {
     rule: '3.3',
@@ -164,7 +164,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/leader/committer.ts',
     find: 'if (size > entryBytesMax || entry.events.length >= entryEventsMax) this.#open();',
     replace: '',
-    tests: of('simulation/committer', 'an entry is bounded by its bytes and by its events'),
+    tests: of('simulation/committer', 'an entry is limited in bytes and in events'),
   },
   {
     rule: '3.4',
@@ -175,7 +175,7 @@ export const writing: readonly Mutant[] = [
         this.#inspect(write);`,
     replace: `case 'refused':
         this.#finish('foreign');`,
-    tests: fleet('a leader whose append is stored and not acknowledged leads on'),
+    tests: fleet('a leader stays when its append is stored but not acknowledged'),
   },
   {
     rule: '3.4',
@@ -184,7 +184,10 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/ledger/appender.ts',
     find: "sameBytes(outcome.data, write.data) ? 'committed' : 'foreign'",
     replace: "'committed'",
-    tests: of('simulation/appender', 'a slot that holds other bytes is foreign, also when they are as long'),
+    tests: of(
+      'simulation/appender',
+      'a sequence that holds different bytes is foreign, even at equal length',
+    ),
   },
   {
     rule: '3.4',
@@ -195,7 +198,7 @@ export const writing: readonly Mutant[] = [
         this.#finish('foreign');`,
     replace: `case 'compacted':
         this.#finish('committed');`,
-    tests: of('simulation/appender', 'a slot below what the stream still has is foreign'),
+    tests: of('simulation/appender', 'a purged sequence is foreign'),
   },
   {
     rule: '3.4',
@@ -203,7 +206,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/nats/ledger/ledger-connection.ts',
     find: 'verb: `STREAM.MSG.GET.${this.#stream}`',
     replace: 'verb: `DIRECT.GET.${this.#stream}`',
-    tests: of('conformance/nats', 'tells a slot that is not there yet from one that is there no more'),
+    tests: of('conformance/nats', 'distinguishes an unwritten sequence from a purged one'),
   },
   {
     rule: '3.4',
@@ -211,7 +214,10 @@ export const writing: readonly Mutant[] = [
     file: 'src/nats/streams/stream-config.ts',
     find: 'allow_direct: false,',
     replace: 'allow_direct: true,',
-    tests: of('conformance/nats-stream', 'is created as the ledger needs it, and accepted the next time'),
+    tests: of(
+      'conformance/nats-stream',
+      'is created with the required configuration, and accepted on reopening',
+    ),
   },
   {
     rule: '3.4',
@@ -219,7 +225,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/election/coordinator.ts',
     find: 'else this.#options.replica.restart();',
     replace: 'else this.#options.replica.follow();',
-    tests: fleet('a frozen leader is replaced, finds that out when it thaws, and can lead again'),
+    tests: fleet('a frozen leader is replaced, learns of it when it thaws, and can lead again'),
   },
   {
     rule: '3.4',
@@ -228,10 +234,7 @@ export const writing: readonly Mutant[] = [
     find: "headers: { 'Nats-Expected-Last-Sequence': String(entry.expectedLast) },",
     replace:
       "headers: { 'Nats-Expected-Last-Sequence': String(entry.expectedLast), 'Nats-Msg-Id': String(entry.expectedLast) },",
-    tests: of(
-      'conformance/nats-stream',
-      'gets appends that name the sequence they expect, and no message id',
-    ),
+    tests: of('conformance/nats-stream', 'receives appends with an expected sequence and no message id'),
   },
   {
     rule: '3.5',
@@ -273,7 +276,7 @@ export const writing: readonly Mutant[] = [
       }`,
     tests: of(
       'simulation/unresolved-entry',
-      'an entry whose fate is not known in time is the last: nothing else is sent for its slot',
+      'after an unresolved append, the leader sends nothing else for that sequence',
     ),
   },
   {
@@ -287,7 +290,7 @@ export const writing: readonly Mutant[] = [
     case 'answer'`,
     tests: of(
       'conformance/nats-faults',
-      'does not know, when the broker says something else than yes or wrong sequence',
+      'reports an append as unknown on any broker error other than a wrong sequence',
     ),
   },
   {
@@ -297,7 +300,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/ledger/appender.ts',
     find: noAnswer,
     replace: noAnswer.replace('this.#reopen();', 'this.#later(write);'),
-    tests: of('simulation/appender', 'an append without an answer goes on over a fresh connection'),
+    tests: of('simulation/appender', 'an unanswered append is retried on a new connection'),
   },
   {
     rule: '3.8',
@@ -308,7 +311,7 @@ export const writing: readonly Mutant[] = [
     this.#disconnectedSince = options.`,
     replace: `this.#options = ${onTheWallClock};
     this.#disconnectedSince = this.#options.`,
-    tests: of('simulation/appender', 'how long there has been no connection is measured by no wall clock'),
+    tests: of('simulation/appender', 'time without a connection is not measured by the wall clock'),
   },
   {
     rule: '3.8',
@@ -317,7 +320,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/nats/clock.ts',
     find: 'now: () => performance.now(),',
     replace: 'now: () => Date.now(),',
-    tests: of('unit/clock', 'of a process goes on when the wall clock is set %s by an hour'),
+    tests: of('unit/clock', "a process's clock is unaffected when the wall clock is set %s by an hour"),
   },
   {
     rule: '3.8',
@@ -326,7 +329,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/ledger/appender.ts',
     find: "this.#finish('unresolved');",
     replace: '',
-    tests: of('simulation/appender', 'what cannot be known in time is unresolved'),
+    tests: of('simulation/appender', 'an append whose outcome stays unknown past the deadline is unresolved'),
   },
   {
     rule: '3.8',
@@ -338,7 +341,7 @@ export const writing: readonly Mutant[] = [
     replace: 'connectNats(address, new Redial(this.#options),',
     tests: of(
       'integration/brought-connections',
-      'every connection is opened by the caller, as one that does not reconnect where it must not, and closed',
+      'connections are opened through the caller, without reconnects where required, and all are closed',
     ),
   },
   {
@@ -350,7 +353,7 @@ export const writing: readonly Mutant[] = [
     replace: 'const pingIntervalMs = 120_000;',
     tests: of(
       'integration/brought-connections',
-      'every connection is opened by the caller, as one that does not reconnect where it must not, and closed',
+      'connections are opened through the caller, without reconnects where required, and all are closed',
     ),
   },
   {
@@ -370,10 +373,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/ledger/appender.ts',
     find: 'return this.#replicas > 1 ? settings.appendResignReplicatedMs : TIMEOUTS_MAX * settings.appendTimeoutMs;',
     replace: 'return TIMEOUTS_MAX * settings.appendTimeoutMs;',
-    tests: of(
-      'simulation/appender',
-      'with several copies of the stream an append may wait for as long as their fail-over takes',
-    ),
+    tests: of('simulation/appender', "on a replicated stream, an append waits out the stream's fail-over"),
   },
   {
     rule: '3.8',
@@ -390,7 +390,10 @@ export const writing: readonly Mutant[] = [
     file: 'src/nats/bus/bus.ts',
     find: 'if (!this.isOnline || !this.#outbound.hasRoom) return false;',
     replace: 'if (!this.#outbound.hasRoom) return false;',
-    tests: of('conformance/nats', 'refuses while offline, and what it refused is never sent'),
+    tests: of(
+      'conformance/nats',
+      'refuses to publish while offline, and never sends a refused message later',
+    ),
   },
   {
     rule: '3.9',
@@ -399,7 +402,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/agent/inbox.ts',
     find: 'if (work.to !== incarnation) {',
     replace: 'if (work.to === incarnation && work.to !== incarnation) {',
-    tests: fleet('a process whose id was taken while it slept stops its work and ends'),
+    tests: fleet('a process whose id was taken while it was frozen stops its work and ends'),
   },
   {
     rule: '3.9',
@@ -408,7 +411,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/agent/inbox.ts',
     find: 'if (work.term < term()) return {};',
     replace: '',
-    tests: of('simulation/late', 'work of a term that is over is answered, and not done'),
+    tests: of('simulation/late', 'an assignment from a past term is answered but not run'),
   },
   {
     rule: '3.9',
@@ -417,7 +420,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/heartbeats/directive-watch.ts',
     find: 'if (directives.term < term() || this.#isOutdone(directives)) return;',
     replace: '',
-    tests: of('simulation/late', 'orders of a term that is over are not heeded'),
+    tests: of('simulation/late', 'commands from a past term are ignored'),
   },
   {
     rule: '3.10',
@@ -427,7 +430,7 @@ export const writing: readonly Mutant[] = [
     replace: '',
     tests: of(
       'simulation/handover',
-      'nothing is appended in a term after its handover, whatever is asked while it is under way',
+      'nothing is appended in a term after its handover, despite concurrent requests',
     ),
   },
   {
@@ -436,7 +439,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/election/candidacy.ts',
     find: "return shouldNot || members.get(id)?.status === 'draining';",
     replace: 'return false;',
-    tests: of('unit/candidacy', 'who handed over because another should lead lets the others go first'),
+    tests: of('unit/candidacy', 'an agent that handed over to a better one lets the others go first'),
   },
   {
     rule: '3.10',
@@ -452,6 +455,6 @@ export const writing: readonly Mutant[] = [
     file: 'src/domain/leadership/preemption.ts',
     find: 'const isOutscored = preemptMargin > 0 && best !== null && best - own > preemptMargin;',
     replace: 'const isOutscored = best !== null && best - own > preemptMargin;',
-    tests: of('unit/preemption', 'by default it never does'),
+    tests: of('unit/preemption', 'preemption is off by default'),
   },
 ];

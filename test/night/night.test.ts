@@ -4,14 +4,14 @@ import { hashOf } from '../../src/wire/encoding/entry.ts';
 import { perimeter } from './perimeter.ts';
 import { stage, type Stage } from './stage.ts';
 
-test('the same story gives the same ledger', () => {
+test('the scripted night always produces the same ledger', () => {
   // Each entry has the hash of the one before it.
   const [first, second] = [perimeter(), perimeter()].map(({ scribe }) => scribe.entries.at(-1));
   expect(first).toBeDefined();
   expect(hashOf(first ?? new Uint8Array())).toBe(hashOf(second ?? new Uint8Array()));
 });
 
-test('a server shows the night as it was told, and as long as time stands still nothing changes', async () => {
+test('a server shows the scripted night, unchanged while its clock is stopped', async () => {
   const shown = await stage(perimeter());
   try {
     const overview = await read(shown, 'overview');

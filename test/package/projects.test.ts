@@ -51,13 +51,13 @@ const projects = {
     customConditions: ['source'],
   },
   CommonJS: { type: 'commonjs', module: 'node16', moduleResolution: 'node16' },
-  'CommonJS as it was before Node had exports': {
+  'CommonJS with legacy module resolution': {
     type: 'commonjs',
     module: 'commonjs',
     moduleResolution: 'node10',
     ignoreDeprecations: '6.0',
   },
-  'what is bundled': { type: 'module', module: 'esnext', moduleResolution: 'bundler' },
+  'bundled code': { type: 'module', module: 'esnext', moduleResolution: 'bundler' },
 };
 
 beforeAll(async () => {
@@ -110,7 +110,7 @@ test('it has the schema of the configuration file', () => {
 });
 
 test.each(['index', 'machines', 'testing'])(
-  'what the types of %s say is a value is there when a program runs',
+  'every value declared in the types of %s exists at runtime',
   (validator) => {
     const lib = join(root, 'dist/lib');
     const types = readFileSync(join(lib, `${validator}.d.cts`), 'utf8');

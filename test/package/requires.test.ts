@@ -8,7 +8,7 @@ import { isRecord } from '../../src/domain/base/fields.ts';
 
 const lib = join(import.meta.dirname, '../../dist/lib');
 
-test('the package requires its own files, those of Node and its dependencies, and no thread whose file is known only when it runs', () => {
+test('the package requires only its own files, Node modules and dependencies, and no computed worker path', () => {
   const calls = readdirSync(lib)
     .filter((file) => file.endsWith('.cjs'))
     .flatMap((file) => callsIn(parseAst(readFileSync(join(lib, file), 'utf8'))));

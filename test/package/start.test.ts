@@ -20,7 +20,7 @@ const starts = {
 } as const;
 type Start = keyof typeof starts;
 
-test('the library and the command start in a few times what Node itself needs', async () => {
+test("the library and the command start within a few times Node's own startup time", async () => {
   const least = new Map<Start, number>();
   for (let turn = 0; turn < TURNS; turn++) {
     for (const start of Object.keys(starts) as Start[])

@@ -82,7 +82,7 @@ function answerBadly(bus: Bus, subject: string, body: (message: Incoming) => Bod
 }
 
 test(
-  `a client counts ${MESSAGES} answers that are none, and works with the next (FUZZ_SEED=${SEED})`,
+  `a client counts ${MESSAGES} malformed replies, and accepts the next valid one (FUZZ_SEED=${SEED})`,
   { timeout },
   async () => {
     const world = new SimulatedWorld({ seed: SEED });
@@ -144,7 +144,7 @@ function callsOf(client: Fleet): readonly (() => Promise<unknown>)[] {
 }
 
 test(
-  `a client counts those of ${MESSAGES} events that are none (FUZZ_SEED=${SEED})`,
+  `a client counts the malformed ones among ${MESSAGES} events (FUZZ_SEED=${SEED})`,
   { timeout },
   async () => {
     const world = new SimulatedWorld({ seed: SEED });
@@ -187,7 +187,7 @@ const replies = {
 } as const;
 
 test(
-  `agents take no harm from answers that are none, and work with the next (FUZZ_SEED=${SEED})`,
+  `agents survive malformed replies, and accept the next valid one (FUZZ_SEED=${SEED})`,
   { timeout },
   async () => {
     const world = new SimulatedWorld({ seed: SEED });
@@ -252,43 +252,39 @@ test(
   },
 );
 
-test(
-  `entries, snapshots and manifests that are none are known as such (FUZZ_SEED=${SEED})`,
-  { timeout },
-  () => {
-    const random = new SeededRandom(SEED);
-    const fleet = new Harness();
-    fleet.join('w');
-    const entry = { ...fleet.entries.at(-1) };
-    const snapshot = snapshotOf(fleet.state, { lastHash: 'ab'.repeat(32) });
-    const { sequence } = fleet.state;
-    const stored = { name: 'x', sequence, bytes: 1, hash: '' };
-    const hash = 'ab'.repeat(32);
-    const manifest: unknown = JSON.parse(
-      new TextDecoder().decode(encodeManifest({ sequence, bytes: 9, chunkBytes: 4, hash })),
-    );
-    const known = { entries: 0, snapshots: 0, manifests: 0 };
-    for (let i = 0; i < MESSAGES; i += 1) {
-      const decoded = decodeEntry(fuzzBody(random, [entry]).data);
-      if (decoded !== null) {
-        known.entries += 1;
-        expect([decoded.v, Array.isArray(decoded.events)]).toEqual([1, true]);
-      }
-      const restored = restoredFrom(fuzzBody(random, [snapshot]).data, stored, silentLog);
-      if (restored !== null) {
-        known.snapshots += 1;
-        expect(restored.state.sequence).toBe(sequence);
-      }
-      const read = decodeManifest(fuzzBody(random, [manifest]).data);
-      if (read !== null) {
-        known.manifests += 1;
-        expect(read.chunkBytes).toBeGreaterThan(0);
-      }
+test(`malformed entries, snapshots and manifests are detected (FUZZ_SEED=${SEED})`, { timeout }, () => {
+  const random = new SeededRandom(SEED);
+  const fleet = new Harness();
+  fleet.join('w');
+  const entry = { ...fleet.entries.at(-1) };
+  const snapshot = snapshotOf(fleet.state, { lastHash: 'ab'.repeat(32) });
+  const { sequence } = fleet.state;
+  const stored = { name: 'x', sequence, bytes: 1, hash: '' };
+  const hash = 'ab'.repeat(32);
+  const manifest: unknown = JSON.parse(
+    new TextDecoder().decode(encodeManifest({ sequence, bytes: 9, chunkBytes: 4, hash })),
+  );
+  const known = { entries: 0, snapshots: 0, manifests: 0 };
+  for (let i = 0; i < MESSAGES; i += 1) {
+    const decoded = decodeEntry(fuzzBody(random, [entry]).data);
+    if (decoded !== null) {
+      known.entries += 1;
+      expect([decoded.v, Array.isArray(decoded.events)]).toEqual([1, true]);
     }
-    for (const count of Object.values(known)) {
-      expect(count).toBeGreaterThan(0);
-      expect(count).toBeLessThan(MESSAGES);
+    const restored = restoredFrom(fuzzBody(random, [snapshot]).data, stored, silentLog);
+    if (restored !== null) {
+      known.snapshots += 1;
+      expect(restored.state.sequence).toBe(sequence);
     }
-    expect(({} as Record<string, unknown>)['isAdmin']).toBeUndefined();
-  },
-);
+    const read = decodeManifest(fuzzBody(random, [manifest]).data);
+    if (read !== null) {
+      known.manifests += 1;
+      expect(read.chunkBytes).toBeGreaterThan(0);
+    }
+  }
+  for (const count of Object.values(known)) {
+    expect(count).toBeGreaterThan(0);
+    expect(count).toBeLessThan(MESSAGES);
+  }
+  expect(({} as Record<string, unknown>)['isAdmin']).toBeUndefined();
+});

@@ -38,12 +38,12 @@ interface Said {
  * unknown code.
  */
 const unusable: Readonly<Record<string, Said>> = {
-  'bytes that are no message': { body: Uint8Array.of(0xc1, 0xff) },
+  'bytes that are not a message': { body: Uint8Array.of(0xc1, 0xff) },
   'an empty list': { body: [] },
-  'a term that is no number': {
+  'a non-numeric term': {
     body: { term: 'x', answers: ['recorded'], heartbeatIntervalMs: 1, ledgerAt: 1 },
   },
-  'a term below none': { body: { term: -1, answers: ['recorded'], heartbeatIntervalMs: 1, ledgerAt: 1 } },
+  'a negative term': { body: { term: -1, answers: ['recorded'], heartbeatIntervalMs: 1, ledgerAt: 1 } },
   'an error without a problem': { body: {}, headers: { 'Nats-Service-Error': 'no' } },
   'an error of an unknown code': {
     body: { code: 'constructor', message: 'no' },
@@ -96,7 +96,7 @@ test.each(names)('a report that is answered with %s is sent again until it is re
   expect(terms).toEqual([3]);
 });
 
-test('an answer that does not speak of every report is none', () => {
+test('a reply that omits a report is invalid', () => {
   const world = worldOf();
   const bad = { body: { term: 3, answers: ['recorded'] } };
   answering(world, 'reports', bad, { term: 3, answers: ['recorded', 'recorded'] });
@@ -142,7 +142,7 @@ test.each(names)('a join that is answered with %s is postponed', (name) => {
   expect([rejections.total, welcomed]).toEqual([1, [welcome]]);
 });
 
-test('a leave that is answered with what is no answer is asked again, and not at once', () => {
+test('a leave request with a malformed reply is retried after a delay', () => {
   const world = worldOf();
   const { heard } = answering(world, subjects.agent('join', w), { body: [] }, welcome, 1_000);
   const { requests } = requestsOn(world);
@@ -184,7 +184,7 @@ function clientOf() {
   return { world, client, lines, mouth };
 }
 
-test.each(names)('a call that is answered with %s is asked again', async (name) => {
+test.each(names)('a call that is answered with %s is retried', async (name) => {
   const { world, client } = clientOf();
   const { heard } = answering(world, subjects.api('trigger'), unusable[name] as Said, { term: 4 });
   answering(world, subjects.api('submit'), unusable[name] as Said, { ids: ['t'] });
@@ -194,7 +194,7 @@ test.each(names)('a call that is answered with %s is asked again', async (name) 
   expect(heard()).toBe(4);
 });
 
-test.each(names)('a call that is answered with nothing but %s ends in time', async (name) => {
+test.each(names)('a call that only ever gets %s times out', async (name) => {
   const { world, client, lines } = clientOf();
   answering(world, subjects.api('status'), unusable[name] as Said, {}, 1_000);
   const call = client.status({ timeoutMs: 3_000 });
@@ -203,7 +203,7 @@ test.each(names)('a call that is answered with nothing but %s ends in time', asy
   expect(lines.length).toBeLessThanOrEqual(4);
 });
 
-test('an answer of a shape that its request has not is none', async () => {
+test('a reply of the wrong shape for its request is invalid', async () => {
   const { world, client } = clientOf();
   answering(world, subjects.api('submit'), { body: { id: 7 } }, { ids: ['t'] });
   answering(
@@ -216,7 +216,7 @@ test('an answer of a shape that its request has not is none', async () => {
   expect(await world.settle(task.cancel())).toBe('cancelled');
 });
 
-test('an answer that is none moves nobody on to its term', async () => {
+test('the term of an invalid reply is ignored', async () => {
   const { world, client } = clientOf();
   const headers = { 'Conclave-Term': '9000' };
   const sound = { id: 't', status: 'cancelled' };
@@ -237,7 +237,7 @@ const events: readonly (object | Uint8Array)[] = [
   { ...sound, kind: 'task.failed' },
 ];
 
-test('an event that is none is skipped and counted, and the log of it is bounded', async () => {
+test('a malformed event is skipped and counted, with bounded logging', async () => {
   const { world, client, lines, mouth } = clientOf();
   const heard: unknown[] = [];
   client.onEvent('task.>', (item, kind, where) => heard.push([item, kind, where]));
@@ -256,7 +256,7 @@ test('an event that is none is skipped and counted, and the log of it is bounded
   expect(lines).toMatchObject([{ total: 1 }, { total: 50 * events.length + 1, message: 'message refused' }]);
 });
 
-test('an event of a task that says no outcome settles nobody who waits for it', async () => {
+test('a task event without an outcome does not settle a wait', async () => {
   const { world, client, mouth } = clientOf();
   const outcome = { id: 't', status: 'completed', result: 'real', agent: 'a', attempt: 1 };
   let answered: object | null = { ...outcome, status: 'pending' };
@@ -281,7 +281,7 @@ test('an event of a task that says no outcome settles nobody who waits for it', 
   expect(await world.settle(result)).toBe('real');
 });
 
-test('a leader that is gone is missed, whatever somebody else answers at its inbox', async () => {
+test('a dead leader is detected even if another process replies on its inbox', async () => {
   const stage = new Stage(defaultCharts, 1);
   stage.join({ a: { priority: 9 }, b: {} });
   await stage.led('a');
@@ -295,7 +295,7 @@ test('a leader that is gone is missed, whatever somebody else answers at its inb
   await stage.until('b leads', () => stage.ledger.leader?.id === 'b');
 });
 
-test('a member that answers its inbox with what is no answer is found deaf', async () => {
+test('a member that sends invalid replies from its inbox is marked deaf', async () => {
   const stage = new Stage(defaultCharts, 1);
   stage.join({ a: { handlers: {} } });
   await stage.led('a');
@@ -325,7 +325,7 @@ test('a member that answers its inbox with what is no answer is found deaf', asy
   await stage.until('it is found deaf', beatAndLook);
 });
 
-test('a report that is refused for good and is no result is dropped, and the log says which', () => {
+test('a permanently refused report without a result is dropped and logged', () => {
   const world = worldOf();
   const { clock, bus } = portsOf(world, 'w');
   const taken: unknown[] = [];

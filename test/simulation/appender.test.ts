@@ -35,7 +35,7 @@ function stored(world: SimulatedWorld): string[] {
   return world.ledger('default').entries.map(({ data }) => new TextDecoder().decode(data));
 }
 
-test('bytes in a free slot are committed', () => {
+test('an append at a free sequence is committed', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const appender = writerOn(world, 'a');
   expect(write(world, appender, 'one', 1)).toBe('committed');
@@ -43,7 +43,7 @@ test('bytes in a free slot are committed', () => {
   expect(stored(world)).toEqual(['one', 'two']);
 });
 
-test('an append whose acknowledgement is lost is committed all the same, once', () => {
+test('an append with a lost acknowledgement is committed exactly once', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const appender = writerOn(world, 'a');
   expect(write(world, appender, 'one', 1)).toBe('committed');
@@ -53,7 +53,7 @@ test('an append whose acknowledgement is lost is committed all the same, once', 
   expect(stored(world)).toEqual(['one', 'two', 'three']);
 });
 
-test('a slot that holds other bytes is foreign, also when they are as long', () => {
+test('a sequence that holds different bytes is foreign, even at equal length', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const [mine, theirs] = [writerOn(world, 'a'), writerOn(world, 'b')];
   expect(write(world, theirs, 'AAA', 1)).toBe('committed');
@@ -61,7 +61,7 @@ test('a slot that holds other bytes is foreign, also when they are as long', () 
   expect(stored(world)).toEqual(['AAA']);
 });
 
-test('the same bytes of another process are ours: it is the bytes that count', () => {
+test('identical bytes from another process count as our own append', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const [mine, theirs] = [writerOn(world, 'a'), writerOn(world, 'b')];
   expect(write(world, theirs, 'same', 1)).toBe('committed');
@@ -69,7 +69,7 @@ test('the same bytes of another process are ours: it is the bytes that count', (
   expect(stored(world)).toEqual(['same']);
 });
 
-test('a slot below what the stream still has is foreign', () => {
+test('a purged sequence is foreign', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const appender = writerOn(world, 'a');
   for (const [i, text] of ['one', 'two', 'three'].entries()) write(world, appender, text, i + 1);
@@ -77,7 +77,7 @@ test('a slot below what the stream still has is foreign', () => {
   expect(write(world, appender, 'two', 2)).toBe('foreign');
 });
 
-test('an append that lands late is waited for, and nothing else is sent meanwhile', () => {
+test('waits for a late append, and sends nothing else meanwhile', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const appender = writerOn(world, 'a');
   expect(write(world, appender, 'one', 1)).toBe('committed');
@@ -88,7 +88,7 @@ test('an append that lands late is waited for, and nothing else is sent meanwhil
   expect(stored(world)).toEqual(['one', 'two']);
 });
 
-test('what cannot be known in time is unresolved', () => {
+test('an append whose outcome stays unknown past the deadline is unresolved', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const appender = writerOn(world, 'a');
   expect(write(world, appender, 'one', 1)).toBe('committed');
@@ -97,7 +97,7 @@ test('what cannot be known in time is unresolved', () => {
 });
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8])(
-  'under every fault of the ledger, one content per slot (seed %i)',
+  'each sequence gets one content under every ledger fault (seed %i)',
   (seed) => {
     const faults = {
       ackLost: 0.2,
@@ -130,7 +130,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
   },
 );
 
-test('with several copies of the stream an append may wait for as long as their fail-over takes', () => {
+test("on a replicated stream, an append waits out the stream's fail-over", () => {
   for (const [ledgerReplicas, patienceMs] of [
     [1, 2.5 * defaultSettings.appendTimeoutMs],
     [3, defaultSettings.appendResignReplicatedMs],
@@ -173,7 +173,7 @@ function countedOn(world: SimulatedWorld) {
   return { appender, count };
 }
 
-test('an append without an answer goes on over a fresh connection', () => {
+test('an unanswered append is retried on a new connection', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const { appender, count } = countedOn(world);
   expect(write(world, appender, 'one', 1)).toBe('committed');
@@ -183,7 +183,7 @@ test('an append without an answer goes on over a fresh connection', () => {
   expect(count.opened).toBe(2);
 });
 
-test('how long there has been no connection is measured by no wall clock', () => {
+test('time without a connection is not measured by the wall clock', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const appender = writerOn(world, 'a');
   expect(write(world, appender, 'one', 1)).toBe('committed');
@@ -195,7 +195,7 @@ test('how long there has been no connection is measured by no wall clock', () =>
   expect(appender.disconnectedMs()).toBe(before);
 });
 
-test('whoever rests and wakes while it waits to connect again has one connection, and not two', async () => {
+test('resting and waking during a reconnect delay opens only one connection', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   world.setFaults({ connectUnavailable: 1 });
   const { appender, count } = countedOn(world);

@@ -65,7 +65,7 @@ test('an attempt that a leaving agent hands back does not count', async () => {
   expect(stage.task(id).failures).toBe(0);
 });
 
-test('an attempt that was lost while it ran counts, and what a thawed agent says of it is refused: its handler is told to stop', async () => {
+test("an attempt lost while running counts, and the thawed agent's report is refused and its handler aborted", async () => {
   const stage = await stageOf();
   const id = await stage.submit({ ms: 15_000 }, { maxRetries: 1 });
   await stage.becomes(id, 'running');
@@ -98,8 +98,8 @@ const hostile: unknown = new Proxy(
 
 test.each([
   ['an error without a message', Object.assign(new Error(), { message: undefined })],
-  ['an object that has no text', Object.create(null) as unknown],
-  ['what cannot be looked at', hostile],
+  ['an object without a string form', Object.create(null) as unknown],
+  ['an object that throws when inspected', hostile],
 ])('a handler that throws %s has failed, and its agent goes on', async (_, thrown) => {
   const stage = await stageOf();
   const handlers = {
@@ -117,7 +117,7 @@ test.each([
   stage.over();
 });
 
-test('a handler that has begun leaves no timer behind, which would keep its process from ending', () => {
+test('a started handler leaves no timer that would keep the process alive', () => {
   const timers = new Set<object>();
   const clock: Clock = {
     now: () => 0,

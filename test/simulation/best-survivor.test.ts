@@ -44,7 +44,7 @@ test('the best survivor leads after at least 49 of 50 kills', () => {
   expect(bestFollows(1)).toBeGreaterThanOrEqual(49);
 });
 
-test('it does not when the order of candidacy is shuffled', () => {
+test('the best survivor wins less often when the candidacy order is shuffled', () => {
   const shuffled = (world: SimulatedWorld): Rank => {
     const random = world.random('rank');
     return (candidates) =>

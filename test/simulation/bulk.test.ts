@@ -30,7 +30,7 @@ async function statusOf(fleet: Fleet, task: TaskHandle | undefined): Promise<str
   return (await fleet.task(task?.id ?? '')).status;
 }
 
-test('all that fit a filter are cancelled, in steps, and nothing else', async () => {
+test('cancels exactly the tasks that match a filter, in batches', async () => {
   const fleet = await start();
   const many = BULK_STEP_MAX + 5;
   const [odd] = await fleet.submitMany(batch('odd', BULK_STEP_MAX));
@@ -44,7 +44,7 @@ test('all that fit a filter are cancelled, in steps, and nothing else', async ()
   expect(await fleet.cancelMany({ type: 'odd' })).toMatchObject({ count: 0 });
 });
 
-test('what has changed since the dry run is left alone', async () => {
+test('skips tasks that changed since the dry run', async () => {
   const fleet = await start();
   await fleet.submitMany(batch('odd', 3));
   const { before } = await fleet.cancelMany({ all: true }, { dryRun: true });
@@ -53,7 +53,7 @@ test('what has changed since the dry run is left alone', async () => {
   expect(await statusOf(fleet, later)).toBe('pending');
 });
 
-test('chosen by id: those that have ended, or are unknown, are passed over', async () => {
+test('selection by id skips ended and unknown tasks', async () => {
   const fleet = await start();
   const tasks = await fleet.submitMany(batch('odd', 3));
   await tasks[0]?.cancel();
@@ -70,7 +70,7 @@ test('a running task is told to stop once', async () => {
   expect(await fleet.cancelMany({ agent: 'ada' })).toMatchObject({ count: 0 });
 });
 
-test('failed tasks are tried again by the code of their error', async () => {
+test('retries failed tasks by error code', async () => {
   const fleet = await start();
   failing.add('/srv/0').add('/srv/1');
   const tasks = await fleet.submitMany(batch('fail', 3).map((task) => ({ ...task, maxRetries: 0 })));
@@ -81,7 +81,7 @@ test('failed tasks are tried again by the code of their error', async () => {
   await expect.poll(async () => (await fleet.tasks({ status: 'completed' })).total).toBe(3);
 });
 
-test('a choice that means nothing, or too much, is refused with the field', async () => {
+test('an empty or overly broad selection is refused, naming the field', async () => {
   const fleet = await start();
   const refused = (selection: object): Promise<unknown> =>
     fleet.cancelMany(selection).then(null, (error: unknown) => error);
@@ -91,7 +91,7 @@ test('a choice that means nothing, or too much, is refused with the field', asyn
   expect(await refused({ typo: 1 })).toMatchObject({ fields: [{ field: 'typo' }] });
 });
 
-test('a selection that is changed during the call changes nothing', async () => {
+test('mutating the selection during the call has no effect', async () => {
   const fleet = await start();
   await fleet.submitMany(batch('odd', BULK_STEP_MAX));
   const [odd, even] = await fleet.submitMany([{ type: 'odd' }, { type: 'even' }]);
@@ -102,7 +102,7 @@ test('a selection that is changed during the call changes nothing', async () => 
   expect([await statusOf(fleet, odd), await statusOf(fleet, even)]).toEqual(['cancelled', 'pending']);
 });
 
-test('a call that fails halfway says how far it came', async () => {
+test('a call that fails halfway reports its progress', async () => {
   const simulation = simulateFleet({ seed: 1 });
   await simulation.joinFleet({ id: 'ada', tasks: {} });
   const fleet = await simulation.connectFleet();

@@ -40,13 +40,13 @@ function play(): Played {
   };
 }
 
-test('an answer says in which term it was given, and up to which sequence it can be seen', async () => {
+test('a reply carries its term and the sequence at which it is visible', async () => {
   const played = play();
   played.serve((message) => answer(message, { who: 'b' }, { term: 3, sequence: 12 }));
   expect(await played.asked()).toEqual({ value: { who: 'b' }, term: 3, sequence: 12 });
 });
 
-test('after an answer of a newer term, one of an older term counts as none', async () => {
+test('a reply from an older term is ignored after one from a newer term', async () => {
   const played = play();
   const newer = played.serve((message) => answer(message, { who: 'b' }, { term: 2, sequence: 9 }));
   expect(await played.asked()).toMatchObject({ value: { who: 'b' } });
@@ -58,7 +58,7 @@ test('after an answer of a newer term, one of an older term counts as none', asy
   expect(await played.asked(1_000)).toMatchObject({ code: 'TIMEOUT' });
 });
 
-test('a change that may have been taken, and is then refused for now, is said to be in doubt', async () => {
+test('a write that may have been applied is reported as in doubt after a temporary refusal', async () => {
   const { world, caller } = play();
   const { bus } = world.host('leader').ports('red');
   let asked = 0;
@@ -74,7 +74,7 @@ test('a change that may have been taken, and is then refused for now, is said to
   });
 });
 
-test('word of an election is a reason to ask anew, and no proof: anybody can spread it', async () => {
+test('an election announcement triggers a retry, but is not trusted as proof', async () => {
   const played = play();
   played.serve((message) => answer(message, { who: 'a' }, { term: 1, sequence: 5 }));
   played.world.runFor(100);
@@ -88,7 +88,7 @@ test('word of an election is a reason to ask anew, and no proof: anybody can spr
   expect(await played.asked(1_000)).toMatchObject({ value: { who: 'a' } });
 });
 
-test('where a watcher hears every request, nobody is told that nobody is there: a request is asked again all the same', async () => {
+test('a request is retried even when a wildcard subscriber suppresses no-responders replies', async () => {
   const played = play();
   const heard = heardBy(played.world.host('watcher').ports('red').bus, 'conclave.>');
   const answered = played.asked();
@@ -99,7 +99,7 @@ test('where a watcher hears every request, nobody is told that nobody is there: 
   expect(heard.length).toBeGreaterThan(1);
 });
 
-test('a ledger that was made anew begins with term 1: that is believed once the old one is silent for long', async () => {
+test('term 1 of a recreated ledger is accepted after a long silence from the old one', async () => {
   const played = play();
   const old = played.serve((message) => answer(message, { who: 'b' }, { term: 7, sequence: 900 }));
   expect(await played.asked()).toMatchObject({ term: 7 });
@@ -110,14 +110,14 @@ test('a ledger that was made anew begins with term 1: that is believed once the 
   expect(await played.asked()).toMatchObject({ term: 1, value: { who: 'a' } });
 });
 
-test('a wish for an election that nobody can hear ends as nobody electable', async () => {
+test('an election request without responders fails as no electable agent', async () => {
   const { world, caller } = play();
   const request = caller.ask('trigger', {}, { timeoutMs: 1_000 });
   const outcome = world.settle(request, { withinMs: 5_000 });
   await expect(outcome).rejects.toMatchObject({ code: 'NOBODY_ELECTABLE', isRetryable: false });
 });
 
-test('task types that are words of JavaScript can be submitted, and nobody is kept from reading what there is', async () => {
+test('task types named like JavaScript built-ins can be submitted and do not break reads', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const fleet = new SimulatedFleet(world);
   fleet.join('ada');
@@ -133,11 +133,11 @@ test('task types that are words of JavaScript can be submitted, and nobody is ke
 
 test.each([
   [
-    'a call with a key is not repeated when the fleet may have forgotten it, however patient it is',
+    'a call with a key is not repeated once the fleet may have forgotten the key, whatever its timeout',
     { key: 'k' },
     'TIMEOUT',
   ],
-  ['a call without a key is', {}, 'done'],
+  ['a call without a key is repeated', {}, 'done'],
 ])('%s', async (_, body, what) => {
   const played = play();
   const deaf = played.serve(() => undefined);
@@ -171,13 +171,13 @@ test('a call with a key is not repeated after its machine was suspended for long
 test.each([
   ['status', 'fleet red has no leader: is an electable agent running? If one has exited, its log says why'],
   ['submit', expect.stringMatching(/^fleet red has no leader: .*; the request was not applied$/)],
-] as const)('who asked nobody is not left in doubt: %s', async (operation, message) => {
+] as const)('a call that reached no responder is not in doubt: %s', async (operation, message) => {
   const { world, caller } = play();
   const asked = caller.ask(operation, {}, { timeoutMs: 5_000 }).catch((error: unknown) => error);
   expect(await world.settle(asked, { withinMs: 10_000 })).toMatchObject({ code: 'NO_LEADER', message });
 });
 
-test('who asked somebody and was not answered is in doubt, also when nobody is there any more', async () => {
+test('an unanswered call stays in doubt even if later tries find no responder', async () => {
   const { world, caller } = play();
   const { bus } = world.host('leader').ports('red');
   const deaf = bus.subscribe(subjects.api('submit'), () => undefined);
@@ -190,7 +190,7 @@ test('who asked somebody and was not answered is in doubt, also when nobody is t
   });
 });
 
-test('a call that is under way when its connection is closed ends at once, and says what is known of it', async () => {
+test('closing the connection ends a pending call at once, with what is known of its outcome', async () => {
   const { world, caller } = play();
   const asked = caller.ask('submit', { type: 'work' }).catch((error: unknown) => error);
   world.runFor(1_000);
@@ -202,7 +202,7 @@ test('a call that is under way when its connection is closed ends at once, and s
 });
 
 test.each(['submit', 'propose', 'cancel', 'trigger'] as const)(
-  'a change that has been sent when its connection is closed is in doubt: %s',
+  'a write sent before its connection closes is in doubt: %s',
   async (operation) => {
     const { caller } = play();
     const asked = caller.ask(operation, {});

@@ -22,7 +22,7 @@ async function stageOf(): Promise<{ stage: Stage; readReplica: ReadReplica }> {
   return { stage, readReplica };
 }
 
-test('who lost NATS says so, and shows agents as they were; back, it blames nobody for what it has not heard', async () => {
+test("a process that loses NATS reports it, keeps agents' last states, and blames none after reconnecting", async () => {
   const { stage, readReplica } = await stageOf();
   stage.world.host('viewer').cut();
   await stage.run(60_000);
@@ -42,7 +42,7 @@ test('who lost NATS says so, and shows agents as they were; back, it blames nobo
   stage.over();
 });
 
-test('an agent that was suspect before the loss is suspect still', async () => {
+test('an agent that was suspect before the outage stays suspect', async () => {
   const { stage, readReplica } = await stageOf();
   stage.world.host('b').pause();
   await stage.until('it is suspect', () => readReplica.queries.status().reasons.includes('b is suspect'));
@@ -53,7 +53,7 @@ test('an agent that was suspect before the loss is suspect still', async () => {
   readReplica.close();
 });
 
-test('a ledger that takes no entry since its disk is full is named before the leader that there is not', async () => {
+test('a full ledger disk is reported ahead of the missing leader', async () => {
   const { stage, readReplica } = await stageOf();
   stage.world.ledger(stage.fleet.name).fillDisk();
   const submitted = stage.client.submit({ type: 'work' });

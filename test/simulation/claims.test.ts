@@ -7,7 +7,7 @@ import { decodeEntry, encodeEntry } from '../../src/wire/encoding/entry.ts';
 import { Stage } from './behaviours/stage.ts';
 import { connect } from './support/ledger-writer.ts';
 
-test('a claim that is behind reads what it has missed, and wins', async () => {
+test('a stale claim catches up and wins', async () => {
   const stage = new Stage(defaultCharts, 1);
   stage.join({ a: { priority: 9, handlers: {} }, b: { priority: 5, handlers: {} } });
   await stage.led('a');
@@ -29,7 +29,7 @@ function entriesOf({ world, fleet }: Stage): Entry[] {
   return world.ledger(fleet.name).entries.flatMap(({ data }) => decodeEntry(data) ?? []);
 }
 
-test('whoever reads its own id in a term-start that another process wrote does not lead that term', async () => {
+test('an agent does not lead a term that another process started under its id', async () => {
   const stage = new Stage(defaultCharts, 1);
   const ledger = stage.world.ledger(stage.fleet.name);
   const theirs: Entry = {
@@ -55,7 +55,7 @@ test('whoever reads its own id in a term-start that another process wrote does n
   expect(stage.fleet.leaders()).toMatchObject([{ id: 'a', term: 2 }]);
 });
 
-test('a ledger that is made anew begins under another name', async () => {
+test('a recreated ledger gets a new identity', async () => {
   const stage = new Stage(defaultCharts, 1);
   const ledger = stage.world.ledger(stage.fleet.name);
   stage.join({ a: { handlers: {} } });

@@ -75,7 +75,7 @@ const kinds = Object.keys(waits) as (keyof typeof waits)[];
 const refusals: readonly ErrorCode[] = ['FORBIDDEN', 'INVALID'];
 
 test.each(kinds.flatMap((kind) => refusals.map((code) => ({ kind, code }))))(
-  '$kind that is refused with $code ends with the refusal, and waits no longer',
+  '$kind refused with $code fails at once with that error',
   async ({ kind, code }) => {
     const played = play();
     played.serve(operations[kind], (message) => refuse(message, problem(code, 'no'), mark));
@@ -83,7 +83,7 @@ test.each(kinds.flatMap((kind) => refusals.map((code) => ({ kind, code }))))(
   },
 );
 
-test('a wait that is under way ends when the question is refused for good later on', async () => {
+test('a pending wait fails when a later poll is permanently refused', async () => {
   const played = play();
   let isRefused = false;
   played.serve('outcomes', (message) => {
@@ -96,7 +96,7 @@ test('a wait that is under way ends when the question is refused for good later 
   expect(await played.outcome(ended)).toMatchObject({ code: 'FORBIDDEN' });
 });
 
-test('a wait outlives every refusal that may pass, and silence', async () => {
+test('a wait survives temporary refusals and timeouts', async () => {
   const played = play({ timeoutMs: 1_000 });
   const waiting = played.fleet.handle('t').result();
   played.world.runFor(20_000);
@@ -124,7 +124,7 @@ function slowStart({ world, serve }: Played, ms: number): void {
   });
 }
 
-test('a fleet that is about to have its first leader is worth a minute, unless the caller says how long', async () => {
+test("a call waits up to a minute for a fleet's first leader, unless it sets a timeout", async () => {
   const patient = play();
   slowStart(patient, 50_000);
   expect(await patient.outcome(patient.fleet.submit({ type: 'scan' }))).toMatchObject({ id: 't' });

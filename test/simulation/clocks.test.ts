@@ -147,7 +147,7 @@ const ways: Readonly<Record<string, (offMs: number) => Promise<Stage>>> = {
     return stage;
   },
   'that has only just joined': (offMs) => played({ s: offMs }),
-  'that followed one off the other way': async (offMs) => {
+  'that followed a leader with the opposite offset': async (offMs) => {
     const stage = await played({ a: -offMs, s: offMs });
     await joined(stage);
     return stage;
@@ -183,7 +183,7 @@ describe.each([
     stage.over();
   });
 
-  test('and whose clock is put right while it leads, expires nothing early and hangs nothing', async () => {
+  test('expires nothing early and hangs nothing when the clock is corrected during its term', async () => {
     const stage = await played({ s: offMs });
     await joined(stage);
     const deadlines = await begin(stage);
@@ -195,7 +195,7 @@ describe.each([
   });
 });
 
-test('after all were off, time has passed as the wall clock says', async () => {
+test('after a full shutdown, elapsed time follows the wall clock', async () => {
   const stage = await played({});
   const id = await stage.submit({}, { delayMs: 60_000 });
   stage.fleet.kill('a');
@@ -207,7 +207,7 @@ test('after all were off, time has passed as the wall clock says', async () => {
   stage.over();
 });
 
-test('who starts with a wrong clock while the broker is down asks the others what time it is before it leads', async () => {
+test('an agent that starts with a wrong clock during a broker outage gets the time from peers before it leads', async () => {
   const stage = new Stage(defaultCharts, 1);
   const { world, fleet } = stage;
   stage.join({ a: { priority: 9 }, b: { priority: 5 }, c: { priority: 1 } });
@@ -240,7 +240,7 @@ async function deafToJoins(ids: readonly string[]): Promise<Stage> {
   return stage;
 }
 
-test('who hears a leader knows what time it is, though it was never let in', async () => {
+test("an agent learns the time from the leader's heartbeat even before it has joined", async () => {
   const stage = await deafToJoins(['b']);
   stage.world.host('b').skewWall(HOUR_MS);
   stage.join({ b: {} });
@@ -251,7 +251,7 @@ test('who hears a leader knows what time it is, though it was never let in', asy
   expect(stage.ledger.at - began).toBeLessThan(60_000);
 });
 
-test('a leader beats before it is let in itself: others learn from it what time it is', async () => {
+test('a leader sends heartbeats before its own join, so others learn the time from it', async () => {
   const stage = await deafToJoins(['a']);
   let beats = 0;
   const { bus } = stage.world.host('listener').ports(stage.fleet.name);
@@ -263,7 +263,7 @@ test('a leader beats before it is let in itself: others learn from it what time 
   expect(beats).toBeGreaterThanOrEqual(4);
 });
 
-test('who dies is found out in time by a leader whose wall clock has just gone back by an hour', async () => {
+test('a leader detects a death in time after its wall clock goes back an hour', async () => {
   const stage = await played({});
   await stage.stand({ w: 'alive' });
   await stage.run(3_000);

@@ -37,23 +37,26 @@ const endings: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   },
 };
 
-test.each(Object.entries(endings))(`where %s, in ${SEEDS} fleets`, async (name, end) => {
-  const delays: number[] = [];
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const stage = new Stage(defaultCharts, seed);
-    stage.join({ a: { priority: 1 } });
-    await stage.led('a');
-    stage.join({ b: {} });
-    await stage.stand({ a: 'alive', b: 'alive' });
-    await stage.run((seed * 137) % 5_000);
-    await end(stage);
-    await stage.run((seed * 61) % 3_000);
-    const begunAt = stage.world.now;
-    stage.join({ c: {} });
-    await stage.led('c', 30_000);
-    delays.push(stage.world.now - begunAt);
-    stage.over();
-  }
-  if (name === 'all have left') expect(Math.max(...delays)).toBeLessThan(AT_ONCE_MS);
-  else expect(Math.min(...delays)).toBeGreaterThanOrEqual(listeningMs);
-});
+test.each(Object.entries(endings))(
+  `a new agent soon leads where %s, in ${SEEDS} fleets`,
+  async (name, end) => {
+    const delays: number[] = [];
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const stage = new Stage(defaultCharts, seed);
+      stage.join({ a: { priority: 1 } });
+      await stage.led('a');
+      stage.join({ b: {} });
+      await stage.stand({ a: 'alive', b: 'alive' });
+      await stage.run((seed * 137) % 5_000);
+      await end(stage);
+      await stage.run((seed * 61) % 3_000);
+      const begunAt = stage.world.now;
+      stage.join({ c: {} });
+      await stage.led('c', 30_000);
+      delays.push(stage.world.now - begunAt);
+      stage.over();
+    }
+    if (name === 'all have left') expect(Math.max(...delays)).toBeLessThan(AT_ONCE_MS);
+    else expect(Math.min(...delays)).toBeGreaterThanOrEqual(listeningMs);
+  },
+);

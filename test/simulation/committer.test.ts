@@ -46,7 +46,7 @@ function asking(stage: Stage): Asking {
   return { ask, heard };
 }
 
-test('what one decision does stands in one entry', async () => {
+test('the events of one decision share one entry', async () => {
   const stage = await played();
   await stage.ask(stage.client.submitMany([1, 2, 3, 4, 5].map((payload) => ({ type: 'unknown', payload }))));
   const sizes = storedIn(stage).map(
@@ -56,7 +56,7 @@ test('what one decision does stands in one entry', async () => {
   stage.over();
 });
 
-test('an entry is bounded by its bytes and by its events', async () => {
+test('an entry is limited in bytes and in events', async () => {
   const limits = { payloadBytesMax: 1_000, entryBytesMax: 3_000 };
   const stage = await played(limits);
   const { ask, heard } = asking(stage);
@@ -72,7 +72,7 @@ test('an entry is bounded by its bytes and by its events', async () => {
   stage.over();
 });
 
-test('an entry is bounded also by the voters that its proposals name', async () => {
+test('an entry is also limited by the number of voters in its proposals', async () => {
   const limits = { payloadBytesMax: 20_000, entryBytesMax: 60_000 };
   const stage = await played(limits);
   const { ask, heard } = asking(stage);
@@ -84,7 +84,7 @@ test('an entry is bounded also by the voters that its proposals name', async () 
   stage.over();
 });
 
-test('a read shows nothing that is not in the ledger', async () => {
+test('a read shows only committed state', async () => {
   const stage = await played();
   const { ask, heard } = asking(stage);
   const ledger = stage.world.ledger(stage.fleet.name);
@@ -100,7 +100,7 @@ test('a read shows nothing that is not in the ledger', async () => {
   stage.over();
 });
 
-test('too much that waits for the ledger is refused', async () => {
+test('requests are refused when too many wait for the ledger', async () => {
   const stage = await played({ payloadBytesMax: 500, entryBytesMax: 500 });
   const { ask, heard } = asking(stage);
   const ledger = stage.world.ledger(stage.fleet.name);

@@ -11,7 +11,7 @@ const seeds = Array.from({ length: Math.max(1, count) }, (_, i) => i + 1);
 const agentsOf = (seed: number): number => (count === 0 ? 300 : 300 + 100 * (seed % 8));
 
 test.each(seeds)(
-  'a crowd starts, loses its broker, comes and goes, and only the killed are dead: seed %i',
+  'a large fleet survives startup, a broker outage and churn with no false deaths: seed %i',
   async (seed) => {
     const { problems, deaths, killed } = await crowd(seed, agentsOf(seed));
     expect(problems).toEqual([]);
@@ -19,13 +19,13 @@ test.each(seeds)(
   },
 );
 
-test('a thousand that start at the same moment do not keep each other from starting', async () => {
+test('a thousand agents that start at once all join', async () => {
   const stage = new Crowd(95);
   expect(await stage.start(1_000)).toBeLessThan(5_000);
   expect(stage.witness.state.term).toBe(1);
 });
 
-test('when nobody leads, a few of a crowd wake', async () => {
+test('only a few agents of a large fleet wake when there is no leader', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const fleet = new SimulatedFleet(world);
   const awake = (): string[] =>
@@ -49,7 +49,7 @@ test('when nobody leads, a few of a crowd wake', async () => {
   expect(fleet.leaders()).toHaveLength(1);
 });
 
-test('while the ledger takes nothing, most of a crowd sleep on, however long that lasts', async () => {
+test('most agents of a large fleet stay asleep while the ledger refuses writes', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const fleet = new SimulatedFleet(world);
   for (let i = 1; i <= 60; i += 1) fleet.join(`n${i}`);

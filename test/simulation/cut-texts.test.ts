@@ -6,7 +6,7 @@ test.each([
   ['is cut at an emoji', `${'a'.repeat(1_023)}👍 and more`, `${'a'.repeat(1_023)}👍`],
   ['is all emoji', '👍'.repeat(2_000), '👍'.repeat(1_024)],
   ['has half of an emoji', 'fine 👍'.slice(0, -1), 'fine \ufffd'],
-])('a ballot counts whose reason %s', async (_, reason, kept) => {
+])('a ballot counts even if its reason %s', async (_, reason, kept) => {
   const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({
     id: 'ada',
     tasks: {},
@@ -17,7 +17,7 @@ test.each([
   expect(proposal.ballots).toMatchObject([{ reason: kept }]);
 });
 
-test('an error arrives whose message is all emoji', async () => {
+test('an error message made only of emoji arrives', async () => {
   const tasks = { fail: () => Promise.reject(new Error(`!${'👎'.repeat(9_000)}`)) };
   const simulation = simulateFleet({ seed: 1 });
   const { fleet } = await simulation.joinFleet({ id: 'ada', tasks });

@@ -44,7 +44,7 @@ function stage() {
   return { world, fleet, lead, dispatch, heard, commit };
 }
 
-test('a handler that outlived a dropped task is told to stop all the same', async () => {
+test('a handler that outlived its dropped task is still aborted', async () => {
   const { fleet, heard, commit } = stage();
   const id = fleet.running('a', { runTimeoutMs: 5 });
   decideTimer(fleet, { kind: 'task.timeout', at: fleet.at, id, attempt: 1 });
@@ -52,7 +52,7 @@ test('a handler that outlived a dropped task is told to stop all the same', asyn
   expect(heard[0]).toMatchObject({ abort: [{ id, attempt: 1, reason: 'ran too long' }] });
 });
 
-test('nobody is told to stop a task that was cancelled meanwhile and dropped', async () => {
+test('no abort is sent for a task that was cancelled and dropped meanwhile', async () => {
   const { fleet, heard, commit } = stage();
   const id = fleet.running('a');
   accept(decideCancel(fleet, id));

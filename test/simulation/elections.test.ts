@@ -18,7 +18,7 @@ async function stageWithoutLeader(): Promise<Stage> {
   return stage;
 }
 
-test('health counts: the leader that feels ill loses the next election', async () => {
+test('an unhealthy leader loses the next election', async () => {
   const stage = stageOf();
   stage.join({ a: {}, b: {} });
   await stage.led('a');
@@ -29,7 +29,7 @@ test('health counts: the leader that feels ill loses the next election', async (
   stage.over();
 });
 
-test('load counts: a leader with all its slots used loses the next election', async () => {
+test('a fully loaded leader loses the next election', async () => {
   const stage = stageOf();
   stage.join({ a: {}, b: { handlers: {} } });
   await stage.led('a');
@@ -40,7 +40,7 @@ test('load counts: a leader with all its slots used loses the next election', as
   stage.over();
 });
 
-test('who drains, or is not electable, does not stand, however good its score', async () => {
+test('a draining or non-electable agent is never a candidate, whatever its score', async () => {
   const stage = stageOf();
   stage.join({ a: { priority: 1 }, b: {}, c: { priority: 99, electable: false }, d: { priority: 50 } });
   await stage.led('d');
@@ -51,7 +51,7 @@ test('who drains, or is not electable, does not stand, however good its score', 
   stage.over();
 });
 
-test('a fleet of which nobody is electable has no leader; asked for one, it says so', async () => {
+test('a fleet without electable agents has no leader, and refuses an election request', async () => {
   const stage = stageOf();
   stage.join({ a: { electable: false }, b: { electable: false } });
   await stage.run(5_000);
@@ -60,7 +60,7 @@ test('a fleet of which nobody is electable has no leader; asked for one, it says
   expect(await stage.refusalOf(stage.client.status({ timeoutMs: 3_000 }))).toBe('NO_LEADER');
 });
 
-test('all dead: nobody leads; one that is started again leads', async () => {
+test('after all agents die, a restarted agent leads', async () => {
   const stage = stageOf();
   stage.join({ a: {}, b: {} });
   await stage.led('a');
@@ -71,7 +71,7 @@ test('all dead: nobody leads; one that is started again leads', async () => {
   await stage.led('b', 15_000);
 });
 
-test('elections that are asked for at the same moment are one', async () => {
+test('concurrent election requests cause one election', async () => {
   const stage = stageOf();
   stage.join({ a: { priority: 1 }, b: {} });
   await stage.led('a');
@@ -84,7 +84,7 @@ test('elections that are asked for at the same moment are one', async () => {
   stage.over();
 });
 
-test('an election that is asked for while nobody leads is granted by one that stands by, and held', async () => {
+test('without a leader, a standby accepts an election request and holds the election', async () => {
   const stage = await stageWithoutLeader();
   const { bus } = stage.world.host('x').ports(stage.fleet.name);
   const granted: unknown[] = [];
@@ -109,7 +109,7 @@ test('an election that is asked for while nobody leads is granted by one that st
   expect(elected).toMatchObject([{ leader: 'b', by: 'alice' }]);
 });
 
-test('everybody can know who leads, since when, in which term, who stood, and how many elections there were', async () => {
+test('any client can read the leader, its term and start time, the candidates and the election count', async () => {
   const stage = stageOf();
   stage.join({ a: { priority: 3 }, b: { priority: 2 }, c: { priority: 1 } });
   await stage.led('a');
@@ -144,7 +144,7 @@ test('everybody can know who leads, since when, in which term, who stood, and ho
   expect(sinceMs).toBeLessThan(2_000);
 });
 
-test('while nobody leads, those who stand by say so', async () => {
+test('standbys report that there is no leader', async () => {
   const stage = await stageWithoutLeader();
   await stage.run(500);
   const status = await stage.ask(stage.client.election());

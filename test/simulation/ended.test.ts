@@ -66,7 +66,7 @@ const ends: Readonly<Record<string, { code: string; end: () => Promise<[Simulati
   },
 };
 
-test.each(Object.entries(ends))('every call on %s says so at once', async (_, { code, end }) => {
+test.each(Object.entries(ends))('every call on %s fails at once', async (_, { code, end }) => {
   const [simulation, fleet, agent] = await end();
   const endedAt = simulation.world.now;
   for (const [name, call] of Object.entries(calls))
@@ -76,7 +76,7 @@ test.each(Object.entries(ends))('every call on %s says so at once', async (_, { 
   expect(simulation.world.now - endedAt).toBeLessThan(100);
 });
 
-test('calls that wait when their agent is removed end with it', async () => {
+test('pending calls fail when their agent is removed', async () => {
   const { simulation, ada } = await played();
   const task = await ada.fleet.submit({ type: 'nobody_does_this' });
   const waiting = expect(simulation.settled(task.result())).rejects.toMatchObject({ code: 'REMOVED' });
@@ -84,7 +84,7 @@ test('calls that wait when their agent is removed end with it', async () => {
   await waiting;
 });
 
-test('an agent that is removed says so in its log, for whoever does not wait for its end', async () => {
+test('a removed agent logs its removal', async () => {
   await ends['an agent that was removed']?.end();
   expect(warnings).toEqual([{ code: 'REMOVED' }]);
   await ends['an agent that has left']?.end();

@@ -13,7 +13,7 @@ const deaf = { ms: LONG_MS, isUnresponsive: true };
 
 /** What `w` is at when it is told. */
 const lives: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
-  'asks to be let in': async (stage) => {
+  'is waiting to join': async (stage) => {
     stage.join({ w: { electable: false } });
     await stage.run(1_000);
   },
@@ -21,7 +21,7 @@ const lives: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
     stage.join({ a: {}, w: { electable: false } });
     await stage.stand({ a: 'alive', w: 'alive' });
   },
-  'runs what does not stop': async (stage) => {
+  'runs a handler that never stops': async (stage) => {
     stage.join({ a: { handlers: {} }, w: { electable: false } });
     await stage.stand({ a: 'alive', w: 'alive' });
     await stage.becomes(await stage.submit(deaf), 'running');
@@ -31,7 +31,7 @@ const lives: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
     await stage.led('w');
     await stage.stand({ w: 'alive' });
   },
-  'leads, and runs what does not stop': async (stage) => {
+  'leads and runs a handler that never stops': async (stage) => {
     stage.join({ w: { priority: 1 }, b: { handlers: {} } });
     await stage.led('w');
     await stage.stand({ w: 'alive', b: 'alive' });
@@ -89,7 +89,7 @@ const brokers: Readonly<Record<string, (stage: Stage) => void | Promise<void>>> 
 };
 
 describe.each(Object.entries(brokers))('the broker %s', (_, strike) => {
-  test.each(Object.entries(lives))('an agent that %s is gone in time', async (_, live) => {
+  test.each(Object.entries(lives))('an agent that %s shuts down in time', async (_, live) => {
     const stage = new Stage(defaultCharts, 1);
     await live(stage);
     await strike(stage);
@@ -103,7 +103,7 @@ describe.each(Object.entries(brokers))('the broker %s', (_, strike) => {
   });
 });
 
-test('an agent that comes back after the last one has left leads as soon as in a new fleet', async () => {
+test('an agent that returns after all have left leads as quickly as in a new fleet', async () => {
   const stage = new Stage(defaultCharts, 1);
   const joinsIn = async (): Promise<number> => {
     const begunAt = stage.world.now;
@@ -121,7 +121,7 @@ test('an agent that comes back after the last one has left leads as soon as in a
   stage.over();
 });
 
-test('a fleet that ends together with its broker is gone in time, and who is idle sooner', async () => {
+test('a fleet that stops with its broker shuts down in time, and idle agents sooner', async () => {
   const stage = new Stage(defaultCharts, 1);
   const ids = Array.from({ length: 15 }, (_, i) => `agent_${i}`);
   stage.join(Object.fromEntries(ids.map((id, i) => [id, { priority: i }])));

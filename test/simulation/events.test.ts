@@ -59,7 +59,7 @@ function play(seed: number): { stage: Stage; onNats: Heard[]; inLog: () => Heard
 }
 
 describe.each([1, 2, 3, 4, 5, 6])('under seed %i', (seed) => {
-  test('events have the same names and contents on NATS and for who looks on', async () => {
+  test('events have the same names and contents on NATS and on a read replica', async () => {
     const { stage, onNats, inLog } = play(seed);
     stage.join({
       ada: { priority: 3, slots: 4 },

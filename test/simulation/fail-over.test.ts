@@ -5,7 +5,7 @@ import { Stage } from './behaviours/stage.ts';
 
 const seeds = Array.from({ length: 40 }, (_, i) => i + 1);
 
-test.each(seeds)('the leader keeps its term meanwhile (seed %i)', async (seed) => {
+test.each(seeds)('the leader keeps its term during a JetStream fail-over (seed %i)', async (seed) => {
   const stage = new Stage(defaultCharts, seed, { world: { ledgerReplicas: 3 } });
   stage.join({ ada: { priority: 2 }, bob: {}, cyd: {} });
   await stage.led('ada');

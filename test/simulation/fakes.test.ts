@@ -19,7 +19,7 @@ test('a task and a context have every member that an agent passes', async () => 
   expect([Object.keys(fakeTask()).sort(), Object.keys(fakeContext()).sort()]).toEqual(real);
 });
 
-test('a task and a context of 0.2.0 are completed', () => {
+test('a task and a context written for 0.2.0 get the missing members', () => {
   const shares: number[] = [];
   const { signal } = new AbortController();
   const task: RunningTask<string> = fakeTask({ id: 'a', attempt: 2, payload: 'text' });
@@ -71,7 +71,7 @@ test('a wait that was not given rejects with its name, and a misspelt member is 
   expect(() => fakeContext({ recieve: () => 1 })).toThrow('recieve is unknown; did you mean receive?');
 });
 
-test('a handle has completed, unless its members are replaced', async () => {
+test('a fake handle is completed by default, and its members can be overridden', async () => {
   const handle: TaskHandle<number> = fakeHandle(42, { id: 'a', cancel: () => Promise.resolve('cancelled') });
   expect(await handle.outcome()).toMatchObject({ id: 'a', status: 'completed', result: 42 });
   expect([await handle.result(), await handle.cancel()]).toEqual([42, 'cancelled']);

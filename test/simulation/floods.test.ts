@@ -45,7 +45,7 @@ function counted(outcomes: readonly string[]): Record<string, number> {
   return counts;
 }
 
-test('ballots of one agent beyond its rate limit are refused, then not answered; another votes meanwhile', async () => {
+test("an agent's ballots over its rate limit are refused, then ignored, while another agent still votes", async () => {
   const { world, ask, refused } = await led();
   const ballot = { proposal: 'p', decision: 'approve' };
   const [flood, other] = await Promise.all([
@@ -62,7 +62,7 @@ test('ballots of one agent beyond its rate limit are refused, then not answered;
   expect(refused.total).toBe(1_400 + 1 + 1);
 });
 
-test('a rate limit applies to whoever may publish there, whatever its messages are', async () => {
+test('a rate limit applies to any publisher on the subject, whatever it sends', async () => {
   const { ask } = await led();
   const join = { kind: 'leave', incarnation: 'x' };
   const [joins, reports] = [
@@ -73,7 +73,7 @@ test('a rate limit applies to whoever may publish there, whatever its messages a
   expect(reports).toEqual(['LIMIT_REACHED']);
 });
 
-test('beats of one agent beyond what any agent beats are not looked at, and are counted', async () => {
+test("an agent's excess heartbeats are counted and ignored", async () => {
   const { world, refused } = await led();
   const { bus } = world.host('mal').ports('default');
   const beat = heartbeatOf({
@@ -91,14 +91,14 @@ test('beats of one agent beyond what any agent beats are not looked at, and are 
   expect(refused.total).toBe(301);
 });
 
-test('more requests than may wait for a ledger that does not answer are refused at once', async () => {
+test('requests beyond the queue limit are refused at once while the ledger is unresponsive', async () => {
   const { world, ask } = await led();
   world.setFaults({ appendLost: 1 });
   const floods = await Promise.all(['x', 'y', 'z'].map((host) => ask(host, 'api.barrier', {}, 7_000)));
   expect(counted(floods.flat())).toEqual({ timeout: 20_000, 'too many requests': 1_000 });
 });
 
-test('answers that wait are bounded by what they take', async () => {
+test('pending replies are limited by their size', async () => {
   const { world, client, ask } = await led();
   for (let i = 0; i < 4; i += 1)
     await world.settle(client.submit({ type: 'nobody', payload: 'x'.repeat(250_000) }));

@@ -162,7 +162,7 @@ describe('a full fleet drains', { timeout: 240_000 }, () => {
     await drain('parent', MINUTE, 30);
   });
 
-  test('workflows that fill it get their answers, save more, and end', async () => {
+  test('workflows that fill the fleet get their replies, save more, and end', async () => {
     const { grow, repeated } = stepCounter();
     const { fleet, pass, drain, used } = await fullStage({
       review: async (_, context) => {
@@ -180,8 +180,8 @@ describe('a full fleet drains', { timeout: 240_000 }, () => {
   });
 });
 
-describe('a turn at the reserve', { timeout: 120_000 }, () => {
-  test('is passed on when its task waits for an answer that never comes', async () => {
+describe('access to the reserve', { timeout: 120_000 }, () => {
+  test('passes to another task when its holder waits for a reply that never comes', async () => {
     const { fleet, pass, count, used } = await fullStage({
       review: async ({ payload }, { save, receive }) => {
         await save('draft', large);

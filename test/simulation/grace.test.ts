@@ -66,7 +66,7 @@ function stage(left = 0) {
   return { world, host, dead, ears, liveness, gallery, fleet };
 }
 
-test('a new leader gives everybody a full timeout', () => {
+test('a new leader gives every agent a full timeout', () => {
   const { world, dead } = stage();
   world.runFor(4_500);
   expect(dead).toEqual([]);
@@ -74,7 +74,7 @@ test('a new leader gives everybody a full timeout', () => {
   expect(dead).toEqual(['w']);
 });
 
-test('a leader that stood still gives everybody a full timeout', () => {
+test('a leader that was frozen gives every agent a full timeout', () => {
   const { world, host, dead } = stage();
   world.runFor(1_000);
   host.pause();
@@ -86,7 +86,7 @@ test('a leader that stood still gives everybody a full timeout', () => {
   expect(dead).toEqual(['w']);
 });
 
-test('a leader that could hear nobody gives everybody a full timeout', () => {
+test('a leader that was cut off gives every agent a full timeout', () => {
   const { world, dead, ears } = stage();
   ears.work = false;
   world.runFor(10_000);
@@ -97,7 +97,7 @@ test('a leader that could hear nobody gives everybody a full timeout', () => {
   expect(dead).toEqual(['w']);
 });
 
-test('when the broker is back, the others have the time to find it before they have a full timeout', () => {
+test('after a broker outage, agents get time to reconnect before their timeout starts', () => {
   const { world, dead, liveness } = stage(300);
   liveness.reconnected();
   world.runFor(7_500);
@@ -106,7 +106,7 @@ test('when the broker is back, the others have the time to find it before they h
   expect(dead).toContain('w');
 });
 
-test('as long as others come back to the broker, one after the other, the rest may be on their way', () => {
+test('the grace period lasts while agents keep reconnecting', () => {
   const { world, dead, liveness, fleet } = stage();
   const back = Array.from({ length: 10 }, (_, i) => fleet.join(`n${i}`));
   for (const { id, incarnation, profile } of back)
@@ -122,7 +122,7 @@ test('as long as others come back to the broker, one after the other, the rest m
   expect(new Set(dead)).toEqual(new Set(['w']));
 });
 
-test('who takes over makes a chart of a member when it is missed: a thousand at once would keep it from being heard', () => {
+test("a new leader creates a member's chart only when the member is late, to avoid stalling at takeover", () => {
   const { world, liveness, gallery } = stage(300);
   expect(gallery.charts).toEqual([]);
   world.runFor(2_000);
@@ -131,7 +131,7 @@ test('who takes over makes a chart of a member when it is missed: a thousand at 
   expect(gallery.charts).toEqual(['w']);
 });
 
-test('who has just joined may read late that it is in: until then the broker knows nobody at its inbox', () => {
+test('a newly joined agent is not declared dead before it has subscribed to its inbox', () => {
   const { world, dead, liveness, fleet } = stage();
   const { id, incarnation, profile } = fleet.join('new');
   liveness.observe({ type: 'member.joined', id, incarnation, profile });

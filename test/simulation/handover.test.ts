@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
 
-test('nothing is appended in a term after its handover, whatever is asked while it is under way', async () => {
+test('nothing is appended in a term after its handover, despite concurrent requests', async () => {
   const stage = new Stage(defaultCharts, 1);
   stage.join({ a: { priority: 2 }, b: { priority: 1 } });
   await stage.led('a');

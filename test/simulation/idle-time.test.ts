@@ -84,7 +84,7 @@ test.each([1, 2, 3])('crashes by seed %i change no result', async (seed) => {
   expect(report().problems).toEqual([]);
 });
 
-test('trouble for days comes in bursts', async () => {
+test('faults over several days come in bursts', async () => {
   const { fleet, trouble, report, world } = await stage({ daily }, { settings: { endedTasksMs: 30 * DAY } });
   const task = await fleet.submit({ type: 'daily' });
   expect(await trouble({ forMs: 5 * DAY })).toHaveProperty('kill');

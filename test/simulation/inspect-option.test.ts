@@ -67,7 +67,7 @@ test('a callback that throws is logged once, and the agent keeps working', async
   expect(warnings.filter((message) => message.includes('inspect'))).toHaveLength(1);
 });
 
-test('anything else is rejected', async () => {
+test('a value that is not a callback or observer is rejected', async () => {
   await expect(fleetWith({ inspect: { inspect: () => undefined } as never })).rejects.toMatchObject({
     code: 'INVALID',
     fields: [{ field: 'inspect' }],

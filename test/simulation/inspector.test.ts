@@ -35,14 +35,14 @@ function play() {
   return { world, fleet, seen, watch };
 }
 
-test('nobody watches: nothing is shown, whatever happens', () => {
+test('publishes nothing without a watcher', () => {
   const { world, fleet, seen } = play();
   fleet.kill('ada');
   world.runUntil(() => fleet.leader()?.id === 'bob', { withinMs: 10_000 });
   expect(seen).toEqual([]);
 });
 
-test('a watcher is shown how every chart stands, then each step of it', () => {
+test('a watcher gets the state of every chart, then each transition', () => {
   const { world, fleet, seen, watch } = play();
   watch({});
   const states = seen.map(({ from, chart, of, state, event }) => ({ from, chart, of, state, event }));
@@ -90,7 +90,7 @@ test('the agent chart keeps its released state and value, and adds its regions; 
   ]);
 });
 
-test('only the agents that are named show themselves, and only until the time is up', () => {
+test('only the named agents publish, and only until the watch expires', () => {
   const { world, fleet, seen, watch } = play();
   watch({ agents: ['bob'], forMs: 1_000 });
   expect(new Set(seen.map(({ from }) => from))).toEqual(new Set(['bob']));
@@ -101,7 +101,7 @@ test('only the agents that are named show themselves, and only until the time is
   expect(seen).toHaveLength(before);
 });
 
-test('a wish that is none is counted, and shows nothing', () => {
+test('a malformed watch request is counted and ignored', () => {
   const { seen, watch } = play();
   watch({ forMs: 'for ever' });
   watch({ agents: 'ada' });

@@ -57,7 +57,7 @@ describe.each([
     stage.over();
   });
 
-  test('a dropped task says so, and an unknown one does not', async () => {
+  test('a dropped task is distinguished from an unknown one', async () => {
     const { stage, submit, completed } = await fleetWith({ formatMax, endedTasksMax: 5 });
     const [first] = await submit('ping', 20);
     await completed(20);

@@ -34,7 +34,7 @@ async function work(stage: Stage, tasks: number, payload: unknown = {}): Promise
   }
 }
 
-test('the ledger goes as far back as it is to be kept, and what is older goes', async () => {
+test('the ledger keeps the configured span of history and purges older entries', async () => {
   const { stage, ledger, asked } = await played({ ledgerKeptMs: 60_000 });
   await work(stage, 60);
   await stage.run(1_000);
@@ -52,7 +52,7 @@ test('the ledger goes as far back as it is to be kept, and what is older goes', 
   expect(asked.filter(({ upTo, covered }) => upTo > covered)).toEqual([]);
 });
 
-test('a ledger that takes more than half of what it may is shortened, however young it is', async () => {
+test('a ledger above half of its size limit is compacted regardless of age', async () => {
   const { stage, ledger, asked } = await played({ endedTasksMax: 10 }, { ledgerBytesMax: 200_000 });
   let most = 0;
   for (let i = 0; i < 30; i += 1) {
@@ -66,7 +66,7 @@ test('a ledger that takes more than half of what it may is shortened, however yo
   expect(asked.filter(({ upTo, covered }) => upTo > covered)).toEqual([]);
 });
 
-test('a store that has no room for another snapshot gives up those of the past', async () => {
+test('a full snapshot store drops historical snapshots', async () => {
   const { stage, ledger } = await played({});
   const { snapshots: shelf } = ledger;
   const receive = shelf.receive.bind(shelf);
@@ -85,7 +85,7 @@ test('a store that has no room for another snapshot gives up those of the past',
   expect(stage.witness.problems).toEqual([]);
 });
 
-test('who begins with a long ledger goes on from a snapshot, and need not read it all', async () => {
+test('an agent starts from a snapshot when the ledger is long', async () => {
   const { stage, ledger } = await played({});
   await work(stage, 60);
   await stage.run(1_000);
@@ -94,7 +94,7 @@ test('who begins with a long ledger goes on from a snapshot, and need not read i
   expect(stage.ledger.sequence).toBeGreaterThan(150);
 });
 
-test('so does who begins with a short ledger of very many tasks', async () => {
+test('an agent starts from a snapshot when a short ledger holds very many tasks', async () => {
   const settings = { snapshotEntries: 200 };
   const { stage, ledger } = await played(settings);
   stage.join({ w: { electable: false, slots: 1_000, handlers: { short: () => null } } });

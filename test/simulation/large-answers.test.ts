@@ -12,7 +12,7 @@ const many = <T>(length: number, make: (i: number) => T): T[] => Array.from({ le
 /** Four bytes each as JSON, nine as MessagePack. */
 const halves = (count: number): number[] => many(count, () => 0.5);
 
-test('a task can be read whose payload and result are too long for MessagePack', async () => {
+test('a task whose payload and result are too long for MessagePack can be read', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: { echo: (task) => task.payload } });
   const task = await fleet.submit({ type: 'echo', payload: halves(60_000) });
@@ -21,7 +21,7 @@ test('a task can be read whose payload and result are too long for MessagePack',
   expect((await fleet.tasks()).tasks[0]?.payload).toHaveLength(60_000);
 });
 
-test('an answer that fits in no format is refused, and says why', async () => {
+test('a reply that fits in no format is refused with the reason', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const settings = { payloadBytesMax: 524_288, entryBytesMax: 524_288 };
   const { fleet } = await simulation.joinFleet({
@@ -39,7 +39,7 @@ test('an answer that fits in no format is refused, and says why', async () => {
   await expect(fleet.task(task.id)).rejects.toMatchObject({ code: 'TOO_LARGE' });
 });
 
-test('a decision is heard, however much its voters had to say', async () => {
+test("a decision is delivered however long the voters' reasons are", async () => {
   const simulation = simulateFleet({ seed: 1 });
   const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {}, vote: () => 'approve' });
   const voters = many(256, (i) => `v${i}`);
@@ -57,7 +57,7 @@ test('a decision is heard, however much its voters had to say', async () => {
   expect(rendered(proposalText(shortest), false)).toMatch(/257 voters.*ballots +truncated/s);
 });
 
-test('so is a decision of people', async () => {
+test('a decision by people is delivered however long their reasons are', async () => {
   const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'ada', tasks: {} });
   const people = many(256, (i) => `p${i}`);
   const id = await fleet.openProposal({ type: 'wipe', people, approvals: 256, data: 'd'.repeat(255_000) });
@@ -66,7 +66,7 @@ test('so is a decision of people', async () => {
   expect(await fleet.decision(id)).toMatchObject({ approved: true, proposal: { isShortened: true } });
 });
 
-test('a task that failed often, and at length, can be read and listed', async () => {
+test('a task with many long errors can be read and listed', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const message = '語'.repeat(8_000);
   const tasks = { fail: () => Promise.reject(new Error(message)) };
@@ -79,14 +79,14 @@ test('a task that failed often, and at length, can be read and listed', async ()
   expect((await fleet.tasks()).tasks).toEqual([task]);
 });
 
-test('a proposal that voters could not be sent as JSON is refused', async () => {
+test('a proposal that is too large to send to voters as JSON is refused', async () => {
   const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({ id: 'ada', tasks: {} });
   await expect(fleet.openProposal({ type: 'wipe', data: many(180_000, () => false) })).rejects.toMatchObject({
     code: 'TOO_LARGE',
   });
 });
 
-test('a task and a request for a vote that do not fit together reach an agent one by one', async () => {
+test('a task and a vote request that do not fit in one message are sent separately', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {} });
   const agent = foreignAgent(simulation.world, 'bob', { encoding: 'msgpack' });
@@ -115,8 +115,8 @@ describe.each([
   ['a shorter one of control characters', '\u0001'.repeat(100_000)],
   ['a shorter one of numbers', `[${many(25_000, () => '1E20').join()}]`],
   ['no JSON', '\u0001'.repeat(200_000)],
-])('a text in columns that grows when it is read: %s', (_, text) => {
-  test('as a payload it is refused, and the next task arrives', async () => {
+])('column-encoded text that expands when decoded: %s', (_, text) => {
+  test('is refused as a payload, and the next task arrives', async () => {
     const simulation = simulateFleet({ seed: 1 });
     const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {} });
     const agent = foreignAgent(simulation.world, 'bob', { slots: 2 });
@@ -139,7 +139,7 @@ describe.each([
     expect(JSON.stringify(answer)).toContain('TOO_LARGE');
   });
 
-  test('as a result it is not stored, and tasks can still be listed', async () => {
+  test('is not stored as a result, and tasks can still be listed', async () => {
     const simulation = simulateFleet({ seed: 1 });
     const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {} });
     const agent = foreignAgent(simulation.world, 'bob', {});

@@ -20,7 +20,7 @@ const gated = (count: number): TaskInput[] =>
 
 test.each<[string, (fleet: Fleet) => Promise<unknown>[], string[]]>([
   [
-    'batches that are far longer in the ledger than on their way',
+    'batches that are far larger in the ledger than on the wire',
     (fleet) => many(4, () => fleet.submitMany(mixed)),
     many(4, () => 'stored'),
   ],
@@ -59,7 +59,7 @@ test('a task and the copy of its payload for voters must fit together', async ()
   expect((await fleet.election()).term).toBe(1);
 });
 
-test('approvals are refused whose voters together are too many for an entry', async () => {
+test('approvals are refused if their combined voters exceed one entry', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {} });
   many(40, (i) => foreignAgent(simulation.world, longName(i), {}));
@@ -88,7 +88,7 @@ test('an agent that forgets thousands of tasks at once loses them, and the leade
   expect([term, recovery.reassigned]).toEqual([1, 8_000]);
 });
 
-test('agents that were taken for dead come back together with thousands of attempts, and the leader stays', async () => {
+test('the leader survives falsely dead agents returning together with thousands of attempts', async () => {
   const { simulation, fleet, agents } = await loaded(6);
   for (const agent of agents) agent.isSilent = true;
   await simulation.pass(15_000);
@@ -110,7 +110,7 @@ test('thousands of reports in one message are recorded, and the leader stays', a
   expect([term, tasks.byStatus.failed]).toEqual([1, 4_000]);
 });
 
-test('idle agents that die together fill one entry after the other', async () => {
+test('the simultaneous deaths of idle agents are split across entries', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const settings = { entryBytesMax: 2_000, payloadBytesMax: 1_000 };
   const { fleet } = await simulation.joinFleet({ id: 'ada', tasks: {}, settings });

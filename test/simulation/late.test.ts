@@ -69,7 +69,7 @@ function workOf(stage: Stage, change: Partial<WorkMessage> = {}, ms = 0): WorkMe
   return { kind: 'work', term: stage.ledger.term, to, assign: [task], ...none, ...change };
 }
 
-test('work of a term that is over is answered, and not done', async () => {
+test('an assignment from a past term is answered but not run', async () => {
   const stage = await played();
   const { ask, subjects } = strangerOf(stage);
   await stage.ask(stage.client.elect());
@@ -85,7 +85,7 @@ test('work of a term that is over is answered, and not done', async () => {
   expect(stage.started).toHaveLength(before + 1);
 });
 
-test('whoever is asked at its inbox says which term it knows of', async () => {
+test("an agent's inbox replies carry its latest known term", async () => {
   const stage = await played();
   const { ask, subjects } = strangerOf(stage);
   await stage.ask(stage.client.elect());
@@ -97,7 +97,7 @@ test('whoever is asked at its inbox says which term it knows of', async () => {
   expect(said).toMatchObject([{ term: 2 }]);
 });
 
-test('an assignment that comes twice runs once', async () => {
+test('a duplicate assignment runs once', async () => {
   const stage = await played();
   const { ask, subjects } = strangerOf(stage);
   for (let i = 0; i < 2; i += 1) ask(subjects.inbox(w), workOf(stage, {}, 200));
@@ -136,7 +136,7 @@ async function withHand() {
   return { stage, hand, heard };
 }
 
-test('an agent that says it runs what is not its is told to stop', async () => {
+test('an agent that reports a task it does not own is told to abort it', async () => {
   const { stage, hand, heard } = await withHand();
   hand.beat({ running: [{ id: 'forged', attempt: 1 }] });
   await stage.run(500);
@@ -144,7 +144,7 @@ test('an agent that says it runs what is not its is told to stop', async () => {
   expect(aborts).toMatchObject([{ id: 'forged', attempt: 1 }]);
 });
 
-test('word that makes a handler stop comes behind a fresh append: one that leads no more cannot say it', async () => {
+test('an abort is sent only after a fresh append, so a deposed leader cannot send one', async () => {
   const { stage, hand } = await withHand();
   await stage.run(500);
   const ledger = stage.world.ledger(stage.fleet.name);
@@ -160,7 +160,7 @@ test('word that makes a handler stop comes behind a fresh append: one that leads
   ).toMatchObject([{ answers: ['stale'] }]);
 });
 
-test('an attempt that two beats do not name, with no report pending, is lost, and no sooner', async () => {
+test('an attempt is lost only after two heartbeats omit it with no report pending', async () => {
   const { stage, hand } = await withHand();
   const id = await stage.submit({});
   await stage.becomes(id, 'assigned');
@@ -176,7 +176,7 @@ test('an attempt that two beats do not name, with no report pending, is lost, an
   expect(await endAfter({})).toBe('lost');
 });
 
-test('an agent whose inbox another process answers is dead by its silence', async () => {
+test('an agent whose inbox another process answers is declared dead when its heartbeats stop', async () => {
   const stage = await played();
   stage.fleet.kill('w');
   stage.world.host('w').restart();
@@ -186,7 +186,7 @@ test('an agent whose inbox another process answers is dead by its silence', asyn
   await stage.stand({ w: 'dead' }, 10_000);
 });
 
-test('a message of an agent that no entry could hold is refused', async () => {
+test("an agent's message that is too large for an entry is refused", async () => {
   const stage = await played({ payloadBytesMax: 1_000, entryBytesMax: 2_000 });
   const { ask, subjects } = strangerOf(stage);
   const result = 'x'.repeat(3_000);
@@ -198,7 +198,7 @@ test('a message of an agent that no entry could hold is refused', async () => {
     expect(outcomes).toMatchObject([{ kind: 'reply', headers: { 'Nats-Service-Error-Code': '413' } }]);
 });
 
-test('what grows past an entry as JSON is refused, however short its MessagePack is', async () => {
+test('a message that exceeds an entry as JSON is refused, however short its MessagePack is', async () => {
   const stage = await played({ payloadBytesMax: 1_000, entryBytesMax: 2_000 });
   const { bus, subjects } = strangerOf(stage);
   const flags = Array.from({ length: 900 }, () => false);
@@ -219,7 +219,7 @@ test('what grows past an entry as JSON is refused, however short its MessagePack
   expect(codes).toEqual(['413', '413', '413']);
 });
 
-test('a request without headers is answered in JSON; a refusal has a code, and says what is wrong with each field', async () => {
+test('a request without headers gets JSON, and a refusal has a code and field errors', async () => {
   const stage = await played();
   const { bus, subjects } = strangerOf(stage);
   const said: unknown[] = [];
@@ -248,7 +248,7 @@ test('a request without headers is answered in JSON; a refusal has a code, and s
   ]);
 });
 
-test('what agents and leaders say for everybody to watch is JSON', async () => {
+test('broadcasts of agents and leaders are JSON', async () => {
   const stage = new Stage(defaultCharts, 1);
   const { bus, subjects } = strangerOf(stage);
   const heard = new Set<string>();
@@ -266,7 +266,7 @@ test('what agents and leaders say for everybody to watch is JSON', async () => {
   expect([...heard].sort()).toEqual([...watched, subjects.event('>')].sort());
 });
 
-test('while somebody leads, nobody else answers for it', async () => {
+test('standbys do not answer requests while there is a leader', async () => {
   const stage = new Stage(defaultCharts, 1);
   stage.join({ a: { priority: 9 }, b: {}, c: {} });
   await stage.led('a');
@@ -321,7 +321,7 @@ function dispatching(fleet: Harness, incarnation: () => string) {
   return { world, dispatch, heard };
 }
 
-test('work that another process answered for is not delivered', () => {
+test('an assignment that another process acknowledged does not count as delivered', () => {
   const fleet = new Harness();
   fleet.join('w');
   const id = fleet.submit();
@@ -339,7 +339,7 @@ test('work that another process answered for is not delivered', () => {
   expect(heard).toHaveLength(length);
 });
 
-test('an assignment that a new leader sends again has the token of the term that assigned it', () => {
+test('an assignment resent by a new leader keeps the token of its original term', () => {
   const fleet = new Harness();
   fleet.join('w');
   const id = fleet.submit();
@@ -352,7 +352,7 @@ test('an assignment that a new leader sends again has the token of the term that
   dispatch.stop();
 });
 
-test('a new leader stops what was cancelled before, and asks for the votes that are missing', () => {
+test('a new leader aborts cancelled attempts and requests missing votes', () => {
   const fleet = new Harness();
   fleet.join('w');
   const id = fleet.running('w');
@@ -367,7 +367,7 @@ test('a new leader stops what was cancelled before, and asks for the votes that 
   dispatch.stop();
 });
 
-test('who leads is the service `conclave-api-<fleet>`, and no other', async () => {
+test('only the leader runs the service `conclave-api-<fleet>`', async () => {
   const stage = await played();
   const { ask, subjects } = strangerOf(stage);
   const found = ['a', 'w'].map((id) => ask(`$SRV.PING.${subjects.services.api}.${id}`, {}));
@@ -375,7 +375,7 @@ test('who leads is the service `conclave-api-<fleet>`, and no other', async () =
   expect(found).toMatchObject([[{ kind: 'reply' }], [{ kind: 'noResponders' }]]);
 });
 
-test('a report that is not answered is sent again, and no more once it is', () => {
+test('a report is resent until it is answered', () => {
   const world = worldOf();
   const { clock, bus } = portsOf(world, 'w');
   const heard: unknown[] = [];
@@ -429,7 +429,7 @@ function ears() {
   return { parts: { clock, bus, subjects, rejections }, subjects, say };
 }
 
-test('orders of a term that is over are not heeded', () => {
+test('commands from a past term are ignored', () => {
   const { parts, subjects, say } = ears();
   const heard: number[] = [];
   const settings = { heartbeatIntervalMs: 1_000, suspectAfterIntervals: 3, deadAfterIntervals: 5 };
@@ -452,7 +452,7 @@ test('orders of a term that is over are not heeded', () => {
   watch.close();
 });
 
-test('a candidacy of a term that is over is not heard', () => {
+test('a candidacy from a past term is ignored', () => {
   const { parts, subjects, say } = ears();
   const heard: string[] = [];
   const electionMessages = new ElectionMessages({
@@ -472,7 +472,7 @@ test('a candidacy of a term that is over is not heard', () => {
   electionMessages.close();
 });
 
-test('who beats is read from the subject, whatever the body says', () => {
+test("a heartbeat's sender comes from the subject, not the body", () => {
   const { parts, subjects, say } = ears();
   const roster = new Roster({ ...parts, presumedMs: () => 1_000 });
   roster.listen();
@@ -482,7 +482,7 @@ test('who beats is read from the subject, whatever the body says', () => {
   roster.close();
 });
 
-test('who asks again to be let in, as the answer has not reached it, lives', async () => {
+test('a repeated join request counts as a sign of life', async () => {
   const stage = await played();
   const { ask, subjects } = strangerOf(stage, 'slow');
   const slow = agent('slow');

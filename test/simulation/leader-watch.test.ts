@@ -49,13 +49,13 @@ function stage(reply: InboxReply | null | undefined, { isWatched = false, server
   return { world, watch, heard };
 }
 
-test('who answers as the leader that the ledger names is alive', () => {
+test("a leader that answers as the ledger's leader is alive", () => {
   const { world, heard } = stage(leads);
   world.runFor(2_000);
   expect(new Set(heard)).toEqual(new Set(['alive']));
 });
 
-test('who says that it leads no more is missed at once', () => {
+test('a leader that says it has stepped down is missed at once', () => {
   const { world, heard } = stage({ ...leads, isLeading: false });
   world.runFor(50);
   expect(heard).toEqual(['leader.resigned']);
@@ -67,22 +67,22 @@ test('a leader whose inbox another process answers is gone', () => {
   expect(heard).toEqual(['leader.gone']);
 });
 
-test('a leader whose inbox is not there is gone', () => {
+test('a leader whose inbox has no subscriber is gone', () => {
   const { world, heard } = stage(undefined);
   world.runFor(50);
   expect(heard).toEqual(['leader.gone']);
 });
 
-test('a leader whose inbox is not there is gone soon, also where somebody watches everything', () => {
+test('a leader whose inbox has no subscriber is soon gone, even with a wildcard subscriber', () => {
   const { world, heard } = stage(undefined, { isWatched: true });
   world.runFor(200);
   expect(heard).toEqual(['leader.gone']);
 });
 
 test.each([
-  ['a leader that is there and silent', null, SERVER_ID],
-  ['one whose server does not answer', undefined, 'another'],
-])('%s is missed after the timeout alone where somebody watches everything', (_, reply, serverId) => {
+  ['a connected but silent leader', null, SERVER_ID],
+  ['a leader whose server does not answer', undefined, 'another'],
+])('%s is missed only after the timeout when there is a wildcard subscriber', (_, reply, serverId) => {
   const { world, heard } = stage(reply, { isWatched: true, serverId });
   world.runFor(defaultSettings.leaderSilenceMs - 250);
   expect(heard).toEqual([]);
@@ -90,7 +90,7 @@ test.each([
   expect(new Set(heard)).toEqual(new Set(['leader.silent']));
 });
 
-test('silence is missed after the timeout, and not before', () => {
+test('a silent leader is missed after the timeout, and not before', () => {
   const { world, heard } = stage(null);
   world.runFor(defaultSettings.leaderSilenceMs - 250);
   expect(heard).toEqual([]);
@@ -98,7 +98,7 @@ test('silence is missed after the timeout, and not before', () => {
   expect(new Set(heard)).toEqual(new Set(['leader.silent']));
 });
 
-test('a wall clock that jumps makes no silence', () => {
+test('a wall-clock jump does not count as silence', () => {
   const { world, heard } = stage(null);
   world.runFor(500);
   world.host('b').skewWall(3_600_000);
@@ -106,7 +106,7 @@ test('a wall clock that jumps makes no silence', () => {
   expect(heard).toEqual([]);
 });
 
-test('an entry that comes right after the suspicion proves nothing, a later one does', () => {
+test('an entry right after a suspicion does not clear it, but a later one does', () => {
   const { world, watch, heard } = stage(undefined);
   world.runFor(50);
   watch.entered();

@@ -6,7 +6,7 @@ import { connect, setUp, slot, words, type Writer } from './support/ledger-write
 import { text } from './support/talk.ts';
 
 describe('a ledger connection', () => {
-  it('holds its bytes through a short cut, and they land after the heal', () => {
+  it('buffers its bytes through a short cut, and delivers them afterwards', () => {
     const { world, ledger, a } = setUp();
     world.host('a').cut();
     const outcome = a.append('held', 0, 500);
@@ -22,7 +22,7 @@ describe('a ledger connection', () => {
     ['a long cut', (world: SimulatedWorld) => world.host('a').cut()],
     ['a restart of the broker', (world: SimulatedWorld) => world.broker.restart(100)],
     ['a lame duck', (world: SimulatedWorld) => world.broker.lameDuck(1_000)],
-  ])('closes by %s for good, and what waits ends as unknown', (_, strike) => {
+  ])('is closed permanently by %s, and pending appends end as unknown', (_, strike) => {
     const { world, a } = setUp({ appendLost: 1 });
     const outcome = a.append('x', 0, 60_000);
     let closed = 0;
@@ -34,7 +34,7 @@ describe('a ledger connection', () => {
     expect([outcome, closed, a.connection.isClosed]).toEqual([['unknown'], 1, true]);
   });
 
-  it('of a dead process sends nothing, though code of that process may still run', () => {
+  it("of a dead process sends nothing, even if the process's code still runs", () => {
     const { world, ledger, a } = setUp();
     world.host('a').crash();
     const outcome = a.append('zombie', 0);
@@ -42,7 +42,7 @@ describe('a ledger connection', () => {
     expect([outcome, words(ledger)]).toEqual([[], []]);
   });
 
-  it('that is given up while cut leaves no bytes behind, unless they linger', () => {
+  it('that is abandoned during a cut delivers nothing later, unless bytes are set to linger', () => {
     for (const bytesLinger of [0, 1]) {
       const { world, ledger, a } = setUp({ bytesLinger });
       world.host('a').cut();
@@ -55,7 +55,7 @@ describe('a ledger connection', () => {
     }
   });
 
-  it('says why it cannot open: now, or ever', () => {
+  it('reports whether a failure to open is temporary or permanent', () => {
     const { world, ledger } = setUp();
     const open = (): OpenOutcome['kind'] => {
       const said: OpenOutcome['kind'][] = [];
@@ -80,7 +80,7 @@ describe('a ledger connection', () => {
 });
 
 describe('a read', () => {
-  it('can be unavailable, at once or by silence', () => {
+  it('can be unavailable, immediately or by timeout', () => {
     const { world, a } = setUp({ readUnavailable: 1 });
     const took = Array.from({ length: 20 }, () => {
       const startedAt = world.now;
@@ -123,7 +123,7 @@ describe('a follower', () => {
     }
   };
 
-  it('can stop at some entry, and another one goes on from there', () => {
+  it('can stop at an entry, and another can continue from there', () => {
     const { world, a } = setUp();
     const first = follow(world, 'b');
     fill(world, a, 0, 3);
@@ -140,7 +140,7 @@ describe('a follower', () => {
     expect(second.heard).toEqual(['4 3']);
   });
 
-  it('can hear late, and then in order', () => {
+  it('can receive entries late, but in order', () => {
     const { world, a } = setUp({ followerLate: 0.3 });
     const { heard } = follow(world, 'b');
     fill(world, a, 0, 30);
@@ -149,7 +149,7 @@ describe('a follower', () => {
     expect(heard).toEqual(Array.from({ length: 30 }, (_, n) => `${n + 1} ${n}`));
   });
 
-  it('hears nothing once it is closed, not even what was on its way', () => {
+  it('receives nothing after it is closed, not even entries in flight', () => {
     const { world, a } = setUp();
     const heard: number[] = [];
     const following = world
@@ -194,7 +194,7 @@ describe('a follower', () => {
     expect(slot(world, a, 3)).toEqual(['compacted']);
   });
 
-  it('outlives a broker restart, without a gap and without a repeat', () => {
+  it('survives a broker restart without gaps or duplicates', () => {
     const { world, a } = setUp();
     const { heard, stopped } = follow(world, 'b');
     fill(world, a, 0, 3);

@@ -51,7 +51,7 @@ describe('a snapshot', () => {
   });
 
   it.each(['appendLost', 'ackLost', 'notStored'] as const)(
-    'of which a part is struck by %s is not saved, and leaves nothing',
+    'is not saved and leaves nothing when %s hits one of its parts',
     (fault) => {
       const { world, ledger, a } = setUp();
       const outcome = save(a.connection, 5);
@@ -67,7 +67,7 @@ describe('a snapshot', () => {
   it.each([
     ['a chunk', 6, { parts: 1, isListed: false }],
     ['the manifest', 7, { parts: 8, isListed: true }],
-  ])('of which %s lands after its writer gave up is whole, or not visible', (_, stored, left) => {
+  ])('is complete or invisible if %s lands after its writer gave up', (_, stored, left) => {
     const { world, ledger, a } = setUp();
     const outcome = save(a.connection, 5);
     world.runUntil(() => ledger.snapshots.parts === stored, { withinMs: 1_000 });
@@ -80,7 +80,7 @@ describe('a snapshot', () => {
     expect({ parts: ledger.snapshots.parts, isListed }).toEqual(left);
   });
 
-  it('whose manifest was stored and not acknowledged stays', () => {
+  it('is kept if its manifest was stored but not acknowledged', () => {
     const { world, ledger, a } = setUp();
     const outcome = save(a.connection, 5);
     world.runUntil(() => ledger.snapshots.parts === 7, { withinMs: 1_000 });
@@ -91,7 +91,7 @@ describe('a snapshot', () => {
     expect(list(world, a.connection)).toHaveLength(1);
   });
 
-  it('is not there yet for a broker that lags', () => {
+  it('is not yet visible on a lagging broker', () => {
     const { world, a } = setUp();
     const outcome = save(a.connection, 5);
     world.runUntil(() => outcome.length > 0, { withinMs: 1_000 });
@@ -101,7 +101,7 @@ describe('a snapshot', () => {
     expect(list(world, a.connection)).toHaveLength(1);
   });
 
-  it('that is old is no leftover because a broker that lags does not find its manifest', () => {
+  it('is not treated as abandoned when a lagging broker misses its manifest', () => {
     const { world, ledger, a } = setUp();
     const { snapshots: shelf } = ledger;
     save(a.connection, 5);
@@ -133,7 +133,7 @@ describe('a snapshot', () => {
 });
 
 describe('a purge', () => {
-  it('under faults may be done or not, and asked again it is done', () => {
+  it('may or may not take effect under faults, and succeeds when retried', () => {
     const seen = new Set<string>();
     for (let seed = 1; seed <= 30; seed += 1) {
       const world = new SimulatedWorld({ seed });
@@ -224,13 +224,13 @@ describe('any seed', () => {
     return { saves, hash: world.trace.hash };
   };
 
-  it('keeps what it said is saved until it is dropped, and lists nothing that is not whole', () => {
+  it('keeps every saved snapshot until it is dropped, and lists no incomplete one', () => {
     let total = 0;
     for (let seed = 1; seed <= 20; seed += 1) total += run(seed).saves;
     expect(total).toBeGreaterThan(200);
   });
 
-  it('does the same again', () => {
+  it('is deterministic', () => {
     expect(run(7)).toEqual(run(7));
   });
 });

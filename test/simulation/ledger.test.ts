@@ -5,7 +5,7 @@ import { connect, setUp, slot, words } from './support/ledger-writer.ts';
 import { bytes } from './support/talk.ts';
 
 describe('an append', () => {
-  it('that is held lands when released, if its slot is still free', () => {
+  it('that is held is stored on release if its sequence is still free', () => {
     const { world, ledger, a, b } = setUp();
     ledger.holdNextAppend('a');
     const first = a.append('late', 0, 500);
@@ -26,7 +26,7 @@ describe('an append', () => {
     expect(words(ledger)).toEqual(['late', 'other']);
   });
 
-  it('whose acknowledgement is swallowed is stored, and its author does not know', () => {
+  it('whose acknowledgement is lost is stored, with an unknown outcome', () => {
     const { world, ledger, a, b } = setUp();
     ledger.swallowNextAck('a');
     const other = b.append('theirs', 0);
@@ -39,7 +39,7 @@ describe('an append', () => {
     expect(slot(world, a, 2)).toEqual(['mine']);
   });
 
-  it('that is slow keeps its slot absent and refuses every copy, then is stored', () => {
+  it('that is slow is invisible and blocks its duplicates until it is stored', () => {
     const { world, ledger, a, b } = setUp({ commitSlow: 1 });
     const first = a.append('mine', 0, 10_000);
     world.runFor(10);
@@ -51,7 +51,7 @@ describe('an append', () => {
     expect([first, words(ledger)]).toEqual([['stored 1'], ['mine']]);
   });
 
-  it('that dies in flight had others refused, and leaves its slot free', () => {
+  it('that is lost in flight blocks others meanwhile, and leaves its sequence free', () => {
     const { world, ledger, a, b } = setUp({ commitDies: 1 });
     const first = a.append('mine', 0, 10_000);
     world.runFor(10);
@@ -64,7 +64,7 @@ describe('an append', () => {
     expect([again, words(ledger)]).toEqual([['stored 1'], ['mine']]);
   });
 
-  it('behind one that dies in flight dies with it', () => {
+  it('that is queued behind a lost one is lost too', () => {
     const { world, ledger, a } = setUp({ commitDies: 1 });
     a.append('one', 0, 10_000);
     world.runFor(10);
@@ -74,7 +74,7 @@ describe('an append', () => {
     expect([second, words(ledger)]).toEqual([['unknown'], []]);
   });
 
-  it('that is stored already is refused, or acknowledged again with its sequence', () => {
+  it('that is already stored is refused, or acknowledged again with its sequence', () => {
     const { world, ledger, a, b } = setUp();
     a.append('mine', 0);
     world.runFor(10);
@@ -91,7 +91,7 @@ describe('an append', () => {
     ['appendLost', 'unknown', []],
     ['ackLost', 'unknown', ['mine']],
     ['notStored', 'notStored', []],
-  ] as const)('struck by %s ends as %s', (fault, outcome, stored) => {
+  ] as const)('hit by %s ends as %s', (fault, outcome, stored) => {
     const { world, ledger, a } = setUp({ [fault]: 1 });
     const first = a.append('mine', 0, 700);
     world.runFor(699);
@@ -115,7 +115,7 @@ describe('an append', () => {
     expect(words(ledger)).toEqual(['late', 'theirs']);
   });
 
-  it('meets nobody while the stream has no leader', () => {
+  it('gets no responder while the stream has no leader', () => {
     const { world, ledger, a } = setUp();
     ledger.failOver(5_000);
     const outcomes = Array.from({ length: 40 }, () => {
@@ -131,7 +131,7 @@ describe('an append', () => {
     expect(words(ledger)).toEqual(['x']);
   });
 
-  it('by rate can meet a fail-over of 4 to 10 s', () => {
+  it('can hit a random fail-over of 4 to 10 s', () => {
     const { world, a } = setUp({ failOver: 1 });
     a.append('x', 0);
     world.runFor(10);
@@ -146,7 +146,7 @@ describe('an append', () => {
     expect(world.now - startedAt).toBeLessThan(10_200);
   });
 
-  it('that would pass the byte limit proves nothing and stores nothing', () => {
+  it('that would exceed the byte limit stores nothing and is inconclusive', () => {
     const { world, ledger, a } = setUp();
     ledger.limitBytes(5);
     const outcomes = [a.append('12345', 0), a.append('6', 1)];
@@ -156,7 +156,7 @@ describe('an append', () => {
 });
 
 describe('any seed', () => {
-  it('keeps what it acknowledged, where it acknowledged it, whatever strikes', () => {
+  it('keeps every acknowledged entry at its sequence under any fault', () => {
     let total = 0;
     for (let seed = 1; seed <= 40; seed += 1) {
       const world = new SimulatedWorld({ seed });

@@ -44,7 +44,7 @@ describe('starts', () => {
     expect(refused.error).toMatchObject({ code: 'CONFLICT' });
   });
 
-  test('starts that go with a result are submitted', async () => {
+  test('starts that accompany a result are submitted', async () => {
     const { fleet } = await waitingFleet({
       job: (attempt) => attempt.completeWith({ starts: [{ key: 'a', task: { type: 'idle' } }] }),
     });
@@ -168,7 +168,7 @@ describe('successors', () => {
     expect(await fleet.handle(first!.id).result()).toEqual([1]);
   });
 
-  test('a successor goes only with a result', async () => {
+  test('a successor is accepted only with a result', async () => {
     const { fleet } = await waitingFleet({ job: (attempt) => attempt.commit({ successor: { payload: 1 } }) });
     const { error } = await (await fleet.submit({ type: 'job', maxRetries: 0 })).outcome();
     expect(error).toMatchObject({ code: 'INVALID', message: expect.stringContaining('changes.successor') });

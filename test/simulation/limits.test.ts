@@ -92,7 +92,7 @@ describe('a rate limit', () => {
   });
 });
 
-test('a frozen agent loses its place, and frees none when it thaws', async () => {
+test('a frozen agent loses its place under a limit, and frees none when it thaws', async () => {
   const { fleet, pass, join, hostOf, sleep, starts, report } = await scene({ tasks: {} });
   const worker = { electable: false, tasks: { job: () => sleep(100_000) } };
   await join('frozen', worker);

@@ -37,7 +37,7 @@ test('start: the first agent founds the fleet and leads it, and the next ones jo
   expect(leadership).toEqual({ leader: 'ada', term: 1, elections: 1, leaderChanges: 1 });
 });
 
-test('start: a fleet whose machines were all off goes on where it was', async () => {
+test('start: a fleet resumes its state after all its hosts were off', async () => {
   const { fleet, hostOf, joinFleet } = await fleetOf(['ada']);
   await (await fleet.submit({ type: 'echo' })).result();
   hostOf('ada').crash();
@@ -116,7 +116,7 @@ test('counts: proposals approved, rejected and expired', async () => {
   });
 });
 
-test('counts: agents found dead, tasks given to others, elections because a leader was gone', async () => {
+test('counts: dead agents, reassigned tasks and elections after a lost leader', async () => {
   const { fleet, hostOf, joinFleet, sleep } = await fleetOf(['ada', 'bob']);
   const asleep = { nap: () => sleep(1e9) };
   await joinFleet({ id: 'eve', electable: false, tasks: asleep });
@@ -133,7 +133,7 @@ test('counts: agents found dead, tasks given to others, elections because a lead
   expect(leadership).toEqual({ leader: 'bob', term: 2, elections: 2, leaderChanges: 2 });
 });
 
-test('averages: health and load of those present', async () => {
+test('averages: health and load of present agents', async () => {
   const { joinFleet, connectFleet, pass } = simulateFleet({ seed: 1 });
   const ada = await joinFleet({ id: 'ada' });
   const bob = await joinFleet({ id: 'bob' });
@@ -144,7 +144,7 @@ test('averages: health and load of those present', async () => {
   expect(agents.averageLoad).toBeCloseTo(0.4, 9);
 });
 
-test('summary: one line, of what was seen last; the name alone before anything was', async () => {
+test('summary: one line of the last known status, or only the name before there is one', async () => {
   const { fleet, hostOf } = await fleetOf(['agent_001', 'agent_002']);
   expect(String(fleet)).toBe('Fleet(default)');
   await (await fleet.submit({ type: 'echo' })).result();
@@ -160,7 +160,7 @@ test('summary: one line, of what was seen last; the name alone before anything w
   );
 });
 
-test('a whole flow: elected, worked, voted, led on after a death, and every figure adds up', async () => {
+test('all metrics add up after an election, tasks, a vote and a fail-over', async () => {
   const { fleet, hostOf } = await fleetOf(['ada', 'bob', 'eve']);
   await fleet.elect();
   const given = await fleet.submitMany(
@@ -178,7 +178,7 @@ test('a whole flow: elected, worked, voted, led on after a death, and every figu
   expect(leadership).toMatchObject({ leader: 'bob', term: 3 });
 });
 
-test('a leader that leaves is no recovery, also where word of its end comes before its handover', async () => {
+test("a leader's departure does not count as a recovery, even if it is seen before the handover", async () => {
   const { joinFleet, connectFleet, world } = simulateFleet({ seed: 1 });
   const ada = await joinFleet({ id: 'ada', priority: 1 });
   await joinFleet({ id: 'bob', tasks });

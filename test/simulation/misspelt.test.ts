@@ -63,7 +63,7 @@ test.each<[misspelt: string, meant: string, call: () => unknown]>([
   ],
   ['timeoutms', 'timeoutMs', () => onFleet((fleet) => fleet.elect(any({ timeoutms: 5 })))],
   ['timeoutms', 'timeoutMs', () => onFleet((fleet) => fleet.status(any({ timeoutms: 5 })))],
-])('%s is refused, and %s is proposed', async (misspelt, meant, call) => {
+])('%s is refused, and %s is suggested', async (misspelt, meant, call) => {
   const message = `is unknown; did you mean ${meant}?`;
   const refusal = await Promise.resolve()
     .then(call)
@@ -74,7 +74,7 @@ test.each<[misspelt: string, meant: string, call: () => unknown]>([
   });
 });
 
-test('what is undefined was not given, and compiles', async () => {
+test('an undefined option counts as absent, and compiles', async () => {
   const nothing = process.env['NOT_SET'];
   const connecting: ConnectOptions = {
     servers: nothing,

@@ -59,7 +59,7 @@ describe('a cut', () => {
     expect([fromA, toA, statuses]).toEqual([[], ['after'], ['offline', 'online']]);
   });
 
-  it('one way in: its words still leave, it hears nothing, and it gives up by itself', () => {
+  it('of the inbound direction lets a client send but not receive, until it disconnects', () => {
     const { world, a, b, fromA, toA } = setUp();
     world.host('a').cut({ in: true });
     say(a, 'from.a', 'out');
@@ -71,7 +71,7 @@ describe('a cut', () => {
     expect(world.broker.subscribersOf('to.a')).toEqual([]);
   });
 
-  it('one way out: it hears, and nobody hears it until the broker has enough', () => {
+  it('of the outbound direction lets a client receive but not send, until the broker drops it', () => {
     const { world, a, b, fromA, toA, statuses } = setUp();
     world.host('a').cut({ out: true });
     say(a, 'from.a', 'out');
@@ -96,7 +96,7 @@ describe('a cut', () => {
     expect(fromA).toEqual(arrived ? ['ghost'] : []);
   });
 
-  it('is healed, with every other fault, by the world', () => {
+  it('is healed along with every other fault when the world heals', () => {
     const { world, a } = setUp();
     world.setFaults({ drop: 1 });
     world.host('a').cut();
@@ -109,7 +109,7 @@ describe('a cut', () => {
 });
 
 describe('the broker', () => {
-  it('restarts: everybody goes offline, subscribes again, and refuses meanwhile', () => {
+  it('disconnects all clients on restart, refuses meanwhile, and restores subscriptions', () => {
     const world = worldOf();
     const [a, b] = [busOf(world, 'a'), busOf(world, 'b')];
     const heard = heardBy(b, 'x');
@@ -140,7 +140,7 @@ describe('the broker', () => {
 });
 
 describe('a message', () => {
-  it('is what was given to publish, whatever its sender does with the bytes afterwards', () => {
+  it('is unaffected if its sender changes the bytes after publishing', () => {
     const world = worldOf();
     const a = busOf(world, 'a');
     const heard = heardBy(a, 'x');
@@ -179,13 +179,13 @@ describe('core faults by rate', () => {
     expect([one, two]).toEqual([sent, sent]);
   });
 
-  it('drop loses about that share of copies', () => {
+  it('drop loses about the configured share of messages', () => {
     const { one, two, sent } = exchange({ drop: 0.25 });
     expect(one.length + two.length).toBeGreaterThan(sent.length * 2 * 0.65);
     expect(one.length + two.length).toBeLessThan(sent.length * 2 * 0.85);
   });
 
-  it('do not move each other: what is dropped stays dropped when more is set', () => {
+  it('are independent: enabling another fault does not change which messages are dropped', () => {
     const alone = exchange({ drop: 0.25 });
     const more = exchange({ drop: 0.25, duplicate: 0.5 });
     expect(new Set(more.one)).toEqual(new Set(alone.one));
@@ -235,7 +235,7 @@ describe('core faults by rate', () => {
     expect(overtaken).toBeGreaterThan(2);
   });
 
-  it('strike answers too: a request whose answer is lost times out', () => {
+  it('also affect replies: a request whose reply is lost times out', () => {
     const world = worldOf();
     const a = busOf(world, 'a');
     world.runFor(10);

@@ -15,7 +15,7 @@ async function idleFleet(seed: number, options?: StageOptions): Promise<Stage> {
 
 const cases = [1, 2, 3].flatMap((seed) => [1_000, 17_000].map((downMs) => [downMs, seed] as const));
 
-test.each(cases)('a broker that is down for %i ms (seed %i)', async (downMs, seed) => {
+test.each(cases)('records a broker outage of %i ms (seed %i)', async (downMs, seed) => {
   const stage = await idleFleet(seed);
   stage.world.broker.restart(downMs);
   await stage.run(downMs + 15_000);
@@ -30,7 +30,7 @@ test.each(cases)('a broker that is down for %i ms (seed %i)', async (downMs, see
   }
 });
 
-test('a fail-over of JetStream, through which the leader keeps its term', async () => {
+test('records a JetStream fail-over, during which the leader keeps its term', async () => {
   const stage = await idleFleet(1, { world: { ledgerReplicas: 3 } });
   stage.world.ledger(stage.fleet.name).failOver(6_000);
   await stage.becomes(await stage.submit({}), 'completed');

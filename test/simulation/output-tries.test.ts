@@ -67,7 +67,7 @@ async function readOneByOne(task: TaskHandle): Promise<OutputPiece[]> {
   }
 }
 
-test('a try that wrote alone is withdrawn by one restart', async () => {
+test('a try that was the only writer is withdrawn by one restart', async () => {
   const { task } = await start(async ({ begin, write }) => {
     write('start');
     const [first, second] = [begin('text'), begin('text')];

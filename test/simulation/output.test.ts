@@ -90,7 +90,7 @@ describe('a reader', () => {
     expect(await fleet.task(ran.id)).not.toHaveProperty('output');
   });
 
-  test('that is live gets a burst whole, and a late one its last MiB', async () => {
+  test('gets a whole burst when live, and only its last MiB when late', async () => {
     const { fleet } = await fleetWith(() => (_task, { write }) => {
       for (let i = 0; i < 300; i += 1) write('x'.repeat(9_998));
     });
@@ -112,7 +112,7 @@ describe('a reader', () => {
     expect([await kinds(0), (await kinds(3)).length]).toEqual([['gap'], 16]);
   });
 
-  test('resumes behind any cursor', async () => {
+  test('resumes after any cursor', async () => {
     const { fleet } = await fleetWith(() => ({ attempt }, { write }) => {
       write('a');
       write('b');
@@ -155,7 +155,7 @@ describe('a reader', () => {
     expect(await ends).toMatchObject([{ reason: { message: 'enough' } }, { reason: { code: 'CLOSED' } }]);
   });
 
-  test('is told of bad input', async () => {
+  test('gets an error for bad input', async () => {
     const { fleet } = await fleetWith(counting(0));
     const task = await fleet.submit({ type: 'work' });
     expect(() => task.output({ after: '7' })).toThrow('after must be the cursor of a piece');

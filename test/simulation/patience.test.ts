@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
 
-test('an agent that nobody lets in asks ever more rarely, and is in soon after there is a leader', async () => {
+test("an agent's join requests back off, and it joins soon after a leader appears", async () => {
   let asked = 0;
   const stage = new Stage(defaultCharts, 1, {
     world: {

@@ -44,12 +44,12 @@ describe('a seed', () => {
     expect(busy(1, faults).trace.hash).toBe(busy(1, faults).trace.hash);
   });
 
-  it('is not another seed', () => {
+  it('gives a different trace from another seed', () => {
     const hashes = [1, 2, 3].map((seed) => busy(seed, faults).trace.hash);
     expect(new Set(hashes).size).toBe(3);
   });
 
-  it('keeps concerns apart: a draw in one place shifts nothing in another', () => {
+  it('has independent random streams: a draw from one does not shift another', () => {
     const latencies = (draws: number): number => {
       const world = worldOf();
       for (let n = 0; n < draws; n += 1) portsOf(world, 'a').random.next();
@@ -75,7 +75,7 @@ describe('time', () => {
     );
   });
 
-  it('is exact: at its timer a deadline has passed, whatever its fraction', () => {
+  it('is exact: a fractional deadline has passed when its timer fires', () => {
     const world = worldOf();
     const { clock, random } = portsOf(world, 'a');
     let late = 0;
@@ -91,7 +91,7 @@ describe('time', () => {
     expect(late).toBeLessThan(0.001);
   });
 
-  it('has another monotonic origin in each process, and a wall clock that can be wrong', () => {
+  it('has a different monotonic origin in each process, and a wall clock that can be wrong', () => {
     const world = worldOf();
     const clocks = ['a', 'b'].map((id): Clock => portsOf(world, id).clock);
     world.host('a').skewWall(-3_600_000);
@@ -126,7 +126,7 @@ describe('time', () => {
     expect(world.now).toBe(from + 500);
   });
 
-  it('stops where a callback throws, and says when and whose it was', () => {
+  it('stops when a callback throws, and reports the time and the process', () => {
     const world = worldOf();
     portsOf(world, 'a').clock.setTimeout(() => {
       throw new Error('broken');
@@ -146,7 +146,7 @@ describe('time', () => {
 });
 
 describe('a crash', () => {
-  it('is seen at once as nobody there, and nothing of the process runs again', () => {
+  it("gives no-responders at once, and none of the process's code runs again", () => {
     const world = worldOf();
     const [a, b] = [portsOf(world, 'a'), portsOf(world, 'b')];
     const heard = heardBy(a.bus, 'to.a');
@@ -170,7 +170,7 @@ describe('a crash', () => {
   it.each([
     ['arrives after SIGKILL', {}, ['last words']],
     ['is lost with the power', { losesBytes: true }, []],
-  ])('what it had sent %s', (_, how, expected) => {
+  ])('what the process had sent %s', (_, how, expected) => {
     const world = worldOf();
     const heard = heardBy(busOf(world, 'b'), 'x');
     const a = busOf(world, 'a');
@@ -198,7 +198,7 @@ describe('a crash', () => {
 });
 
 describe('a pause', () => {
-  it('is silence to others, and everything that waited runs at resume in the order it fell due', () => {
+  it('looks like silence to others, and pending callbacks run in order on resume', () => {
     const world = worldOf();
     const [a, b] = [portsOf(world, 'a'), portsOf(world, 'b')];
     const order: string[] = [];
@@ -222,7 +222,7 @@ describe('a pause', () => {
     expect(order).toEqual(['timer 20', '?', 'later', 'timer 60']);
   });
 
-  it('does not stop what had left before it', () => {
+  it('does not stop messages that were already sent', () => {
     const world = worldOf();
     const heard = heardBy(busOf(world, 'b'), 'from.a');
     const a = busOf(world, 'a');
@@ -233,7 +233,7 @@ describe('a pause', () => {
     expect(heard).toEqual(['left before']);
   });
 
-  it('outlasts the ping timeout: a link cut and healed meanwhile is still there', () => {
+  it('outlasts the ping timeout: a link that is cut and healed meanwhile stays connected', () => {
     const world = worldOf();
     const statuses: BusStatus[] = [];
     busOf(world, 'a').onStatus((status) => statuses.push(status));

@@ -49,7 +49,7 @@ async function work(): Promise<Work> {
   };
 }
 
-test('is shown by the leader, by the one after it, and by who looks on; gone when the task has ended', async () => {
+test('progress is shown by the leader, its successor and a read replica until the task ends', async () => {
   const { stage, id, context, end, shown } = await work();
   const ports = stage.world.host('observer').ports(stage.fleet.name);
   const subjects = subjectsOf(stage.fleet.name);
@@ -76,7 +76,7 @@ test('is shown by the leader, by the one after it, and by who looks on; gone whe
   stage.over();
 });
 
-test('said a thousand times a second makes no more than four beats a second, and the last word is shown', async () => {
+test('a thousand progress updates a second cause at most four heartbeats a second, and the last is shown', async () => {
   const { stage, context, shown } = await work();
   let beats = 0;
   const subject = subjectsOf(stage.fleet.name).agent('heartbeat', 'w' as AgentId);
@@ -98,7 +98,7 @@ test('said a thousand times a second makes no more than four beats a second, and
   stage.over();
 });
 
-test('out of range is clamped, a note is cut, and words after the end say nothing', async () => {
+test('out-of-range progress is clamped, a long note is truncated, and updates after the end are ignored', async () => {
   const { stage, id, context, end, shown } = await work();
   const { progress } = context();
   for (const [share, used] of [
@@ -118,7 +118,7 @@ test('out of range is clamped, a note is cut, and words after the end say nothin
   stage.over();
 });
 
-test('of an attempt that was lost is not shown for the one after it', async () => {
+test('the progress of a lost attempt is not shown for the next attempt', async () => {
   const { stage, id, context, shown } = await work();
   context().progress(0.9, 'nearly');
   await stage.run(300);

@@ -51,7 +51,7 @@ async function walked(filter: TaskFilter): Promise<string[]> {
   return found;
 }
 
-test('by the leader and by who looks on from the beginning, or came later', async () => {
+test('the leader and early and late read replicas answer reads alike', async () => {
   const early = readReplica();
   await caughtUp(early);
   // From now on the leader has to keep in step, too.
@@ -93,7 +93,7 @@ test('by the leader and by who looks on from the beginning, or came later', asyn
   }
 });
 
-test('by who looks on while nobody leads: a status that says so, and why', async () => {
+test('a read replica reports that there is no leader, and why', async () => {
   const id = await stage.submit({ ms: 60_000 });
   await stage.becomes(id, 'running');
   const looking = readReplica();
@@ -121,7 +121,7 @@ test('by who looks on while nobody leads: a status that says so, and why', async
   ]);
 });
 
-test('by who looks on while the ledger takes nothing: who led beats on, and leads no more', async () => {
+test('a read replica shows no leader while the ledger refuses writes, although the old leader sends heartbeats', async () => {
   const looking = readReplica();
   await caughtUp(looking);
   expect(looking.hasLeader).toBe(true);
@@ -137,7 +137,7 @@ test('by who looks on while the ledger takes nothing: who led beats on, and lead
   await stage.until('somebody leads', () => looking.hasLeader, 120_000);
 });
 
-test('by who looks on: an agent that beats and does not answer its inbox is suspect, and why', async () => {
+test('a read replica shows an agent with heartbeats but a dead inbox as suspect, with the reason', async () => {
   const early = readReplica();
   await caughtUp(early);
   const inbox = subjectsOf(stage.fleet.name).inbox('bob' as AgentId);
@@ -161,7 +161,7 @@ test('by who looks on: an agent that beats and does not answer its inbox is susp
   expect(early.queries.agent('bob')).toMatchObject({ state: 'alive', suspicion: null });
 });
 
-test('by a standby that waits for a better one to stand: nobody leads', async () => {
+test('a standby that waits for a better candidate reports no leader', async () => {
   // Somebody ranks before everybody and never stands.
   stage = new Stage(defaultCharts, seed, {
     rank: (candidates) => [
@@ -186,7 +186,7 @@ test('by a standby that waits for a better one to stand: nobody leads', async ()
 });
 
 describe('lists', () => {
-  test('that one message cannot carry go on where they were cut', async () => {
+  test('that exceed one message continue on the next page', async () => {
     const ids: string[] = [];
     const blob = 'x'.repeat(200_000);
     for (let i = 0; i < 5; i += 1) ids.push(await stage.submit({}, { payload: { blob } }));
@@ -195,20 +195,20 @@ describe('lists', () => {
     expect((await stage.ask(stage.client.tasks())).tasks).toHaveLength(2);
   });
 
-  test('refuse a cursor of another list, and a filter that cannot fit', async () => {
+  test("refuse another list's cursor and an impossible filter", async () => {
     expect(await stage.refusalOf(stage.client.tasks({ cursor: 'oabc' }))).toBe('INVALID');
     expect(await stage.refusalOf(stage.client.proposals({ cursor: '!' }))).toBe('INVALID');
     const unknown = { status: 'done' } as unknown as TaskFilter;
     expect(await stage.refusalOf(stage.client.tasks(unknown))).toBe('INVALID');
   });
 
-  test('of agents are by id', async () => {
+  test('of agents are sorted by id', async () => {
     const agents = await stage.ask(stage.client.agents());
     expect(agents.map(({ id }) => id)).toEqual(['ada', 'bob']);
   });
 });
 
-test('by nobody who may lead and has not read the ledger to its end', async () => {
+test('an electable agent answers no reads until it has caught up with the ledger', async () => {
   for (let i = 0; i < 50; i += 1) await stage.submit({});
   stage.world.setFaults({ followerLate: 1 });
   stage.join({ cyd: {} });

@@ -21,7 +21,7 @@ function loseNextAnswer(requestQueue: RequestQueue): void {
   };
 }
 
-test('a cancel whose answer is lost is told that it is cancelled', async () => {
+test('a cancel whose reply is lost reports success when retried', async () => {
   const { stage, requestQueue } = await led();
   const id = await stage.submit({}, { delayMs: 100_000 });
   loseNextAnswer(requestQueue);
@@ -38,7 +38,7 @@ test('a retry whose answer is lost is not refused', async () => {
   await stage.becomes(id, 'completed');
 });
 
-test('a submit that is in the ledger is answered as such, also when the ledger is full by then', async () => {
+test('a repeated submit that is already stored succeeds, even if the ledger is now full', async () => {
   const { stage, requestQueue } = await led();
   const ledger = stage.world.ledger(stage.fleet.name);
   const answer = requestQueue.answer.bind(requestQueue);
@@ -60,7 +60,7 @@ test('a submit that is in the ledger is answered as such, also when the ledger i
   });
 });
 
-test('a submit whose body has its keys in another order is the same one; with another value it is a conflict', async () => {
+test('a repeated submit matches regardless of key order, and a changed value is a conflict', async () => {
   const { stage } = await led();
   const of = (payload: object) =>
     stage.ask(stage.client.submit({ type: 'work', payload, idempotencyKey: 'once' }));

@@ -52,15 +52,12 @@ const wrongs: readonly (readonly [string, Uint8Array])[] = [
   ['a break in the chain of hashes', encodeEntry(after(first, { previous: 'another' }))],
   ['an entry of another ledger', encodeEntry(after(first, { genesis: 'another' }))],
   ['an entry of another term', encodeEntry(after(first, { term: 2 }))],
-  ['a term that was left out', encodeEntry(after(first, { term: 3, events: first.events }))],
-  [
-    'an entry of somebody who does not lead',
-    encodeEntry(after(first, { incarnation: 'b-1' as Incarnation })),
-  ],
-  ['what cannot be read', bytes('not an entry')],
+  ['a skipped term', encodeEntry(after(first, { term: 3, events: first.events }))],
+  ['an entry from a non-leader', encodeEntry(after(first, { incarnation: 'b-1' as Incarnation }))],
+  ['an unreadable entry', bytes('not an entry')],
 ];
 
-test.each(wrongs)('%s stops it, for good', (_, wrong) => {
+test.each(wrongs)('%s stops the replica permanently', (_, wrong) => {
   const { replica, receive, broken } = queries();
   receive(1, first);
   replica.receive(2, wrong);
@@ -72,14 +69,14 @@ test.each(wrongs)('%s stops it, for good', (_, wrong) => {
   });
 });
 
-test('an entry of another ledger is called that, whatever else is wrong with it', () => {
+test('an entry of another ledger is reported as such, whatever else is wrong with it', () => {
   const { receive, broken } = queries();
   receive(1, first);
   receive(2, after(first, { genesis: 'another', term: 7, previous: 'another' }));
   expect(broken).toEqual([expect.stringContaining('ledger entry 2 belongs to a different ledger than g')]);
 });
 
-test('nothing stands behind the handover of a term but the next term', () => {
+test('only a new term may follow a handover', () => {
   const { replica, receive, broken } = queries();
   const handover = after(first, { events: [{ type: 'term.handedOver', reason: 'leave' }] });
   receive(1, first);
@@ -89,7 +86,7 @@ test('nothing stands behind the handover of a term but the next term', () => {
   expect(replica.state.sequence).toBe(2);
 });
 
-test('another ledger in place of the one that was followed is noticed, also after a replay from nothing', () => {
+test('detects a replaced ledger, also after a replay from the start', () => {
   const { replica, receive, broken } = queries();
   receive(1, first);
   replica.restart();
@@ -97,7 +94,7 @@ test('another ledger in place of the one that was followed is noticed, also afte
   expect(broken).toEqual([expect.stringContaining('belongs to a different ledger than g')]);
 });
 
-test('what was committed and is written anew is noticed, also after a replay from nothing', () => {
+test('detects rewritten committed entries, also after a replay from the start', () => {
   const { replica, receive, broken } = queries();
   receive(1, first);
   replica.restart();
@@ -105,7 +102,7 @@ test('what was committed and is written anew is noticed, also after a replay fro
   expect(broken).toEqual([expect.stringContaining('differs from the committed entry')]);
 });
 
-test('a ledger whose beginning is gone, and in no snapshot, stops it, and not before a snapshot had time to come', () => {
+test('stops on a truncated ledger without a covering snapshot, after waiting for one', () => {
   const { world, replica, broken } = queries();
   const entries = [first];
   for (let last = first; entries.length < 4; entries.push(last)) last = after(last);
@@ -131,13 +128,13 @@ function dataOf(genesis: string, sequence: number): Uint8Array {
   return encode(snapshotOf(stateOf(genesis, sequence), { lastHash: 'h' }), 'msgpack');
 }
 
-test('a snapshot of another entry than its name says is not used', () => {
+test('ignores a snapshot whose content does not match the sequence in its name', () => {
   const stored = { name: '9-x', sequence: 9, bytes: 0, hash: '' };
   expect(restoredFrom(dataOf('g', 9), stored, silentLog)?.state.sequence).toBe(9);
   expect(restoredFrom(dataOf('g', 8), stored, silentLog)).toBeNull();
 });
 
-test('a snapshot of another ledger is passed over for an older one of this', () => {
+test('skips a snapshot of another ledger in favour of an older one of this ledger', () => {
   const world = worldOf();
   const { ledger } = portsOf(world, 'a');
   let saved = 0;

@@ -25,7 +25,7 @@ describe('setting a schedule', () => {
     expect([times(), await fleet.schedules()]).toEqual([next, []]);
   });
 
-  test('ten writers, ten times, write nothing and move no tick', async () => {
+  test('ten writers that set it ten times append nothing and move no tick', async () => {
     const { fleet, connectFleet, pass, ledger, settled } = await start();
     const { next } = await fleet.schedule('s', { everyMs: HOUR, task: { ...task, payload: { a: 1, b: 2 } } });
     const writers = await Promise.all(series(0, 1, 10).map(() => connectFleet()));

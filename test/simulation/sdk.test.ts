@@ -18,7 +18,7 @@ async function threeOf({ joinFleet }: Simulation): Promise<Agent[]> {
   ]);
 }
 
-test('agents join, work, vote, elect and leave with the calls that they use on NATS', async () => {
+test('agents join, work, vote, elect and leave through the same API as on NATS', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const agents = await threeOf(simulation);
   const fleet = await simulation.connectFleet();
@@ -37,7 +37,7 @@ test('agents join, work, vote, elect and leave with the calls that they use on N
   expect((await fleet.metrics()).agents).toMatchObject({ total: 2, alive: 2, left: 1 });
 });
 
-test('a handler may wait in virtual time, and virtual time costs none', async () => {
+test('a handler can wait in virtual time, which takes no real time', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const nap = async (): Promise<string> => {
     await simulation.sleep(300_000);
@@ -49,7 +49,7 @@ test('a handler may wait in virtual time, and virtual time costs none', async ()
   expect(simulation.world.now).toBeGreaterThan(300_000);
 });
 
-test('the work of an agent whose machine crashes is done by another, and the fleet knows who died', async () => {
+test('a crashed agent is reported dead, and another agent does its work', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const agents = await threeOf(simulation);
   const fleet = await simulation.connectFleet();
@@ -89,20 +89,20 @@ test('bad options are refused as they are on NATS', async () => {
   await expect(connectFleet({ settings })).rejects.toBeInstanceOf(ConclaveError);
 });
 
-test('a call that nobody can answer fails after the patience of its caller, in virtual time', async () => {
+test('an unanswerable call times out in virtual time', async () => {
   const { connectFleet } = simulateFleet({ seed: 1 });
   const fleet = await connectFleet({ timeoutMs: 20_000 });
   await expect(fleet.submit({ type: 'echo' })).rejects.toMatchObject({ code: 'NO_LEADER' });
 });
 
-test('what never comes ends with the seed in the message', async () => {
+test('a wait that never ends fails with the seed in its message', async () => {
   const { joinFleet } = simulateFleet({ seed: 'never', patienceMs: 5_000 });
   const { fleet } = await joinFleet(worker('ada'));
   const task = await fleet.submit({ type: 'nobody_does_this' });
   await expect(task.result()).rejects.toThrow(/not reached within 5000 ms \(seed never/);
 });
 
-test('the same seed and the same calls tell the same story', async () => {
+test('the same seed and calls give the same trace', async () => {
   const story = async (seed: number): Promise<string[]> => {
     const lines: string[] = [];
     const simulation = simulateFleet({ seed, trace: (line) => lines.push(line) });
@@ -119,7 +119,7 @@ test('the same seed and the same calls tell the same story', async () => {
   expect(await story(6)).not.toEqual(first);
 });
 
-test("a client's settings go along with what it submits, unless the task says otherwise", async () => {
+test("a client's settings apply to its submits unless the task overrides them", async () => {
   const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
   await joinFleet(worker('ada'));
   const fleet = await connectFleet({ settings: { maxRetries: 7 } });
@@ -131,7 +131,7 @@ test("a client's settings go along with what it submits, unless the task says ot
   );
 });
 
-test('a leader whose connection is cut off for long is followed by another, and follows it when it is back', async () => {
+test('a leader that is cut off for long is replaced, and follows the new leader when it returns', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const [ada] = await threeOf(simulation);
   const fleet = await simulation.connectFleet();
@@ -143,7 +143,7 @@ test('a leader whose connection is cut off for long is followed by another, and 
   expect([ada?.isLeader, (await fleet.metrics()).agents.alive]).toEqual([false, 3]);
 });
 
-test('an agent knows the term, whether it leads, stands by, sleeps, or never could lead', async () => {
+test('an agent knows the term whether it is leader, standby, asleep or non-electable', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const settings = { standbysMax: 1 };
   const agents = await Promise.all([
@@ -159,7 +159,7 @@ test('an agent knows the term, whether it leads, stands by, sleeps, or never cou
   expect(agents.map((agent) => agent.term)).toEqual([term, term, term, term]);
 });
 
-test('trouble strikes as the seed says, and leaves a whole fleet: whoever crashed runs again', async () => {
+test('random faults follow the seed, and every crashed agent is restarted afterwards', async () => {
   const told = [];
   for (let time = 0; time < 2; time += 1) {
     const simulation = simulateFleet({ seed: 4 });
@@ -178,13 +178,13 @@ test('trouble strikes as the seed says, and leaves a whole fleet: whoever crashe
   expect(told[1]).toEqual(told[0]);
 });
 
-test('trouble without anybody to strike is refused', async () => {
+test('random faults are refused when there are no agents', async () => {
   await expect(simulateFleet({ seed: 3 }).trouble({ forMs: 1_000 })).rejects.toThrow(
     /no agent has joined the fleet default/,
   );
 });
 
-test('a clock that the test puts in the place of the real one does not stop virtual time', async () => {
+test('fake timers in the test do not stop virtual time', async () => {
   // As the fake timers of Jest do.
   const faked = vi.spyOn(process, 'nextTick').mockImplementation(() => undefined);
   try {
@@ -195,7 +195,7 @@ test('a clock that the test puts in the place of the real one does not stop virt
   }
 });
 
-test("the stack of an error leads to the program that asked, not to where the leader's answer was read", async () => {
+test("an error's stack points to the caller, not to the code that read the reply", async () => {
   const { fleet } = await simulateFleet({ seed: 1 }).joinFleet(worker('ada'));
   const calls = [() => fleet.task('none'), () => fleet.handle('none').result(), () => fleet.decision('none')];
   for (const call of calls) {

@@ -12,7 +12,7 @@ test.each(seeds)('seed %i', async (seed) => {
   expect(problems.length === 0 ? '' : [replay, ...problems].join('\n')).toBe('');
 });
 
-test('the same seed gives the same world, step for step', async () => {
+test('the same seed gives the same simulation, step for step', async () => {
   const lines: string[][] = [[], []];
   for (const each of lines) await ordeal({ seed: 1, troubledMs: 8_000, trace: (line) => each.push(line) });
   expect(lines[0]?.length).toBeGreaterThan(1_000);

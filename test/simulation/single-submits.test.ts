@@ -35,7 +35,7 @@ async function verdicts({ simulation, fleet }: Played, tasks: readonly TaskInput
   return simulation.settled(Promise.all(all));
 }
 
-test('a hundred in one turn are one message, and each has its own result', async () => {
+test('a hundred submits in one tick share a message, and each gets its own result', async () => {
   const { simulation, fleet, heard } = await play();
   const results = Array.from({ length: 100 }, async (_, i) =>
     (await fleet.submit({ type: 'echo', payload: i })).result(),
@@ -44,7 +44,7 @@ test('a hundred in one turn are one message, and each has its own result', async
   expect(heard).toHaveLength(1);
 });
 
-test('each is sent as it was when it was submitted', async () => {
+test('each task is sent as it was at the time of the call', async () => {
   const { simulation, fleet } = await play();
   const payload = { n: 0 };
   const results = [1, 2, 3].map(async (n) => {
@@ -54,7 +54,7 @@ test('each is sent as it was when it was submitted', async () => {
   expect(await simulation.settled(Promise.all(results))).toEqual([{ n: 1 }, { n: 2 }, { n: 3 }]);
 });
 
-test('what is wrong with one is told to whoever submitted it, and holds up no other', async () => {
+test('an invalid task fails only its own submit', async () => {
   const played = await play();
   await played.fleet.submit({ type: 'echo', payload: 1, idempotencyKey: 'a' });
   const circular: unknown[] = [];
@@ -84,7 +84,7 @@ test('what is wrong with one is told to whoever submitted it, and holds up no ot
   });
 });
 
-test('of more than the fleet keeps, as many are stored as there is room for', async () => {
+test('when the fleet lacks room for all tasks, it stores as many as fit', async () => {
   const played = await play({ tasksMax: 12, endedTasksMax: 5, endedTasksMs: 3_600_000 });
   await played.fleet.pause('*');
   const found = await verdicts(
@@ -95,7 +95,7 @@ test('of more than the fleet keeps, as many are stored as there is room for', as
   expect(found.filter((each) => each === 'LIMIT_REACHED')).toHaveLength(8);
 });
 
-test('each is stored once, though answers are lost and the fleet has no room for all of them', async () => {
+test('each task is stored once despite lost replies and a full fleet', async () => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const simulation = simulateFleet({ seed, faults: { drop: 0.1, ackLost: 0.2 } });
     await simulation.joinFleet({ id: 'ada', tasks: {}, settings: { tasksMax: 30, endedTasksMax: 5 } });
@@ -113,7 +113,7 @@ test('each is stored once, though answers are lost and the fleet has no room for
   }
 });
 
-test('what was not sent when the fleet is closed was not done, and says so', async () => {
+test('submits that are unsent when the client closes fail as not done', async () => {
   const { simulation, fleet } = await play();
   const submitted = fleet.submit({ type: 'echo' });
   await Promise.all([
@@ -126,7 +126,7 @@ test('what was not sent when the fleet is closed was not done, and says so', asy
   expect((await (await simulation.connectFleet()).tasks()).total).toBe(0);
 });
 
-test('what is submitted later in the same turn comes later, also if it travels by itself', async () => {
+test('submits in one tick keep their order, even if one is sent separately', async () => {
   const { simulation, fleet } = await play();
   const task = (target: string, length = 0): TaskInput => ({
     type: 'wait',
@@ -157,17 +157,14 @@ test.each([
     expect(await task.result()).toEqual({ n: 1 });
 });
 
-test.each(['result', 'assigned'] as const)(
-  'what is no id ends its own wait for %s, and no other',
-  async (what) => {
-    const { simulation, fleet } = await play();
-    const { id } = await fleet.submit({ type: 'echo' });
-    const waits = ['', id, 'x'.repeat(64)].map((each) => fleet.handle(each)[what]());
-    const refused = { reason: { code: 'INVALID' } };
-    expect(await simulation.settled(Promise.allSettled(waits))).toMatchObject([
-      refused,
-      { status: 'fulfilled' },
-      refused,
-    ]);
-  },
-);
+test.each(['result', 'assigned'] as const)('an invalid id fails only its own wait for %s', async (what) => {
+  const { simulation, fleet } = await play();
+  const { id } = await fleet.submit({ type: 'echo' });
+  const waits = ['', id, 'x'.repeat(64)].map((each) => fleet.handle(each)[what]());
+  const refused = { reason: { code: 'INVALID' } };
+  expect(await simulation.settled(Promise.allSettled(waits))).toMatchObject([
+    refused,
+    { status: 'fulfilled' },
+    refused,
+  ]);
+});

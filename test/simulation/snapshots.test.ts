@@ -63,7 +63,7 @@ function expectTwoKept(complete: readonly StoredSnapshot[]): void {
   expect(sequences.length).toBeLessThanOrEqual(3);
 }
 
-test('the ledger stays short while the fleet works, and two snapshots are kept', async () => {
+test('the ledger stays short under load, and two snapshots are kept', async () => {
   const stage = await played(often);
   await work(stage, 90);
   await stage.run(3_000);
@@ -76,7 +76,7 @@ test('the ledger stays short while the fleet works, and two snapshots are kept',
   expectSame(stage, ['a', 'b', 'c']);
 });
 
-test('an agent that joins behind a purge goes on from a snapshot, and can lead', async () => {
+test('an agent that joins after a purge starts from a snapshot, and can lead', async () => {
   const stage = await played(often);
   await workUntilPurged(stage);
   expect(ledgerOf(stage).first).toBeGreaterThan(1);
@@ -91,7 +91,7 @@ test('an agent that joins behind a purge goes on from a snapshot, and can lead',
   expect(stage.ledger.counts.outcomes.completed).toBe(43);
 });
 
-test('an agent that was cut off while the ledger was shortened goes on from a snapshot', async () => {
+test('an agent that was cut off during compaction resumes from a snapshot', async () => {
   const stage = await played({ ...often, unreachableMs: 60_000, deadAfterIntervals: 100 }, ['a', 'b']);
   stage.join({ c: { handlers: {} } });
   await stage.until('c follows', () => stage.fleet.nodes.get('c')?.elector?.isStandby === true);
@@ -111,7 +111,7 @@ test('an agent that was cut off while the ledger was shortened goes on from a sn
   expectSame(stage, ['a', 'b', 'c']);
 });
 
-test('a leader without standbys shortens the ledger itself', async () => {
+test('a leader without standbys compacts the ledger itself', async () => {
   const stage = await played(often, ['a']);
   await work(stage, 60);
   await stage.run(3_000);
@@ -123,7 +123,7 @@ test('a leader without standbys shortens the ledger itself', async () => {
   expect(stage.ledger.counts.outcomes.completed).toBe(61);
 });
 
-test('a ledger that is nearly full takes nothing new until it was shortened, and loses nothing', async () => {
+test('a nearly full ledger refuses new work until it is compacted, and loses nothing', async () => {
   const stage = new Stage(defaultCharts, 1, {
     settings: { snapshotEntries: 1_000_000, snapshotLookMs: 200, endedTasksMax: 10, retryBackoffMs: 10 },
     world: { ledgerBytesMax: 120_000 },
@@ -152,7 +152,7 @@ test('a ledger that is nearly full takes nothing new until it was shortened, and
   expect(stage.witness.problems).toEqual([]);
 });
 
-test('a fleet whose tasks are too large for a snapshot to hold as many as may be kept drops the oldest, and goes on', async () => {
+test('the oldest tasks are dropped when the retained tasks would not fit in a snapshot', async () => {
   const stage = new Stage(defaultCharts, 1, {
     settings: {
       snapshotEntries: 20,
@@ -191,7 +191,7 @@ function readReplicaOn(stage: Stage) {
   };
 }
 
-test('a read replica behind a purge says that there is a gap, and shows what the fleet has', async () => {
+test('a read replica that fell behind a purge reports the gap and shows the current state', async () => {
   const stage = await played(often);
   const { readReplica } = readReplicaOn(stage);
   let gaps = 0;
@@ -213,7 +213,7 @@ test('a read replica behind a purge says that there is a gap, and shows what the
   readReplica.close();
 });
 
-test('a listener that had read everything before a gap is let go, and does not go on behind it', async () => {
+test('a listener is disconnected at a gap, even if it had read everything before it', async () => {
   const stage = await played(often);
   const { readReplica, ports } = readReplicaOn(stage);
   const log = new EventLog({ readReplica });
@@ -251,7 +251,7 @@ test('a listener that had read everything before a gap is let go, and does not g
   readReplica.close();
 });
 
-test('a store of snapshots that is away for long ends nobody: they wait for it', async () => {
+test('agents wait out a long outage of the snapshot store', async () => {
   const stage = await played(often);
   await workUntilPurged(stage);
   const shelf = ledgerOf(stage).snapshots;
@@ -265,7 +265,7 @@ test('a store of snapshots that is away for long ends nobody: they wait for it',
   expect(ledgerOf(stage).first).toBeGreaterThan(1);
 });
 
-test('a standby whose stream was made anew behind its back does not shorten the new one', async () => {
+test('a standby does not compact a stream that was recreated without its knowledge', async () => {
   // So patient that it is still there when it would shorten.
   const patient = { appendResignReplicatedMs: 3_600_000 };
   const stage = await played({ snapshotEntries: 60, snapshotLookMs: 60_000, ...patient }, ['a', 'b']);
@@ -293,7 +293,7 @@ test('a standby whose stream was made anew behind its back does not shorten the 
   expect(anew.leaders().map(({ id }) => id)).toEqual(['y']);
 });
 
-test('a standby whose stream was made anew ends, but not before a fail-over of the broker would be over', async () => {
+test("a standby exits when its stream was recreated, but only after the broker's fail-over time", async () => {
   const stage = await played({}, ['a', 'b']);
   await work(stage, 10);
   stage.fleet.kill('a');
@@ -307,7 +307,7 @@ test('a standby whose stream was made anew ends, but not before a fail-over of t
 
 test.each([
   ['of another ledger', { genesis: 'another', hash: null }],
-  ['written anew since', { genesis: null, hash: 'another' }],
+  ['rewritten since', { genesis: null, hash: 'another' }],
 ])('a state whose ledger is %s is not saved, and nothing is purged for it', async (_, wrong) => {
   const stage = await played({});
   await work(stage, 10);
@@ -342,7 +342,7 @@ function anew(stage: Stage, ids: readonly string[]): SimulatedFleet {
   return fleet;
 }
 
-test('nobody leads on a ledger that was made anew while nobody ran: its snapshots tell, and stay', async () => {
+test('no agent leads a ledger that was recreated offline, and the old snapshots are kept', async () => {
   const { stage, old } = await ended();
   const ledger = ledgerOf(stage);
   ledger.stream.recreate();
@@ -361,7 +361,7 @@ test('nobody leads on a ledger that was made anew while nobody ran: its snapshot
   expect(over.leaders().map(({ id }) => id)).toEqual(['x']);
 });
 
-test('nobody leads on a ledger that was put back to an older copy while nobody ran', async () => {
+test('no agent leads a ledger that was restored offline from an older copy', async () => {
   const { stage, old } = await ended();
   const ledger = ledgerOf(stage);
   const [newest] = ledger.snapshots.complete.slice(-1);
@@ -380,7 +380,7 @@ test('nobody leads on a ledger that was put back to an older copy while nobody r
   expect(left.leaders().map(({ id }) => id)).toEqual(['x']);
 });
 
-test('a broker that hides the newest entries for a while makes nobody end that starts then', async () => {
+test('a starting agent does not exit when the broker briefly hides the newest entries', async () => {
   const { stage } = await ended();
   const ledger = ledgerOf(stage);
   const readBounds = ledger.readBounds.bind(ledger);
@@ -393,7 +393,7 @@ test('a broker that hides the newest entries for a while makes nobody end that s
   expect(fleet.leaders().map(({ id }) => id)).toEqual(['y']);
 });
 
-test('a store of snapshots that says nothing holds up nobody who starts for longer than a fail-over', async () => {
+test('an unresponsive snapshot store delays startup by at most the fail-over time', async () => {
   const stage = await played({}, ['a']);
   stage.fleet.kill('a');
   const { snapshots } = ledgerOf(stage);
@@ -405,7 +405,7 @@ test('a store of snapshots that says nothing holds up nobody who starts for long
   expect(fleet.leaders().map(({ id }) => id)).toEqual(['y']);
 });
 
-test('snapshots of another ledger keep its successor neither from starting nor short, and stay', async () => {
+test('snapshots of another ledger are kept, and block neither startup nor compaction', async () => {
   const { stage, old } = await ended();
   const ledger = ledgerOf(stage);
   const { snapshots } = ledger;
@@ -433,7 +433,7 @@ test('snapshots of another ledger keep its successor neither from starting nor s
   expectTwoKept(snapshots.complete.filter((each) => !isOld(each)));
 });
 
-test('what was held back while the state settled goes on, even if the look at it failed', async () => {
+test('work that was held for a state capture resumes even if the capture fails', async () => {
   const stage = await played({}, ['a']);
   const requestQueue = stage.fleet.nodes.get('a')?.elector?.leader?.requestQueue;
   expect(() =>

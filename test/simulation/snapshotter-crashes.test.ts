@@ -18,27 +18,24 @@ const patient = { snapshotEntries: 100_000, ledgerKeptMs: 0 };
 /** Until its snapshotter is done; later ones find snapshots. */
 const passes: readonly (readonly [string, number])[] = [
   ['of its first snapshots', 0],
-  ['of one more, when two are there', 1],
+  ['of a third snapshot', 1],
 ];
 
-test.each(passes)(
-  'a snapshotter may die at any step %s: whoever comes next goes on from what is there',
-  async (_, earlier) => {
-    const deaths: string[] = [];
-    for (let nth = 1; ; nth += 1) {
-      const stage = await started();
-      for (let pass = 0; pass < earlier; pass += 1) await shortened(stage, `earlier-${pass}`);
-      const died = await diesAt(stage, nth);
-      if (died === null) break;
-      deaths.push(died);
-      await expectWhole(stage);
-    }
-    expect(deaths).toContain('chunk 1');
-    expect(phasesOf(deaths)).toEqual(
-      earlier === 0 ? [...save, ...save.slice(1), 'purge'] : [...save, 'drop', 'purge'],
-    );
-  },
-);
+test.each(passes)('the next snapshotter recovers from a crash at any step %s', async (_, earlier) => {
+  const deaths: string[] = [];
+  for (let nth = 1; ; nth += 1) {
+    const stage = await started();
+    for (let pass = 0; pass < earlier; pass += 1) await shortened(stage, `earlier-${pass}`);
+    const died = await diesAt(stage, nth);
+    if (died === null) break;
+    deaths.push(died);
+    await expectWhole(stage);
+  }
+  expect(deaths).toContain('chunk 1');
+  expect(phasesOf(deaths)).toEqual(
+    earlier === 0 ? [...save, ...save.slice(1), 'purge'] : [...save, 'drop', 'purge'],
+  );
+});
 
 /** A look at what is there, or what is gone; what was stored is looked at in the end, and read back. */
 const save = ['look', 'chunk', 'manifest', 'look'];

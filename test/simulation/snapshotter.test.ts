@@ -48,7 +48,7 @@ test('a state that has not settled is not saved', async () => {
   snapshotter.close();
 });
 
-test('while nobody leads, whoever can shortens a ledger that is full, and no other', async () => {
+test('without a leader, only a full ledger is compacted', async () => {
   const stage = await worked(10);
   const ledger = stage.world.ledger(stage.fleet.name);
   const snapshotter = snapshotterOf(stage, { settings: patient, isVacant: () => true });
@@ -64,7 +64,7 @@ test('while nobody leads, whoever can shortens a ledger that is full, and no oth
   snapshotter.close();
 });
 
-test('nothing is purged that the older of two snapshots does not cover', async () => {
+test('purges only entries that the older of two snapshots covers', async () => {
   const stage = new Stage(defaultCharts, 1, { settings: often });
   const asked: AskedPurge[] = [];
   watchPurges(stage.world.ledger(stage.fleet.name), (each) => asked.push(each));
@@ -82,7 +82,7 @@ test('nothing is purged that the older of two snapshots does not cover', async (
 });
 
 test.each([1, 2, 3, 4, 5])(
-  'two snapshotters that save one entry at once leave two snapshots, one in a hurry or not: seed %i',
+  'two snapshotters that save the same sequence at once leave two snapshots, urgent or not: seed %i',
   async (seed) => {
     const stage = new Stage(defaultCharts, seed, { settings: patient });
     const ledger = stage.world.ledger(stage.fleet.name);
@@ -132,7 +132,7 @@ const breakages: readonly (readonly [string, (shelf: SnapshotShelf) => () => voi
     },
   ],
   [
-    'has other bytes, under a hash that is theirs',
+    'returns different bytes with a matching hash',
     (shelf) => {
       const receive = shelf.receive.bind(shelf);
       const hash = createHash('sha256');
@@ -156,7 +156,7 @@ function other(data: Uint8Array): Uint8Array {
 }
 
 test.each(breakages)(
-  'a store that %s: nothing is purged for such a snapshot, it is dropped, and taken again later',
+  'when the store %s, nothing is purged, and the snapshot is dropped and retaken later',
   async (_, breakIt) => {
     const stage = await worked(40);
     const ledger = stage.world.ledger(stage.fleet.name);
@@ -176,7 +176,7 @@ test.each(breakages)(
   },
 );
 
-test('a snapshot that is not found after it was saved is no reason to purge, nor to drop it', async () => {
+test('a saved snapshot that cannot be found yet causes neither a purge nor a drop', async () => {
   const stage = await worked(40);
   const ledger = stage.world.ledger(stage.fleet.name);
   const { snapshots: shelf } = ledger;

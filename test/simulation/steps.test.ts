@@ -303,7 +303,7 @@ test('bad arguments throw INVALID and name the field', async () => {
   ]);
 });
 
-test('the members work through a copy, a proxy and an heir of the context', async () => {
+test('the members work through a copy, a proxy or an object that inherits from the context', async () => {
   const inner: Handler = async (_, { step, sleep, saved }) => {
     await step('a', () => 1);
     await sleep('b', 1);
@@ -403,7 +403,7 @@ describe('receive', () => {
     },
   );
 
-  test('leaves a message unread until something came of it, so that a retry can skip it', async () => {
+  test('leaves a message unread until its effect is saved, so that a retry can skip it', async () => {
     const schema = z.object({ n: z.number() });
     const { fleet } = await stage({
       work: async (_, { receive, step }) => {

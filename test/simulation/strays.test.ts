@@ -5,7 +5,7 @@ import { encode } from '../../src/wire/encoding/codec.ts';
 
 const far = Number.MAX_SAFE_INTEGER;
 const strays: Readonly<Record<string, readonly [string, object]>> = {
-  'orders of a stranger': [
+  'orders from an unknown process': [
     'conclave.default.agent.orders.stranger',
     {
       incarnation: 'x',

@@ -22,7 +22,7 @@ async function fleetWith(tasks: JoinOptions['tasks']): Promise<Fleet> {
   return connectFleet({ settings: { maxRetries: 0 } });
 }
 
-test('a payload goes out as given and arrives as the schema makes it, and the result has its type', async () => {
+test("a payload is sent as given and arrives as the schema's output, and the result is typed", async () => {
   const fleet = await fleetWith([
     scan.handle(({ payload }) => {
       expectTypeOf(payload).toEqualTypeOf<{ path: string; depth: number }>();
@@ -45,7 +45,7 @@ test('a payload goes out as given and arrives as the schema makes it, and the re
   });
 });
 
-test('a schema that converts does it once for each receiver, and not for the sender', async () => {
+test('a transforming schema runs once for each receiver, and not for the sender', async () => {
   const count = defineTask('count', { payload: plusOne, result: plusOne });
   const fleet = await fleetWith([count.handle(({ payload }) => payload * 10)]);
   const task = await fleet.submit(count, 1);
@@ -80,7 +80,7 @@ test('a bad payload is refused before it is sent, naming every field by its path
   });
 });
 
-test('what only the handler refuses, and a bad result, fail the attempt with the reason', async () => {
+test("a payload that only the handler's schema refuses, or a bad result, fails the attempt with the reason", async () => {
   const strange = defineTask('strange', { result: z.object({ found: z.number() }) });
   const many = () => ({ found: 'a lot' });
   // @ts-expect-error: not the result that it says.
@@ -103,7 +103,7 @@ test('a result that cannot be sent at all is not tried again', async () => {
   expect(await task.outcome()).toMatchObject({ status: 'failed', attempt: 1, error: { code: 'INVALID' } });
 });
 
-test('a client whose schema is another refuses the result itself', async () => {
+test('a client with a different schema refuses the result itself', async () => {
   const fleet = await fleetWith({ scan: () => ({ found: 'a lot' }) });
   const task = await fleet.submit(scan, { path: '/' });
   await expect(task.result()).rejects.toMatchObject({ code: 'INVALID', fields: [{ field: 'result.found' }] });
@@ -129,7 +129,7 @@ test('schemas may be asynchronous, and of any library', async () => {
   await expect(fleet.submit(halve, '7')).rejects.toThrow('payload.a.0 does not match its schema: is odd');
 });
 
-test('defaults are those of the type, unless the sender says otherwise', async () => {
+test("the type's defaults apply unless the sender overrides them", async () => {
   const sync = defineTask('sync', {
     payload: z.object({ repo: z.string() }),
     defaults: ({ repo }) => ({ target: repo, priority: 8 }),
@@ -143,7 +143,7 @@ test('defaults are those of the type, unless the sender says otherwise', async (
   expect(await fleet.task(second.id)).toMatchObject({ target: 'b', priority: 2 });
 });
 
-test('a list of several types gives each result its own, and plain tasks stay unknown', async () => {
+test('a batch of several types gives each result its own type, and plain tasks stay unknown', async () => {
   const name = defineTask('name', { result: z.string() });
   const fleet = await fleetWith([scan.handle(() => ({ found: 1 })), name.handle(() => 'ada')]);
   const [one, two] = await fleet.submitMany([scan.task({ path: '/' }), name.task(null)]);
@@ -159,7 +159,7 @@ test('a list of several types gives each result its own, and plain tasks stay un
   >();
 });
 
-test('definitions and lists of handlers that cannot be right are refused by name', async () => {
+test('invalid definitions and handler lists are refused by name', async () => {
   const { joinFleet } = simulateFleet({ seed: 1 });
   expect(() => defineTask('a b')).toThrow('type must be');
   // @ts-expect-error: no schema.

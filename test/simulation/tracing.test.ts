@@ -34,7 +34,7 @@ test('a handler runs in the trace in which its task was submitted, also after th
   expect((await fleet.task(handles[0].id)).traceparent).toBe(`00-${traceId}-${spanId}-01`);
 });
 
-test('without a trace there is none, one can be given by hand, and what is none is refused', async () => {
+test('a trace is optional and can be passed explicitly, and an invalid one is refused', async () => {
   const simulation = simulateFleet({ seed: 1 });
   await simulation.joinFleet({ id: 'ada', tasks: { look: ({ traceparent }) => traceparent } });
   const fleet = await simulation.connectFleet({ openTelemetry });

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { simulateFleet } from '../../src/simulation/index.ts';
 
-test('time spent suspended is neither waiting nor run time, and waking is no throughput', async () => {
+test('time spent suspended counts as neither waiting nor run time, and waking does not count as throughput', async () => {
   const { fleet } = await simulateFleet({ seed: 1 }).joinFleet({
     id: 'a',
     tasks: {

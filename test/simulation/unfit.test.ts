@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';
 
-test('who leads and is cut off says soon that it does not lead, and leads no more when an append would be given up', async () => {
+test('a cut-off leader soon reports that it is not leading, and steps down by the append deadline', async () => {
   const stage = new Stage(defaultCharts, 1);
   stage.join({ a: { handlers: {} } });
   await stage.led('a');

@@ -11,7 +11,7 @@ import { SimulatedWorld } from '../../src/simulation/index.ts';
 
 const none = (): void => undefined;
 
-test('an entry whose fate is not known in time is the last: nothing else is sent for its slot', async () => {
+test('after an unresolved append, the leader sends nothing else for that sequence', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const parts = { ...world.host('a').ports('default'), settings, charts, log, onBroken: none };
   const appender = new Appender(parts);

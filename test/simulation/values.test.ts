@@ -43,7 +43,7 @@ async function stage(made: () => unknown = () => null): Promise<{
   return { simulation, fleet: await simulation.connectFleet(), got, judged, runs: () => runs };
 }
 
-test('what is given arrives at the handler, at the voters, and back', async () => {
+test('values arrive unchanged at the handler, at the voters and back at the client', async () => {
   const { fleet, got, judged } = await stage();
   for (const [given, arrives, value] of sound) {
     const expected: unknown = JSON.parse(arrives);
@@ -85,7 +85,7 @@ test('a result that cannot be sent ends its task at once, and says why', async (
   }
 });
 
-test('a value may nest as deep as any other, whoever gives it', async () => {
+test('the same nesting limit applies to values from every source', async () => {
   const nested = (depth: number): unknown => JSON.parse('['.repeat(depth) + ']'.repeat(depth));
   const { fleet } = await stage(() => nested(32));
   expect(await (await fleet.submit({ type: 'give' })).result()).toEqual(nested(32));
@@ -96,7 +96,7 @@ test('a value may nest as deep as any other, whoever gives it', async () => {
   });
 });
 
-test('what is no task is named by its place in the list', async () => {
+test('an invalid task is identified by its index in the list', async () => {
   const { fleet } = await stage();
   for (const wrong of [undefined, null, 'echo', [{ type: 'echo' }]]) {
     const tasks = [{ type: 'echo' }, wrong as unknown as TaskInput];
@@ -105,7 +105,7 @@ test('what is no task is named by its place in the list', async () => {
   }
 });
 
-test('what an agent says of itself arrives as it was said, or is refused', async () => {
+test("an agent's profile arrives unchanged or is refused", async () => {
   const simulation = simulateFleet({ seed: 1 });
   const wrongs: readonly (readonly [string, object])[] = [
     ['capabilities', { capabilities: 'gpu' }],
@@ -126,7 +126,7 @@ test('what an agent says of itself arrives as it was said, or is refused', async
   expect(await ada.fleet.agent('ada')).toMatchObject({ priority: 3, labels: { zone: 'eu' } });
 });
 
-test('an approval that is none does not become one of the fleet', async () => {
+test('an invalid approval does not fall back to a fleet vote', async () => {
   const { fleet } = await stage();
   for (const wrong of [true, null, 'alice']) {
     const task = { type: 'echo', approval: wrong } as unknown as TaskInput;
@@ -136,7 +136,7 @@ test('an approval that is none does not become one of the fleet', async () => {
   }
 });
 
-test('under one key, a task is the same however it is said', async () => {
+test('equivalent spellings of a task match under one key', async () => {
   const { fleet } = await stage();
   const ways: readonly Partial<TaskInput>[] = [
     { requiredCapabilities: ['a', 'b'] },
@@ -150,7 +150,7 @@ test('under one key, a task is the same however it is said', async () => {
   await expect(fleet.submit(other)).rejects.toMatchObject({ code: 'CONFLICT' });
 });
 
-test('texts beside a value are held to the same rule', async () => {
+test('text fields follow the same rule as values', async () => {
   const { fleet } = await stage();
   const half = '\ud83d';
   const calls: readonly (readonly [string, () => Promise<unknown>])[] = [
@@ -162,7 +162,7 @@ test('texts beside a value are held to the same rule', async () => {
     await expect(call(), field).rejects.toMatchObject({ code: 'INVALID', fields: [{ field }] });
 });
 
-test('what led to a failure is in its outcome and in the log of the leader', async () => {
+test("a failure's causes appear in its outcome and in the leader's log", async () => {
   const lines: object[] = [];
   const debug = (fields: object): void => {
     lines.push(fields);

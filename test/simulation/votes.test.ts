@@ -27,7 +27,7 @@ async function fleetOf(members: Readonly<Record<string, Omit<JoinOptions, 'id'>>
 const voting = (decision: Decision): Omit<JoinOptions, 'id'> => ({ vote: () => decision });
 const silent: Omit<JoinOptions, 'id'> = { vote: never };
 
-test('V1: votes weigh 1, or by health, or by priority, in whole thousandths; a negative priority weighs 0', async () => {
+test('V1: votes are weighted equally, by health or by priority, in thousandths; a negative priority weighs 0', async () => {
   const { fleet, agents, pass } = await fleetOf({ ada: { priority: 2.5 }, bob: { priority: -1 }, eve: {} });
   for (const agent of agents) agent.health = agent.id === 'ada' ? 1 / 3 : 0.5;
   await pass(1_000);
@@ -40,7 +40,7 @@ test('V1: votes weigh 1, or by health, or by priority, in whole thousandths; a n
   expect(await weightsBy('priority')).toEqual({ ada: 2.5, bob: 0, eve: 0 });
 });
 
-test('V1: a proposal in which nobody would weigh anything is refused, and so is a quorum out of range', async () => {
+test('V1: a proposal with zero total weight or an out-of-range quorum is refused', async () => {
   const { fleet } = await fleetOf({ ada: { priority: 0 }, bob: { priority: -3 } });
   const propose = (more: object) => fleet.openProposal({ type: 'policy', ...more });
   await expect(propose({ weighting: 'priority' })).rejects.toMatchObject({ code: 'CONFLICT' });
@@ -52,7 +52,7 @@ test('V1: a proposal in which nobody would weigh anything is refused, and so is 
   }
 });
 
-test('V1: half of the electorate and 30 s, unless the proposal or the settings of its proposer say otherwise', async () => {
+test("V1: the defaults are half of the electorate and 30 s, unless the proposal or its proposer's settings override them", async () => {
   const { fleet, connectFleet } = await fleetOf({ ada: silent });
   const shown = async (by: Fleet, more: object = {}): Promise<unknown> => {
     const { quorum, openedAt, deadlineAt } = await by.proposal(
@@ -66,7 +66,7 @@ test('V1: half of the electorate and 30 s, unless the proposal or the settings o
   expect(await shown(strict, { quorum: 0.2 })).toEqual({ quorum: 0.2, timeoutMs: 5_000 });
 });
 
-test('V2: who joins after the opening has no vote; outside voters weigh 1', async () => {
+test('V2: an agent that joins after the opening has no vote; outside voters weigh 1', async () => {
   const { fleet, joinFleet } = await fleetOf({ ada: { ...silent, priority: 7 } });
   const id = await fleet.openProposal({
     type: 'policy',
@@ -84,7 +84,7 @@ test('V2: who joins after the opening has no vote; outside voters weigh 1', asyn
   ]);
 });
 
-test('V3: one ballot a voter, with its reason; late, double and foreign ones are refused by name', async () => {
+test('V3: each voter has one ballot, with a reason; late, duplicate and ineligible ballots get specific errors', async () => {
   const { fleet } = await fleetOf({ ada: voting('reject') });
   const proposal = await fleet.openProposal({ type: 'policy', quorum: 1, voters: ['carol', 'dave'] });
   const vote = (voter: string, decision: Decision, reason?: string): Promise<void> =>
@@ -114,7 +114,7 @@ test('V3: a ballot that comes after the decision is refused', async () => {
   await expect(late).rejects.toMatchObject({ code: 'PROPOSAL_CLOSED' });
 });
 
-test('V3: who votes is read from the subject, whatever the body says', async () => {
+test('V3: the voter comes from the subject, not the body', async () => {
   const { fleet, world, settled } = await fleetOf({ ada: silent, bob: silent });
   const proposal = await fleet.openProposal({ type: 'policy', quorum: 1 });
   const { bus } = world.host('somebody').ports('default');
@@ -165,7 +165,7 @@ test('V4: a tie rejects, and abstentions count toward the quorum alone', async (
   });
 });
 
-test('V4: nobody waits for a voter that died, and it still counts in the denominator', async () => {
+test('V4: a dead voter is not awaited, but still counts in the denominator', async () => {
   const { fleet, hostOf, world } = await fleetOf({ a: voting('approve'), b: voting('approve'), c: silent });
   const id = await fleet.openProposal({ type: 'policy', quorum: 1, timeoutMs: 600_000 });
   const before = world.now;
@@ -199,7 +199,7 @@ test('V5: the result has weights, counts, the quorum needed and the rate, and li
   expect(ballots).toEqual(['a approve', 'b approve', 'c reject', 'd abstain']);
 });
 
-test('V5: each ballot says when it was cast, also that of a person', async () => {
+test("V5: each ballot has a timestamp, including a person's", async () => {
   const { fleet, pass } = await fleetOf({ a: silent });
   const proposal = await fleet.openProposal({
     type: 'policy',
@@ -306,7 +306,7 @@ test('V8: a task waits for its approval, also through the death of the leader; w
   expect(ran).toEqual(['good']);
 });
 
-test('V7: a vote handler that throws what cannot be shown abstains, whatever the log makes of it', async () => {
+test('V7: a vote handler that throws an unprintable value abstains', async () => {
   const unreadable: unknown = new Proxy(
     {},
     {

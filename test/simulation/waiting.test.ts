@@ -175,7 +175,7 @@ describe('suspending', () => {
     );
   });
 
-  test('the time for which a task was suspended is no wait for an agent', async () => {
+  test('time spent suspended does not count as waiting for an agent', async () => {
     const { fleet, pass } = await waitingFleet({ once });
     const task = await fleet.submit({ type: 'once' });
     await pass(60_000);

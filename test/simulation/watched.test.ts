@@ -35,7 +35,7 @@ async function expectAsSoon(measure: (seed: number, isWatched: boolean) => Promi
   }
 }
 
-test('a fail-over takes at most 0.3 s more', () => expectAsSoon(failOverMs));
+test('a wildcard subscriber delays a fail-over by at most 0.3 s', () => expectAsSoon(failOverMs));
 
 /** From the death of an agent to that in the ledger, when work is on its way to it. */
 async function deathMs(seed: number, isWatched: boolean): Promise<number> {
@@ -51,10 +51,10 @@ async function deathMs(seed: number, isWatched: boolean): Promise<number> {
   return tookMs;
 }
 
-test('an agent that died before its work reached it is dead for the fleet at most 0.3 s later', () =>
+test('a wildcard subscriber delays detecting an agent that died before its assignment by at most 0.3 s', () =>
   expectAsSoon(deathMs));
 
-test('a process that takes the place of a killed one is let in as soon', async () => {
+test("a wildcard subscriber does not delay the join of a killed agent's replacement", async () => {
   const stage = await stageOf(1, true);
   stage.fleet.kill('c');
   stage.world.host('c').restart();

@@ -58,7 +58,7 @@ function hears(id: string, { kind, id: of }: FuzzMessage): boolean {
   return (kind === 'heartbeat' || kind === 'election') && electable.includes(id);
 }
 
-test(`${MESSAGES} messages that nobody should send do no harm (FUZZ_SEED=${SEED})`, async () => {
+test(`${MESSAGES} malformed messages do no harm (FUZZ_SEED=${SEED})`, async () => {
   const world = new SimulatedWorld({ seed: SEED });
   const refused: Refused = { errors: [], totals: new Map() };
   const fleet = new SimulatedFleet(world, { settings, log: (id) => logOf(refused, id) });

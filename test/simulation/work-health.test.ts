@@ -170,7 +170,7 @@ describe('a failing type', () => {
     await expectHealthy(fleet);
   });
 
-  test('is not one of which half are completed', async () => {
+  test('is not reported when half of its tasks complete', async () => {
     const { fleet } = await scene().join({ id: 'a', tasks });
     await run(fleet, [...times(20, { type: 'mail' }), ...times(20, bad)]);
     await expectHealthy(fleet);

@@ -41,7 +41,7 @@ test.each<[wrong: string, says: string, call: () => unknown]>([
   ['ballot', 'an object', onFleet((fleet) => fleet.vote(any(undefined)))],
   ['listen', 'a function', onFleet((fleet) => fleet.onEvent('task.completed', any(undefined)))],
   ['timeoutMs', 'milliseconds', onFleet((fleet) => fleet.elect(any({ timeoutMs: '5' })))],
-])('a wrong %s is refused, which must be %s', async (wrong, says, call) => {
+])('a wrong %s is refused with the message that it must be %s', async (wrong, says, call) => {
   const refusal = await Promise.resolve()
     .then(call)
     .catch((error: unknown) => error);

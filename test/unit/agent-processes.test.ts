@@ -22,7 +22,7 @@ process.on('disconnect', () => process.exit(1));
 process.send({ kind: 'joined' });
 `;
 
-test('an agent that is told to leave is killed only when its grace is over, and 3 s more', async () => {
+test('a leaving agent is killed only 3 s after its grace period ends', async () => {
   const program = join(folder, 'deaf.mjs');
   writeFileSync(program, deaf);
   process.argv[1] = program;

@@ -27,7 +27,7 @@ const started = (cause: ElectionCause = 'start'): LedgerEvent => ({
 });
 
 describe('a term', () => {
-  it('names its leader, its token, and how the one before ended', () => {
+  it('records its leader, its token and how the previous term ended', () => {
     const state = emptyState();
     applyEntry(state, entryOf(1, 'a', [started()]), 1, charts);
     applyEntry(state, entryOf(1, 'a', [{ type: 'term.handedOver', reason: 'leave' }], 2_000), 2, charts);
@@ -45,7 +45,7 @@ describe('a term', () => {
     });
   });
 
-  it('is counted, as a change of leader only if it is another one, as a re-election only if one was missed', () => {
+  it('counts as a leader change only with a new leader, and as a re-election only after a lost one', () => {
     const state = emptyState();
     const terms: [string, ElectionCause][] = [
       ['a', 'start'],
@@ -59,7 +59,7 @@ describe('a term', () => {
     expect(state.counts).toMatchObject({ elections: 4, leaderChanges: 2, reElections: 2 });
   });
 
-  it('after a full stop forgets no request that was known before: whoever started the fleet may have a wrong clock', () => {
+  it("after a full stop keeps all known requests, since the new leader's clock may be wrong", () => {
     const state = emptyState();
     const request = { key: 'k', digest: 'd', expiresAt: 121_000 };
     const accepted: LedgerEvent = { type: 'request.accepted', request, tasks: [] };
@@ -70,7 +70,7 @@ describe('a term', () => {
     expect(state.requests.size).toBe(0);
   });
 
-  it.each([0, 1, 3])('follows the one before: not %d after 1', (term) => {
+  it.each([0, 1, 3])('must be the next number: not %d after 1', (term) => {
     const state = emptyState();
     applyEntry(state, entryOf(1, 'a', [started()]), 1, charts);
     expect(() => applyEntry(state, entryOf(term, 'b', [started()]), 2, charts)).toThrow(InvariantBroken);
@@ -84,7 +84,7 @@ describe('an entry', () => {
     expect(() => beginEntry(state, { sequence, term: 1, at: 5 })).toThrow(InvariantBroken);
   });
 
-  it('is never earlier than the one before', () => {
+  it('is never earlier than the previous entry', () => {
     const state = emptyState();
     beginEntry(state, { sequence: 1, term: 1, at: 5 });
     beginEntry(state, { sequence: 2, term: 1, at: 5 });
@@ -92,7 +92,7 @@ describe('an entry', () => {
   });
 });
 
-describe('an event that fits no edge of its chart is a broken invariant:', () => {
+describe('an event that matches no transition of its chart breaks an invariant:', () => {
   const fleet = (): { fleet: Harness; id: TaskId } => {
     const one = new Harness();
     one.join('a');
@@ -118,7 +118,7 @@ describe('an event that fits no edge of its chart is a broken invariant:', () =>
     expect(() => one.emit(event(id))).toThrow(InvariantBroken);
   });
 
-  it('a member goes while it has work', () => {
+  it('a member leaves while it has work', () => {
     const { fleet: one, id } = fleet();
     one.assign(id, 'a');
     expect(() => one.emit({ type: 'member.left', id: agent('a') })).toThrow(InvariantBroken);
@@ -130,13 +130,13 @@ describe('an event that fits no edge of its chart is a broken invariant:', () =>
     expect(() => one.emit({ type: 'task.submitted', task })).toThrow(InvariantBroken);
   });
 
-  it('an attempt that is not the current one ends', () => {
+  it('an attempt other than the current one ends', () => {
     const { fleet: one, id } = fleet();
     one.assign(id, 'a');
     expect(() => one.emit({ type: 'task.completed', id, attempt: 2, result: 1 })).toThrow(InvariantBroken);
   });
 
-  it('somebody votes twice', () => {
+  it('a voter votes twice', () => {
     const { fleet: one } = fleet();
     one.join('b');
     one.join('c');

@@ -19,7 +19,7 @@ it.each([
   [8, 0, 30_000],
   [1_000, 0, 30_000],
   [1_000, 0.999_999, 60_000],
-])('after failure %d with chance %d: %d ms', (failures, randomness, ms) => {
+])('after failure %d with random value %d: %d ms', (failures, randomness, ms) => {
   expect(backoffMs({ failures, baseMs: 500, maxMs: 60_000, randomness })).toBe(ms);
 });
 
@@ -35,7 +35,7 @@ it('stays between half of the full delay and all of it', () => {
   );
 });
 
-it('never shrinks with another failure, nor with a higher draw', () => {
+it('never decreases with more failures or a higher random value', () => {
   fc.assert(
     fc.property(given, (of) => {
       expect(backoffMs({ ...of, failures: of.failures + 1 })).toBeGreaterThanOrEqual(backoffMs(of));
@@ -50,7 +50,7 @@ it('spreads clients over half of the delay', () => {
   expect(new Set(all).size).toBe(100);
 });
 
-it('lets who waits for long ask at first as often as ever, then more and more rarely, up to a bound', () => {
+it('a long wait polls at the normal rate first, then backs off up to a bound', () => {
   const waits = Array.from({ length: 50 }, (_, i) =>
     patienceMs({ tries: i + 1, baseMs: 200, maxMs: 2_000, randomness: () => 0.5 }),
   );

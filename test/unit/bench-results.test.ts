@@ -10,7 +10,7 @@ const measured = { measure: 'batches', unit: 'tasks/s', ours: [90, 200, 310] };
 const rival = { name: 'other', values: [30, 100, 155] };
 const atLeast = (value: number): Target => ({ of: 'ratio', is: 'at least', value });
 
-it('compares what was measured in the same turn', () => {
+it('compares measurements from the same round', () => {
   const { result, spread, goal } = findingOf({ ...measured, rival, limit: [400], target: atLeast(2) });
   expect(result).toEqual({
     measure: 'batches',
@@ -32,16 +32,16 @@ it.each<[Target, boolean]>([
   [{ of: 'ratio', is: 'at most', value: 1.9 }, false],
   [{ of: 'ours', is: 'at most', value: 200 }, true],
   [{ of: 'ours', is: 'at most', value: 199 }, false],
-])('holds the median against the target %o', (target, isReached) => {
+])('checks the median against the target %o', (target, isReached) => {
   expect(findingOf({ ...measured, rival, target }).result.reached).toBe(isReached);
 });
 
-it('says neither yes nor no where the rival is missing', () => {
+it('gives no verdict when the rival is missing', () => {
   const { result } = findingOf({ ...measured, target: atLeast(2) });
   expect(result).toMatchObject({ rival: null, ratio: null, reached: null });
 });
 
-it('publishes only a run of everything', () => {
+it('publishes only a complete run', () => {
   const all = selectionOf(['--rows', '', '--with', '', '--rounds', '']);
   expect([all.isComplete, [...all.rows]]).toEqual([true, rows]);
   const part = selectionOf(['--rows', 'single,batches', '--with', '0.3.0', '--rounds', '15']);
@@ -50,7 +50,7 @@ it('publishes only a run of everything', () => {
   expect(() => selectionOf(['--rows', 'batch'])).toThrow('ROWS has no batch; choose from batches');
 });
 
-it('asks everybody in turn and forgets the first round', async () => {
+it('runs the contestants in turn and discards the first round', async () => {
   const asked: string[] = [];
   const ask = (name: string) => () => Promise.resolve(asked.push(name));
   const found = await inTurns(2, new Map([['a', ask('a')] as const, ['b', ask('b')] as const]));
@@ -61,18 +61,18 @@ it('asks everybody in turn and forgets the first round', async () => {
   ]);
 });
 
-it('takes the value below which a share of all lies', () => {
+it('computes percentiles', () => {
   const values = Array.from({ length: 100 }, (_, i) => 100 - i);
   expect([0.5, 0.99, 1].map((share) => quantile(values, share))).toEqual([51, 100, 100]);
 });
 
-it('replaces what stands between the marks of the page', () => {
+it("replaces the text between the page's markers", () => {
   const page = 'before\n<!-- make bench: begin -->\n\nold\n\n<!-- make bench: end -->\nafter\n';
   expect(withPage(page, 'new')).toBe(page.replace('old', 'new'));
   expect(() => withPage('no marks', 'new')).toThrow('make bench: begin');
 });
 
-it('tells whose time it was in which a process did anything', () => {
+it('attributes the busy time of a CPU profile to its functions', () => {
   const nodeOf = (id: number, functionName: string) => ({
     id,
     callFrame: { functionName, url: 'file', scriptId: '', lineNumber: 0, columnNumber: 0 },

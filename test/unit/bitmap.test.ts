@@ -45,7 +45,7 @@ function slowSelect(twins: readonly Set<number>[], { skip, take, order, after }:
 }
 
 describe('a bitmap', () => {
-  it('holds what was set and not cleared since, and knows how many', () => {
+  it('contains exactly the bits that are set, and counts them', () => {
     fc.assert(
       fc.property(contents, fc.array(number), (given, asked) => {
         const { bitmap, twin } = made(given);
@@ -56,7 +56,7 @@ describe('a bitmap', () => {
     );
   });
 
-  it('selects and counts what is in all sets, from either end, behind a number or between two', () => {
+  it('selects and counts an intersection, from either end, after a number or within a range', () => {
     const after = fc.option(
       number.map((each) => each - 0.5),
       { nil: undefined },

@@ -32,7 +32,7 @@ describe('a value', () => {
     ),
   }));
 
-  it('is measured near its length on the wire', () => {
+  it('is estimated close to its encoded length', () => {
     fc.assert(
       fc.property(value, (each) => {
         const { length } = encode([each], 'msgpack');
@@ -42,7 +42,7 @@ describe('a value', () => {
     );
   });
 
-  it('is measured alike before and after the wire', () => {
+  it('has the same estimate before and after encoding', () => {
     fc.assert(
       fc.property(value, (each) => {
         expect(valueBytes(decodeTrusted(encode(each, 'msgpack')))).toBe(valueBytes(each));
@@ -51,14 +51,14 @@ describe('a value', () => {
     expect(valueBytes(undefined)).toBe(valueBytes(null));
   });
 
-  it.each(['x', 'é', '語', '🐝'])('is measured as the wire has it when it is long: %s', (unit) => {
+  it.each(['x', 'é', '語', '🐝'])('is estimated at its encoded length when it is long: %s', (unit) => {
     const long = unit.repeat(50_000);
     const { length } = encode(long, 'msgpack');
     expect(Math.abs(valueBytes(long) - length)).toBeLessThan(length / 50);
   });
 });
 
-it('in any history the sums are those of the records, and a snapshot without them gives them again', () => {
+it('in any history the totals equal the sum of the records, and are rebuilt from a snapshot without them', () => {
   fc.assert(
     fc.property(histories(80), (steps) => {
       const fleet = new Harness({ endedTasksMax: 3 }, [0, 0.5]);
@@ -80,11 +80,11 @@ it('in any history the sums are those of the records, and a snapshot without the
   );
 });
 
-it('the bound of what is kept leaves room in a snapshot', () => {
+it('the retention limit leaves room in a snapshot', () => {
   expect(defaultSettings.keptBytesMax).toBeLessThanOrEqual(0.75 * snapshotBytesMax);
 });
 
-it('a fleet of many records is measured near what its snapshot takes, and not far below', () => {
+it('the estimate for a large fleet is close to its snapshot size, and not far below it', () => {
   const fleet = new Harness();
   fleet.join('agent-1', { slots: 10_000 });
   for (let i = 0; i < 300; i += 1) {
@@ -96,7 +96,7 @@ it('a fleet of many records is measured near what its snapshot takes, and not fa
   expect(fleet.state.bytes.kept).toBeLessThan(2 * length);
 });
 
-describe('beyond their bytes', () => {
+describe('over the byte limit', () => {
   const endedBytesMax = 100 * KIB;
   const decidedBytesMax = 25 * KIB;
   const keptBytesMax = 300 * KIB;
@@ -119,7 +119,7 @@ describe('beyond their bytes', () => {
     expect([...ended]).toEqual(ids.slice(-ended.size));
   });
 
-  it('the proposals that ended tasks waited for count with them', () => {
+  it('the approval proposals of ended tasks count towards those tasks', () => {
     const fleet = new Harness({ keptBytesMax });
     fleet.join('a');
     const timers = watched(fleet);
@@ -146,7 +146,7 @@ describe('beyond their bytes', () => {
     expect(fleet.state.proposals.size).toBeGreaterThan(2);
   });
 
-  it('nothing new is taken until less is kept; a repeat and a cancel are', () => {
+  it('new work is refused until usage falls, but repeats and cancellations are accepted', () => {
     const fleet = new Harness({ keptBytesMax: 100 * KIB, endedTasksMs: 10 });
     const timers = watched(fleet);
     const tasks = [taskOf({ payload: 'p'.repeat(60 * KIB) })];

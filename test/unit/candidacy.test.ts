@@ -49,7 +49,7 @@ function stage({ knowsTheTime = true } = {}) {
   return { world, fleet, candidacy, hear };
 }
 
-test('who is no member, or drains, stands only while nobody leads', () => {
+test('a non-member or draining agent is a candidate only while there is no leader', () => {
   const { fleet, candidacy } = stage();
   expect([candidacy.mayCampaign(true), candidacy.mayCampaign(false)]).toEqual([false, true]);
   fleet.join('b');
@@ -58,14 +58,14 @@ test('who is no member, or drains, stands only while nobody leads', () => {
   expect([candidacy.mayCampaign(true), candidacy.mayCampaign(false)]).toEqual([false, true]);
 });
 
-test('a process that was removed never stands, whoever leads', () => {
+test('a removed process is never a candidate', () => {
   const { fleet, candidacy } = stage();
   fleet.join('b');
   accept(decideRemove(fleet, agent('b')));
   expect([candidacy.mayCampaign(true), candidacy.mayCampaign(false)]).toEqual([false, false]);
 });
 
-test('who handed over because another should lead lets the others go first', () => {
+test('an agent that handed over to a better one lets the others go first', () => {
   const { fleet, candidacy } = stage();
   const worse = { id: agent('c'), score: 0 };
   fleet.join('b');
@@ -75,7 +75,7 @@ test('who handed over because another should lead lets the others go first', () 
   expect([candidacy.delayMs(), candidacy.yieldsTo(worse)]).toEqual([HANDOVER_PATIENCE_MS, true]);
 });
 
-test('a new process of the agent that handed over is not held back for it', () => {
+test('a new process of the agent that handed over is not delayed', () => {
   const { fleet, candidacy } = stage();
   fleet.join('b', {}, 'b-0');
   fleet.lead('b', 'start', 'b-0');
@@ -89,23 +89,26 @@ test.each<[string, HandoverReason, (fleet: Harness) => unknown, boolean]>([
   ['another agent is there', 'leave', (fleet) => fleet.join('c'), false],
   ['another agent is taken for dead', 'leave', (fleet) => die(fleet, fleet.join('c')), false],
   ['the leader was cut off', 'cutOff', () => undefined, false],
-])('who does not know what time it is, where %s, stands at once: %s', (_, reason, others, isAtOnce) => {
-  const { world, fleet, candidacy } = stage({ knowsTheTime: false });
-  fleet.join('a');
-  others(fleet);
-  accept(decideLeave(fleet, { id: agent('a'), incarnation: life('a-1') }));
-  expect(candidacy.mayCampaign(false)).toBe(false);
-  fleet.emit({ type: 'term.handedOver', reason });
-  expect(candidacy.mayCampaign(false)).toBe(isAtOnce);
-  world.runFor(1_600);
-  expect(candidacy.mayCampaign(false)).toBe(true);
-});
+])(
+  'when %s, an agent that does not know the time is a candidate at once: %s',
+  (_, reason, others, isAtOnce) => {
+    const { world, fleet, candidacy } = stage({ knowsTheTime: false });
+    fleet.join('a');
+    others(fleet);
+    accept(decideLeave(fleet, { id: agent('a'), incarnation: life('a-1') }));
+    expect(candidacy.mayCampaign(false)).toBe(false);
+    fleet.emit({ type: 'term.handedOver', reason });
+    expect(candidacy.mayCampaign(false)).toBe(isAtOnce);
+    world.runFor(1_600);
+    expect(candidacy.mayCampaign(false)).toBe(true);
+  },
+);
 
 function die(fleet: Harness, member: Member): void {
   decideDeath(fleet, member, 'was silent');
 }
 
-test('the better ones go first, a step apart', () => {
+test('better candidates go first, one step apart', () => {
   const { candidacy, hear } = stage();
   const stepMs = 100;
   expect(candidacy.delayMs()).toBe(0);
@@ -117,7 +120,7 @@ test('the better ones go first, a step apart', () => {
   expect(candidacy.delayMs()).toBe(2 * stepMs);
 });
 
-test('own claims out of suspicion keep a growing distance, up to half a minute', () => {
+test('repeated claims on suspicion back off, up to 30 s', () => {
   const { world, candidacy } = stage();
   const distances: number[] = [];
   for (let i = 0; i < 10; i += 1) {

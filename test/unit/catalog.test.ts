@@ -71,7 +71,7 @@ const filters = fc
 const orders = fc.constantFrom('oldest' as const, 'newest' as const);
 
 describe('tasks', () => {
-  it('are those that fit the filter, in order, whatever has happened to them', () => {
+  it('are listed in order and match the filter after any history', () => {
     const asked = fc.record({
       filter: filters,
       order: orders,
@@ -113,7 +113,7 @@ describe('tasks', () => {
     }
   });
 
-  it('that come or change while somebody pages shift nothing', () => {
+  it('that are added or changed during paging do not shift the pages', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 9 });
     const ids = fleet.submitAll(Array.from({ length: 6 }, () => ({})));
@@ -132,7 +132,7 @@ describe('tasks with a text in their target', () => {
   const targets = ['Host-A', 'host-b', null, 'other', 'my HOST'];
   const page = { skip: 0, take: 2, order: 'oldest' } as const;
 
-  it('are found in capitals or not, and counted', () => {
+  it('are found case-insensitively, and counted', () => {
     const fleet = new Harness();
     fleet.submitAll(targets.map((target) => ({ target })));
     const catalog = new Catalog(fleet.state);
@@ -145,7 +145,7 @@ describe('tasks with a text in their target', () => {
     expect(catalog.tasks({ text: 'host' }, { ...page, skip: 2 }).items).toHaveLength(1);
   });
 
-  it('are looked for among so many only for one page, farther if it is empty, and on the next ones further on', () => {
+  it('are scanned up to a limit per page, further if the page is empty, and the next page continues the scan', () => {
     const fleet = new Harness();
     const rare = (i: number): boolean => i % 7_000 === 6_999;
     fleet.submitAll(Array.from({ length: 25_000 }, (_, i) => ({ target: rare(i) ? 'needle' : 'hay' })));
@@ -164,7 +164,7 @@ describe('tasks with a text in their target', () => {
 });
 
 describe('proposals', () => {
-  it('are those with the status, in order of opening', () => {
+  it('are filtered by status and listed in order of opening', () => {
     fc.assert(
       fc.property(
         histories(60),
@@ -193,7 +193,7 @@ describe('proposals', () => {
     );
   });
 
-  it('go on behind one that was dropped meanwhile, also in a catalog that never had it', () => {
+  it('can be paged after a dropped proposal, even in a catalog that never held it', () => {
     const fleet = new Harness();
     fleet.join('a');
     const ids = [1, 2, 3].map(() => fleet.propose());

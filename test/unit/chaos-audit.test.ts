@@ -74,7 +74,7 @@ const whole = [
   ofTerm(2, submitted('c', 3), completed('c', { mark: 3 }), failed('b')),
 ];
 
-test('a history in which all is as it was told has no finding', () => {
+test('a consistent history has no findings', () => {
   expect(audited(whole)).toEqual({});
 });
 
@@ -106,7 +106,7 @@ const wrong: readonly (readonly [name: string, steps: readonly Step[], findings:
       { 'tasks that are in the ledger twice': 1 },
     ],
     [
-      'another result than the client was told',
+      'a result that differs from the one the client got',
       [
         ...whole,
         accepted('d', 4),
@@ -116,7 +116,7 @@ const wrong: readonly (readonly [name: string, steps: readonly Step[], findings:
       { 'outcomes and decisions told otherwise than the ledger has them': 1 },
     ],
     [
-      'a result that is another task’s, though the client was told the same',
+      "another task's result, even if the client got the same",
       [
         ...whole,
         accepted('d', 4),
@@ -126,12 +126,12 @@ const wrong: readonly (readonly [name: string, steps: readonly Step[], findings:
       { 'results that are not those of their tasks': 1 },
     ],
     [
-      'a second decision, though it is the one that was told',
+      'a second decision, even if the client got that one',
       [...whole, ofTerm(2, decided('p', 'approved'))],
       { 'proposals with two decisions': 1 },
     ],
     [
-      'an outcome that was told and never came',
+      'a reported outcome that is not in the ledger',
       [...whole, accepted('d', 4), ofTerm(2, submitted('d', 4)), toldCompleted('d', { mark: 4 })],
       {
         'outcomes and decisions told otherwise than the ledger has them': 1,
@@ -139,12 +139,12 @@ const wrong: readonly (readonly [name: string, steps: readonly Step[], findings:
       },
     ],
     [
-      'another task than the one that was acknowledged',
+      'a task that differs from the acknowledged one',
       [...whole, accepted('d', 5), ofTerm(2, submitted('d', 4), failed('d'))],
       { 'outcomes and decisions told otherwise than the ledger has them': 2 },
     ],
     [
-      'another decision than was told',
+      'a decision that differs from the reported one',
       [...whole, ofTerm(2, opened('q'), decided('q', 'rejected')), toldDecided('q', 'approved')],
       { 'outcomes and decisions told otherwise than the ledger has them': 1 },
     ],
@@ -192,23 +192,19 @@ test.each<readonly [what: string, steps: readonly Step[], findings: Record<strin
   ['a start by another agent', [...moved.slice(0, -1), start('a', { agent: 'y' })], { [elsewhere]: 1 }],
   ['an older fencing token', [...moved.slice(0, -1), start('a', { fencingToken: 0 })], { [elsewhere]: 1 }],
   [
-    'the fencing token of a later term, told before the entry is read',
+    'the fencing token of a later term, reported before the entry is read',
     [ofTerm(1, started), start('a', { fencingToken: 2 }), entry(assigned('a', 1, 'x'))],
     { [elsewhere]: 1 },
   ],
   ['a second start', [...moved.slice(0, 2), start('a'), start('a')], { [again]: 1 }],
-  [
-    'the same start in two lives, if anybody could have it',
-    [...moved.slice(0, 2), start('a'), start('a', { life: 2 })],
-    {},
-  ],
+  ['the same start in two processes', [...moved.slice(0, 2), start('a'), start('a', { life: 2 })], {}],
   ['a second start when the task has ended', [...moved, start('a')], { [baseless]: 1 }],
   [
     'an attempt that completed unseen',
     [ofTerm(1, started), entry(assigned('a', 1, 'x')), entry(completed('a', { mark: 1 }))],
     { [unseen]: 1 },
   ],
-])('what handlers began is compared with what was assigned: %s', (_, steps, expected) => {
+])('compares handler starts with assignments: %s', (_, steps, expected) => {
   const executions = new Executions();
   let sequence = 0;
   for (const step of steps) {
@@ -218,7 +214,7 @@ test.each<readonly [what: string, steps: readonly Step[], findings: Record<strin
   expect(findings(executions.checks())).toEqual(expected);
 });
 
-test('what a process has told may die with it; of one that lives, everything is heard', () => {
+test('tolerates missing records from a dead process, but not from a live one', () => {
   const executions = new Executions();
   executions.entry(1, ofTerm(1, assigned('a', 1, 'x'), assigned('b', 1, 'y')) as unknown as Entry);
   executions.entry(2, entry(completed('a', {}), completed('b', {})) as unknown as Entry);
@@ -228,7 +224,7 @@ test('what a process has told may die with it; of one that lives, everything is 
   ]);
 });
 
-test('the audit hears of starts, and reports them', () => {
+test('the audit records handler starts and reports them', () => {
   expect(audited([...whole, start('nobody asked for')])).toEqual({ [baseless]: 1 });
 });
 
@@ -246,16 +242,16 @@ const differing = 'slots of the ledger that differ between its replicas';
 
 test.each([
   ['the same on all three', copy('three', slots), {}],
-  ['other bytes in a slot', copy('three', { ...slots, 4: 'other' }), { [differing]: 1 }],
-  ['a missing slot', copy('three', { 3: 'x', 5: 'z' }), { [differing]: 1 }],
-  ['a tail that one lacks: its end, and the slot', copy('three', { 3: 'x', 4: 'y' }), { [differing]: 2 }],
-  ['one that was purged further', copy('three', { 4: 'y', 5: 'z' }), { [differing]: 1 }],
+  ['different bytes at a sequence', copy('three', { ...slots, 4: 'other' }), { [differing]: 1 }],
+  ['a missing sequence', copy('three', { 3: 'x', 5: 'z' }), { [differing]: 1 }],
+  ['a replica that lacks the tail', copy('three', { 3: 'x', 4: 'y' }), { [differing]: 2 }],
+  ['a replica that was purged further', copy('three', { 4: 'y', 5: 'z' }), { [differing]: 1 }],
   ['other headers or times', copy('three', slots, 'late'), { [differing]: 3 }],
-])('replicas are compared: %s', (_, third, expected) => {
+])('compares replicas: %s', (_, third, expected) => {
   expect(findings([compareReplicas([copy('one', slots), copy('two', slots), third])])).toEqual(expected);
 });
 
-test('what is kept is compared with what was read', () => {
+test('compares the retained ledger with the entries that were read', () => {
   const read = new Map([[2, 'w'], ...Object.entries(slots).map(([at, hash]) => [Number(at), hash] as const)]);
   expect(compareWithRead(copy('one', slots), read).found).toBe(0);
   expect(compareWithRead(copy('one', { ...slots, 5: 'rewritten' }), read)).toMatchObject({
@@ -264,7 +260,7 @@ test('what is kept is compared with what was read', () => {
   });
 });
 
-test('states are compared', () => {
+test('compares states', () => {
   const hashes = (last: string) =>
     new Map([
       ['replay', 'x'],

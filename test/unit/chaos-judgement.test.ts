@@ -26,18 +26,18 @@ const refused = 'calls refused for a reason that no fault gives';
 const ended = 'agents that ended for a reason that no fault gives';
 const unanswered = 'tasks and proposals, and ends of both, that a client was told nothing of';
 
-test('a load that was answered has no finding', () => {
+test('a fully answered workload has no findings', () => {
   expect(found(good)).toEqual({});
 });
 
 test.each([
-  ['a call out of time', 'TIMEOUT', {}],
+  ['a call that timed out', 'TIMEOUT', {}],
   ['nobody leads for a minute', 'NO_LEADER', {}],
-  ['more at once than the fleet takes', 'LIMIT_REACHED', {}],
+  ['more concurrent requests than the fleet accepts', 'LIMIT_REACHED', {}],
   ['a conflict', 'CONFLICT', { [refused]: 3 }],
   ['an error of the leader', 'INTERNAL', { [refused]: 3 }],
-  ['what is no error of Conclave’s', 'TypeError: x is undefined', { [refused]: 3 }],
-])('refusals: %s', (_, code, expected) => {
+  ["an error that is not Conclave's", 'TypeError: x is undefined', { [refused]: 3 }],
+])('judges refusals: %s', (_, code, expected) => {
   expect(found({ ...good, refused: { [code]: 3 } })).toEqual(expected);
 });
 
@@ -48,7 +48,7 @@ test.each([
   ['no reason given', { [ended]: 2 }],
   ['REPLACED', { [ended]: 2 }],
   ['LEDGER_BROKEN', { [ended]: 2 }],
-])('agents that end: %s', (why, expected) => {
+])('judges agents that exit: %s', (why, expected) => {
   expect(found(good, { [why]: 2 })).toEqual(expected);
 });
 
@@ -58,11 +58,11 @@ test.each<readonly [what: string, load: LoadFigures, expected: Record<string, nu
   ['a handle', withCalls({ outcomes: all(99) }), { [unanswered]: 1 }],
   ['a decision', withCalls({ decisions: { asked: 10, answered: 9, refused: 0 } }), { [unanswered]: 1 }],
   ['an id of a proposal', withCalls({ decisions: all(9) }), { [unanswered]: 1 }],
-])('what a client was told nothing of: %s', (_, load, expected) => {
+])('judges unanswered requests: %s', (_, load, expected) => {
   expect(found(load)).toEqual(expected);
 });
 
-test('a fleet that works for less than half of its time is found', () => {
+test('reports a fleet that is available less than half of the time', () => {
   expect([4, 5].map((secondsAtWork) => isMostlyAtWork({ load: { ...good, secondsAtWork } }))).toEqual([
     false,
     true,
@@ -91,7 +91,7 @@ function recovering() {
   };
 }
 
-test('the longest recovery is told, each from the end of its round', async () => {
+test('reports the longest recovery, measured from the end of each round', async () => {
   const { recovery, pass, answer } = recovering();
   for (const ms of [300, 700, 200]) {
     recovery.struck();
@@ -103,7 +103,7 @@ test('the longest recovery is told, each from the end of its round', async () =>
   expect([recovery.count, recovery.longestMs]).toEqual([3, 700]);
 });
 
-test('a recovery that the next round interrupts goes on after it, through calms, and asks once', async () => {
+test('an interrupted recovery continues after the next round and through calm periods, with one probe', async () => {
   const { recovery, pass, answer, asked } = recovering();
   recovery.relieved();
   pass(1_000);
@@ -127,6 +127,6 @@ test.each([
   ['late after one of the others', 100, { count: 3, longestMs: late }, false],
   ['never after one of them', 100, { count: 3, longestMs: null }, false],
   ['not measured', 100, { count: 0, longestMs: 0 }, false],
-])('a leader is there: %s', (_, leaderAfterMs, recoveries, expected) => {
+])('detects whether there is a leader: %s', (_, leaderAfterMs, recoveries, expected) => {
   expect(isLeaderInTime({ leaderAfterMs, recoveries } as Report)).toBe(expected);
 });

@@ -12,18 +12,18 @@ const verbsIn = (all: readonly Round[]): string[] =>
 
 const timeOf = (all: readonly Round[]): number => all.reduce((sum, { ms }) => sum + ms, 0);
 
-test('the same seed gives the same schedule, another one another', () => {
+test('the schedule is determined by the seed', () => {
   expect(rounds(1, 20)).toEqual(rounds(1, 20));
   expect(rounds(1, 20)).not.toEqual(rounds(2, 20));
 });
 
-test('it fills the time that it has', () => {
+test('the schedule fills its duration', () => {
   const totalMs = timeOf(rounds(1, 5));
   expect(totalMs).toBeGreaterThanOrEqual(5 * minuteMs);
   expect(totalMs).toBeLessThan(5.2 * minuteMs);
 });
 
-test.each([1, 2, 3])('at last, after a calm, the leader dies, and a server with it (seed %i)', (seed) => {
+test.each([1, 2, 3])('ends with a calm period, then kills the leader and a server (seed %i)', (seed) => {
   for (const minutes of [1.25, 20]) {
     const [calm, last] = rounds(seed, minutes, false).slice(-2);
     expect(calm?.faults).toEqual([]);
@@ -40,7 +40,7 @@ test.each([1, 2, 3])('a quarter of the time is calm, and the servers keep a majo
     expect(faults.filter(({ verb }) => /server|disk/.test(verb)).length).toBeLessThanOrEqual(1);
 });
 
-test('every fault comes in five minutes; without links, those that need none', () => {
+test('every fault occurs within five minutes, and link faults are omitted without proxies', () => {
   const all = new Set(verbsIn(rounds(1, 5)));
   expect(all.size).toBe(19);
   const linkless = new Set(verbsIn(rounds(1, 5, false)));

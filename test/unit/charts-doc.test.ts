@@ -24,6 +24,6 @@ if (process.env['UPDATE_DOCS'] !== undefined) {
   writeFileSync(join(root, path), text);
 }
 
-test.each([...drawings])('the drawing of %s is that of the chart which runs', (name, drawing) => {
+test.each([...drawings])('the diagram of %s matches the running chart', (name, drawing) => {
   expect(blocksByHeading(textOf(path), 'mermaid').get(name)).toEqual([drawing]);
 });

@@ -14,7 +14,7 @@ afterEach(() => {
 test.each([
   ['ahead', HOUR_MS],
   ['back', -HOUR_MS],
-])('of a process goes on when the wall clock is set %s by an hour', (_, byMs) => {
+])("a process's clock is unaffected when the wall clock is set %s by an hour", (_, byMs) => {
   const before = { now: realClock.now(), wall: realClock.wallNow() };
   vi.setSystemTime(before.wall + byMs);
   expect(realClock.wallNow()).toBe(before.wall + byMs);

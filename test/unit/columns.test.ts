@@ -20,7 +20,7 @@ const row = fc.record(
 const there = (rows: readonly unknown[]): unknown[] =>
   fromColumns(decodeTrusted(encode(toColumns(rows), 'msgpack')) as unknown[]);
 
-it('every list comes back as it was', () => {
+it('every list survives a round trip', () => {
   fc.assert(
     fc.property(fc.array(fc.oneof({ weight: 9, arbitrary: row }, value), { maxLength: 30 }), (rows) => {
       // MessagePack writes −0 as 0.
@@ -42,7 +42,7 @@ it('rows that differ in one value take little more than that value', () => {
   expect(bytes).toBeLessThan(3 * rows.length + 100);
 });
 
-it('a message is as long as what it says: a long text stands in each row, and few bytes cannot mean many values', () => {
+it('decoded size is bounded by encoded size: long text is repeated per row, and few bytes cannot expand to many values', () => {
   const text = 'x'.repeat(10_000);
   const rows = Array.from({ length: 10 }, () => ({ type: 'echo', payload: text }));
   const written = toColumns(rows, { isMessage: true });
@@ -57,7 +57,7 @@ it('a message is as long as what it says: a long text stands in each row, and fe
 });
 
 it.each([
-  ['a count that is none', [['x', 'id', 0, 1]]],
+  ['an invalid count', [['x', 'id', 0, 1]]],
   ['a column that is too short', [[4, 'id', 1, [1, 2]]]],
   ['half a column', [[4, 'id', 0]]],
 ])('%s is refused', (_, list) => {

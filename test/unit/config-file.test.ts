@@ -18,7 +18,7 @@ async function read(text: string): Promise<Configuration> {
   return configurationOf(await layersOfFile(conf), { hasLogin: true });
 }
 
-describe('a mistake', () => {
+describe('an invalid file', () => {
   test.each([
     ['fleet: a b', 'fleet must be 1–63 of A-Z a-z 0-9 _ -, not "a b" (FILE:1)'],
     ['\nflet: a', 'flet is unknown; did you mean fleet? (FILE:2)'],
@@ -47,18 +47,18 @@ describe('a mistake', () => {
   });
 });
 
-test('all mistakes are named at once', async () => {
+test('reports all errors at once', async () => {
   const error: unknown = await read('flet: a\nhttp: { port: 0 }').catch((reason: unknown) => reason);
   expect((error as ConclaveError).fields.map(({ field }) => field)).toEqual(['flet', 'http.port']);
 });
 
-test.each(['', '# nothing\n', 'http:\n', '{}', '---\n'])('%j: the defaults', async (text) => {
+test.each(['', '# nothing\n', 'http:\n', '{}', '---\n'])('%j gives the defaults', async (text) => {
   const configuration = await read(text);
   expect(configuration.settings).toEqual({});
   expect(configuration.value('http.port')).toBe(8_200);
 });
 
-test('anchors and aliases, as YAML has them', async () => {
+test('supports YAML anchors and aliases', async () => {
   const configuration = await read(
     'agent: { capabilities: &c [a, b], id: x }\nhttp: { origins: [] }\nup:\n  dir: &d data',
   );
@@ -66,7 +66,7 @@ test('anchors and aliases, as YAML has them', async () => {
   expect(configuration.value('up.dir')).toBe(join(folder, 'data'));
 });
 
-test('every default is one that a file may give', async () => {
+test('every default is valid in a file', async () => {
   const paths = keyPaths.filter((path) => keyAt(path).fallback !== undefined);
   for (const path of paths) {
     const [first = '', second] = path.split('.');
@@ -76,7 +76,7 @@ test('every default is one that a file may give', async () => {
   }
 });
 
-test('what the file takes of a setting is what the fleet takes', () => {
+test('the file and the fleet accept the same values for a setting', () => {
   for (const name of Object.keys(defaultSettings)) {
     const path = `settings.${name}` as 'settings.maxRetries';
     const isZeroAllowed = isTaken(
@@ -100,7 +100,7 @@ function isTaken(give: () => unknown, message: string): boolean {
   }
 }
 
-test('no two keys have a variable in common, and each has one of its own', () => {
+test('every key has its own unique variable', () => {
   const all = keyPaths.flatMap((path) => variablesOf(path).map(({ variable }) => variable));
   expect(new Set(all).size).toBe(all.length);
   expect(variableOf('settings.heartbeatIntervalMs')).toBe('CONCLAVE_SETTINGS_HEARTBEAT_INTERVAL_MS');

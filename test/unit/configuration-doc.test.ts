@@ -10,7 +10,7 @@ import { blocksByHeading, tableRows, textOf } from '../support/docs.ts';
 
 const text = textOf('docs/reference/configuration.md');
 
-test('every key is documented as it is, and no other', () => {
+test('the page documents exactly the existing keys', () => {
   const documented = tableRows(text).filter((row) => row.length === 6);
   const expected = keyPaths.filter((path) => !path.startsWith('settings.')).map(rowOf);
   expect(documented).toEqual(expected);
@@ -32,7 +32,7 @@ function defaultOf(path: KeyPath): string {
   return shown === undefined || shown === '' ? '' : `\`${shown}\``;
 }
 
-test('its example is a file that is taken, and says what it seems to', async () => {
+test("the page's example is valid and parses as it reads", async () => {
   const [example = ''] = blocksByHeading(text, 'yaml').get('The file') ?? [];
   const folder = mkdtempSync(join(tmpdir(), 'conclave-doc-'));
   const file = join(folder, 'conclave.yaml');

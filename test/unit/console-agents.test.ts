@@ -29,7 +29,7 @@ const agent: Agent = {
   heard_ms_ago: 0,
 };
 
-it('an agent is described by what somebody would do about it', () => {
+it("an agent's description reflects what an operator would do about it", () => {
   const notes = [
     noteOf(agent, 0),
     noteOf({ ...agent, running: 2, is_leader: true }, 0),
@@ -46,7 +46,7 @@ it('an agent is described by what somebody would do about it', () => {
   ]);
 });
 
-it('agents that were ticked are summed up by what they share', () => {
+it('selected agents are summarised by what they share', () => {
   const suspect = { ...agent, state: 'suspect' } as const;
   expect(sharedBy([suspect, suspect])).toBe('both suspect, both in zone lon');
   expect(sharedBy([suspect, agent, agent])).toBe('all in zone lon');
@@ -54,7 +54,7 @@ it('agents that were ticked are summed up by what they share', () => {
   expect(sharedBy([suspect])).toBe('');
 });
 
-it('whoever removes agents is told what becomes of their tasks, of the lead and of their processes', () => {
+it('the removal dialog explains what happens to tasks, leadership and processes', () => {
   const wordsOf = (...of: Parameters<typeof consequencesOf>) => consequencesOf(...of).map(({ text }) => text);
   expect(wordsOf('remove', { agents: [{ ...agent, is_leader: true }], number: 1 })).toEqual([
     'Running tasks restart on other agents',
@@ -105,7 +105,7 @@ function task(
   };
 }
 
-it('what ran at the same time lies in different slots, and a free slot is used again', () => {
+it('overlapping attempts are drawn in different slots, and free slots are reused', () => {
   const tasks = [
     task('a', [['edge_1', 0, 10, 'completed']]),
     task('b', [

@@ -20,7 +20,7 @@ function term(number: number, leader: string, at: number, vacancyMs: number): Te
 
 const terms = [term(1, 'a', 0, 0), term(2, 'b', 10_000, 600), term(3, 'a', 50_000, 400)];
 
-it('a leader led until nobody did, and the last one leads until now, unless nobody does', () => {
+it("a term's span ends at the next vacancy, and the last lasts until now unless there is no leader", () => {
   const reigns = (vacantSince: number | null): unknown =>
     termSpansOf(terms, 60_000, vacantSince).map(({ leader, from, to, isNow }) => [leader, from, to, isNow]);
   const before = [
@@ -32,19 +32,19 @@ it('a leader led until nobody did, and the last one leads until now, unless nobo
   expect(vacanciesOf(terms, { from: 5_000, to: 60_000 })).toEqual({ elections: 2, ms: 1_000 });
 });
 
-it('elections that lie close to each other share a label', () => {
+it('elections close in time share a label', () => {
   const words = (scale: number): string[] => breaksOf(terms, (at) => at * scale).map(({ text }) => text);
   expect(words(1)).toEqual(['0 ms', '600 ms', '400 ms']);
   expect(words(0.005)).toEqual(['0 ms, 600 ms', '400 ms']);
   expect(words(0.0001)).toEqual(['3 elections, up to 600 ms']);
 });
 
-describe('an election from near', () => {
+describe('the election detail view', () => {
   const line = (at: number, tone: Line['tone']): Line => {
     return { sequence: 21, at, kind: 'agent.died', tone, text: 'a is dead', detail: null, about: null };
   };
 
-  it('begins before the gap, and tells what followed', () => {
+  it('starts before the gap, and describes what followed', () => {
     const [before, chosen] = terms as [Term, Term];
     const { span, vacantAt, notes } = lensOf({ term: chosen, before }, [
       line(10_500, 'plain'),
@@ -56,7 +56,7 @@ describe('an election from near', () => {
   });
 });
 
-it('notes never lie on each other, and lose their end before they leave the drawing', () => {
+it('labels never overlap, and are truncated to fit the drawing', () => {
   const note = (at: number, text: string): Note => ({ at, text, detail: 'no beat for 2 s; 4 attempts lost' });
   const notes = [note(0, 'a is gone'), note(100, 'b leads'), note(130, 'c leads'), note(500, 'a is dead')];
   const seen = placed(notes, (at) => at, 1_000).map(({ text, below }) => `${text} ${below.slice(12)}`);
@@ -69,20 +69,20 @@ it('notes never lie on each other, and lose their end before they leave the draw
 });
 
 describe('a time axis', () => {
-  it('is marked at round times of the own clock', () => {
+  it('has ticks at round local times', () => {
     const span = { from: 0.5 * HOUR, to: 7 * HOUR };
     expect(marksOf(span, 3, 0).map((at) => at / HOUR)).toEqual([3, 6]);
     expect(marksOf(span, 3, HOUR).map((at) => at / HOUR)).toEqual([2, 5]);
   });
 
-  it('says as much of each time as its marks need to differ', () => {
+  it('labels ticks with just enough precision to tell them apart', () => {
     const words = (seconds: number): readonly string[] =>
       ticksOf({ from: 0, to: seconds * 1_000 }, 4).map(({ text }) => text.replace(/^\d\d:/, ''));
     expect(words(600)).toEqual(['00', '05']);
     expect(words(90)).toEqual(['00:00', '00:30', '01:00']);
   });
 
-  it('keeps what lies outside at its edges', () => {
+  it('clamps out-of-range times to its edges', () => {
     const placeOf = placeIn({ from: 100, to: 200 }, { left: 10, right: 20 });
     expect([0, 100, 150, 900].map(placeOf)).toEqual([10, 10, 15, 20]);
   });

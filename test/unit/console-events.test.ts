@@ -36,7 +36,7 @@ const fold = (id: string, total: number): Row => ({
 });
 const ids = (rows: readonly Row[]): string => rows.map(({ id }) => id).join(' ');
 
-it('what the server tells is added to what is known, and a fold grows in its place', () => {
+it('events from the server are appended, and a fold grows in place', () => {
   const known = [row('2.0'), row('2.10'), fold('3.0', 5)];
   const grown = withRecent(known, [row('2.10'), fold('3.0', 9), row('4.0')]);
   expect(ids(grown)).toBe('2.0 2.10 3.0 4.0');
@@ -44,12 +44,12 @@ it('what the server tells is added to what is known, and a fold grows in its pla
   expect(withRecent(known, [])).toBe(known);
 });
 
-describe('entries of the ledger', () => {
+describe('ledger entries', () => {
   const entry = (sequence: number, lines: readonly Line[]) => {
     return { sequence, at: sequence, term: 1, leader: 'a', lines, lines_left_out: 0 };
   };
 
-  it('are rows without the housekeeping; a long run of ordinary lines is counted', () => {
+  it('become rows without housekeeping, and a long run of routine lines becomes a count', () => {
     const many = Array.from({ length: 30 }, (_, index) => line(2, 'task.started', String(index)));
     const rows = rowsOf([
       entry(1, [line(1, 'request.accepted', 'a request', { about: null }), line(1, 'task.due', 'x')]),
@@ -88,7 +88,7 @@ it('a fold counts a task once, and names its largest types', () => {
   });
 });
 
-it('what followed from a death are the attempts that it cost, and where those tasks went', () => {
+it("a death's consequences list its lost attempts and where those tasks went", () => {
   const died = line(5, 'agent.died', 'ada is dead', { about: { kind: 'agent', id: 'ada' } });
   const after = [
     line(5, 'task.attemptLost', 'scan lost attempt 1', {

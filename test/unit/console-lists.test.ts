@@ -6,7 +6,7 @@ import { renew, type Leaf } from '../../src/console/state/leaves.ts';
 
 const keyOf = (row: string): string => row;
 
-describe('rows of a list that changes', () => {
+describe('rows of a changing list', () => {
   const news = (rows: string, now: number, isHeld = false) => ({
     rows: Array.from(rows),
     keyOf,
@@ -16,7 +16,7 @@ describe('rows of a list that changes', () => {
   const words = (rows: readonly Settled<string>[]): string =>
     rows.map(({ key, leftAt }) => (leftAt === null ? key : `(${key})`)).join('');
 
-  it('stay where they were for a while after they have left', () => {
+  it('stay in place briefly after they are removed', () => {
     const before = settle([], news('abcd', 0));
     const after = settle(before, news('xacd', 1_000));
     expect(words(after)).toBe('xa(b)cd');
@@ -24,18 +24,18 @@ describe('rows of a list that changes', () => {
     expect(words(settle(after, news('xacd', 1_000 + CLOSE_WAIT_MS)))).toBe('xacd');
   });
 
-  it('stay while somebody points at the list', () => {
+  it('stay in place while the pointer is over the list', () => {
     const after = settle(settle([], news('abc', 0)), news('c', 1, true));
     expect(words(settle(after, news('c', 99_999, true)))).toBe('(a)(b)c');
   });
 
-  it('are whole again when they come back', () => {
+  it('are restored when they return', () => {
     const after = settle(settle([], news('abc', 0)), news('ab', 1));
     expect(words(after)).toBe('ab(c)');
     expect(words(settle(after, news('abc', 2)))).toBe('abc');
   });
 
-  it('say how far to scroll so that one of them stays where it is', () => {
+  it('give the scroll offset that keeps a row in place', () => {
     const [before, after] = [settle([], news('abcd', 0)), settle([], news('xyacd', 0))];
     expect(movedBy('c', { before, after })).toBe(1);
     expect(movedBy('b', { before, after })).toBe(0);
@@ -44,7 +44,7 @@ describe('rows of a list that changes', () => {
 });
 
 describe('a list of a hundred thousand rows', () => {
-  it('keeps each row that has not changed as it is', () => {
+  it('reuses unchanged rows', () => {
     const rows = Array.from({ length: 100_000 }, (_, index) => `row ${index}`);
     const before = settle([], { rows, keyOf, now: 0, isHeld: false });
     const changed = [...rows.slice(0, 50_000), 'new', ...rows.slice(50_001), 'last'];
@@ -60,24 +60,24 @@ describe('a list of a hundred thousand rows', () => {
   });
 });
 
-describe('ticks', () => {
+describe('row selection', () => {
   const listed = Array.from('abcd');
 
-  it('turn one row, or all between two', () => {
+  it('toggles one row or a range', () => {
     const one = turn(noTicks, 'b', { listed });
     expect([...one.keys]).toEqual(['b']);
     expect([...turn(one, 'd', { listed, from: 'b' }).keys]).toEqual(['b', 'c', 'd']);
     expect([...turn(one, 'b', { listed }).keys]).toEqual([]);
   });
 
-  it('of all become those on the page when one is taken away', () => {
+  it('changes from all rows to the visible rows when one is deselected', () => {
     expect(isTicked(allTicks, 'elsewhere')).toBe(true);
     const rest = turn(allTicks, 'a', { listed });
     expect(rest).toEqual({ isAll: false, keys: new Set(['b', 'c', 'd']) });
   });
 });
 
-describe('a page that is read again', () => {
+describe('a reloaded page', () => {
   const leaf = (cursor: string | null, rows: string, next: string | null): Leaf<string> => ({
     cursor,
     rows: Array.from(rows),
@@ -92,7 +92,7 @@ describe('a page that is read again', () => {
     ]);
   });
 
-  it('forgets what follows if there may be rows between', () => {
+  it('discards later pages if rows may be missing in between', () => {
     expect(renew(leaves, leaf(null, 'vwxyz', '9'), keyOf)).toEqual([leaf(null, 'vwxyz', '9')]);
   });
 

@@ -17,7 +17,7 @@ const labelled = (arrow: Arrow): string =>
     .map(({ text }) => text)
     .join(' ')}`;
 
-test("an arrow says in words what takes it, without XState's internal names", () => {
+test("an arrow's label describes its trigger without XState's internal names", () => {
   const labels = order.arrows.map(labelled);
   expect(labels).toEqual(
     expect.arrayContaining([

@@ -22,12 +22,12 @@ describe('bands of the fleet map', () => {
   };
   const strands = [flow(0, 0, 10), flow(0, 2, 30), flow(1, 1, 20)];
 
-  it('are as wide as tasks flow along them', () => {
+  it('have a width proportional to their task flow', () => {
     const widths = weave(strands, { ...frame, scale: 2 }).map(({ width }) => width);
     expect(widths).toEqual([20, 60, 40]);
   });
 
-  it('lie beside each other at the leader and in a row, never on each other', () => {
+  it('lie side by side at the leader and in a row, without overlapping', () => {
     const bands = weave(strands, { ...frame, scale: 2 });
     const [first, second, third] = bands.map(({ gate, width }) => [gate - width / 2, gate + width / 2]);
     expect(second?.[0]).toBeGreaterThan(first?.[1] ?? NaN);
@@ -35,7 +35,7 @@ describe('bands of the fleet map', () => {
     expect((bands[1]?.start ?? 0) - (bands[0]?.start ?? 0)).toBeGreaterThanOrEqual(40);
   });
 
-  it('fit however much flows', () => {
+  it('fit at any throughput', () => {
     const busy = strands.map((strand) => ({ ...strand, perMinute: strand.perMinute * 1_000 }));
     const scale = scaleOf([busy], frame, null);
     const total = weave(busy, { ...frame, scale }).reduce((all, { width }) => all + width, 0);
@@ -43,7 +43,7 @@ describe('bands of the fleet map', () => {
     expect(total).toBeLessThan(400);
   });
 
-  it('keep their scale while it is nearly right', () => {
+  it('keep their scale through small changes', () => {
     const busy = (factor: number): Strand[] => [flow(0, 0, 1_000 * factor)];
     const scale = scaleOf([busy(1)], frame, null);
     expect(scaleOf([busy(1.1)], frame, scale)).toBe(scale);
@@ -55,7 +55,7 @@ describe('bands of the fleet map', () => {
 describe('tasks that travel on a band', () => {
   const road: Road = { key: 'a', perMinute: 30, lanes: 1, start: 0, end: 2, length: 240 };
 
-  it('are as many as tasks were given along it', () => {
+  it('match the number of tasks assigned along it', () => {
     const traffic = new Traffic();
     traffic.advance([road], 0);
     const before = new Set(traffic.on('a'));
@@ -72,7 +72,7 @@ describe('tasks that travel on a band', () => {
     expect(entered).toBeLessThanOrEqual(31);
   });
 
-  it('never lie on each other, and are gone with their band', () => {
+  it('never overlap, and disappear with their band', () => {
     const traffic = new Traffic();
     for (let frame = 0; frame < 100; frame += 1) traffic.advance([{ ...road, perMinute: 9_000 }], 0.016);
     expect(traffic.on('a').length).toBeLessThan((2 * 240) / 15);
@@ -110,7 +110,7 @@ describe('agents as a texture', () => {
     });
   });
 
-  it('fit into a row, also ten thousand with many slots', () => {
+  it('fit in one row, even ten thousand with many slots', () => {
     const many = kind({
       agents: 10_000,
       filled: Array<number>(64).fill(4_000),
@@ -122,13 +122,13 @@ describe('agents as a texture', () => {
   });
 });
 
-describe('a figure over time', () => {
-  it('has no line where nothing is known', () => {
+describe('a time series', () => {
+  it('has a gap where there is no data', () => {
     const { line } = sparkOf([1, 2, null, 4], 4);
     expect(line.match(/M/g)).toHaveLength(2);
   });
 
-  it('sums up several steps in one point', () => {
+  it('aggregates several steps into one point', () => {
     expect(grouped([1, 2, 3, 4, 5], { size: 2, by: 'sum' })).toEqual([3, 7, 5]);
     expect(grouped([1, null, null, null], { size: 2, by: 'mean' })).toEqual([1, null]);
   });

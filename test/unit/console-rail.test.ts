@@ -30,12 +30,12 @@ describe('the span of the rail', () => {
     expect(frameFor({ ...live, now: 2_004_990 })).toEqual({ from: 1_105_000, to: 2_005_000 });
   });
 
-  it('stands still while a moment of it is shown', () => {
+  it('stays fixed while a moment in it is shown', () => {
     const before = frameFor({ ...live, now: 2_000_000 });
     expect(frameFor({ spanMs: SPAN, now: 2_100_000, moment: 1_500_000, before })).toBe(before);
   });
 
-  it('goes to a moment that is not in it', () => {
+  it('moves to include a moment outside it', () => {
     const { from, to } = frameFor({ spanMs: SPAN, now: 9_000_000, moment: 2_000_000, before: null });
     expect([from <= 2_000_000, to >= 2_000_000]).toEqual([true, true]);
   });
@@ -60,13 +60,13 @@ describe('the handle of the rail', () => {
   const frame = { from: 0, to: 4_000 };
   const held = { frame, history, near: 0.01, isFree: false };
 
-  it('stands at the entry of its time, and at the time of its entry', () => {
+  it('maps between entries and times in both directions', () => {
     expect(entryAt(2_500, history)).toBe(130);
     expect(timeOf(130, history)).toBe(2_500);
     expect(entryAt(0, history)).toBe(101);
   });
 
-  it('is drawn to a moment that is near, unless it is let go', () => {
+  it('snaps to a nearby moment unless snapping is off', () => {
     expect(momentAt(0.33, held).sequence).toBe(113);
     expect(momentAt(0.33, { ...held, isFree: true }).sequence).toBe(113);
     expect(momentAt(0.63, held).sequence).toBe(131);
@@ -74,22 +74,22 @@ describe('the handle of the rail', () => {
     expect(momentAt(0.7, held).sequence).toBe(136);
   });
 
-  it('is back in the present at the right end, and behind the last entry', () => {
+  it('returns to the present at the right end and after the last entry', () => {
     expect(momentAt(0.995, held).sequence).toBeNull();
     expect(momentAt(0.9, held).sequence).toBeNull();
   });
 
-  it('goes from moment to moment', () => {
+  it('steps from moment to moment', () => {
     expect(nextMoment(history.moments, { from: 131, isBack: true })).toBe(113);
     expect(nextMoment(history.moments, { from: 113, isBack: false })).toBe(131);
     expect(nextMoment(history.moments, { from: 131, isBack: false })).toBeNull();
   });
 });
 
-describe('what stands on the rail', () => {
+describe('markers on the rail', () => {
   const frame = { from: 0, to: 1_000 };
 
-  it('moments that would cover each other are one, called by what matters most', () => {
+  it('overlapping moments are merged and named after the most important', () => {
     const marks = marksOf([line(1, 100), line(2, 105, 'bad', 'b'), line(3, 500)], frame, 1_000);
     expect(marks.map(({ summary }) => summary)).toEqual(['b, and 1 more', 'a']);
   });
@@ -111,12 +111,12 @@ describe('what stands on the rail', () => {
     expect(marksOf([died, outage], frame, 1_000).map((each) => each.line)).toEqual([died, outage]);
   });
 
-  it('words only where there is room for them', () => {
+  it('labels appear only where they fit', () => {
     const marks = marksOf([line(1, 100, 'good', 'sandbox_1 left'), line(2, 150)], frame, 1_000);
     expect(marks.map(({ isSaid }) => isSaid)).toEqual([false, true]);
   });
 
-  it('who led, and for how long nobody did', () => {
+  it('show who led, and how long there was no leader', () => {
     const term = (number: number, startedAt: number, vacancyMs: number): Term => ({
       term: number,
       leader: `agent_${number}`,
@@ -141,7 +141,7 @@ describe('what stands on the rail', () => {
     expect(shown(900).at(-1)).toEqual([null, 0.9, 1]);
   });
 
-  it('full hours of the clocks at this place', () => {
+  it('show full hours in local time', () => {
     const minute = 60_000;
     const half = { from: 7 * minute, to: 37 * minute };
     expect(hoursOf(half, 0).map((tick) => tick / minute)).toEqual([10, 15, 20, 25, 30, 35]);

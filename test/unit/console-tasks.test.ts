@@ -42,14 +42,14 @@ function taskOf(more: Partial<Task>): Task {
   };
 }
 
-describe('the filter in the address', () => {
-  it('lists what has not ended if it does not say otherwise', () => {
+describe('the filter in the URL', () => {
+  it('lists open tasks by default', () => {
     expect(queryOf({})).toMatchObject({ status: 'open', order: 'oldest' });
     expect(queryOf({ status: 'failed' })).toMatchObject({ order: 'newest' });
     expect(queryOf({ status: 'all', type: 'scan' })).toMatchObject({ status: null, type: 'scan' });
   });
 
-  it('names the tasks of a bulk request, and never nothing', () => {
+  it('gives a bulk request a selection that is never empty', () => {
     expect(selectionOf({})).toEqual({ all: true });
     expect(selectionOf({ status: 'all', order: 'oldest' })).toEqual({ all: true });
     expect(selectionOf({ status: 'failed', type: 'scan', text: '' })).toEqual({
@@ -58,14 +58,14 @@ describe('the filter in the address', () => {
     });
   });
 
-  it('knows what can be changed of what it lists', () => {
+  it('knows which actions apply to the listed tasks', () => {
     expect(canChange('cancel', 'open')).toBe(true);
     expect(canChange('cancel', 'completed')).toBe(false);
     expect(canChange('retry', 'failed')).toBe(true);
     expect(canChange('retry', 'open')).toBe(false);
   });
 
-  it('gives counts that are true: of all tasks, or only of what is listed', () => {
+  it('gives accurate counts, of all tasks or only of the listed ones', () => {
     const byStatus = { pending: 2, running: 1, completed: 9 };
     const countsOf = (filter: Record<string, string>, total: number | null) =>
       Object.fromEntries(chipsOf(filter, { byStatus, total }).map(({ value, number }) => [value, number]));
@@ -74,7 +74,7 @@ describe('the filter in the address', () => {
   });
 });
 
-describe('the question before a bulk change', () => {
+describe('the confirmation of a bulk change', () => {
   it('says how many wait, how many run, and what is lost', () => {
     const chosen = [taskOf({}), taskOf({ status: 'running', attempts: [attempt] })];
     const impact = { total: 2, ...impactOf(chosen, 61_000) };
@@ -89,7 +89,7 @@ describe('the question before a bulk change', () => {
     ]);
   });
 
-  it('gives the same as a command, safe for a shell', () => {
+  it('shows the equivalent command, quoted for a shell', () => {
     expect(commandOf('cancel', { task_type: 'scan', text: "ada's host" }, 7)).toBe(
       `conclave cancel --type scan --text 'ada'\\''s host' --before 7`,
     );
@@ -99,8 +99,8 @@ describe('the question before a bulk change', () => {
   });
 });
 
-describe('how a task stands', () => {
-  it('is said once', () => {
+describe("a task's status", () => {
+  it('is stated only once', () => {
     expect(sentenceOf('pending', 'waits: no agent has `x`')).toBe('pending: no agent has `x`');
     expect(sentenceOf('pending', 'waits for its turn: ada can take it')).toBe(
       'waits for its turn: ada can take it',
@@ -118,7 +118,7 @@ describe('how a task stands', () => {
     expect(sentenceOf('failed', expired)).toBe('failed before it ran: not approved: the proposal expired');
   });
 
-  it('comes with why it is tried again, and in red only where somebody is needed', () => {
+  it('includes the reason for a retry, and is red only when action is needed', () => {
     const error = { message: 'boom' };
     const task = taskOf({
       status: 'scheduled',
@@ -129,7 +129,7 @@ describe('how a task stands', () => {
     expect(markOf({ status: 'pending' }, false).tone).toBe('dim');
   });
 
-  it('has a remedy where one thing is missing', () => {
+  it('suggests a fix when one thing is missing', () => {
     const lacks = { kind: 'capability', remedy: 'give it `x`' };
     expect(chanceOf([lacks])).toEqual({
       handler: true,
@@ -158,7 +158,7 @@ describe('attempts on a time axis', () => {
     vacancy_ms: 0,
   };
 
-  it('reach from the first assignment to now, with the wait after the last', () => {
+  it('span from the first assignment to now, including the wait after the last attempt', () => {
     const task = taskOf({ attempts: [lost] });
     const { bars, wait, ticks } = timelineOf(task, { now: 121_000, width: 492, terms: [] });
     expect(bars).toMatchObject([{ x: 92, width: 200, isLost: true, text: 'attempt 1 lost after 1 min' }]);
@@ -167,7 +167,7 @@ describe('attempts on a time axis', () => {
     expect(ticks.length).toBeLessThan(6);
   });
 
-  it('show who came to lead meanwhile, and nobody else', () => {
+  it('show only the leaders elected meanwhile', () => {
     const task = taskOf({ attempts: [lost], ended_at: 121_000 });
     const terms = [term, { ...term, started_at: 500 }, { ...term, started_at: 121_001 }];
     const { leaders, wait } = timelineOf(task, { now: 999_000, width: 492, terms });
@@ -175,7 +175,7 @@ describe('attempts on a time axis', () => {
     expect(wait).toBeNull();
   });
 
-  it('can be drawn when they lasted no time at all', () => {
+  it('can be drawn with zero duration', () => {
     const task = taskOf({ attempts: [{ ...attempt, ended_at: 1_000, end: 'completed' }], ended_at: 1_000 });
     const { bars, ticks } = timelineOf(task, { now: 5_000, width: 492, terms: [] });
     expect(bars[0]?.width).toBe(2);
@@ -184,7 +184,7 @@ describe('attempts on a time axis', () => {
 });
 
 describe('the form of a task', () => {
-  it('begins like another task and makes the same request', () => {
+  it('can be prefilled from another task and makes the same request', () => {
     const draft = draftLike(
       taskOf({ target: 'db-07', payload: { depth: 2 }, required_capabilities: ['x', 'y'] }),
     );
@@ -201,26 +201,26 @@ describe('the form of a task', () => {
     });
   });
 
-  it('says beside the field what is no JSON and no number', () => {
+  it('shows an error beside a field with invalid JSON or an invalid number', () => {
     const { problems } = requestOf({ ...emptyDraft, payload: '{"a":', options: { priority: 'high' } });
     expect(Object.keys(problems)).toEqual(['payload', 'priority']);
   });
 });
 
-describe('JSON for people', () => {
+describe('formatted JSON', () => {
   const textOf = (value: unknown): string =>
     piecesOf(value, { limit: 1_000, width: 46 })
       .pieces.map(({ text }) => text)
       .join('');
 
-  it('stands in one line where it is short, and is the same value', () => {
+  it('fits on one line when short, and keeps its value', () => {
     expect(textOf({ a: 1, b: ['x', null] })).toBe('{ "a": 1, "b": ["x", null] }');
     const long = { list: Array.from({ length: 30 }, (_, index) => index), empty: {}, text: 'a "b"\n' };
     expect(textOf(long)).toContain('\n');
     expect(JSON.parse(textOf(long))).toEqual(long);
   });
 
-  it('is cut where it is too long', () => {
+  it('is truncated when too long', () => {
     const long = Array.from({ length: 9_999 }, () => 'x');
     expect(piecesOf(long, { limit: 100, width: 46 }).isCut).toBe(true);
   });

@@ -52,7 +52,7 @@ describe('a ballot', () => {
   const say = (proposal: Proposal, decision: Decision, name = 'v6'): string =>
     consequenceOf(proposal, { voter: { name, isAsked: name === 'grace' }, decision }, []);
 
-  it('says what it would decide', () => {
+  it('shows the decision that it would cause', () => {
     const proposal = voteOf('aaar...');
     expect(say(proposal, 'approve')).toBe('ends the vote: approved');
     expect(say(proposal, 'reject')).toBe('reaches quorum; vote stays open');
@@ -60,7 +60,7 @@ describe('a ballot', () => {
     expect(say(voteOf('a......'), 'abstain')).toBe('vote stays open');
   });
 
-  it('is the last one where nobody else is there to vote', () => {
+  it('is the last one when no other voter remains', () => {
     const members = [{ id: 'v2', state: 'dead' as const }].map((member) => ({
       ...member,
       is_leader: false,
@@ -76,7 +76,7 @@ describe('a ballot', () => {
     expect(consequenceOf(voteOf('a..'), ballot, members)).toBe('ends the vote: approved');
   });
 
-  it('of a person who is asked by name weighs what the rules say', () => {
+  it('of a named person has the weight that the rules give', () => {
     const people = {
       names: ['grace', 'joan'],
       approvals: 1,
@@ -95,8 +95,8 @@ describe('a ballot', () => {
   });
 });
 
-describe('what comes of a vote', () => {
-  it('says what is missing, and what follows if it stays so', () => {
+describe("a vote's forecast", () => {
+  it('says what is missing, and the outcome if nothing changes', () => {
     expect(forecastOf(voteOf('aaar...'))).toEqual([
       'The quorum needs one more ballot.',
       'If no more ballots are cast, the proposal expires and its task fails.',
@@ -109,21 +109,21 @@ describe('what comes of a vote', () => {
 });
 
 describe('the bar of a vote', () => {
-  it('has a part for each answer that there is', () => {
+  it('has a segment for each answer given', () => {
     const [bar] = barsOf(voteOf('aar..'));
     expect(bar?.segments.map(({ text }) => text)).toEqual(['2 approve', '1 reject', '2 not voted']);
     expect(bar).toMatchObject({ needed: 0.6, needs: 'quorum 60 %' });
     expect(bar !== undefined && hasRoom(bar)).toBe(true);
   });
 
-  it('has its words below where a part is too narrow for them', () => {
+  it('moves its labels below when a segment is too narrow', () => {
     const [bar] = barsOf(voteOf('aaaaaaaaar..'));
     expect(bar !== undefined && hasRoom(bar)).toBe(false);
   });
 });
 
 describe('the form of a proposal', () => {
-  it('asks the fleet too where people must approve', () => {
+  it('also asks the fleet when people must approve', () => {
     const { body, problems } = requestOf({
       ...emptyDraft,
       type: 'cut',
@@ -140,7 +140,7 @@ describe('the form of a proposal', () => {
     });
   });
 
-  it('says beside the field what is wrong', () => {
+  it('shows an error beside the field', () => {
     const { problems } = requestOf({ ...emptyDraft, data: 'x', quorum: '0', timeout: 'soon' });
     expect(Object.keys(problems)).toEqual(['data', 'quorum', 'timeout_seconds']);
   });

@@ -11,7 +11,7 @@ import { makeOperator } from '../support/operator.ts';
 const folder = mkdtempSync(join(tmpdir(), 'conclave-credentials-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('a file that is replaced counts from the next connect on; one that is broken changes nothing', () => {
+test('a replaced file applies from the next connect, and an invalid one is ignored', () => {
   const operator = makeOperator();
   const [ada, bob] = [operator.user('ada'), operator.user('bob')];
   const path = join(folder, 'user.creds');
@@ -36,7 +36,7 @@ function refusalOf(auth: NatsAuth): string {
   return 'no refusal';
 }
 
-test('a secret where a path is meant, or one that was mistyped, is not repeated in what is said of it', () => {
+test('errors do not echo a mistyped secret or one given instead of a path', () => {
   const { creds, jwt } = makeOperator().user('ada');
   const seed = /^SU[A-Z2-7]+$/m.exec(creds)?.[0] ?? '';
   const wrong = [

@@ -58,7 +58,7 @@ function reference(cron: string, matches: Matches, times: readonly number[]): nu
 
 // Lord Howe jumps by half an hour, and Santiago at midnight.
 test.each(['Europe/Berlin', 'America/New_York', 'Australia/Lord_Howe', 'America/Santiago'])(
-  'ten years in %s',
+  'ticks are correct over ten years in %s',
   (timezone) => {
     const times = localTimes(timezone);
     for (const [cron, matches] of Object.entries(expressions)) {
@@ -94,7 +94,7 @@ describe('an expression', () => {
     ['0 9 * * FRI#2', '2027-02-12T09:00'],
     ['0 9 * * 7', '2027-02-07T09:00'],
     ['0 9 3 * fri', '2027-02-03T09:00'],
-  ])('%s comes at %s', (cron, expected) => {
+  ])('%s fires at %s', (cron, expected) => {
     expect(next(cron, '2027-02-01T00:00Z')).toBe(expected);
   });
 

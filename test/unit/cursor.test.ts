@@ -11,7 +11,7 @@ const cursors: fc.Arbitrary<Cursor> = fc.record({
   skip: fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 999_999_999 })),
 });
 
-it('is read as it was written, with the order of its list or without', () => {
+it("a cursor survives a round trip, with or without its list's order", () => {
   fc.assert(
     fc.property(cursors, (cursor) => {
       const text = cursorText(cursor);
@@ -22,11 +22,11 @@ it('is read as it was written, with the order of its list or without', () => {
   );
 });
 
-it.each(['', 'o', 'x12', 'o1.2', 'o0~1', 'n~1', 'o12 ', 'on1~2~3'])('%j is none', (text) => {
+it.each(['', 'o', 'x12', 'o1.2', 'o0~1', 'n~1', 'o12 ', 'on1~2~3'])('%j is not a valid cursor', (text) => {
   expect(() => readCursor(text, undefined)).toThrow(ConclaveError);
 });
 
-it('of the other order is refused, naming the field', () => {
+it('a cursor for the opposite order is refused, naming the field', () => {
   const text = cursorText({ order: 'oldest', after: '1', skip: 0 });
   expect(() => readCursor(text, 'newest')).toThrow(
     expect.objectContaining({

@@ -8,6 +8,6 @@ test.each([
   ['👍👍👍', '👍👍👍', '👍👍👍'],
   ['a👍👍👍', 'a👍👍', 'a👍…'],
   ['\udc4da\ud83d', '\ufffda\ufffd', '\ufffda\ufffd'],
-])('three characters of %j', (text, first, marked) => {
+])('truncates %j to three characters', (text, first, marked) => {
   expect([firstCharacters(text, 3), truncated(text, 3)]).toEqual([first, marked]);
 });

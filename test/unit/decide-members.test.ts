@@ -23,7 +23,7 @@ const request = (id: string, incarnation: string, profile: Partial<Profile> = {}
 });
 
 describe('a join', () => {
-  it('makes a member that is alive', () => {
+  it('creates a live member', () => {
     const fleet = new Harness();
     const member = fleet.join('a', { slots: 3, capabilities: ['x'] });
     expect(member).toMatchObject({
@@ -35,13 +35,13 @@ describe('a join', () => {
     expect(member.profile).toMatchObject({ slots: 3, capabilities: ['x'] });
   });
 
-  it('again, by the same life, changes nothing', () => {
+  it('repeated by the same process changes nothing', () => {
     const fleet = new Harness();
     fleet.join('a');
     expect(fleet.typesOf(() => fleet.join('a'))).toEqual([]);
   });
 
-  it('again, by the same life with another profile, updates it and touches no work', () => {
+  it('repeated by the same process with a new profile updates it and keeps its work', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 2 });
     const id = fleet.running('a');
@@ -50,7 +50,7 @@ describe('a join', () => {
     expect(fleet.member('a').held).toEqual(new Set([id]));
   });
 
-  it('beyond the limit is refused, but not that of somebody who is known', () => {
+  it('beyond the limit is refused, except for a known member', () => {
     const fleet = new Harness({ membersMax: 1 });
     fleet.join('a');
     expect(refusalOf(decideJoin(fleet, request('b', 'b-1')))).toBe('LIMIT_REACHED');
@@ -60,10 +60,10 @@ describe('a join', () => {
   });
 });
 
-describe('a join by another life of a present id', () => {
+describe('a join by a new process under a present id', () => {
   const second = request('a', 'a-2');
 
-  it('needs a look at the holder; no other join does', () => {
+  it('is the only join that requires probing the holder', () => {
     const fleet = new Harness();
     expect(holderToProbe(fleet, second)).toBeNull();
     fleet.join('a');
@@ -91,7 +91,7 @@ describe('a join by another life of a present id', () => {
     expect(types).toEqual([]);
   });
 
-  it('is refused when the holder that was found gone is not the one of now', () => {
+  it('is refused if the probed holder is no longer the current one', () => {
     const fleet = new Harness();
     fleet.join('a');
     const found = goneHolder(fleet, 'a');
@@ -103,7 +103,7 @@ describe('a join by another life of a present id', () => {
     expect(fleet.member('a')).toMatchObject({ status: 'alive', incarnation: 'a-2' });
   });
 
-  it('takes the id of a holder that is gone: its attempts end as lost, in one entry', () => {
+  it('replaces a holder that is gone, and marks its attempts lost in the same entry', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 3 });
     const ids = [fleet.running('a'), fleet.running('a')];
@@ -119,7 +119,7 @@ describe('a join by another life of a present id', () => {
   it.each([
     ['left', (fleet: Harness) => decideLeave(fleet, fleet.member('a'))],
     ['died', (fleet: Harness) => decideDeath(fleet, fleet.member('a'), 'fell silent')],
-  ])('needs nobody’s leave when the holder has %s', (_, go) => {
+  ])('needs no probe when the holder has %s', (_, go) => {
     const fleet = new Harness();
     fleet.join('a');
     go(fleet);
@@ -128,7 +128,7 @@ describe('a join by another life of a present id', () => {
   });
 });
 
-it('a dead member that comes back is alive, with what it had completed', () => {
+it('a dead member that returns is alive and keeps its completed count', () => {
   const fleet = new Harness();
   fleet.join('a');
   fleet.completed(fleet.running('a'));
@@ -138,7 +138,7 @@ it('a dead member that comes back is alive, with what it had completed', () => {
 });
 
 describe('draining', () => {
-  it('keeps the work and takes no more, until resumed', () => {
+  it('keeps running work and takes no new work until resumed', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 2 });
     const id = fleet.running('a');
@@ -150,7 +150,7 @@ describe('draining', () => {
     expect(fleet.member('a').status).toBe('alive');
   });
 
-  it('again, or resuming who does not drain, changes nothing', () => {
+  it('twice, or resuming a member that is not draining, changes nothing', () => {
     const fleet = new Harness();
     fleet.join('a');
     expect(fleet.typesOf(() => accept(decideResume(fleet, agent('a'))))).toEqual([]);
@@ -158,7 +158,7 @@ describe('draining', () => {
     expect(fleet.typesOf(() => accept(decideDrain(fleet, agent('a'))))).toEqual([]);
   });
 
-  it('somebody who is not there is refused', () => {
+  it('an unknown member is refused', () => {
     const fleet = new Harness();
     expect(refusalOf(decideDrain(fleet, agent('a')))).toBe('NOT_FOUND');
     decideLeave(fleet, fleet.join('a'));
@@ -168,7 +168,7 @@ describe('draining', () => {
 });
 
 describe('leaving', () => {
-  it('hands everything back, which does not count, and is left, not dead', () => {
+  it('hands back all attempts without using retries, and marks the member as left', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 3 });
     const running = fleet.running('a', { maxRetries: 0 });
@@ -200,7 +200,7 @@ describe('leaving', () => {
     expect(types).toEqual([]);
   });
 
-  it('again changes nothing', () => {
+  it('twice changes nothing', () => {
     const fleet = new Harness();
     const { id, incarnation } = fleet.join('a');
     accept(decideLeave(fleet, { id, incarnation }));
@@ -209,7 +209,7 @@ describe('leaving', () => {
 });
 
 describe('a death', () => {
-  it('is counted, and says why', () => {
+  it('is counted, with its reason', () => {
     const fleet = new Harness();
     decideDeath(fleet, fleet.join('a'), 'is not connected');
     expect(fleet.member('a').status).toBe('dead');
@@ -217,7 +217,7 @@ describe('a death', () => {
     expect(fleet.events('member.died')).toMatchObject([{ id: 'a', reason: 'is not connected' }]);
   });
 
-  it('of one who drains is a death too', () => {
+  it('of a draining member also counts', () => {
     const fleet = new Harness();
     fleet.join('a');
     decideDrain(fleet, agent('a'));
@@ -225,7 +225,7 @@ describe('a death', () => {
     expect(fleet.member('a').status).toBe('dead');
   });
 
-  it('touches nobody else’s work', () => {
+  it("does not affect other members' work", () => {
     const fleet = new Harness();
     fleet.join('a');
     fleet.join('b');
@@ -236,7 +236,7 @@ describe('a death', () => {
 });
 
 describe('a removal', () => {
-  it('is a death first, in one entry: work is lost, proposals are settled, the member is gone', () => {
+  it('records a death, loses the work, settles proposals and deletes the member in one entry', () => {
     const fleet = new Harness();
     fleet.join('a');
     fleet.join('b');
@@ -269,7 +269,7 @@ describe('a removal', () => {
     expect(fleet.state.removed.size).toBe(0);
   });
 
-  it('of who left or died forgets it at once, and is no death', () => {
+  it('of a departed or dead member deletes it at once, without counting a death', () => {
     const fleet = new Harness();
     decideLeave(fleet, fleet.join('a'));
     decideDeath(fleet, fleet.join('b'), 'fell silent');
@@ -279,7 +279,7 @@ describe('a removal', () => {
     expect(fleet.state.counts.deaths).toBe(1);
   });
 
-  it('of somebody unknown is refused, and so are more than are remembered', () => {
+  it('is refused for an unknown member, or when too many removals are remembered', () => {
     const fleet = new Harness({ membersMax: 1 });
     expect(refusalOf(decideRemove(fleet, agent('a')))).toBe('NOT_FOUND');
     fleet.join('a');
@@ -289,7 +289,7 @@ describe('a removal', () => {
   });
 });
 
-it('a task of which the dead had the last attempt can still be read after the dead is forgotten', () => {
+it('a task stays readable after the dead agent of its last attempt is forgotten', () => {
   const fleet = new Harness({ forgetMembersMs: 100 });
   fleet.join('a');
   const id = fleet.running('a', { maxRetries: 0 });

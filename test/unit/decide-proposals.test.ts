@@ -69,7 +69,7 @@ describe('the electorate', () => {
     expect(refusalOf(cast(fleet, id, 'later'))).toBe('NOT_A_VOTER');
   });
 
-  it('has nobody twice: not a member that is named as well, not an outsider named twice', () => {
+  it('has no duplicates, even if a member is also named or an outsider is named twice', () => {
     const fleet = fleetOf('a');
     const { electorate, outsiders } = fleet.proposal(fleet.propose({ voters: ['a', 'bob', 'bob'] })).spec;
     expect(electorate.map((voter) => voter.id)).toEqual(['a', 'bob']);
@@ -83,7 +83,7 @@ describe('the electorate', () => {
     expect(electorate.map((voter) => voter.weight)).toEqual([250, 1_000, 1_000]);
   });
 
-  it('weighs by priority; a negative one is nothing', () => {
+  it('weighs by priority, with a negative priority as 0', () => {
     const fleet = new Harness();
     fleet.join('a', { priority: 2.5 });
     fleet.join('b', { priority: -1 });
@@ -101,7 +101,7 @@ describe('the electorate', () => {
 });
 
 describe('a proposal', () => {
-  it('keeps what was asked, and fills in quorum and deadline', () => {
+  it('keeps its request, and fills in quorum and deadline', () => {
     const fleet = fleetOf('a', 'b');
     const given = { type: 'change', description: 'why', data: { x: 1 }, proposer: 'eve' };
     expect(fleet.proposal(fleet.propose(given))).toMatchObject({
@@ -115,10 +115,14 @@ describe('a proposal', () => {
   });
 
   it.each<[string, Partial<ProposalRequest>, (fleet: Harness) => void]>([
-    ['nobody is there', {}, () => undefined],
-    ['all weigh nothing', { weighting: 'priority' }, (fleet) => fleet.join('a', { priority: 0 })],
-    ['everybody is sick', { weighting: 'health' }, (fleet) => fleet.health.set(fleet.join('a').id, 0)],
-  ])('whose votes would weigh nothing is refused: %s', (_, request, prepare) => {
+    ['there are no members', {}, () => undefined],
+    ['all members weigh 0', { weighting: 'priority' }, (fleet) => fleet.join('a', { priority: 0 })],
+    [
+      'all members have health 0',
+      { weighting: 'health' },
+      (fleet) => fleet.health.set(fleet.join('a').id, 0),
+    ],
+  ])('with zero total weight is refused: %s', (_, request, prepare) => {
     const fleet = new Harness();
     prepare(fleet);
     const types = fleet.typesOf(() => {
@@ -145,7 +149,7 @@ describe('a proposal', () => {
     expect(refusalOf(verdict)).toBe(code);
   });
 
-  it('made again with the same key is the first one; with another body it is refused', () => {
+  it('repeated with the same key returns the first one, and a different body is refused', () => {
     const fleet = fleetOf('a');
     const key = { key: 'k', digest: 'd' };
     const first = accept(decidePropose(fleet, proposalOf(), key));
@@ -167,7 +171,7 @@ describe('a ballot', () => {
     expect([...fleet.proposal(proposal).ballots]).toEqual([['a', ballot]]);
   });
 
-  it('cast again is answered as before, also after the end; another one is refused', () => {
+  it('gets the same reply when repeated, even after the end, and a different ballot is refused', () => {
     const fleet = fleetOf('a', 'b', 'c');
     const id = fleet.propose();
     vote(fleet, id, 'a+');
@@ -183,7 +187,7 @@ describe('a ballot', () => {
 
   it.each([
     ['a stranger', 'eve', 'NOT_A_VOTER'],
-    ['somebody who comes after the end', 'c', 'PROPOSAL_CLOSED'],
+    ['a voter that comes after the end', 'c', 'PROPOSAL_CLOSED'],
   ])('of %s is refused', (_, voter, code) => {
     const fleet = fleetOf('a', 'b', 'c');
     const id = fleet.propose();
@@ -196,7 +200,7 @@ describe('a ballot', () => {
     expect(refusalOf(cast(fleetOf('a'), 'nothing' as ProposalId, 'a'))).toBe('NOT_FOUND');
   });
 
-  it('counts under the next leader too, and none twice', () => {
+  it('still counts under the next leader, exactly once', () => {
     const fleet = fleetOf('a', 'b', 'c', 'd', 'e');
     const id = fleet.propose();
     vote(fleet, id, 'a+ b+');
@@ -241,14 +245,14 @@ describe('a vote ends', () => {
     expect(fleet.state.counts.proposals).toMatchObject({ open: 0, [outcome]: 1 });
   });
 
-  it('at the deadline without a ballot: expired', () => {
+  it('as expired at the deadline if there is no ballot', () => {
     const fleet = fleetOf('a');
     const id = fleet.propose({ quorum: 0.000_000_1 });
     deadline(fleet, id);
     expect(fleet.proposal(id).status).toBe('expired');
   });
 
-  it('once: a deadline that comes after the end decides nothing', () => {
+  it('only once: a later deadline changes nothing', () => {
     const fleet = fleetOf('a');
     const id = fleet.propose();
     vote(fleet, id, 'a+');
@@ -259,7 +263,7 @@ describe('a vote ends', () => {
     ).toEqual([]);
   });
 
-  it('not early while there is no quorum, however clear it looks', () => {
+  it('early only with a quorum, however clear the result', () => {
     const fleet = fleetOf('a', 'b', 'c', 'd');
     const id = fleet.propose({ quorum: 1 });
     vote(fleet, id, 'a+ b+ c+');
@@ -267,8 +271,8 @@ describe('a vote ends', () => {
   });
 });
 
-describe('a voter that goes', () => {
-  it('ends the waiting for it, but the denominator never shrinks', () => {
+describe('a voter that departs', () => {
+  it('is no longer awaited, but stays in the denominator', () => {
     const fleet = fleetOf('a', 'b', 'c', 'd');
     const id = fleet.propose();
     vote(fleet, id, 'a+');
@@ -283,7 +287,7 @@ describe('a voter that goes', () => {
     expect(types).toEqual(['member.left', 'proposal.decided']);
   });
 
-  it('leaves its ballot behind, which counts', () => {
+  it('keeps its ballot counted', () => {
     const fleet = fleetOf('a', 'b', 'c');
     const id = fleet.propose();
     vote(fleet, id, 'a+');
@@ -292,7 +296,7 @@ describe('a voter that goes', () => {
     expect(fleet.proposal(id).status).toBe('approved');
   });
 
-  it('and comes back may still vote', () => {
+  it('and returns may still vote', () => {
     const fleet = fleetOf('a', 'b', 'c', 'd');
     const id = fleet.propose();
     decideDeath(fleet, fleet.member('b'), 'fell silent');
@@ -301,7 +305,7 @@ describe('a voter that goes', () => {
     expect(fleet.proposal(id).ballots.get('b')?.decision).toBe('approve');
   });
 
-  it('and is replaced at once is no longer waited for in that moment, as its death says', () => {
+  it('and is replaced at once stops being awaited at its death', () => {
     const fleet = fleetOf('a', 'b');
     const id = fleet.propose();
     vote(fleet, id, 'a+');
@@ -315,7 +319,7 @@ describe('a voter that goes', () => {
     expect(fleet.proposal(id).status).toBe('approved');
   });
 
-  it('is still waited for while it only drains', () => {
+  it('is still awaited if it is only draining', () => {
     const fleet = fleetOf('a', 'b');
     const id = fleet.propose();
     decideDrain(fleet, agent('b'));
@@ -323,7 +327,7 @@ describe('a voter that goes', () => {
     expect(fleet.proposal(id).status).toBe('open');
   });
 
-  it('touches no proposal in which it has no vote', () => {
+  it('does not affect proposals in which it has no vote', () => {
     const fleet = fleetOf('a');
     const id = fleet.propose();
     fleet.join('later');
@@ -335,7 +339,7 @@ describe('a voter that goes', () => {
 });
 
 describe('an outside voter', () => {
-  it('is waited for until the deadline: nobody knows whether it lives', () => {
+  it('is awaited until the deadline, since its liveness is unknown', () => {
     const fleet = fleetOf('a');
     const id = fleet.propose({ voters: ['bob'] });
     vote(fleet, id, 'a+');

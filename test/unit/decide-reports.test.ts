@@ -28,7 +28,7 @@ function timeOut(fleet: Harness, id: TaskId): void {
 }
 
 describe('an attempt', () => {
-  it('names its agent, that agent’s life, and the token of the term that assigned it', () => {
+  it("records its agent, that agent's process, and the token of the assigning term", () => {
     const fleet = fleetWith();
     const id = fleet.submit();
     const token = fleet.state.fencingToken;
@@ -56,7 +56,7 @@ describe('an attempt', () => {
     expect(fleet.member('a')).toMatchObject({ held: new Set(), completed: 1 });
   });
 
-  it('may complete without having said that it started', () => {
+  it('may complete without a start report', () => {
     const fleet = fleetWith();
     const id = fleet.submit();
     fleet.assign(id, 'a');
@@ -83,19 +83,22 @@ describe('a failure', () => {
   it.each([
     [20_000, [10_000, 20_000, 30_000, 30_000]],
     [100_000, [50_000, 50_000, 50_000, 50_000]],
-  ])('backs off for a minute at most, or for as long as the first time: %d', (retryBackoffMs, expected) => {
-    const fleet = new Harness({ retryBackoffMs, maxRetries: 9 }, [0]);
-    fleet.join('a');
-    const id = fleet.running('a');
-    const delays = expected.map(() => {
-      fleet.failed(id);
-      const delay = (fleet.task(id).dueAt ?? 0) - fleet.at;
-      due(fleet, id);
-      fleet.assign(id, 'a');
-      return delay;
-    });
-    expect(delays).toEqual(expected);
-  });
+  ])(
+    'backs off for at most a minute, or the first delay if that is longer: %d',
+    (retryBackoffMs, expected) => {
+      const fleet = new Harness({ retryBackoffMs, maxRetries: 9 }, [0]);
+      fleet.join('a');
+      const id = fleet.running('a');
+      const delays = expected.map(() => {
+        fleet.failed(id);
+        const delay = (fleet.task(id).dueAt ?? 0) - fleet.at;
+        due(fleet, id);
+        fleet.assign(id, 'a');
+        return delay;
+      });
+      expect(delays).toEqual(expected);
+    },
+  );
 
   it('ends the task when its retries are used up, with every attempt’s error kept', () => {
     const fleet = fleetWith();
@@ -135,7 +138,7 @@ describe('a failure', () => {
 });
 
 describe('an attempt that is handed back', () => {
-  it('does not count, before it started or after', () => {
+  it('does not use a retry, whether or not it started', () => {
     const fleet = fleetWith();
     const id = fleet.submit({ maxRetries: 0 });
     fleet.assign(id, 'a');
@@ -150,7 +153,7 @@ describe('an attempt that is handed back', () => {
 });
 
 describe('an attempt whose agent dies', () => {
-  it('before it started does not count', () => {
+  it('before it started does not use a retry', () => {
     const fleet = fleetWith();
     const id = fleet.submit({ maxRetries: 0 });
     fleet.assign(id, 'a');
@@ -159,7 +162,7 @@ describe('an attempt whose agent dies', () => {
     expect(fleet.state.counts.reassigned).toBe(1);
   });
 
-  it('ten times in a row before it started fails the task; retried by hand, it has as many again', () => {
+  it('before starting, ten times in a row, fails the task, and a manual retry resets the count', () => {
     const fleet = fleetWith();
     const id = fleet.submit({ maxRetries: 0 });
     const loseOne = (): void => {
@@ -181,7 +184,7 @@ describe('an attempt whose agent dies', () => {
     expect(fleet.task(id).status).toBe('failed');
   });
 
-  it('is not in a row with what it was before it was handed back', () => {
+  it('starts a new run of losses after a hand-back', () => {
     const fleet = fleetWith();
     const id = fleet.submit({ maxRetries: 0 });
     for (let i = 0; i < 19; i += 1) {
@@ -192,7 +195,7 @@ describe('an attempt whose agent dies', () => {
     expect(fleet.task(id)).toMatchObject({ status: 'pending', failures: 0 });
   });
 
-  it('while running counts, and another agent may take it at once', () => {
+  it('while running uses a retry, and another agent may take it at once', () => {
     const fleet = fleetWith();
     const id = fleet.running('a', { maxRetries: 1 });
     decideDeath(fleet, fleet.member('a'), 'fell silent');
@@ -218,7 +221,7 @@ describe('an attempt whose agent dies', () => {
     expect(fleet.task(id).status).toBe('cancelled');
   });
 
-  it('loses the task once, not the agent', () => {
+  it('also uses a retry when a live agent loses only that task', () => {
     const fleet = fleetWith();
     const id = fleet.running('a');
     lose(fleet, fleet.task(id), { reason: 'the agent does not know of it', loss: 'forgotten' });
@@ -244,7 +247,7 @@ describe('a run timeout', () => {
     expect(fleet.task(id)).toMatchObject({ status: 'scheduled', result: undefined });
   });
 
-  it('of the last try fails the task, and the handler lingers all the same', () => {
+  it('of the last try fails the task, and the handler still holds its slot', () => {
     const fleet = fleetWith();
     const id = fleet.running('a', { runTimeoutMs: 50, maxRetries: 0 });
     timeOut(fleet, id);
@@ -268,7 +271,7 @@ describe('a run timeout', () => {
     ).toEqual([]);
   });
 
-  it('of an earlier attempt does not touch a later one', () => {
+  it('of an earlier attempt does not affect a later one', () => {
     const fleet = fleetWith();
     const id = fleet.running('a', { runTimeoutMs: 50 });
     fleet.report(id, { kind: 'returned' });
@@ -279,7 +282,7 @@ describe('a run timeout', () => {
     ).toEqual([]);
   });
 
-  it('is forgotten with its agent: nothing lingers in the dead', () => {
+  it('is forgotten when its agent dies', () => {
     const fleet = fleetWith();
     const id = fleet.running('a', { runTimeoutMs: 50 });
     timeOut(fleet, id);
@@ -288,7 +291,7 @@ describe('a run timeout', () => {
   });
 });
 
-describe('said again, a report is answered as before and stores nothing:', () => {
+describe('a repeated report gets the same reply and stores nothing:', () => {
   const error = { message: 'broke' };
   it.each([
     ['started', { kind: 'started' } as const],
@@ -333,7 +336,7 @@ describe('a report is stale, and its handler must stop, when', () => {
   it.each([
     ['there is no such attempt', 'a', 'a-1', 2],
     ['the attempt is another agent’s', 'b', 'b-1', 1],
-    ['the attempt is another life’s', 'a', 'a-0', 1],
+    ['the attempt belongs to another process of the agent', 'a', 'a-0', 1],
   ])('%s: stale', (_, who, incarnation, attempt) => {
     const fleet = fleetWith();
     fleet.join('b');
@@ -345,7 +348,7 @@ describe('a report is stale, and its handler must stop, when', () => {
     expect(fleet.task(id).status).toBe('running');
   });
 
-  it('the attempt was lost and somebody else has the task', () => {
+  it('the attempt was lost and another agent has the task', () => {
     const fleet = fleetWith();
     const id = fleet.running('a');
     decideDeath(fleet, fleet.member('a'), 'fell silent');
@@ -357,14 +360,14 @@ describe('a report is stale, and its handler must stop, when', () => {
     expect(fleet.task(id)).toMatchObject({ status: 'assigned', result: undefined });
   });
 
-  it('it says something else than what ended the attempt', () => {
+  it('it contradicts the report that ended the attempt', () => {
     const fleet = fleetWith();
     const id = fleet.running('a');
     fleet.failed(id);
     expect(fleet.report(id, done, 1)).toBe('stale');
   });
 
-  it('it starts what was timed out', () => {
+  it('it reports the start of an attempt that timed out', () => {
     const fleet = fleetWith();
     const id = fleet.running('a', { runTimeoutMs: 50 });
     timeOut(fleet, id);
@@ -373,7 +376,7 @@ describe('a report is stale, and its handler must stop, when', () => {
   });
 });
 
-it('only the latest hundred attempts are remembered, and their numbers go on', () => {
+it('only the latest hundred attempts are kept, and numbering continues', () => {
   const fleet = fleetWith();
   const id = fleet.submit();
   for (let i = 0; i < 105; i++) {

@@ -13,7 +13,7 @@ const submit = (fleet: Harness, tasks: Partial<TaskRequest>[], key = 'r1', diges
   decideSubmit(fleet, { key, digest, tasks: tasks.map(taskOf) });
 
 describe('a submit', () => {
-  it('makes a task of every request, in their order, in one entry', () => {
+  it('creates a task for every request, in order, in one entry', () => {
     const fleet = new Harness();
     const ids = accept(submit(fleet, [{ type: 'one' }, { type: 'two' }]));
     expect(ids.map((id) => fleet.task(id).spec.type)).toEqual(['one', 'two']);
@@ -22,7 +22,7 @@ describe('a submit', () => {
     expect(types).toEqual(['task.submitted', 'task.submitted', 'request.accepted']);
   });
 
-  it('keeps what was asked and fills in what was not', () => {
+  it('keeps the given fields and fills in defaults', () => {
     const fleet = new Harness({ maxRetries: 7 });
     const given = {
       payload: { a: 1 },
@@ -52,7 +52,7 @@ describe('a submit', () => {
     expect(task).toMatchObject({ status: 'scheduled', dueAt: fleet.at + 500 });
   });
 
-  it('gives every task another id, also within a millisecond', () => {
+  it('gives every task a distinct id, even within a millisecond', () => {
     const fleet = new Harness();
     const ids = Array.from({ length: 50 }, () => fleet.submit());
     expect(new Set(ids).size).toBe(50);
@@ -60,7 +60,7 @@ describe('a submit', () => {
   });
 });
 
-describe('a submit that is made again', () => {
+describe('a repeated submit', () => {
   it('with the same key answers with the first ids, and stores nothing', () => {
     const fleet = new Harness();
     const first = accept(submit(fleet, [{}, {}]));
@@ -75,7 +75,7 @@ describe('a submit that is made again', () => {
     );
   });
 
-  it('is a new one when its window is over', () => {
+  it('counts as new after its window', () => {
     const fleet = new Harness();
     const first = accept(submit(fleet, [{}]));
     fleet.wait(119_999);
@@ -86,7 +86,7 @@ describe('a submit that is made again', () => {
     expect(accept(submit(fleet, [{}], 'r1', 'd2'))).not.toEqual(first);
   });
 
-  it('is known also to the leader after this one', () => {
+  it('is also recognised by the next leader', () => {
     const fleet = new Harness();
     const first = accept(submit(fleet, [{}]));
     fleet.lead('another');
@@ -97,7 +97,7 @@ describe('a submit that is made again', () => {
 describe('an idempotency key', () => {
   const keyed = (digest = 'body'): Partial<TaskRequest> => ({ idempotencyKey: 'k', digest });
 
-  it('used again returns the first task, whatever the request is called', () => {
+  it('used again returns the first task, whatever the request key', () => {
     const fleet = new Harness();
     const first = fleet.submit(keyed());
     expect(fleet.submit(keyed())).toBe(first);
@@ -139,7 +139,7 @@ describe('an idempotency key', () => {
   });
 });
 
-describe('at a limit a submit is refused, and none of it is stored:', () => {
+describe('at a limit, a submit is refused and stores nothing:', () => {
   it.each<[string, Partial<Settings>, Partial<TaskRequest>[]]>([
     ['tasks', { tasksMax: 3 }, [{}, {}, {}]],
     ['request keys', { requestKeysMax: 1 }, [{}]],
@@ -151,12 +151,12 @@ describe('at a limit a submit is refused, and none of it is stored:', () => {
     expect(types).toEqual([]);
   });
 
-  it('but what fills it to the limit is taken', () => {
+  it('but a submit that exactly reaches the limit is accepted', () => {
     const fleet = new Harness({ tasksMax: 3 });
     expect(fleet.submitAll([{}, {}, {}])).toHaveLength(3);
   });
 
-  it('and what is known already takes no room', () => {
+  it('and already known tasks need no room', () => {
     const fleet = new Harness({ tasksMax: 1 });
     const first = fleet.submit({ idempotencyKey: 'a' });
     expect(fleet.submit({ idempotencyKey: 'a' })).toBe(first);
@@ -182,7 +182,7 @@ describe('a task that needs approval', () => {
     expect(fleet.entries.at(-1)?.events.map((event) => event.type)).toContain('proposal.opened');
   });
 
-  it('is refused when nobody could approve it', () => {
+  it('is refused when there is no voter', () => {
     const fleet = new Harness();
     expect(fleet.typesOf(() => expect(refusalOf(submit(fleet, [{}, gated()]))).toBe('CONFLICT'))).toEqual([]);
   });
@@ -207,7 +207,7 @@ describe('a task that needs approval', () => {
     expect(refusalOf(submit(fleet, [{ approval }]))).toBe('TOO_LARGE');
   });
 
-  it('goes on when the fleet approves, in the same entry', () => {
+  it('is released in the same entry when the fleet approves', () => {
     const fleet = new Harness();
     fleet.join('a');
     const id = fleet.submit(gated());
@@ -237,7 +237,7 @@ describe('a task that needs approval', () => {
     expect(fleet.task(id)).toMatchObject({ status: 'pending', dueAt: null });
   });
 
-  it('fails with the reason when the fleet rejects it, and no retry by hand goes around the vote', () => {
+  it('fails with the reason when rejected, and a manual retry cannot bypass the vote', () => {
     const fleet = new Harness();
     fleet.join('a');
     const id = fleet.submit(gated());
@@ -284,7 +284,7 @@ function everyStatus(): { fleet: Harness; ids: Record<TaskStatus, TaskId> } {
 
 describe('cancelling', () => {
   it.each(['awaiting_approval', 'scheduled', 'pending'] as const)(
-    'a task that is %s is done at once',
+    'a task that is %s takes effect at once',
     (status) => {
       const { fleet, ids } = everyStatus();
       expect(accept(decideCancel(fleet, ids[status]))).toEqual({ status: 'cancelled' });
@@ -315,7 +315,7 @@ describe('cancelling', () => {
     expect(fleet.task(ids.awaiting_approval).status).toBe('cancelled');
   });
 
-  it('again is answered as before, without a word in the ledger', () => {
+  it('twice gets the same reply and appends nothing', () => {
     const { fleet, ids } = everyStatus();
     const types = fleet.typesOf(() =>
       expect(accept(decideCancel(fleet, ids.cancelling))).toEqual({ status: 'cancelling' }),
@@ -324,7 +324,7 @@ describe('cancelling', () => {
   });
 
   it.each(['completed', 'failed', 'cancelled'] as const)(
-    'a task that is %s is refused, and says so',
+    'a task that is %s is refused with the reason',
     (status) => {
       const { fleet, ids } = everyStatus();
       const verdict = decideCancel(fleet, ids[status]);
@@ -352,7 +352,7 @@ describe('cancelling', () => {
     expect(fleet.member('a').held.has(ids.cancelling)).toBe(false);
   });
 
-  it('does not end when the agent says that it started', () => {
+  it('does not end when the agent reports a start', () => {
     const { fleet, ids } = everyStatus();
     expect(fleet.started(ids.cancelling)).toBe('recorded');
     expect(fleet.task(ids.cancelling).status).toBe('cancelling');
@@ -365,8 +365,8 @@ describe('cancelling', () => {
   });
 });
 
-describe('a retry by hand', () => {
-  it('gives a failed task its retries anew', () => {
+describe('a manual retry', () => {
+  it("resets a failed task's retries", () => {
     const { fleet, ids } = everyStatus();
     accept(decideRetry(fleet, ids.failed));
     const task = fleet.task(ids.failed);
@@ -384,7 +384,7 @@ describe('a retry by hand', () => {
     'cancelling',
     'completed',
     'cancelled',
-  ] as const)('is refused for one that is %s', (status) => {
+  ] as const)('is refused for a task that is %s', (status) => {
     const { fleet, ids } = everyStatus();
     expect(fleet.typesOf(() => expect(refusalOf(decideRetry(fleet, ids[status]))).toBe('CONFLICT'))).toEqual(
       [],

@@ -47,7 +47,7 @@ describe('a scheduled task', () => {
   });
 });
 
-describe('who left or died', () => {
+describe('a departed or dead member', () => {
   it.each([
     ['left', (fleet: Harness) => decideLeave(fleet, fleet.join('a'))],
     ['died', (fleet: Harness) => decideDeath(fleet, fleet.join('a'), 'fell silent')],
@@ -61,7 +61,7 @@ describe('who left or died', () => {
     expect(fleet.state.members.size).toBe(0);
   });
 
-  it('and came back is not forgotten', () => {
+  it('is not forgotten if it returned', () => {
     const fleet = new Harness({ forgetMembersMs: 100 });
     decideLeave(fleet, fleet.join('a'));
     fleet.join('a', {}, 'a-2');
@@ -69,7 +69,7 @@ describe('who left or died', () => {
     expect(fleet.typesOf(() => decideTimer(fleet, forget(fleet, 'a')))).toEqual([]);
   });
 
-  it('and came back and left again has its full time again', () => {
+  it('gets the full time again if it returned and left again', () => {
     const fleet = new Harness({ forgetMembersMs: 100 });
     decideLeave(fleet, fleet.join('a'));
     fleet.wait(60);

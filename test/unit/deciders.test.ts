@@ -23,26 +23,26 @@ it.each<[Partial<ProposeMessage>, string[]]>([
   [{ people, quorum: 1 }, ['quorum']],
   [{ people, weighting: 'equal', voters: [] }, ['weighting', 'voters']],
   [{ people, agents: true, voters: ['eve', 'bob'] }, ['voters']],
-])('of %j the wrong fields are %j', (given, fields) => {
+])('%j has the invalid fields %j', (given, fields) => {
   expect(validator.check({ type: 'x', ...given }).kind).toBe('ok');
   expect(wrongDeciders(given).map(({ field }) => field)).toEqual(fields);
 });
 
 it.each([[[]], [['alice', 'alice']], [['a:b']], [Array.from({ length: 257 }, (_, i) => `p${i}`)]])(
-  'people are 1 to 256 names, each once: %j',
+  'people must be 1 to 256 distinct names: %j',
   (names) => {
     const refusal = validator.check({ type: 'x', people: names });
     expect(refusal).toMatchObject({ kind: 'bad', problem: { message: expect.stringMatching(/^people/) } });
   },
 );
 
-test('all of the people must approve, unless it says how many', () => {
+test('all people must approve unless a number is given', () => {
   expect(decidersOf({ people })).toEqual({ people: { names: people, approvals: 2 }, hasFleet: false });
   expect(decidersOf({ people, approvals: 1, agents: true })).toMatchObject({ hasFleet: true });
   expect(decidersOf({})).toEqual({ people: null, hasFleet: true });
 });
 
-test('a submit names the field, and the task among many', () => {
+test("a submit error names the field and the task's index", () => {
   const read = (body: object): unknown =>
     readSubmission(
       {
@@ -62,7 +62,7 @@ test('a submit names the field, and the task among many', () => {
   );
 });
 
-test("a client's own settings for votes are not put on people, who would have no time and no quorum", () => {
+test("a client's vote settings do not apply to people, who would get too little time and the wrong quorum", () => {
   const defaults = { quorum: 0.8, proposalTimeoutMs: 5_000 };
   expect(proposalWith(defaults, { type: 'x' })).toEqual({ type: 'x', quorum: 0.8, timeoutMs: 5_000 });
   expect(proposalWith(defaults, { type: 'x', people })).toEqual({ type: 'x', people });

@@ -46,7 +46,7 @@ function digestOf(make: () => string | null): Digest {
   return new Digest({ clock: realClock, log: silentLog, make });
 }
 
-test('is made once for ten who look, at most four times a second, and not at all while nobody does', () => {
+test('one digest serves ten viewers, at most four times a second, and none is built without viewers', () => {
   let made = 0;
   const digest = digestOf(() => `${(made += 1)}`);
   expect(vi.getTimerCount()).toBe(0);
@@ -61,7 +61,7 @@ test('is made once for ten who look, at most four times a second, and not at all
   expect(made).toBe(5);
 });
 
-test('while nothing changes, each viewer hears a beat at least once a second', () => {
+test('each viewer gets a heartbeat at least once a second while nothing changes', () => {
   const digest = digestOf(() => 'same');
   const viewer = new Viewer();
   digest.add(viewer);
@@ -82,7 +82,7 @@ test('a slow viewer misses digests, and has the newest one when it reads again',
   expect(slow.heard).toEqual(['1', '10']);
 });
 
-test('a viewer that answers no ping is let go', () => {
+test('a viewer that answers no ping is disconnected', () => {
   const digest = digestOf(() => null);
   const gone = new Viewer();
   digest.add(gone);
@@ -91,7 +91,7 @@ test('a viewer that answers no ping is let go', () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('a digest that cannot be made ends the sockets, and not the server', () => {
+test('a failure to build a digest closes the sockets but not the server', () => {
   const digest = digestOf(() => {
     throw new Error('a broken invariant');
   });

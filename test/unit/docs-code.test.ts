@@ -14,7 +14,7 @@ const examples = readdirSync(join(root, 'examples'), { recursive: true, encoding
 const toCopy = documents.filter((path) => !path.startsWith('docs/reference/') || path.endsWith('/sdk.md'));
 const program = programOf(false);
 
-test.each(toCopy)('%s shows no TypeScript that is not in an example', (path) => {
+test.each(toCopy)('every TypeScript block in %s comes from an example', (path) => {
   const strange = blocksIn(path, 'ts').filter(
     (block) => !examples.some((example) => example.includes(withoutIndent(block))),
   );
@@ -48,13 +48,13 @@ test('the handlers of the first agent do what its page says', async () => {
 });
 
 test.each(documents.filter((path) => blocksIn(path, 'sh').length > 0))(
-  '%s shows commands that there are',
+  '%s shows only existing commands',
   (path) => {
     expect(blocksIn(path, 'sh').flatMap(wrongIn)).toEqual([]);
   },
 );
 
-describe('a command that there is not', () => {
+describe('detects a nonexistent command', () => {
   test.each([
     ['conclave frobnicate'],
     ['npx conclave status --frobnicate'],

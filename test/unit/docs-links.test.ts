@@ -4,11 +4,11 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { documents, root, textOf } from '../support/docs.ts';
 
-test.each(documents)('%s leads nowhere with no link and no path', (path) => {
+test.each(documents)('%s has no broken link or path', (path) => {
   expect(deadIn(path, textOf(path))).toEqual([]);
 });
 
-describe('a document that names what is not there', () => {
+describe('the link checker', () => {
   test.each([
     ['a link', '[x](gone.md)', 'gone.md'],
     ['a picture', '<img src="gone.png">', 'gone.png'],
@@ -20,7 +20,7 @@ describe('a document that names what is not there', () => {
     expect(deadIn('README.md', text)).toEqual([dead]);
   });
 
-  test('and one that names what is there', () => {
+  test('accepts a document whose links all exist', () => {
     const text = '## A `b` c, d\n[x](#a-b-c-d) [y](docs/README.md#start) `src/ports.ts` `test/`';
     expect(deadIn('README.md', text)).toEqual([]);
   });

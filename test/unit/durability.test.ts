@@ -17,7 +17,7 @@ const asserted = { policy: 'always', source: 'asserted' } as const;
 const lazy = { policy: 'lazy', source: 'asserted' } as const;
 
 test.each<[string, Partial<Broker>, string, string]>([
-  ['all that can be wished for', {}, 'durable', 'on the disk of one server'],
+  ['the strongest guarantees', {}, 'durable', 'on the disk of one server'],
   ['three copies', { replicas: 3 }, 'durable', 'on the disk of a majority of 3 servers'],
   [
     'an assertion',
@@ -25,17 +25,17 @@ test.each<[string, Partial<Broker>, string, string]>([
     'durable',
     'on the disk of one server, according to the configuration',
   ],
-  ['no word of fsync', { fsync: null }, 'unknown', 'stored by one server; possibly not yet on disk'],
+  ['an unknown fsync setting', { fsync: null }, 'unknown', 'stored by one server; possibly not yet on disk'],
   ['no version', { version: null, isSound: null }, 'unknown', 'on the disk of one server'],
   [
-    'a lazy server',
+    'a server with delayed fsync',
     { fsync: lazy },
     'at_risk',
     'stored, but not yet on the disk, of one server, according to the configuration',
   ],
   ['an old server', { version: '2.12.1', isSound: false }, 'at_risk', 'on the disk of one server'],
   [
-    'an old server, and no word',
+    'an old server with an unknown fsync setting',
     { isSound: false, fsync: null },
     'at_risk',
     'stored by one server; possibly not yet on disk',
@@ -48,7 +48,7 @@ test.each<[string, Partial<Broker>, string, string]>([
   expect(reasons.length === 0).toBe(word === 'durable');
 });
 
-test('a broker that nobody has looked at promises nothing', () => {
+test('an uninspected broker has unknown durability', () => {
   expect(durabilityOf(null)).toMatchObject({ word: 'unknown', reasons: [expect.any(String)] });
 });
 
@@ -68,7 +68,7 @@ test.each([
   ['3.0.0', true],
   ['dev', null],
   [undefined, null],
-])('version %s keeps what it acknowledges: %s', (version, expected) => {
+])('version %s keeps acknowledged writes: %s', (version, expected) => {
   expect(isSound(version)).toBe(expected);
 });
 
@@ -77,6 +77,6 @@ test.each([
   ['2.10.0', false],
   ['2.14.5', false],
   ['dev', false],
-])('a server of version %s: refused is %s', (version, expected) => {
+])('a server of version %s is refused: %s', (version, expected) => {
   expect(tooOld('here', version)?.code === 'NATS_TOO_OLD').toBe(expected);
 });

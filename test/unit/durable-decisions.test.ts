@@ -293,7 +293,7 @@ describe('messages', () => {
     ]);
   });
 
-  test('a message is read only together with what came of it', () => {
+  test('a message is consumed only together with its effects', () => {
     const { fleet, id } = waitingTask();
     fleet.suspend(id);
     fleet.send(id);

@@ -43,8 +43,8 @@ function stage() {
   };
 }
 
-describe('an election that is heard of', () => {
-  it('is told once, with its first candidate, and as failed when no term begins', () => {
+describe('an observed election', () => {
+  it('is announced once with its first candidate, and as failed if no term begins', () => {
     const { world, news, stand } = stage();
     for (const id of ['bob', 'ada', 'bob']) stand(id, 4);
     expect(news).toEqual([{ kind: 'election.started', term: 5, agent: 'bob', score: 2 }]);
@@ -68,7 +68,7 @@ describe('an election that is heard of', () => {
     expect(news.slice(1)).toMatchObject([{ kind: 'election.started', term: 7 }]);
   });
 
-  it('is not told of answers and victories, nor of what does not fit the schema, which is counted', () => {
+  it('ignores answers and victories, and counts malformed messages', () => {
     const { news, rejections, say } = stage();
     say('bob', { kind: 'victory', incarnation: 'x', term: 9, sequence: 3 });
     say('bob', { kind: 'candidacy', term: 'soon' });
@@ -76,13 +76,13 @@ describe('an election that is heard of', () => {
     expect(rejections.total).toBe(1);
   });
 
-  it('is one of a few: whoever announces many terms is not remembered for all of them', () => {
+  it('is tracked for a bounded number of terms', () => {
     const { news, stand } = stage();
     for (let i = 0; i < 40; i += 1) stand('eve', 4 + i);
     expect(news).toHaveLength(16);
   });
 
-  it('is told no more after the end', () => {
+  it('is not announced after the watch stops', () => {
     const { world, watch, news, stand } = stage();
     stand('bob', 4);
     watch.close();

@@ -25,7 +25,7 @@ describe('every code', () => {
     expect(back.isRetryable).toBe(errorKinds[code].isRetryable);
   });
 
-  it('that asks the caller to try again is retryable, and no other', () => {
+  it('is retryable exactly if it asks the caller to try again', () => {
     const retryable = codes.filter((code) => errorKinds[code].isRetryable);
     expect(retryable.sort()).toEqual(['HOLDER_SILENT', 'LIMIT_REACHED', 'NO_LEADER', 'NO_NATS', 'TIMEOUT']);
   });
@@ -48,7 +48,7 @@ it('an error keeps its cause', () => {
   expect(new ConclaveError('NO_NATS', 'gone', { cause }).cause).toBe(cause);
 });
 
-it('a problem without fields has none, not an empty list', () => {
+it('a problem without fields omits the list', () => {
   expect(problem('INVALID', 'x', [])).toEqual({ code: 'INVALID', message: 'x' });
 });
 

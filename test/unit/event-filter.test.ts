@@ -18,7 +18,7 @@ describe('kinds', () => {
     expect(isWanted(kind, {}, { ...all, kinds: [pattern] })).toBe(expected);
   });
 
-  it('any of several will do, and all of them are subscribed to', () => {
+  it('a filter with several kinds matches and subscribes to all of them', () => {
     const several: EventFilter = { ...all, kinds: ['task.failed', 'agent.*'] };
     expect(isWanted('agent.died', {}, several)).toBe(true);
     expect(isWanted('task.completed', {}, several)).toBe(false);
@@ -27,7 +27,7 @@ describe('kinds', () => {
   });
 });
 
-it('a type holds back tasks of other types, and nothing that is no task event', () => {
+it('a type filter excludes only task events of other types', () => {
   const scans = { ...all, types: ['scan'] };
   expect(isWanted('task.completed', { type: 'scan' }, scans)).toBe(true);
   expect(isWanted('task.completed', { type: 'echo' }, scans)).toBe(false);

@@ -63,7 +63,7 @@ describe('the history of a night of failures', () => {
   });
 });
 
-it('the news keeps a death among failures, and has one story for a bulk retry', () => {
+it('the news keeps a death among failures, and has one item for a bulk retry', () => {
   const fleet = night();
   for (const id of [...fleet.state.tasks.keys()].slice(0, 9)) {
     fleet.wait(1);

@@ -39,7 +39,7 @@ const said = (lines: readonly LineView[]): string[] =>
   lines.map((line) => `${line.tone}: ${sentenceOf(line)}`);
 
 describe('a line', () => {
-  it('calls a task by its type and target, and says who had it', () => {
+  it('names a task by type and target, with its agent', () => {
     const fleet = new Harness({ retryBackoffMs: 4_000 });
     fleet.join('ada');
     const id = fleet.submit({ type: 'scan', target: 'web-02', maxRetries: 1 });
@@ -58,7 +58,7 @@ describe('a line', () => {
     expect(during(() => fleet.failed(id))).toEqual(['bad: scan web-02 failed: after 2 attempts: broke']);
   });
 
-  it('calls a task by its id where nothing is known of it', () => {
+  it('names an unknown task by its id', () => {
     const fleet = new Harness();
     fleet.join('ada');
     const ids: string[] = [];
@@ -80,7 +80,7 @@ describe('a line', () => {
     expect(lines.at(-1)).toMatchObject({ kind: 'task.completed', about: { kind: 'task', id: ids[0] } });
   });
 
-  it('says of an agent how it came and went, and that its death is bad', () => {
+  it("describes an agent's arrival and departure, and marks a death as bad", () => {
     const fleet = new Harness();
     const lines = linesOf(fleet, () => {
       fleet.join('ada', { capabilities: ['detection'], slots: 4 });
@@ -119,7 +119,7 @@ describe('a line', () => {
     ]);
   });
 
-  it('says what is proposed, who votes how, and what came of it', () => {
+  it('describes the proposal, the ballots and the decision', () => {
     const fleet = new Harness();
     fleet.join('ada');
     fleet.join('bob');
@@ -150,7 +150,7 @@ describe('a line', () => {
     }
   });
 
-  it('is there for every event of any history, and has no gap in its words', () => {
+  it('exists for every event of any history, with no missing words', () => {
     fc.assert(
       fc.property(histories(60), (steps) => {
         const fleet = new Harness({ tasksMax: 60, membersMax: 5, maxRetries: 2 }, [0, 0.3, 0.9]);

@@ -72,7 +72,7 @@ const idsIn = (entries: readonly number[]): string[] =>
   entries.flatMap((n, i) => Array.from({ length: n }, (_, index) => `${i + 1}.${index}`));
 
 describe('the event log', () => {
-  it('forgets all that was before a gap, and says where it begins now', () => {
+  it('discards everything before a gap, and reports its new start', () => {
     const { source, log } = logOf();
     source.add(2);
     source.add(1);
@@ -86,7 +86,7 @@ describe('the event log', () => {
     expect(idsFrom(log, log.first)).toEqual(['51.0', '51.1']);
   });
 
-  it('gives everything after any position that it keeps, and refuses every other', () => {
+  it('returns everything after a retained position, and refuses other positions', () => {
     fc.assert(
       fc.property(
         sizes,
@@ -116,7 +116,7 @@ describe('the event log', () => {
     );
   });
 
-  it('keeps as much as it can: what was dropped would not have fit with its entry', () => {
+  it("drops an entry's events only when they no longer fit", () => {
     fc.assert(
       fc.property(sizes, fc.integer({ min: 6, max: 40 }), (entries, eventsMax) => {
         const { source, log } = logOf({ eventsMax });
@@ -129,7 +129,7 @@ describe('the event log', () => {
     );
   });
 
-  it('lets readers that come and go, at any time, see each event once', () => {
+  it('delivers each event once to readers that join and leave at any time', () => {
     fc.assert(
       fc.property(sizes, fc.array(fc.nat(20), { maxLength: 60 }), (entries, pauses) => {
         const { source, log } = logOf();
@@ -148,7 +148,7 @@ describe('the event log', () => {
     );
   });
 
-  it('is bounded in bytes, which are about those of the text', () => {
+  it('is bounded in bytes, estimated close to the text size', () => {
     const { source, log } = logOf({ bytesMax: 2_000 });
     for (let i = 0; i < 100; i += 1) source.add(3);
     expect(log.bytes).toBeLessThanOrEqual(2_000);
@@ -159,7 +159,7 @@ describe('the event log', () => {
     expect(log.after({ sequence: 1, index: Infinity })).toBeNull();
   });
 
-  it('renders nothing that lies so far behind that it would be dropped again', () => {
+  it('does not render events that would be dropped at once', () => {
     const { source, log } = logOf({ eventsMax: 10 });
     source.startedBehind = 100;
     for (let i = 0; i < 90; i += 1) source.add(1);
@@ -170,7 +170,7 @@ describe('the event log', () => {
     expect(log.after({ sequence: 90, index: Infinity })).toBe(log.first);
   });
 
-  it('drops what is old without keeping it in memory: ordinals go on', () => {
+  it('frees old events while ordinals keep increasing', () => {
     const { source, log } = logOf({ eventsMax: 100 });
     for (let i = 0; i < 20_000; i += 1) source.add(1);
     expect([log.first, log.end]).toEqual([19_900, 20_000]);
@@ -178,7 +178,7 @@ describe('the event log', () => {
     expect(log.at(19_900)?.sequence).toBe(19_901);
   });
 
-  it('makes an event into text when somebody reads it, and once', () => {
+  it('renders an event lazily and only once', () => {
     const { source, log } = logOf();
     let written = 0;
     source.add(3, { toJSON: () => (written += 1) });
@@ -203,7 +203,7 @@ describe('the event log', () => {
 });
 
 describe('keys in snake_case', () => {
-  it('are ours alone: what users gave stays as it is', () => {
+  it('apply only to our own fields, not to user data', () => {
     const theirs = { camelCase: [{ innerKey: 1 }] };
     const item = {
       durationMs: 1,

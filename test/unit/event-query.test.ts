@@ -44,7 +44,7 @@ describe('a query for events', () => {
     expect(badFields(query)).toEqual(fields);
   });
 
-  it('lets kinds through by name and by family, however they are listed', () => {
+  it('matches kinds by name and by family, in any list format', () => {
     const { matches } = eventQueryOf({ kind: ['task.*,leader.elected', 'agent.died'] });
     const kinds = ['task.due', 'task.completed', 'leader.elected', 'leader.lost', 'agent.died', 'agent.left'];
     expect(kinds.filter((kind) => matches(event(kind)))).toEqual(
@@ -52,7 +52,7 @@ describe('a query for events', () => {
     );
   });
 
-  it('holds back tasks of other types, and nothing that is no task event', () => {
+  it('excludes only task events of other types', () => {
     const { matches } = eventQueryOf({ type: 'scan' });
     expect(matches(event('task.due', { type: 'scan' }))).toBe(true);
     expect(matches(event('task.due', { type: 'wash' }))).toBe(false);
@@ -60,7 +60,7 @@ describe('a query for events', () => {
     expect(matches(event('leader.elected'))).toBe(true);
   });
 
-  it('lets through what is about an agent', () => {
+  it('matches events about an agent', () => {
     const { matches } = eventQueryOf({ agent: 'ada,bob' });
     expect(
       [event('agent.left', { agent: 'bob' }), event('agent.left', { agent: 'eve' }), event('task.due')].map(

@@ -34,7 +34,7 @@ function said({ agents }: Explanation): string[] {
 }
 
 describe('a pending task', () => {
-  it('says what no agent has or does', () => {
+  it('names the capability or type that no agent has', () => {
     const fleet = new Harness();
     const text = (given: object): string => explained(fleet, fleet.submit(given)).text;
     expect(text({})).toContain('there are no agents');
@@ -47,7 +47,7 @@ describe('a pending task', () => {
     );
   });
 
-  it('says that all capable agents are full, or what is the matter with them', () => {
+  it('says that all capable agents are full, or why they are unavailable', () => {
     const fleet = new Harness();
     for (const id of ['a', 'b', 'c']) {
       fleet.join(id);
@@ -62,7 +62,7 @@ describe('a pending task', () => {
     );
   });
 
-  it('names every obstacle of every agent, the nearest first, and what would change it', () => {
+  it("lists each agent's obstacles and their fixes, closest match first", () => {
     const fleet = new Harness();
     fleet.join('full');
     fleet.running('full');
@@ -100,7 +100,7 @@ describe('a pending task', () => {
     expect(unable?.obstacles).toMatchObject([{ kind: 'handler' }, { kind: 'capability', text: 'lacks `y`' }]);
   });
 
-  it('says how many go first, of those that the same agents could take', () => {
+  it('counts the tasks ahead of it that compete for the same agents', () => {
     const fleet = new Harness();
     fleet.join('a', { handles: ['scan'] });
     fleet.running('a');
@@ -195,7 +195,7 @@ describe('a task that waits for something else', () => {
   });
 });
 
-describe('a task that waits for nobody', () => {
+describe('a task that is not waiting', () => {
   it('runs, with its progress', () => {
     const fleet = new Harness();
     fleet.join('a');
@@ -249,7 +249,7 @@ function isGiven(
   return isPlaced;
 }
 
-it('an agent can take a pending task exactly if placement would give it the task when they are alone', () => {
+it('explain says that an agent can take a task exactly if placement would assign it in isolation', () => {
   const verdicts = new Set<boolean>();
   fc.assert(
     fc.property(histories(40), (history) => {

@@ -38,7 +38,7 @@ function failedBeforeRaise(settings: Partial<Settings>, count: number, payload: 
 test.each([
   { endedTasksMs: 1_000, days: 14 },
   { endedTasksMs: 30 * DAY_MS, days: 30 },
-])('they are kept for $days days if endedTasksMs is $endedTasksMs', ({ endedTasksMs, days }) => {
+])('failed tasks are kept for $days days if endedTasksMs is $endedTasksMs', ({ endedTasksMs, days }) => {
   const { ids, keptAfter } = failedBeforeRaise({ endedTasksMs }, 2);
   expect(keptAfter(days * DAY_MS - 1)).toEqual(ids);
   expect(keptAfter(61_000)).toEqual([]);
@@ -48,12 +48,12 @@ test.each([
   ['failedTasksMax', { failedTasksMax: 20, endedTasksMax: 2 }, null, 20],
   ['a low tasksMax', { tasksMax: 41, endedTasksMax: 20 }, null, 20],
   ['their bytes', { keptBytesMax: 6_000_000 }, 'x'.repeat(100_000), 9],
-])('the newest are kept within %s', (_, settings, payload, count) => {
+])('the newest failed tasks are kept within %s', (_, settings, payload, count) => {
   const { ids, keptAfter } = failedBeforeRaise(settings, 30, payload);
   expect(keptAfter(1)).toEqual(ids.slice(-count));
 });
 
-test('one that is retried and completes has the retention of a result', () => {
+test('a failed task that is retried and completes is retained like any result', () => {
   const { fleet, ids, keptAfter } = failedBeforeRaise({}, 2);
   const [retried, other] = ids as [TaskId, TaskId];
   decideRetry(fleet, retried);
@@ -62,7 +62,7 @@ test('one that is retried and completes has the retention of a result', () => {
   expect(keptAfter(2 * DAY_MS)).toEqual([other]);
 });
 
-test('under a low tasksMax, results make room for them and for new work', () => {
+test('under a low tasksMax, results make room for failed tasks and new work', () => {
   const { fleet, ids, keptAfter } = failedBeforeRaise({ tasksMax: 23, endedTasksMax: 20 }, 11);
   for (let i = 0; i < 40; i += 1) {
     fleet.completed(fleet.running('a'));

@@ -11,7 +11,7 @@ const heard = (given: Partial<Hearing> = {}): Hearing => ({
   ...given,
 });
 
-describe('a member that was heard', () => {
+describe('a member last heard from', () => {
   it.each([
     [0, 'fresh'],
     [2_999, 'fresh'],
@@ -23,7 +23,7 @@ describe('a member that was heard', () => {
     expect(judge(heard(), 10_000 + ms, settings)).toBe(verdict);
   });
 
-  it('and beats slower is given the same number of its own intervals', () => {
+  it('with a longer heartbeat interval gets the same number of intervals', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 3_600_000 }),
@@ -37,8 +37,8 @@ describe('a member that was heard', () => {
   });
 });
 
-describe('a member of whom the broker says that nobody is there', () => {
-  it('is late at once, also when it was heard just now', () => {
+describe('a member whose inbox has no responder', () => {
+  it('is late at once, even after a recent heartbeat', () => {
     expect(judge(heard({ unreachableSince: 10_000 }), 10_000, settings)).toBe('late');
   });
 
@@ -50,7 +50,7 @@ describe('a member of whom the broker says that nobody is there', () => {
     expect(judge(hearing, 12_000 + ms, settings)).toBe(verdict);
   });
 
-  it('only lately, and was silent until the timeout before that, is silent', () => {
+  it('only recently counts as silent if it had already timed out', () => {
     expect(judge(heard({ unreachableSince: 15_900 }), 16_000, settings)).toBe('silent');
   });
 });
@@ -63,7 +63,7 @@ it.each([
   expect(isUnresponsive({ unansweredSince }, 10_000)).toBe(expected);
 });
 
-it('more silence never makes a member fresher', () => {
+it("longer silence never improves a member's state", () => {
   const order = ['fresh', 'late', 'silent'];
   const since = fc.option(fc.integer({ min: 10_000, max: 20_000 }));
   fc.assert(

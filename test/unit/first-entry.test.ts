@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { firstEntry } from '../../src/lib/first-entry.ts';
 
-test('it is the first entry of the map after any changes', () => {
+test('returns the first entry of the map after any changes', () => {
   const change = fc.tuple(
     fc.constantFrom('set', 'delete', 'move', 'shift', 'clear'),
     fc.nat(12),

@@ -27,7 +27,7 @@ const cases: [string, Partial<HealthFacts>, string, string[]][] = [
   ['all is well', {}, 'healthy', []],
   ['nobody leads', { hasLeader: false }, 'unhealthy', ['nobody leads']],
   [
-    'the cause of it all is known',
+    'a known root cause',
     { fault: 'no connection', hasLeader: false, suspects: ['agent_3'], alive: 3 },
     'unhealthy',
     ['no connection', 'nobody leads', 'agent_3 is suspect'],
@@ -42,12 +42,12 @@ const cases: [string, Partial<HealthFacts>, string, string[]][] = [
   ['average below 0.7', { averageHealth: 0.6999 }, 'degraded', ['average health is 0.69, below 0.7']],
   ['a suspect', { alive: 3, suspects: ['agent_3'] }, 'degraded', ['agent_3 is suspect']],
   [
-    'one that does not answer its inbox',
+    'an agent that does not answer its inbox',
     { alive: 3, deaf: ['agent_3'] },
     'degraded',
     ['agent_3 is suspect: it sends heartbeats, but does not answer its inbox'],
   ],
-  ['a dead one', { alive: 3, dead: ['agent_4'] }, 'degraded', ['agent_4 is dead']],
+  ['a dead agent', { alive: 3, dead: ['agent_4'] }, 'degraded', ['agent_4 is dead']],
   [
     'a task that needs what nobody has',
     { unmet: [unmetOf(1, analysis)] },
@@ -120,12 +120,12 @@ describe('what a task lacks', () => {
     ['somebody handles it and has all', lack(['a'], { handles: ['scan'], capabilities: ['a', 'b'] }), null],
     ['nobody has it', lack(['a', 'b'], { capabilities: ['a'] }), { kind: 'capability', capability: 'b' }],
     [
-      'who has it does not handle it',
+      'the agent that has the capability does not handle the type',
       lack(['a'], { handles: ['scan'] }, { handles: ['clean'], capabilities: ['a'] }),
       { kind: 'together' },
     ],
     [
-      'no one has all',
+      'no single agent has all capabilities',
       lack(['a', 'b'], { capabilities: ['a'] }, { capabilities: ['b'] }),
       { kind: 'together' },
     ],

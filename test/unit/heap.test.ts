@@ -5,7 +5,7 @@ import { Heap, KeyedHeap } from '../../src/lib/heap.ts';
 
 const byNumber = (a: number, b: number): boolean => a < b;
 
-it('a heap gives back what an always sorted list would', () => {
+it('a heap behaves like a sorted list', () => {
   const item = fc.integer({ min: -20, max: 20 });
   const step = fc.oneof(
     { weight: 6, arbitrary: item },

@@ -24,7 +24,7 @@ function heartbeatTimerOf(intervalMs: number) {
   return { world, chart, heartbeatTimer, role, since: () => heartbeats.map((at) => at - began) };
 }
 
-it('beats at its interval, and at once when told to', async () => {
+it('sends at its interval, and immediately on request', async () => {
   const { world, chart, heartbeatTimer, since } = heartbeatTimerOf(1_000);
   heartbeatTimer.now();
   expect(since()).toEqual([]);
@@ -40,7 +40,7 @@ it('beats at its interval, and at once when told to', async () => {
   expect(since()).toHaveLength(4);
 });
 
-it('is brought forward as often as one likes, and beats no more than four times in an interval for it', async () => {
+it('sends at most four times per interval, however often it is triggered', async () => {
   const { world, heartbeatTimer, since } = heartbeatTimerOf(1_000);
   heartbeatTimer.restart();
   for (let i = 0; i < 500; i++) {
@@ -52,7 +52,7 @@ it('is brought forward as often as one likes, and beats no more than four times 
   expect(heartbeats.length).toBeLessThanOrEqual(5 * (4 + 1) + 1);
 });
 
-it('says the last word soon after it, also when that came close behind another', async () => {
+it('sends the last update promptly, even right after another', async () => {
   const { world, heartbeatTimer, since } = heartbeatTimerOf(10_000);
   heartbeatTimer.restart();
   await world.advance(4_000);
@@ -64,7 +64,7 @@ it('says the last word soon after it, also when that came close behind another',
   expect(since()).toEqual([0, 4_000, 6_500]);
 });
 
-it('beats as often as it is told from the next beat on, and at its own interval while it leads', async () => {
+it('adopts a new interval from the next heartbeat, and uses its own while leading', async () => {
   const { world, heartbeatTimer, role, since } = heartbeatTimerOf(1_000);
   heartbeatTimer.restart();
   heartbeatTimer.tell(3_000);
@@ -76,7 +76,7 @@ it('beats as often as it is told from the next beat on, and at its own interval 
   expect(since()).toEqual([0, 1_000, 4_000, 4_500, 5_500]);
 });
 
-it('keeps what a beat announces: one that tells a shorter interval is followed by the next within it', async () => {
+it('honours an announced shorter interval for the next heartbeat', async () => {
   const { world, heartbeatTimer, since } = heartbeatTimerOf(10_000);
   heartbeatTimer.restart();
   await world.advance(2_000);

@@ -96,7 +96,7 @@ describe('any history', () => {
     );
   });
 
-  it('may hold every event there is: what is proven here is proven for all of them', () => {
+  it('can contain every event type, so these properties cover all of them', () => {
     const sample = fc.sample(histories(80), { numRuns: 400, seed: 5 });
     const seen = new Set(sample.flatMap((steps) => live(steps).events()).map((event) => event.type));
     expect([...seen].sort()).toEqual(everyEvent);
@@ -138,7 +138,7 @@ describe('any history', () => {
     );
   });
 
-  it('asked for the same again answers without a word in the ledger', () => {
+  it('answers a repeated command without appending', () => {
     fc.assert(
       fc.property(histories(60), (steps) => {
         const repeatable = steps.filter((step) => step.kind === 'submit' || step.kind === 'propose');
@@ -162,7 +162,7 @@ describe('the canonical form', () => {
     return fleet;
   };
 
-  it('does not depend on the order in which anything was put in', () => {
+  it('does not depend on insertion order', () => {
     const { state } = fleetOf();
     const turned: FleetState = {
       ...Object.fromEntries(Object.entries(state).reverse()),
@@ -224,7 +224,7 @@ describe('a broken state is noticed:', () => {
     ],
     ['a scheduled task without a time', 'due time', (fleet) => (firstTask(fleet).status = 'scheduled')],
     ['an open proposal that was decided', 'decidedAt', (fleet) => (firstProposal(fleet).decidedAt = 5)],
-    ['a ballot of a stranger', 'not eligible', (fleet) => firstProposal(fleet).ballots.set('eve', vote)],
+    ['a ballot from a non-voter', 'not eligible', (fleet) => firstProposal(fleet).ballots.set('eve', vote)],
     ['a dead member that has work', 'still has', (fleet) => (fleet.member('a').status = 'dead')],
     ['suspicion in the ledger', 'must not be stored', (fleet) => (fleet.member('b').status = 'suspect')],
     ['more retries than allowed', 'failures', (fleet) => (firstTask(fleet).failures = 9)],

@@ -17,7 +17,7 @@ const anyId = fc.oneof(
   fc.constantFrom('', 'x', 'é'.repeat(26), `${idOf(0).slice(0, -3)}u01`),
 );
 
-it('a table of ids does what a Map does, in the same order', () => {
+it('an id map behaves like a Map, including order', () => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(anyId, fc.option(fc.nat(), { freq: 2 })), { maxLength: 300, size: 'max' }),
@@ -48,7 +48,7 @@ it('a table of ids does what a Map does, in the same order', () => {
   );
 });
 
-it('every list of texts comes back from its runs', () => {
+it('every list of strings survives run encoding', () => {
   fc.assert(
     fc.property(fc.array(anyId, { maxLength: 80, size: 'max' }), (ids) => {
       for (const list of [ids, ids.toSorted()]) expect(idsIn(runsOf(list))).toEqual(list);
@@ -65,11 +65,11 @@ it.each([
   [[idOf(0), 1.5, 2]],
   [[idOf(0), null, 2]],
   [[idOf(0), 32 ** 5, 1]],
-])('%j are no runs', (runs) => {
+])('%j are not valid runs', (runs) => {
   expect(() => idsIn(runs as IdRuns)).toThrow('a run');
 });
 
-it('a short message cannot mean more ids than any request may have', () => {
+it('a short message cannot expand to more ids than a request may hold', () => {
   const read = (body: object): unknown =>
     decode(encode(body, 'msgpack'), { 'Content-Type': contentTypes.columns });
   expect(read({ idRuns: [idOf(0), 4, 2] })).toEqual({ ids: [idOf(0), idOf(4), idOf(8)] });
@@ -77,7 +77,7 @@ it('a short message cannot mean more ids than any request may have', () => {
   expect(() => read({ reports: [[4, 'id', 3, [idOf(0), 1, 1e7]]] })).toThrow('neither rows nor columns');
 });
 
-it('a thousand like tasks take the room of one in the ledger, from their submit until they are dropped', () => {
+it('a thousand similar tasks take the ledger space of one, from submit to drop', () => {
   const fleet = new Harness();
   fleet.join('a', { slots: 1_000 });
   fleet.wait(1);

@@ -24,7 +24,7 @@ describe('a name', () => {
 });
 
 describe('an id', () => {
-  it('is 26 characters of Crockford base 32, and a name', () => {
+  it('is 26 characters of Crockford base 32, and a valid name', () => {
     fc.assert(
       fc.property(moment, fc.string(), ({ at, ordinal }, genesis) => {
         const id = timeOrderedId({ kind, at, ordinal, genesis });
@@ -55,17 +55,17 @@ describe('an id', () => {
     expect(new Set(ids).size).toBe(ids.length);
   });
 
-  it('of a proposal is none of a task, when both are the first and made at one moment', () => {
+  it('differs between a proposal and a task with the same time and ordinal', () => {
     const of = { at: 1_000, genesis: 'g', ordinal: 0 };
     expect(timeOrderedId({ kind: 'proposal', ...of })).not.toBe(timeOrderedId({ kind: 'task', ...of }));
   });
 
-  it('takes the millisecond that a fraction of one belongs to', () => {
+  it('rounds a fractional time down to its millisecond', () => {
     const of = { kind, genesis: 'g', ordinal: 1 } as const;
     expect(timeOrderedId({ ...of, at: 5.9 })).toBe(timeOrderedId({ ...of, at: 5 }));
   });
 
-  it('is another one in another ledger, also when fleets take turns', () => {
+  it('differs between ledgers, even when fleets interleave', () => {
     const ids = Array.from({ length: 200 }, (_, i) =>
       timeOrderedId({ kind, at: 1_000, ordinal: 7, genesis: `genesis-${i}` }),
     );

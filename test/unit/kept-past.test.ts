@@ -13,14 +13,14 @@ const sequencesOf = (snapshots: readonly StoredSnapshot[]): number[] =>
   snapshots.map(({ sequence }) => sequence);
 const roomy = { first: 1, bytesMax: 1_000, newestBytes: 1 };
 
-it('holds all while they are few, but for those that the ledger does not go on from', () => {
+it('keeps all snapshots while there are few, except those that the ledger does not continue from', () => {
   const snapshots = [10, 20, 30].map((sequence) => stored(sequence));
   expect(sequencesOf(heldForPast(snapshots, roomy))).toEqual([10, 20, 30]);
   expect(sequencesOf(heldForPast(snapshots, { ...roomy, first: 21 }))).toEqual([20, 30]);
   expect(sequencesOf(heldForPast(snapshots, { ...roomy, first: 22 }))).toEqual([30]);
 });
 
-it('spreads them over the ledger when there are many, whenever they were taken', () => {
+it('spreads many snapshots evenly over the ledger, whenever they were taken', () => {
   let held: readonly StoredSnapshot[] = [];
   for (let sequence = 10; sequence <= 5_000; sequence += 10)
     held = heldForPast([...held, stored(sequence)], roomy);
@@ -31,7 +31,7 @@ it('spreads them over the ledger when there are many, whenever they were taken',
   expect(Math.max(...gaps)).toBeLessThanOrEqual(2 * 217);
 });
 
-it('holds no more bytes than leave room for what the ledger needs', () => {
+it('limits the bytes of past snapshots to leave room for the required ones', () => {
   const large = [10, 20, 30, 40].map((sequence) => stored(sequence, 100));
   expect(heldForPast(large, { first: 1, bytesMax: 1_000, newestBytes: 100 })).toHaveLength(2);
   expect(heldForPast(large, { first: 1, bytesMax: 600, newestBytes: 100 })).toEqual([]);

@@ -51,7 +51,7 @@ const panels = dashboard.panels.flatMap(({ title, targets = [] }) =>
 );
 
 describe('metrics', () => {
-  it('are documented, each with its type, labels and meaning, and no other', () => {
+  it('are documented exactly, each with its type, labels and meaning', () => {
     const rows = tableRows(textOf('docs/reference/metrics.md')).filter(([name]) =>
       codeIn(name)?.startsWith('conclave_'),
     );
@@ -62,14 +62,14 @@ describe('metrics', () => {
     expect(documented).toEqual(expected);
   });
 
-  it('are named as Prometheus asks: counters end in _total, times and sizes in their unit', () => {
+  it('follow Prometheus naming: counters end in _total, times and sizes in their unit', () => {
     for (const [name, { type }] of Object.entries(list)) {
       expect.soft(name.endsWith('_total'), name).toBe(type === 'counter');
       expect.soft(name, name).not.toMatch(/_(?:ms|millis|kb|mb|minutes)(?:_|$)/);
     }
   });
 
-  it('have bounds that grow', () => {
+  it('have increasing bucket bounds', () => {
     for (const [name, { type, buckets = [] }] of Object.entries(list)) {
       expect.soft(buckets.length > 0, name).toBe(type === 'histogram');
       expect.soft(buckets, name).toEqual([...buckets].sort((a, b) => a - b));
@@ -82,7 +82,7 @@ describe('the alerts', () => {
     expect(problemsOf(expression)).toEqual([]);
   });
 
-  it('are all read', () => {
+  it('are all parsed', () => {
     const count = [...textOf('infra/prometheus/alerts.yml').matchAll(/- alert: /g)].length;
     expect([alerts.length, count > 8]).toEqual([count, true]);
   });
@@ -93,7 +93,7 @@ describe('the dashboard', () => {
     expect(problemsOf(expression)).toEqual([]);
   });
 
-  it('lets one choose by what there is', () => {
+  it('offers only existing labels as variables', () => {
     const queries = dashboard.templating.list.flatMap(({ query }) =>
       typeof query === 'string' ? [] : [query.query],
     );
@@ -118,12 +118,12 @@ describe('an expression', () => {
     ['sum by (le) (conclave_task_run_seconds_count)', ['no label le']],
     ['rate(conclave_task_run_seconds[5m])', ['unknown metric conclave_task_run_seconds']],
     ['1 + 1', ['names no metric']],
-  ])('%s is found wrong', (expression, problems) => {
+  ])('%s is reported as wrong', (expression, problems) => {
     expect(problemsOf(expression)).toEqual(problems);
   });
 
   it.each(['sum(conclave_agents', 'frobnicate(conclave_agents)', 'conclave_agents{state}'])(
-    '%s is no PromQL',
+    '%s is not valid PromQL',
     (bad) => {
       expect(() => namedIn(bad)).toThrow();
     },

@@ -19,7 +19,7 @@ const usersScript = `${import.meta.dirname}/../../infra/nats/permissions/users.s
 const users = (...given: string[]) =>
   execFileSync(usersScript, ['red', ...given], { encoding: 'utf8', stdio: 'pipe' });
 
-test('types', () => {
+test('validates task type names', () => {
   const good = [
     'email.send',
     'email/send',
@@ -35,7 +35,7 @@ test('types', () => {
   ).toEqual([]);
 });
 
-test('people', () => {
+test("validates people's names", () => {
   expect(people.filter((name) => !isPersonName(name))).toEqual([]);
   const bad = [
     '',

@@ -25,7 +25,7 @@ function toldOf(fleet: Harness): string[] {
   );
 }
 
-test("a leader's death, the election after it and the attempts that were lost are one story", () => {
+test("a leader's death, the next election and the lost attempts form one item", () => {
   const fleet = new Harness();
   fleet.join('ada');
   fleet.wait(20_000);
@@ -48,7 +48,7 @@ test("a leader's death, the election after it and the attempts that were lost ar
   );
 });
 
-test('many that join within seconds are one line; one that joins later is another', () => {
+test('joins within seconds share a line, and a later join gets its own', () => {
   const fleet = new Harness();
   fleet.wait(20_000);
   for (let each = 1; each <= 40; each += 1) {
@@ -63,7 +63,7 @@ test('many that join within seconds are one line; one that joins later is anothe
   expect(many).toMatchObject({ text: '40 agents joined', detail, steps: [] });
 });
 
-test('tasks that run and are completed are no news; one that fails is', () => {
+test('failed tasks are news, but running and completed tasks are not', () => {
   const fleet = new Harness();
   fleet.join('ada', { slots: 9 });
   const before = toldOf(fleet).length;

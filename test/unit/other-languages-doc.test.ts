@@ -28,7 +28,7 @@ const examples: Readonly<Record<string, readonly (TSchema | 'error')[]>> = {
   Errors: [ProblemSchema, 'error'],
 };
 
-test('every example is a message that is admitted', () => {
+test('every example is a valid message', () => {
   const shown = [...blocks].filter(([, texts]) => texts.length > 0);
   expect(shown.map(([heading, texts]) => [heading, texts.length])).toEqual(
     Object.entries(examples).map(([heading, schemas]) => [heading, schemas.length]),
@@ -45,12 +45,12 @@ test('every example is a message that is admitted', () => {
   }
 });
 
-test('it lists the rules that `conclave try-agent` checks', () => {
+test('the guide lists the rules that `conclave try-agent` checks', () => {
   const rules = tableRows(page).filter(([id]) => /^K\d+$/.test(id ?? ''));
   expect(rules).toEqual(checks.map(({ id, rule }) => [id, rule]));
 });
 
-test('codes that it says to try again are retryable, and there are no others that agents hear', () => {
+test('the guide lists exactly the retryable codes that agents can get', () => {
   const [row = []] = tableRows(page).filter(([codes]) => codes?.includes('HOLDER_SILENT') === true);
   const codes = [...(row[0] ?? '').matchAll(/[A-Z_]{3,}/g)].map(([code]) => code);
   const retryable = Object.entries(errorKinds).filter(([, { isRetryable }]) => isRetryable);

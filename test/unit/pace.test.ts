@@ -17,11 +17,11 @@ test.each([
   [501, 1_500],
   [751, 2_250],
   [10_000, 25_635],
-])('%i agents beat every %i ms', (size, intervalMs) => {
+])('%i agents send heartbeats every %i ms', (size, intervalMs) => {
   expect(intervalFor({ agents: size, presentMs: 1_000 }, defaultSettings)).toBe(intervalMs);
 });
 
-test('heartbeats stay under the cap, however the fleet came to its size', () => {
+test('heartbeats stay under the cap, however the fleet reached its size', () => {
   fc.assert(
     fc.property(fc.array(agents, { minLength: 1 }), (sizes) => {
       const last = after(sizes).at(-1) ?? 0;
@@ -30,7 +30,7 @@ test('heartbeats stay under the cap, however the fleet came to its size', () => 
   );
 });
 
-test('one agent more or less changes it once, not again and again', () => {
+test('the interval does not oscillate when one agent joins and leaves', () => {
   fc.assert(
     fc.property(agents, (size) => {
       const seen = after([size, ...Array.from({ length: 20 }, (_, i) => size + (i % 2))]);
@@ -40,7 +40,7 @@ test('one agent more or less changes it once, not again and again', () => {
   );
 });
 
-test('it is never longer than a step above what is needed with a fifth of room', () => {
+test('the interval is at most one step above what 20 % headroom requires', () => {
   fc.assert(
     fc.property(fc.array(agents, { minLength: 1 }), (sizes) => {
       const last = after(sizes).at(-1) ?? 0;
@@ -50,7 +50,7 @@ test('it is never longer than a step above what is needed with a fifth of room',
   );
 });
 
-test('what an agent is told, it bears: at least 10 ms, at most a minute', () => {
+test('an agent clamps the interval between 10 ms and a minute', () => {
   expect([0, 10, 500, 60_000, 3_600_000].map(bearable)).toEqual([10, 10, 500, 60_000, 60_000]);
   const crowd = { agents: 1_000_000, presentMs: 1_000 };
   expect(intervalFor(crowd, settings)).toBe(60_000);

@@ -22,13 +22,13 @@ test.each([
 });
 
 test.each(['{', 'x', '"\\ud800"', '['.repeat(10_000)])(
-  'what is no value, like %j, makes no reader throw and is shown as it is',
+  'an invalid value such as %j is shown as it is, without throwing',
   (stored) => {
     expect(unpacked(stored)).toBe(stored);
   },
 );
 
-test('nothing is null, and what is no text in a message of our own is stored as its text', () => {
+test('a missing value is null, and a non-string in an internal message is stored as its text', () => {
   expect(packed(undefined)).toBe('null');
   expect(storedFrom({ a: 1 }, 'columns')).toBe('{"a":1}');
 });

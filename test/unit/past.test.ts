@@ -61,8 +61,8 @@ function goOn(state: FleetState, entries: readonly Entry[]): void {
 const chronicleOf = (source: PaperLedger): Chronicle => new Chronicle(source, new Milestones());
 const pastOf = (source: PaperLedger): Past => new Past({ source, fleet: 'test' });
 
-describe('the fleet after an entry', () => {
-  it('is what a replay up to it says, from whatever it is made, in whichever order it is asked', async () => {
+describe('the state at a past entry', () => {
+  it('equals a replay up to that entry, from any starting point and in any query order', async () => {
     const places = fc.array(fc.nat(1_000), { minLength: 1, maxLength: 6 });
     await fc.assert(
       fc.asyncProperty(histories(60), places, places, async (steps, asked, taken) => {
@@ -84,7 +84,7 @@ describe('the fleet after an entry', () => {
     );
   });
 
-  it('stays as it was while a copy of it goes on, and the other way round', () => {
+  it('is independent of its copies', () => {
     const { entries } = revived();
     const last = canonical(stateAfter(entries, entries.length));
     for (let sequence = 0; sequence <= entries.length; sequence += 1) {
@@ -97,7 +97,7 @@ describe('the fleet after an entry', () => {
     }
   });
 
-  it('shares no collection with its copy, so that what is paused later was not paused before', () => {
+  it('shares no collection with its copy, so a later pause does not appear in the past', () => {
     const { state } = revived();
     const copy = copyOf(state);
     const shared = (Object.keys(state) as (keyof FleetState)[]).filter(
@@ -106,14 +106,14 @@ describe('the fleet after an entry', () => {
     expect(shared).toEqual([]);
   });
 
-  it('leaves states behind on the way, to go on from', async () => {
+  it('caches intermediate states for later queries', async () => {
     const milestones = new Milestones(20);
     const pastStates = new PastStates({ source: paperLedger(busy(20).entries), fleet: 'test', milestones });
     await pastStates.at(40);
     expect(Array.from(milestones.states, ({ sequence }) => sequence)).toEqual([7, 13, 19, 25, 31, 37]);
   });
 
-  it('is made once for all who ask', async () => {
+  it('is computed once for concurrent callers', async () => {
     const source = paperLedger(busy(20).entries);
     const past = pastOf(source);
     const asked = [past.look({ at: 30 }, 'status', null), past.look({ at: 30 }, 'tasks', {})];
@@ -121,7 +121,7 @@ describe('the fleet after an entry', () => {
     expect(new Set(source.read.entries).size).toBe(source.read.entries.length);
   });
 
-  it('is not shown before the oldest snapshot of a ledger that was shortened', async () => {
+  it('is unavailable before the oldest snapshot of a compacted ledger', async () => {
     const { entries } = busy(20);
     const past = pastOf(paperLedger(entries, { first: 11, snapshots: [4, 10, 20] }));
     expect(await past.look({ at: 9 }, 'status', null)).toEqual({ kind: 'purged', oldest: 10 });
@@ -129,7 +129,7 @@ describe('the fleet after an entry', () => {
     expect(await past.look({ at: 43 }, 'status', null)).toEqual({ kind: 'unwritten', last: 42 });
   });
 
-  it('can be named by a time: that of the last entry up to it', async () => {
+  it('can be selected by time, as the last entry up to then', async () => {
     const { entries } = busy(20);
     const past = pastOf(paperLedger(entries));
     for (const sequence of [1, 7, 30, 42]) {
@@ -145,7 +145,7 @@ describe('the fleet after an entry', () => {
 });
 
 describe('the history', () => {
-  it('says for each step what was written, done and waited for', async () => {
+  it('gives the written, completed and waiting counts for each step', async () => {
     const { entries } = busy(20);
     const history = await pastOf(paperLedger(entries)).history({ steps: 4 });
     const begin = entries[0]?.at ?? 0;
@@ -168,7 +168,7 @@ describe('the history', () => {
     });
   });
 
-  it('is the same whether it was read from the beginning or back from a snapshot', async () => {
+  it('is the same whether read from the start or backwards from a snapshot', async () => {
     const { entries } = busy(50);
     const steps = { from: entries[0]?.at ?? 0, steps: 10 };
     const whole = chronicleOf(paperLedger(entries));
@@ -191,7 +191,7 @@ describe('the history', () => {
 });
 
 describe('entries', () => {
-  it('are those around one, in words', async () => {
+  it('are listed around a given entry, with descriptions', async () => {
     const past = pastOf(paperLedger(busy(20).entries));
     const around = async (at: number): Promise<unknown> => {
       const found = await past.entries({ at, limit: 5 });
@@ -206,7 +206,7 @@ describe('entries', () => {
     ]);
   });
 
-  it('are told from those that are gone', async () => {
+  it('are distinguished from purged entries', async () => {
     const past = pastOf(paperLedger(busy(20).entries, { first: 11, snapshots: [10] }));
     expect(await past.entries({ at: 10, limit: 5 })).toEqual({ kind: 'purged', oldest: 11 });
   });

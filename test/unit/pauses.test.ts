@@ -29,7 +29,7 @@ describe('paused work', () => {
     expect(placed(fleet)).toBe(name === '*' ? 2 : 1);
   });
 
-  it('goes on where it runs', () => {
+  it('continues if it is already running', () => {
     const fleet = new Harness();
     fleet.join('ada');
     const id = fleet.running('ada');
@@ -37,7 +37,7 @@ describe('paused work', () => {
     expect(fleet.task(id).status).toBe('running');
   });
 
-  it('is paused once, and stands in snapshots with who and why', () => {
+  it('is paused once, and snapshots keep who paused it and why', () => {
     const fleet = new Harness();
     const asked = { by: 'grace', reason: 'a new rule set' };
     accept(decidePause(Object.assign(fleet, { asked }), 'type:scan'));
@@ -47,15 +47,15 @@ describe('paused work', () => {
   });
 });
 
-describe('a name', () => {
+describe('a pause name', () => {
   it.each(['type:', 'type:a b', 'type:*', 'tenant:', ':', '*:x'])(
-    'that is of no kind of work is refused: %s',
+    'of an unknown kind is refused: %s',
     (name) => {
       expect(refusalOf(decidePause(new Harness(), name))).toBe('INVALID');
     },
   );
 
-  it('without a colon is an agent, which is drained, and resumed', () => {
+  it('without a colon refers to an agent, which is drained and resumed', () => {
     const fleet = new Harness();
     fleet.join('ada');
     accept(decidePause(fleet, 'ada'));
@@ -69,7 +69,7 @@ describe('a name', () => {
     expect(refusalOf(decideUnpause(new Harness(), 'type:scan'))).toBe('NOT_FOUND');
   });
 
-  it('is one of a thousand at most', () => {
+  it('counts towards a limit of a thousand', () => {
     const fleet = new Harness();
     for (let i = 0; i < PAUSES_MAX; i += 1) accept(decidePause(fleet, `type:t${i}`));
     expect(refusalOf(decidePause(fleet, 'type:more'))).toBe('LIMIT_REACHED');

@@ -40,11 +40,11 @@ const agentsApprove = (fleet: Harness, id: ProposalId): void => {
   for (const voter of fleet.state.members.keys()) accept(cast(fleet, id, 'agent', voter));
 };
 
-describe('people who are asked', () => {
+describe('people who must approve', () => {
   it.each([
-    ['all, where it does not say: one is not enough', 2, 'alice+', 'open'],
+    ['all must approve by default', 2, 'alice+', 'open'],
     ['all of them approve', 2, 'alice+ bob+', 'approved'],
-    ['either of them', 1, 'bob+', 'approved'],
+    ['any one of them approves', 1, 'bob+', 'approved'],
     ['one reject ends it at once', 1, 'alice-', 'rejected'],
     ['a reject after an approval that was not enough', 2, 'alice+ bob-', 'rejected'],
     ['an abstention leaves it to the other', 1, 'aliceo', 'open'],
@@ -57,7 +57,7 @@ describe('people who are asked', () => {
     expect(fleet.proposal(id).status).toBe(status);
   });
 
-  it('have a day; then silence expires, whoever leads', () => {
+  it('have a day before the vote expires, under any leader', () => {
     const fleet = fleetOf('a');
     const id = fleet.propose(people(2, 'alice', 'bob'));
     say(fleet, id, 'alice+');
@@ -69,7 +69,7 @@ describe('people who are asked', () => {
     expect(fleet.proposal(id).status).toBe('expired');
   });
 
-  it('are not heard after the deadline, though nobody has noticed it yet', () => {
+  it('cannot vote after the deadline, even before its timer fires', () => {
     const fleet = fleetOf('a');
     const task = fleet.submit({ approval: proposalOf(people(1, 'alice')) });
     const id = fleet.task(task).spec.proposal as ProposalId;
@@ -78,7 +78,7 @@ describe('people who are asked', () => {
     expect(fleet.task(task).status).toBe('awaiting_approval');
   });
 
-  it('need no agent to be there, and are no votes of the fleet', () => {
+  it('need no agents, and do not count as fleet votes', () => {
     const fleet = new Harness();
     for (const id of ['a', 'b', 'c']) fleet.join(id);
     const id = fleet.propose(people(1, 'alice'));
@@ -89,7 +89,7 @@ describe('people who are asked', () => {
     expect(empty.state.counts.decisions.approved).toBe(1);
   });
 
-  it('stop a task that four agents would have let run, and it says who', () => {
+  it('can reject a task that four agents would approve, and the task names who did', () => {
     const fleet = fleetOf('a', 'b', 'c', 'd');
     const task = fleet.submit({ approval: proposalOf(people(1, 'alice')) });
     const id = fleet.task(task).spec.proposal as ProposalId;
@@ -119,7 +119,7 @@ describe('people and the fleet', () => {
     expect(fleet.proposal(id).status).toBe('approved');
   });
 
-  it('overrule neither: the reject of a person ends it, and so does that of the fleet', () => {
+  it('can each veto: a rejection by either ends the vote', () => {
     const fleet = fleetOf('a', 'b');
     const one = fleet.propose(withFleet(1, 'alice', 'bob'));
     agentsApprove(fleet, one);
@@ -131,7 +131,7 @@ describe('people and the fleet', () => {
     expect(fleet.proposal(other).status).toBe('rejected');
   });
 
-  it('hear a person who rejects after enough others have approved, while the fleet still votes', () => {
+  it("count a person's rejection after enough approvals, while the fleet is still voting", () => {
     const fleet = fleetOf('a', 'b');
     const id = fleet.propose(withFleet(1, 'alice', 'bob'));
     say(fleet, id, 'alice+ bob-');
@@ -149,14 +149,14 @@ describe('people and the fleet', () => {
     }
   });
 
-  it('need agents whose votes weigh something', () => {
+  it('need agents with a nonzero weight', () => {
     const key = { key: 'k', digest: 'd' };
     expect(refusalOf(decidePropose(new Harness(), proposalOf(withFleet(1, 'alice')), key))).toBe('CONFLICT');
   });
 });
 
-describe('nobody speaks for a person', () => {
-  it('an agent of that name is another voter, in the same proposal too', () => {
+describe('nobody can vote for a person', () => {
+  it('an agent with the same name is a separate voter, even in the same proposal', () => {
     const fleet = fleetOf('alice', 'b');
     const id = fleet.propose(withFleet(1, 'alice'));
     accept(cast(fleet, id, 'agent', 'alice', 'approve'));
@@ -170,13 +170,13 @@ describe('nobody speaks for a person', () => {
   it.each<[By, string]>([
     ['client', 'FORBIDDEN'],
     ['agent', 'NOT_A_VOTER'],
-  ])('what comes by the door of a %s is refused: %s', (by, code) => {
+  ])('a ballot sent as a %s is refused: %s', (by, code) => {
     const fleet = fleetOf('alice', 'b');
     const id = fleet.propose(people(1, 'alice'));
     expect(fleet.typesOf(() => expect(refusalOf(cast(fleet, id, by, 'alice'))).toBe(code))).toEqual([]);
   });
 
-  it('an agent that joins by the name of an outside voter does not get that vote', () => {
+  it("an agent that joins under an outside voter's name does not get that vote", () => {
     const fleet = fleetOf('a');
     const id = fleet.propose({ voters: ['bob'], quorum: 1 });
     fleet.join('bob');
@@ -186,7 +186,7 @@ describe('nobody speaks for a person', () => {
     expect(fleet.proposal(id).ballots.size).toBe(1);
   });
 
-  it('a person may cast the ballot of the outside voter of their name', () => {
+  it('a person may vote as the outside voter with the same name', () => {
     const fleet = fleetOf('a');
     const id = fleet.propose({ voters: ['bob'], quorum: 1 });
     accept(cast(fleet, id, 'person', 'bob'));
@@ -195,7 +195,7 @@ describe('nobody speaks for a person', () => {
     expect(refusalOf(cast(fleet, id, 'person', 'eve'))).toBe('NOT_A_VOTER');
   });
 
-  it('the same word again is answered as before, under the next leader too; another one is refused', () => {
+  it('a repeated ballot gets the same reply under any leader, and a different one is refused', () => {
     const fleet = fleetOf('a');
     const id = fleet.propose(people(2, 'alice', 'bob'));
     say(fleet, id, 'alice+');
@@ -208,7 +208,7 @@ describe('nobody speaks for a person', () => {
   });
 });
 
-test('people are settled exactly when every way to go on ends the same, or one has rejected', () => {
+test("the people's vote is settled exactly when no further ballot can change it, or one has rejected", () => {
   const names = ['p0', 'p1', 'p2', 'p3'];
   const decisions = ['approve', 'reject', 'abstain'] as const;
   type Said = Map<string, { decision: Decision }>;

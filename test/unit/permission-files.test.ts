@@ -28,17 +28,17 @@ const said = (['heartbeat', 'join', 'report', 'ballot'] as const).map((operation
   subjects.agent(operation, 'ada' as AgentId),
 );
 
-test('whoever may lead hears every verb, and an operator may ask with every one', () => {
+test('an electable agent may subscribe to every verb, and an operator may call every verb', () => {
   expect(listOf('electable-agent', 'subscribe')).toEqual(expect.arrayContaining(asked));
   expect(listOf('operator', 'publish')).toEqual(expect.arrayContaining(asked));
 });
 
-test('a client may ask with every verb but those that order agents about', () => {
+test('a client may call every verb except those that control agents', () => {
   const client = listOf('client', 'publish').filter((each) => !each.endsWith('.backlog.*'));
   expect([...client].sort()).toEqual(asked.filter((each) => !orders.includes(each)).sort());
 });
 
-test('whoever may lead hears people, who vote under their own name; an HTTP server passes on what they say', () => {
+test('people vote under their own name, electable agents receive their ballots, and an HTTP server may forward them', () => {
   const own = subjects.person('ada');
   expect(listOf('electable-agent', 'subscribe')).toContain(subjects.people);
   expect(listOf('http-server', 'publish')).toContain(subjects.people);
@@ -47,7 +47,7 @@ test('whoever may lead hears people, who vote under their own name; an HTTP serv
     expect(listOf(role, 'publish').filter((each) => each.includes('.person.'))).toEqual([]);
 });
 
-test('both kinds of agents may say all that an agent says', () => {
+test('both kinds of agents may publish every agent message', () => {
   for (const role of ['agent', 'electable-agent'])
     expect(listOf(role, 'publish')).toEqual(expect.arrayContaining(said));
 });

@@ -128,8 +128,8 @@ const four = (fleet: Harness): void => {
 const requirementOf = ({ spec }: Task): string => `${spec.type} ${spec.requiredCapabilities.join(' ')}`;
 const loadOf = (member: Member): number => usedSlots(member) / member.profile.slots;
 
-describe('in any course of things', () => {
-  it('a task that nobody can take delays no other, however urgent and old it is', () => {
+describe('in any history', () => {
+  it('an unplaceable task delays no other, whatever its priority and age', () => {
     fc.assert(
       fc.property(courses, (course) => {
         const alone = new Yard(withOneThatIsFull);
@@ -150,7 +150,7 @@ describe('in any course of things', () => {
     );
   });
 
-  it('of tasks with the same requirement, the one of higher priority goes first, then the older one', () => {
+  it('tasks with the same requirement are ordered by priority, then age', () => {
     let chosen = 0;
     checked((yard, { id }) => {
       const task = yard.fleet.task(id);
@@ -167,7 +167,7 @@ describe('in any course of things', () => {
     expect(chosen).toBeGreaterThan(100);
   });
 
-  it('a task goes to one that can take it, and to none that is busier than another that could', () => {
+  it('a task goes to the least busy capable agent', () => {
     let chosen = 0;
     checked((yard, { id, agent: taker }) => {
       const takers = yard.takers(yard.fleet.task(id));
@@ -179,7 +179,7 @@ describe('in any course of things', () => {
     expect(chosen).toBeGreaterThan(100);
   });
 
-  it('nothing that could be placed is left', () => {
+  it('no placeable task is left waiting', () => {
     fc.assert(
       fc.property(courses, (course) => {
         const yard = new Yard(four);
@@ -192,10 +192,10 @@ describe('in any course of things', () => {
   });
 });
 
-describe('agents that can do the same', () => {
+describe('agents with equal capabilities', () => {
   const slots = fc.array(fc.integer({ min: 1, max: 6 }), { minLength: 2, maxLength: 6 });
 
-  it('differ by no more than one task, for their slots, after all was placed', () => {
+  it('differ by at most one task after placement, relative to their slots', () => {
     fc.assert(
       fc.property(slots, fc.nat(30), courses, (sizes, tasks, course) => {
         const ids = sizes.map((_, i) => `a${i}`);
@@ -222,7 +222,7 @@ describe('agents that can do the same', () => {
     );
   });
 
-  it('are given the same number, give or take one, when each task ends before the next comes', () => {
+  it('get the same number of tasks, within one, when tasks arrive one at a time', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 6 }),

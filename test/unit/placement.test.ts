@@ -59,7 +59,7 @@ describe('a task goes to', () => {
     expect(place(fleet)).toMatchObject([{ agent: 'big' }]);
   });
 
-  it('the agent whose author says it has less to do', () => {
+  it('the agent that reports the lower load', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 4 });
     fleet.join('b', { slots: 4 });
@@ -68,7 +68,7 @@ describe('a task goes to', () => {
     expect(place(fleet, 1, options)).toMatchObject([{ agent: 'b' }]);
   });
 
-  it('nobody who is draining, suspect, dead or full', () => {
+  it('no agent that is draining, suspect, dead or full', () => {
     const fleet = new Harness();
     for (const id of ['draining', 'suspect', 'dead', 'full']) fleet.join(id);
     decideDrain(fleet, agent('draining'));
@@ -79,7 +79,7 @@ describe('a task goes to', () => {
     expect(place(fleet, 9, options)).toEqual([]);
   });
 
-  it('nobody whose handlers have outlived their attempts', () => {
+  it('no agent whose slots are held by handlers that outlived their attempts', () => {
     const fleet = new Harness();
     fleet.join('a');
     const id = fleet.running('a', { runTimeoutMs: 1, maxRetries: 0 });
@@ -91,7 +91,7 @@ describe('a task goes to', () => {
   });
 });
 
-describe('tasks go', () => {
+describe('tasks are placed', () => {
   it('by priority, then age', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 9 });
@@ -109,7 +109,7 @@ describe('tasks go', () => {
     expect(fleet.task(second).status).toBe('pending');
   });
 
-  it('past one that nobody can take', () => {
+  it('past an unplaceable task', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 3 });
     const ids = fleet.submitAll([
@@ -120,7 +120,7 @@ describe('tasks go', () => {
     expect(place(fleet).map((each) => ids.indexOf(each.id))).toEqual([1, 2]);
   });
 
-  it('no further than the limit', () => {
+  it('only up to the limit', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 9 });
     fleet.submitAll([{}, {}, {}]);
@@ -164,7 +164,7 @@ it('equal agents take turns also when each task ends before the next one comes',
   expect(order).toEqual(['a', 'b', 'c', 'a', 'b', 'c']);
 });
 
-it('a slot that a handler gives back late is free for a placement that is kept', () => {
+it('a long-lived placement sees a slot that a handler frees late', () => {
   const fleet = new Harness();
   fleet.join('a');
   const id = fleet.running('a', { runTimeoutMs: 1, maxRetries: 0 });
@@ -186,12 +186,12 @@ it('a slot that a handler gives back late is free for a placement that is kept',
   expect(placed).toEqual(['a']);
 });
 
-it('after any history, a kept placement and a fresh one choose what the twin chooses', () => {
+it('after any history, long-lived and fresh placements match the reference', () => {
   // A random history in which nothing is placed proves nothing.
   expect(besideTheTwin(histories(60)).placed).toBeGreaterThan(500);
 });
 
-it('so they do when there are tasks that must run alone', () => {
+it('placements also match the reference when tasks must run alone', () => {
   const { alone, moved } = besideTheTwin(historiesAfterCrashes(60));
   expect(alone).toBeGreaterThan(100);
   expect(moved).toBeGreaterThan(10);
@@ -268,7 +268,7 @@ function freshChoice(fleet: Harness, options: PlacementOptions): Placed | null {
   return chosen;
 }
 
-it('tasks that were cancelled behind one that nobody can take are let go of', () => {
+it('cancelled tasks behind an unplaceable task are released from the queue', () => {
   const fleet = new Harness();
   fleet.submit({ priority: 9 });
   const placement = new Placement(fleet.state, nobodyKnown);

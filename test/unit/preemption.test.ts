@@ -21,28 +21,28 @@ function givenWay(looks: readonly PreemptionInput[], settings = policy): number[
   });
 }
 
-test('after its tenure, outscored by more than the margin in three looks in a row, it gives way', () => {
+test('a leader past its tenure yields when outscored by more than the margin in three consecutive checks', () => {
   expect(givenWay([58_000, 59_000, 60_000, 61_000].map((now) => look(now, 4)))).toEqual([60_000]);
   expect(givenWay([70_000, 71_000].map((now) => look(now, 4)))).toEqual([]);
 });
 
-test('the margin itself is not enough, nor is nobody', () => {
+test('a leader does not yield at exactly the margin, or without a rival', () => {
   const times = [70_000, 71_000, 72_000, 73_000];
   expect(givenWay(times.map((now) => look(now, 3)))).toEqual([]);
   expect(givenWay(times.map((now) => look(now, null)))).toEqual([]);
 });
 
-test('a look without a better one begins the count anew', () => {
+test('a check without a better agent resets the count', () => {
   const looks = [look(70_000, 9), look(71_000, 9), look(72_000, 1), look(73_000, 9), look(74_000, 9)];
   expect(givenWay(looks)).toEqual([]);
 });
 
-test('by default it never does', () => {
+test('preemption is off by default', () => {
   const looks = Array.from({ length: 100 }, (_, i) => look(i * 60_000, 1_000_000));
   expect(givenWay(looks, { ...policy, preemptMargin: 0 })).toEqual([]);
 });
 
-test('between two preemptions there is at least the tenure, whatever the scores do', () => {
+test('preemptions are at least one tenure apart, whatever the scores', () => {
   const looks = fc.array(
     fc.record({
       step: fc.integer({ min: 100, max: 5_000 }),

@@ -26,14 +26,14 @@ function beatWith(running: readonly RunningAttemptReport[]): Partial<ReceivedHea
 }
 
 describe('a note', () => {
-  it('is cut after 255 characters, and no character is torn', () => {
+  it('is truncated after 255 characters, without splitting a character', () => {
     expect(cutNote('half of it')).toBe('half of it');
     expect(cutNote('x'.repeat(300))).toBe('x'.repeat(NOTE_LENGTH_MAX));
     expect(cutNote('𝛼'.repeat(300))).toBe('𝛼'.repeat(NOTE_LENGTH_MAX));
     expect(cutNote(`a${'𝛼'.repeat(300)}`)).toBe(`a${'𝛼'.repeat(NOTE_LENGTH_MAX - 1)}`);
   });
 
-  it.each(['x', 'ü', '"', '\n', '𝛼', '👩‍👩‍👧', TORN])('of many %j passes the door in a beat', (character) => {
+  it.each(['x', 'ü', '"', '\n', '𝛼', '👩‍👩‍👧', TORN])('of many %j passes heartbeat validation', (character) => {
     const stage = new QueriesStage();
     const note = cutNote(character.repeat(400));
     expect(note.startsWith(character === TORN ? '\ufffd' : character)).toBe(true);
@@ -46,8 +46,8 @@ describe('a note', () => {
   });
 });
 
-describe('a beat', () => {
-  it('lists every attempt, and says nothing of the progress of those that said nothing', () => {
+describe('a heartbeat', () => {
+  it('lists every attempt, with progress only for those that reported it', () => {
     const running = listed(
       [
         { id: 'a', attempt: 1, progress: null },
@@ -61,7 +61,7 @@ describe('a beat', () => {
     ]);
   });
 
-  it('has room for so much progress: later notes are left out, then later shares, never an attempt', () => {
+  it('omits later notes, then later shares, but never an attempt when progress exceeds its space', () => {
     const noted = (count: number) =>
       Array.from({ length: count }, (_, i) => ({ id: `t${i}`, attempt: 1, progress: said('"'.repeat(255)) }));
     const some = listed(noted(200), 100);
@@ -85,7 +85,7 @@ describe('the progress that is shown', () => {
   }
   const half = { share: 0.5, note: 'half', agoMs: 30 };
 
-  it('is of the last beat, and as old as the word of the handler', () => {
+  it("comes from the last heartbeat, dated by the handler's update", () => {
     const { stage, id } = running();
     expect(stage.queries.task(id)?.progress).toBeNull();
     stage.beat('ada', beatWith([{ id, attempt: 1, progress: half }]));

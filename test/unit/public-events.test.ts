@@ -43,15 +43,15 @@ function die(fleet: Harness, id: string): void {
   decideDeath(fleet, fleet.member(id), 'fell silent');
 }
 
-describe('who asked', () => {
-  it('is told with the reason when an agent is removed', () => {
+describe('the requester', () => {
+  it('is published with the reason when an agent is removed', () => {
     const fleet = Object.assign(new Harness(), { asked: { by: 'grace', reason: 'stuck' } });
     fleet.join('a');
     const told = during(fleet, () => accept(decideRemove(fleet, agent('a'))));
     expect(told.find(({ kind }) => kind === 'agent.removed')?.item).toEqual({ id: 'a', ...fleet.asked });
   });
 
-  it('is stored with a proposal, and told with a ballot for somebody else', () => {
+  it('is stored with a proposal, and published with a ballot cast for another voter', () => {
     const fleet = Object.assign(new Harness(), { asked: { by: 'grace' } });
     fleet.join('a');
     const request = proposalOf({ voters: ['grace', 'bob'] });
@@ -66,7 +66,7 @@ describe('who asked', () => {
   });
 });
 
-describe('a change of leaders', () => {
+describe('a leader change', () => {
   const startOf = (fleet: Harness, cause: ElectionCause): LedgerEvent => {
     fleet.lead('second');
     const last = fleet.entries.at(-1);
@@ -76,7 +76,7 @@ describe('a change of leaders', () => {
   };
 
   it.each(['leader.gone', 'leader.silent', 'leader.resigned'] as const)(
-    'tells of the loss before the election when the cause is %s',
+    'publishes the loss before the election when the cause is %s',
     (cause) => {
       const fleet = new Harness();
       const told = during(fleet, () => startOf(fleet, cause));
@@ -92,7 +92,7 @@ describe('a change of leaders', () => {
     },
   );
 
-  it('tells of a handover once, with its reason', () => {
+  it('publishes a handover once, with its reason', () => {
     const fleet = new Harness();
     const told = during(fleet, () => {
       fleet.emit({ type: 'term.handedOver', reason: 'leave' });
@@ -102,7 +102,7 @@ describe('a change of leaders', () => {
     expect(told[0]?.item).toEqual({ leader: 'leader', term: 1, reason: 'leave' });
   });
 
-  it('tells of no loss when the fleet has its first leader', () => {
+  it("publishes no loss for the fleet's first leader", () => {
     expect(kindsOf(toldOf(new Harness().entries).flat())).toEqual(['leader.elected']);
   });
 });
@@ -158,7 +158,7 @@ describe('a recovery', () => {
     expect(told.at(-1)?.item).toEqual({ agent: 'a', tasks: 1, durationMs: 0 });
   });
 
-  it('is not told of an agent that leaves, nor of one that lost a task and lives', () => {
+  it('is not published for an agent that leaves, or for a live agent that lost a task', () => {
     const fleet = new Harness();
     for (const id of ['a', 'b']) fleet.join(id);
     const [one, two] = [fleet.running('a'), fleet.running('b')];
@@ -176,7 +176,7 @@ describe('a recovery', () => {
 });
 
 describe('a task event', () => {
-  it('names the type, and the agent whose attempt it is', () => {
+  it("names the type and the attempt's agent", () => {
     const fleet = new Harness({ retryBackoffMs: 1 });
     for (const id of ['a', 'b']) fleet.join(id);
     let [failing, dropped] = ['', ''];
@@ -206,7 +206,7 @@ describe('a task event', () => {
     ]);
   });
 
-  it('is told as it was, also when the state has gone on', () => {
+  it('describes the task at that time, even if the state has changed since', () => {
     const fleet = new Harness();
     for (const id of ['a', 'b']) fleet.join(id);
     const task = fleet.running('a', { maxRetries: 0 });
@@ -249,7 +249,7 @@ describe('any history', () => {
     return fleet;
   };
 
-  it('is told alike by a leader whose state is ahead of what is committed', () => {
+  it('gives the same events on a leader whose state is ahead of the commit', () => {
     fc.assert(
       fc.property(histories(60), fc.nat(3), (steps, ahead) => {
         const { entries } = live(steps);
@@ -272,7 +272,7 @@ describe('any history', () => {
     );
   });
 
-  it('is told alike by one that begins at any entry', () => {
+  it('gives the same events when starting from any entry', () => {
     fc.assert(
       fc.property(histories(60), fc.nat(), (steps, n) => {
         const { entries } = live(steps);
@@ -294,7 +294,7 @@ describe('any history', () => {
     );
   });
 
-  it('completes each recovery once, and none that did not begin', () => {
+  it('completes each started recovery exactly once', () => {
     fc.assert(
       fc.property(histories(60), (steps) => {
         const told = toldOf(live(steps).entries).flat();

@@ -26,7 +26,7 @@ const keep =
     items.slice(0, count);
 
 describe('a page of tasks', () => {
-  it('has 50 if it does not say, 500 at most, and leads to the next', () => {
+  it('has 50 items by default and at most 500, and links to the next page', () => {
     const { fleet, queries } = new QueriesStage();
     const ids = fleet.submitAll(many(600));
     const first = queries.tasks();
@@ -46,7 +46,7 @@ describe('a page of tasks', () => {
     expect([...idsOf(first.tasks), ...idsOf(second.tasks)]).toEqual([...ids].reverse());
   });
 
-  it('that does not fit into an answer goes on with what was cut off', () => {
+  it('that exceeds the reply size continues on the next page', () => {
     const { fleet, queries } = new QueriesStage();
     const ids = fleet.submitAll(many(5));
     const first = queries.tasks({ limit: 4 }, keep(3));
@@ -71,7 +71,7 @@ describe('a page of tasks', () => {
     expect(() => queries.tasks({ cursor })).toThrow(refusal);
   });
 
-  it('is refused for what is to be skipped behind a cursor', () => {
+  it('is refused when skip is combined with a cursor', () => {
     const { fleet, queries } = new QueriesStage();
     fleet.submitAll(many(4));
     const cursor = queries.tasks({ limit: 1 }).next ?? '';
@@ -81,7 +81,7 @@ describe('a page of tasks', () => {
     expect(queries.tasks({ cursor, skip: 0 }).tasks).toHaveLength(3);
   });
 
-  it('and the status look at no more tasks than are shown', () => {
+  it('and the status read no more tasks than they show', () => {
     const { fleet, queries } = new QueriesStage();
     fleet.join('a', { handles: ['clean'] });
     fleet.submitAll(many(1_000));
@@ -106,7 +106,7 @@ describe('a page of tasks', () => {
 });
 
 describe('a page of proposals', () => {
-  it('leads to the next, and counts all by status', () => {
+  it('links to the next page, and counts all proposals by status', () => {
     const { fleet, queries } = new QueriesStage();
     fleet.join('a');
     const ids = [1, 2, 3].map(() => fleet.propose());
@@ -118,7 +118,7 @@ describe('a page of proposals', () => {
 });
 
 describe('a page of agents', () => {
-  it('is by id, and leads to the next', () => {
+  it('is sorted by id, and links to the next page', () => {
     const { fleet, queries } = new QueriesStage();
     for (const id of ['c', 'a', 'd', 'b']) fleet.join(id);
     const first = queries.agents({ limit: 3 });
@@ -128,7 +128,7 @@ describe('a page of agents', () => {
     expect([first.total, second.total, second.next]).toEqual([4, 5, null]);
   });
 
-  it('has those in a state, as this process sees it, with a capability', () => {
+  it('filters by locally observed state and by capability', () => {
     const { fleet, queries, states } = new QueriesStage();
     fleet.join('a', { capabilities: ['x'] });
     fleet.join('b', { capabilities: ['x'] });
@@ -138,7 +138,7 @@ describe('a page of agents', () => {
     expect(idsOf(queries.agents({ state: 'alive', capability: 'x' }).agents)).toEqual(['a']);
   });
 
-  it('has those with a text in their id, a capability or a label', () => {
+  it('filters by text in the id, a capability or a label', () => {
     const { fleet, queries } = new QueriesStage();
     fleet.join('edge_1', { capabilities: ['lan_scan'], labels: { zone: 'lon' } });
     fleet.join('core_1', { labels: { zone: 'ber' } });
@@ -146,7 +146,7 @@ describe('a page of agents', () => {
     expect(found).toEqual([['edge_1'], ['edge_1'], ['core_1']]);
   });
 
-  it('has those whose slots are all in use, or the others', () => {
+  it('filters by whether all slots are in use', () => {
     const { fleet, queries } = new QueriesStage();
     fleet.join('a', { slots: 1 });
     fleet.join('b', { slots: 2 });
@@ -156,7 +156,7 @@ describe('a page of agents', () => {
     expect(found).toEqual([['a'], ['b']]);
   });
 
-  it('can begin with those that need somebody, and goes on there on the next page', () => {
+  it('can list agents that need attention first, across pages', () => {
     const { fleet, queries, states } = new QueriesStage();
     for (const id of ['a', 'b', 'c', 'd']) fleet.join(id);
     states.set('d', 'suspect');
@@ -166,7 +166,7 @@ describe('a page of agents', () => {
     expect([idsOf(first.agents), idsOf(second.agents)]).toEqual([['d', 'c', 'a'], ['b']]);
   });
 
-  it('can begin with those that would lead', () => {
+  it('can list the likeliest leaders first', () => {
     const { fleet, queries } = new QueriesStage();
     fleet.join('a', { priority: 9, electable: false });
     fleet.join('b', { priority: 2 });
@@ -176,7 +176,7 @@ describe('a page of agents', () => {
 });
 
 describe('an agent', () => {
-  it('is shown with its last beat, but not with one of the life before', () => {
+  it('is shown with its last heartbeat, but not one from its previous process', () => {
     const stage = new QueriesStage();
     stage.fleet.join('a', { slots: 2, priority: 3 });
     stage.fleet.running('a');
@@ -187,7 +187,7 @@ describe('an agent', () => {
     expect(stage.queries.agent('a')).toMatchObject({ health: null, isStandby: false });
   });
 
-  it('leads only while somebody leads', () => {
+  it('is shown as leader only while the fleet has a leader', () => {
     const stage = new QueriesStage();
     stage.fleet.join('leader');
     expect(stage.queries.agent('leader')?.isLeader).toBe(true);
@@ -202,7 +202,7 @@ describe('an agent', () => {
 });
 
 describe('the status', () => {
-  it('counts members as this process sees them, without those that left in the total', () => {
+  it('counts members by locally observed state, and excludes departed ones from the total', () => {
     const { fleet, queries, states } = new QueriesStage();
     for (const id of ['a', 'b', 'c', 'd', 'e']) fleet.join(id);
     states.set('b', 'suspect');
@@ -215,7 +215,7 @@ describe('the status', () => {
     expect(reasons).toEqual(['only 1 of 4 agents are alive', 'd is dead', 'b is suspect']);
   });
 
-  it('has averages of those present', () => {
+  it('averages over present agents', () => {
     const stage = new QueriesStage();
     expect(stage.queries.status().agents).toMatchObject({ averageHealth: null, averageLoad: null });
     for (const id of ['a', 'b', 'c', 'd']) stage.fleet.join(id);
@@ -225,7 +225,7 @@ describe('the status', () => {
     expect(stage.queries.status().reasons).toEqual(['d is dead']);
   });
 
-  it('names nobody as leader while nobody leads', () => {
+  it('names no leader during a vacancy', () => {
     const stage = new QueriesStage();
     stage.fleet.join('a');
     stage.fleet.wait(30);
@@ -236,7 +236,7 @@ describe('the status', () => {
     expect(status.reasons).toEqual(['nobody leads']);
   });
 
-  it('says what waits for an agent that is not there', () => {
+  it('lists work that waits for a missing agent', () => {
     const { fleet, queries } = new QueriesStage();
     fleet.join('a');
     fleet.submitAll([{}, {}].map(() => ({ requiredCapabilities: ['malware_analysis'] })));
@@ -250,7 +250,7 @@ describe('the status', () => {
   });
 });
 
-it('a reader that is asked late shows the same as one that was asked before', () => {
+it('a reader gives the same results whether first queried early or late', () => {
   const stage = new QueriesStage();
   const { fleet, queries } = stage;
   queries.prepare();
@@ -263,7 +263,7 @@ it('a reader that is asked late shows the same as one that was asked before', ()
   expect(queries.status()).toEqual(fresh.status());
 });
 
-it('a reader whose replica starts anew forgets what it had made', () => {
+it('a reader discards its caches when its replica restarts', () => {
   const stage = new QueriesStage();
   let state = stage.fleet.state;
   const queries = stage.freshQueries(() => state);
@@ -273,7 +273,7 @@ it('a reader whose replica starts anew forgets what it had made', () => {
   expect([queries.tasks().total, queries.status().tasks.oldestWaitingMs]).toEqual([0, null]);
 });
 
-it('everything that is shown is as its schema says', () => {
+it('every result matches its schema', () => {
   const { fleet, queries } = new QueriesStage();
   fleet.join('a', { slots: 4, labels: { zone: 'b' } });
   fleet.completed(fleet.running('a'));

@@ -33,7 +33,7 @@ describe('a voter weighs', () => {
   });
 });
 
-describe('if no further ballot came', () => {
+describe('the outcome without further ballots', () => {
   it.each<[string, number, ProposalOutcome]>([
     ['....', 0.5, 'expired'],
     ['+...', 0.5, 'expired'],
@@ -53,13 +53,13 @@ describe('if no further ballot came', () => {
     expect(outcomeOf(count(votes, quorum))).toBe(outcome);
   });
 
-  it('weighs: one heavy voter is quorum and majority alone', () => {
+  it('uses weights: one heavy voter alone can be quorum and majority', () => {
     expect(outcomeOf(count('+--', 0.5, [5_000, 1_000, 1_000]))).toBe('approved');
     expect(outcomeOf(count('+..', 0.5, [5_000, 1_000, 1_000]))).toBe('approved');
     expect(outcomeOf(count('.++', 0.5, [5_000, 1_000, 1_000]))).toBe('expired');
   });
 
-  it('nobody took part in a vote in which nobody weighs anything', () => {
+  it('participation is 0 when the total weight is 0', () => {
     expect(outcomeOf(count('+', 0.5, [0]))).toBe('expired');
   });
 });
@@ -81,12 +81,12 @@ describe('the result', () => {
     expect(count('...', 0.5).approvalRate).toBe(0);
   });
 
-  it('does not see the ballot of somebody outside the electorate', () => {
+  it('ignores ballots from outside the electorate', () => {
     const counted = tally(electorate(1_000), new Map([['stranger', { decision: 'approve' as const }]]), 0.5);
     expect(counted.approve.count).toBe(0);
   });
 
-  it('needs the least weight whose share is the quorum, whatever floats make of the product', () => {
+  it('requires the least weight that reaches the quorum, despite floating-point rounding', () => {
     const wrong: string[] = [];
     for (let percent = 1; percent <= 100; percent++) {
       for (let total = 1; total <= 400; total++) {
@@ -112,7 +112,7 @@ describe('closing early', () => {
     expect(settledOutcome(count(votes, quorum))).toBe(outcome);
   });
 
-  it('happens exactly when there is quorum and every way to go on ends the same', () => {
+  it('happens exactly when there is a quorum and no further ballot can change the outcome', () => {
     const weights = fc.array(fc.integer({ min: 0, max: 4 }), { minLength: 1, maxLength: 5 });
     const votes = fc.array(fc.constantFrom('+', '-', 'o', '.', '.'), { minLength: 5, maxLength: 5 });
     const quorum = fc.constantFrom(0.01, 0.25, 0.5, 0.75, 1);
@@ -128,7 +128,7 @@ describe('closing early', () => {
     );
   });
 
-  it('is what the deadline would say: the open ballots never matter any more', () => {
+  it('gives the same outcome as the deadline would', () => {
     for (const votes of completions('....')) {
       const counted = count(votes, 0.5);
       const settled = settledOutcome(counted);

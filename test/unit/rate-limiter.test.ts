@@ -23,7 +23,7 @@ function stage(limits: RateLimits) {
   };
 }
 
-it('a sender is heard so often a second, then refused, then not answered, and heard again in the next second', () => {
+it('a sender over its rate is refused, then ignored, and admitted again in the next second', () => {
   const { take, wait } = stage({ perSecondMax: 3 });
   const taken = Array.from({ length: 1_004 }, () => take('mal'));
   expect(taken.slice(0, 4)).toEqual(['hear', 'hear', 'hear', 'refuse']);
@@ -34,7 +34,7 @@ it('a sender is heard so often a second, then refused, then not answered, and he
   expect(take('mal')).toBe('hear');
 });
 
-it('what one sender used up is nothing to another', () => {
+it('senders have separate budgets', () => {
   const { take } = stage({ perSecondMax: 1 });
   expect([take('mal'), take('mal'), take('ada'), take(null), take('ada')]).toEqual([
     'hear',
@@ -45,7 +45,7 @@ it('what one sender used up is nothing to another', () => {
   ]);
 });
 
-it('messages that take long use up half a second, however few they are', () => {
+it('slow messages exhaust a time budget of half a second, however few they are', () => {
   const { hearAll, take, wait } = stage({ perSecondMax: 1_000 });
   expect(hearAll('mal', 100, 50)).toBe(10);
   expect(take('ada')).toBe('hear');
@@ -53,7 +53,7 @@ it('messages that take long use up half a second, however few they are', () => {
   expect(take('mal')).toBe('hear');
 });
 
-it('all together use up what is theirs, whoever they say they are', () => {
+it('all senders share a total budget, whatever names they claim', () => {
   const { hearAll, take, wait } = stage({ perSecondMax: 1_000, busyMsMax: 800 });
   const heard = Array.from({ length: 9 }, (_, i) => hearAll(`name-${i}`, 1, 100));
   expect(heard).toEqual([1, 1, 1, 1, 1, 1, 1, 1, 0]);
@@ -62,7 +62,7 @@ it('all together use up what is theirs, whoever they say they are', () => {
   expect(take('name-9')).toBe('hear');
 });
 
-it('ever new names take no memory beyond a bound', () => {
+it('memory stays bounded under a stream of new names', () => {
   const { take } = stage({ perSecondMax: 1 });
   const taken = Array.from({ length: 20_000 }, (_, i) => take(`name-${i}`));
   expect(new Set(taken)).toEqual(new Set(['hear']));

@@ -3,7 +3,7 @@ import { RecentKeys } from '../../src/runtime/agent/recent-keys.ts';
 
 const AT_LEAST = 10_000;
 
-it('remembers as many keys as it was told to, and at most twice as many', () => {
+it('remembers at least the configured number of keys, and at most twice that', () => {
   const keys = new RecentKeys(3);
   for (let i = 0; i < 20; i += 1) {
     keys.add(`key ${i}`);
@@ -14,7 +14,7 @@ it('remembers as many keys as it was told to, and at most twice as many', () => 
   }
 });
 
-it('takes a key as fast when it is full as when it is empty', () => {
+it('adds a key as fast when full as when empty', () => {
   slowdown();
   const slowdowns = Array.from({ length: 9 }, slowdown);
   // With one Set that loses its oldest key each time, it is 20 and more.

@@ -16,7 +16,7 @@ function watched(fleet: Harness): { readonly add: () => void; readonly view: () 
   };
 }
 
-it('while little happens each line is there, and housekeeping is not', () => {
+it('at a low rate, keeps every line except housekeeping', () => {
   const fleet = new Harness();
   const { add, view } = watched(fleet);
   fleet.join('ada');
@@ -25,7 +25,7 @@ it('while little happens each line is there, and housekeeping is not', () => {
   expect(view().rows.map(({ line }) => line?.kind)).toEqual(['agent.joined', 'task.submitted']);
 });
 
-it('of what is ordinary and much, all is counted by kind and type; what matters stands between', () => {
+it('at a high rate, counts routine events by kind and type, and keeps important ones', () => {
   const fleet = new Harness();
   const { add, view } = watched(fleet);
   for (let each = 0; each < 50; each += 1) fleet.submit({ type: each < 40 ? 'scan' : 'parse' });
@@ -46,7 +46,7 @@ it('of what is ordinary and much, all is counted by kind and type; what matters 
   expect(perSecond).toBe(55);
 });
 
-it('a new second with little in it has its lines again, after the next one', () => {
+it('returns to individual lines one second after the rate falls', () => {
   const fleet = new Harness();
   const { add, view } = watched(fleet);
   for (let each = 0; each < 30; each += 1) fleet.submit();
@@ -62,7 +62,7 @@ it('a new second with little in it has its lines again, after the next one', () 
   ).toEqual([11, 'line']);
 });
 
-it('says behind which entry it knows everything, also when the oldest rows have gone', () => {
+it('reports the entry after which it is complete, even after dropping old rows', () => {
   const fleet = new Harness();
   const { add, view } = watched(fleet);
   expect(view().after).toBe(fleet.state.sequence);

@@ -55,7 +55,7 @@ function gapsOf(dials: readonly number[]): number[] {
   return dials.slice(1).map((at, i) => at - (dials[i] ?? 0));
 }
 
-test('a server that is away is tried at once, then ever more rarely, and never more than 1.5 s apart', () => {
+test('redials an unreachable server at once, then backs off to at most 1.5 s', () => {
   const dials = dialsOf({ ...start(), fateAt: () => 'silence' }, 60_000);
   const gaps = gapsOf(dials);
   expect(dials[0]).toBe(0);
@@ -65,7 +65,7 @@ test('a server that is away is tried at once, then ever more rarely, and never m
   expect(dials.length).toBeLessThan(80);
 });
 
-test('refused credentials are tried a handful of times in 20 s, and every 10 s at the most in the end', () => {
+test('retries refused credentials a few times in 20 s, backing off to every 10 s', () => {
   const dials = dialsOf({ ...start(), fateAt: () => 'refusal' }, 600_000);
   expect(dials.filter((at) => at <= 20_000).length).toBeLessThanOrEqual(7);
   const last = gapsOf(dials).slice(-5);
@@ -73,18 +73,18 @@ test('refused credentials are tried a handful of times in 20 s, and every 10 s a
   expect(Math.max(...last)).toBeLessThanOrEqual(10_010);
 });
 
-test('a server that was away for long and then refuses for a moment is not left alone for half a minute', () => {
+test('a brief refusal after a long outage does not cause a 30 s delay', () => {
   const fateAt = (ms: number): Fate => (ms < 120_000 ? 'silence' : ms < 122_000 ? 'refusal' : 'open');
   const dials = dialsOf({ ...start(), fateAt }, 600_000);
   expect(dials.at(-1)).toBeLessThan(126_000);
 });
 
-test('connections that break as soon as they are open become rarer, too', () => {
+test('backs off when connections drop right after opening', () => {
   const dials = dialsOf({ ...start(), fateAt: () => 'broken' }, 20_000);
   expect(dials.length).toBeLessThan(30);
 });
 
-test('one that has held is tried at once when it is lost, whatever was before', () => {
+test('redials at once after a stable connection drops', () => {
   const { time, redial } = start();
   dialsOf({ time, redial, fateAt: (ms) => (ms < 30_000 ? 'refusal' : 'open') }, 600_000);
   time.ms += 60_000;
@@ -93,7 +93,7 @@ test('one that has held is tried at once when it is lost, whatever was before', 
   expect(gapsOf(dials)[0]).toBeLessThanOrEqual(101);
 });
 
-test('a thousand that lost the broker at the same moment do not come back at the same moment', () => {
+test('spreads the reconnects of a thousand clients that lost the broker together', () => {
   const backAt = Array.from({ length: 1_000 }, (_, seed) => {
     const dials = dialsOf({ ...start(seed), fateAt: (ms) => (ms < 10_000 ? 'silence' : 'open') }, 60_000);
     return dials.at(-1) ?? 0;
@@ -104,7 +104,7 @@ test('a thousand that lost the broker at the same moment do not come back at the
   expect(Math.max(...inTenths.values())).toBeLessThan(150);
 });
 
-test('a wall clock that is set back by an hour does not keep it from dialling', () => {
+test('keeps dialling when the wall clock is set back by an hour', () => {
   const { time, redial } = start();
   const fateAt = (ms: number): Fate => {
     if (ms > 3_000) time.stepMs = -3_600_000;

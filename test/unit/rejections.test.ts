@@ -4,7 +4,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 
-it('are counted, each of them, and said once a second', () => {
+it('counts every rejection, and logs once a second', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const said: object[] = [];
   const log = { ...silentLog, warn: (fields: object) => said.push(fields) };

@@ -50,7 +50,7 @@ const tiny = {
   maxRetries: 2,
 };
 
-it('in any history goes what is too old or too much, nothing else, and only in order', () => {
+it('in any history, exactly the expired or excess records are dropped, in order', () => {
   fc.assert(
     fc.property(histories(80), (steps) => {
       const fleet = new Harness(tiny, [0, 0.5]);
@@ -78,7 +78,7 @@ it('in any history goes what is too old or too much, nothing else, and only in o
   );
 });
 
-it('lists and figures that follow whole entries are those of a state without what was dropped', () => {
+it('incrementally updated lists and statistics exclude dropped records', () => {
   fc.assert(
     fc.property(histories(80), (steps) => {
       const fleet = new Harness(tiny, [0, 0.5]);
@@ -107,7 +107,7 @@ it('lists and figures that follow whole entries are those of a state without wha
   );
 });
 
-it('a task that waited, was cancelled and was dropped within one entry waits no longer', () => {
+it('a task that is cancelled and dropped in one entry no longer counts as waiting', () => {
   const fleet = new Harness({ endedTasksMax: 1 });
   const statistics = new Statistics(fleet.state);
   const ids = fleet.submitAll([{}, {}, {}, {}]);

@@ -38,7 +38,7 @@ const decided = (fleet: Harness): ProposalId => {
 };
 
 describe('ended tasks', () => {
-  it('are dropped when there are some more than the maximum, the oldest first, down to it', () => {
+  it('are dropped oldest first, down to the maximum, once they exceed it by a margin', () => {
     const fleet = fleetOf({ endedTasksMax: 40 });
     const timers = watched(fleet);
     const ids = done(fleet, 42);
@@ -67,7 +67,7 @@ describe('ended tasks', () => {
     expect([...fleet.state.tasks.keys()]).toEqual(young);
   });
 
-  it('are told of by one timer, for the oldest', () => {
+  it('have one timer, for the oldest', () => {
     const fleet = fleetOf({ endedTasksMs: 1_000 });
     const timers = watched(fleet);
     expect(timers.nextAt()).toBeNull();
@@ -81,7 +81,7 @@ describe('ended tasks', () => {
     expect(timers.takeDue(at + 1_050)).toBeNull();
   });
 
-  it('go in batches, one for each moment of ledger time', () => {
+  it('are dropped in batches, one for each instant of ledger time', () => {
     const fleet = fleetOf({ endedTasksMs: 100, endedTasksMax: 5_000 });
     const timers = watched(fleet);
     done(fleet, 2 * DROP_BATCH_MAX + 1);
@@ -96,7 +96,7 @@ describe('ended tasks', () => {
     expect(sizes()).toEqual([DROP_BATCH_MAX, DROP_BATCH_MAX, 1]);
   });
 
-  it('say what they take in an entry before they are dropped', () => {
+  it('report their entry size before they are dropped', () => {
     const fleet = fleetOf({ endedTasksMax: 1 });
     done(fleet, 9);
     const said: unknown[] = [];
@@ -109,7 +109,7 @@ describe('ended tasks', () => {
     expect(said).toEqual([[8 * 32, 0]]);
   });
 
-  it('that are retried by hand wait no longer to be dropped, and are at the end when they end again', () => {
+  it('leave the drop queue on a manual retry, and rejoin at its end when they end again', () => {
     const fleet = fleetOf({ endedTasksMax: 1 });
     const failed = fleet.running('a');
     fleet.failed(failed, true);
@@ -122,7 +122,7 @@ describe('ended tasks', () => {
     expect(fleet.state.counts).toMatchObject({ retriedByHand: 1, outcomes: { failed: 1, completed: 2 } });
   });
 
-  it('are told of by the timer of the next oldest when the oldest is retried by hand', () => {
+  it('move the timer to the next oldest when the oldest is retried manually', () => {
     const fleet = fleetOf({ endedTasksMs: 1_000 });
     const timers = watched(fleet);
     const failed = fleet.running('a');
@@ -137,7 +137,7 @@ describe('ended tasks', () => {
     expect(fleet.events('tasks.dropped').map(({ ids }) => ids)).toEqual([[other]]);
   });
 
-  it('leave room: a fleet that has had as many tasks as it may keep goes on', () => {
+  it('make room, so a fleet keeps working after it reaches its task limit', () => {
     const fleet = fleetOf({ tasksMax: 10, endedTasksMax: 4 });
     const timers = watched(fleet);
     for (let i = 0; i < 50; i += 1) {
@@ -150,7 +150,7 @@ describe('ended tasks', () => {
   });
 });
 
-describe('of a task that was dropped', () => {
+describe('after a task is dropped', () => {
   const dropped = (given: object = {}): { fleet: Harness; id: TaskId } => {
     const fleet = fleetOf({ endedTasksMs: 10 });
     const id = fleet.running('a', given);
@@ -161,7 +161,7 @@ describe('of a task that was dropped', () => {
     return { fleet, id };
   };
 
-  it('the totals stay, and the counts are of what is kept', () => {
+  it('the totals are unchanged, and the counts cover only retained tasks', () => {
     const { fleet } = dropped();
     const { counts, tasksCreated } = fleet.state;
     expect(tasksCreated).toBe(1);
@@ -170,7 +170,7 @@ describe('of a task that was dropped', () => {
     expect([...counts.tasksByType]).toEqual([]);
   });
 
-  it('the idempotency key and the request key answer with its id', () => {
+  it('its idempotency key and request key still return its id', () => {
     const fleet = fleetOf({ endedTasksMs: 10 });
     const task = taskOf({ idempotencyKey: 'k' });
     const request = { key: 'r', digest: 'd', tasks: [task] };
@@ -188,7 +188,7 @@ describe('of a task that was dropped', () => {
     expect(refusalOf(decideSubmit(fleet, { ...request, key: 'new', tasks: [changed] }))).toBe('CONFLICT');
   });
 
-  it('nothing can be asked for any more, and the refusal says that it was dropped', () => {
+  it('commands on it are refused with the reason that it was dropped', () => {
     const { fleet, id } = dropped();
     for (const verdict of [decideCancel(fleet, id), decideRetry(fleet, id)]) {
       expect(verdict).toMatchObject({
@@ -231,13 +231,13 @@ describe('a handler that outlived a dropped task', () => {
     expect(report(fleet, id)).toBe('stale');
   });
 
-  it('is not freed by another life of its agent', () => {
+  it('is not freed by another process of its agent', () => {
     const { fleet, id } = lingering();
     expect(report(fleet, id, 'a-0' as never)).toBe('stale');
     expect(fleet.member('a').lingering.size).toBe(1);
   });
 
-  it('goes with its agent', () => {
+  it('is forgotten when its agent departs', () => {
     const { fleet } = lingering();
     decideDeath(fleet, fleet.member('a'), 'fell silent');
     expect(violations(fleet.state)).toEqual([]);
@@ -261,7 +261,7 @@ describe('decided proposals', () => {
     expect(fleet.state.proposalsCreated).toBe(1_052);
   });
 
-  it('go with the task that waited for them, and not before', () => {
+  it('are dropped with the task that waited for them, and not before', () => {
     const fleet = fleetOf({ endedTasksMs: 1_000 });
     const id = fleet.submit({ approval: proposalOf() });
     const gate = fleet.task(id).spec.proposal as ProposalId;
@@ -278,7 +278,7 @@ describe('decided proposals', () => {
   });
 });
 
-describe('what has not ended', () => {
+describe('an open record', () => {
   it('cannot be dropped', () => {
     const fleet = fleetOf();
     const id = fleet.running('a');

@@ -11,7 +11,7 @@ import { heartbeatOf } from '../support/beats.ts';
 
 const subjects = subjectsOf('default');
 
-it('whoever is silent makes room for new agents, and who beats stays', async () => {
+it('silent agents are evicted for new ones, and agents with heartbeats stay', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const { bus } = world.host('agents').ports('default');
   const { clock, bus: ear } = world.host('a').ports('default');
@@ -32,7 +32,7 @@ it('whoever is silent makes room for new agents, and who beats stays', async () 
   expect(['old_0', 'old_1', 'old_19999', 'new'].filter(isHeard)).toEqual(['old_0', 'old_19999', 'new']);
 });
 
-it('a beat that comes behind a later one of the same process is not heeded', async () => {
+it('ignores an out-of-order heartbeat of the same process', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const { bus } = world.host('agents').ports('default');
   const { clock, bus: ear } = world.host('a').ports('default');
@@ -60,7 +60,7 @@ it('a beat that comes behind a later one of the same process is not heeded', asy
   expect(roster.get(id)?.incarnation).toBe('another');
 });
 
-it('what was said while it was offline it has not heard: it has listened since it is back', async () => {
+it('counts listening time only from the last reconnect', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const { clock, bus } = world.host('a').ports('default');
   const rejections = new Rejections(clock, silentLog);
@@ -75,7 +75,7 @@ it('what was said while it was offline it has not heard: it has listened since i
   expect(roster.reconnectedMs).toBe(roster.listeningMs);
 });
 
-it('knows the longest interval of all who beat, and looks through them once for all who ask', async () => {
+it('computes the longest heartbeat interval once for all callers', async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const { clock, bus } = world.host('a').ports('default');
   const rejections = new Rejections(clock, silentLog);

@@ -53,8 +53,8 @@ const emptied = (fleet: Harness): string[] =>
     .filter((member) => waitingAloneOn(fleet.state, member) !== null)
     .map(({ id }) => id);
 
-describe('an attempt that is lost', () => {
-  it('beside others does not count, whoever of them was the cause', () => {
+describe('a lost attempt', () => {
+  it('uses no retry if it ran beside others, whichever caused the crash', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 3 });
     const ids = [fleet.running('a', { maxRetries: 0 }), fleet.running('a', { maxRetries: 0 })];
@@ -67,7 +67,7 @@ describe('an attempt that is lost', () => {
       });
   });
 
-  it('before the ledger had its start counts if its agent had accepted it, and only then', () => {
+  it('whose start was not yet recorded counts only if its agent had accepted it', () => {
     for (const isAccepted of [true, false]) {
       const fleet = Object.assign(new Harness(), { isAccepted: () => isAccepted });
       fleet.join('a', { slots: 1 });
@@ -78,7 +78,7 @@ describe('an attempt that is lost', () => {
     }
   });
 
-  it('at once on an agent that had run empty for it counts: it began there when the others had ended', () => {
+  it('counts if it is lost at once on an agent that was emptied for it', () => {
     const fleet = Object.assign(new Harness(), { isAccepted: () => true });
     const id = suspect(fleet, { maxRetries: 0 });
     fleet.join('a', { slots: 2 });
@@ -91,7 +91,7 @@ describe('an attempt that is lost', () => {
     expect(fleet.task(id)).toMatchObject({ status: 'failed', attempts: [{}, {}, { loss: 'alone' }] });
   });
 
-  it('beside a handler that outlived its attempt does not count', () => {
+  it('uses no retry if it ran beside a handler that outlived its attempt', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 2 });
     const deaf = fleet.running('a', { runTimeoutMs: 1, maxRetries: 0 });
@@ -101,7 +101,7 @@ describe('an attempt that is lost', () => {
     expect(fleet.task(id)).toMatchObject({ status: 'pending', failures: 0 });
   });
 
-  it('beside others that are in the ledger as lost already does not count: a leader died in the middle of it', () => {
+  it('uses no retry if its neighbours were recorded as lost before a leader change', () => {
     const fleet = new Harness();
     const member = fleet.join('a', { slots: 3 });
     const [one, two] = [fleet.running('a'), fleet.running('a', { maxRetries: 0 })];
@@ -111,7 +111,7 @@ describe('an attempt that is lost', () => {
     expect(fleet.task(two)).toMatchObject({ status: 'pending', failures: 0 });
   });
 
-  it('does not count while others are at work there, nor when it is left of them: one of those may have sent a signal', () => {
+  it('uses no retry while others run on its agent or after they end, since one may have sent a signal', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 2 });
     const [guilty, id] = [fleet.running('a'), fleet.running('a', { maxRetries: 0 })];
@@ -133,7 +133,7 @@ describe('an attempt that is lost', () => {
     expect(fleet.task(id)).toMatchObject({ failures: 1, attempts: [{ loss: 'alone' }] });
   });
 
-  it('alone counts, and the last one says how often its agents ended', () => {
+  it('counts if it ran alone, and the final error says how often its agents died', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 3 });
     const id = fleet.submit({ maxRetries: 2 });
@@ -148,7 +148,7 @@ describe('an attempt that is lost', () => {
     );
   });
 
-  it('because an operator removed its agent never counts', () => {
+  it('never counts if an operator removed its agent', () => {
     const fleet = new Harness();
     const id = fleet.submit({ maxRetries: 0 });
     for (let i = 0; i < 12; i += 1) {
@@ -161,7 +161,7 @@ describe('an attempt that is lost', () => {
     expect(mustRunAlone(fleet.task(id))).toBe(false);
   });
 
-  it('before it started, beside others, never fails the task: after ten it runs alone', () => {
+  it('that had not started beside others never fails the task, which runs alone after ten losses', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 2 });
     const [id, other] = fleet.submitAll([{ maxRetries: 0 }, { maxRetries: 0 }]) as [TaskId, TaskId];
@@ -175,8 +175,8 @@ describe('an attempt that is lost', () => {
   });
 });
 
-describe('an agent that was taken for dead and lives', () => {
-  it('gives its tasks their tries back', () => {
+describe('an agent that was falsely declared dead', () => {
+  it("refunds its tasks' retries", () => {
     const fleet = new Harness();
     fleet.join('a');
     const id = fleet.running('a', { maxRetries: 1 });
@@ -191,7 +191,7 @@ describe('an agent that was taken for dead and lives', () => {
     expect(fleet.task(id)).toMatchObject({ status: 'pending', failures: 1 });
   });
 
-  it('gives none back that were lost before the task was retried by hand', () => {
+  it('refunds no retries that were lost before a manual retry', () => {
     const fleet = new Harness();
     fleet.join('a');
     const id = fleet.running('a', { maxRetries: 0 });
@@ -201,7 +201,7 @@ describe('an agent that was taken for dead and lives', () => {
     expect(fleet.task(id)).toMatchObject({ status: 'pending', failures: 0 });
   });
 
-  it('is a process of the same life: a new one gives nothing back', () => {
+  it('refunds retries only if the same process returns', () => {
     const fleet = new Harness();
     fleet.join('a');
     const id = fleet.running('a', { maxRetries: 1 });
@@ -210,7 +210,7 @@ describe('an agent that was taken for dead and lives', () => {
     expect(fleet.member('a').lingering.size).toBe(0);
   });
 
-  it('lets its tasks run beside others again, for a placement that is kept', () => {
+  it('lets its tasks run beside others again in a long-lived placement', () => {
     const fleet = new Harness();
     const id = fleet.submit();
     fleet.join('a', { slots: 2 });
@@ -236,7 +236,7 @@ describe('an agent that was taken for dead and lives', () => {
     expect(fleet.member('a').apart).toBeNull();
   });
 
-  it('has its slots in use until the handlers there have returned, and nothing that they say counts', () => {
+  it('keeps its slots in use until the old handlers return, and their reports are ignored', () => {
     const fleet = new Harness();
     fleet.join('a');
     const id = fleet.running('a');
@@ -251,7 +251,7 @@ describe('an agent that was taken for dead and lives', () => {
 });
 
 describe('a task that was lost twice beside others', () => {
-  it('has an empty agent to itself until it has ended', () => {
+  it('runs alone on an empty agent until it ends', () => {
     const fleet = new Harness();
     const id = suspect(fleet);
     fleet.join('a', { slots: 3 });
@@ -263,7 +263,7 @@ describe('a task that was lost twice beside others', () => {
     expect(place(fleet)).toEqual(['a', 'a']);
   });
 
-  it('waits for an agent that is given nothing new, and no other is emptied meanwhile', () => {
+  it('reserves one agent, which gets no new work, and no other is emptied meanwhile', () => {
     const fleet = new Harness();
     const [id, second] = [suspect(fleet), suspect(fleet)];
     for (const each of ['a', 'b', 'c', 'd']) fleet.join(each, { slots: 3 });
@@ -278,7 +278,7 @@ describe('a task that was lost twice beside others', () => {
     expect(emptied(fleet)).toEqual([]);
   });
 
-  it('takes the agent whose work is the youngest: what has run for long may go on for long', () => {
+  it('reserves the agent with the youngest work, since old work may run for long', () => {
     const fleet = new Harness();
     const id = suspect(fleet);
     fleet.join('a', { slots: 2 });
@@ -296,7 +296,7 @@ describe('a task that was lost twice beside others', () => {
     ['cannot do it any more', (fleet) => void fleet.join('a', { slots: 2, handles: ['clean'] })],
     ['dies', (fleet) => decideDeath(fleet, fleet.member('a'), 'was silent')],
     ['is removed', (fleet) => void decideRemove(fleet, agent('a'))],
-  ])('goes elsewhere when the agent that runs empty for it %s', (_, befall) => {
+  ])('goes elsewhere when its reserved agent %s', (_, befall) => {
     const fleet = new Harness();
     const id = suspect(fleet, { maxRetries: 0 });
     fleet.join('a', { slots: 2 });
@@ -343,7 +343,7 @@ describe('a task that was lost twice beside others', () => {
     expect(place(fleet)).toEqual(['a']);
   });
 
-  it('still runs alone when it was retried by hand', () => {
+  it('still runs alone after a manual retry', () => {
     const fleet = new Harness();
     const id = suspect(fleet, { maxRetries: 0 });
     fleet.join('a', { slots: 2 });
@@ -357,7 +357,7 @@ describe('a task that was lost twice beside others', () => {
   });
 });
 
-it('says why it waits, and so do those whose agent is kept for it', () => {
+it('explains its wait, as do tasks whose agent is reserved for it', () => {
   const fleet = new Harness();
   const textOf = (id: TaskId): string => {
     const sight = { now: fleet.at, progress: null, pending: [], pendingTotal: 0 };
@@ -378,7 +378,7 @@ it('says why it waits, and so do those whose agent is kept for it', () => {
   expect(textOf(second)).toContain('it must run alone, since its agents died when it ran beside others');
 });
 
-describe('a thousand of them', () => {
+describe('a thousand tasks that must run alone', () => {
   function manySuspects(fleet: Harness): readonly TaskId[] {
     const ids = fleet.submitAll(Array.from({ length: 1_000 }, () => ({})));
     for (const life of ['one', 'two']) {
@@ -392,7 +392,7 @@ describe('a thousand of them', () => {
     return ids;
   }
 
-  it('leave half of the agents to the others', () => {
+  it('leave half of the agents for other tasks', () => {
     const fleet = new Harness();
     manySuspects(fleet);
     for (let i = 0; i < 8; i += 1) fleet.join(`a${i}`, { slots: 4 });
@@ -400,7 +400,7 @@ describe('a thousand of them', () => {
     expect(place(fleet)).toHaveLength(4 + 4 * 4);
   });
 
-  it('let the others go first whenever one has ended, also where there is but one agent', () => {
+  it('let other tasks go first after each one ends, even with only one agent', () => {
     const fleet = new Harness();
     manySuspects(fleet);
     fleet.join('a', { slots: 4 });
@@ -426,7 +426,7 @@ describe('a thousand of them', () => {
   });
 });
 
-it('whatever tasks end their agents, they fail in the end, and no other does', () => {
+it('tasks that crash their agents eventually fail, and no others do', () => {
   const fleets = fc.record({
     slots: fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 4 }),
     /** True: it ends its agent. */

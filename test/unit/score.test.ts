@@ -39,7 +39,7 @@ describe('the ranking', () => {
     expect(order).toEqual(['B', 'b', 'a', 'c']);
   });
 
-  it('does not depend on the order in which candidates are named, and leaves the list alone', () => {
+  it('does not depend on the input order, and does not mutate the list', () => {
     fc.assert(
       fc.property(candidates, (list) => {
         const before = [...list];
@@ -49,7 +49,7 @@ describe('the ranking', () => {
     );
   });
 
-  it('agrees with `outranks`: everybody outranks exactly those behind', () => {
+  it('agrees with `outranks`: each candidate outranks exactly those after it', () => {
     fc.assert(
       fc.property(candidates, (list) => {
         const order = ranked(list);

@@ -7,7 +7,7 @@ import { laidOut, root, textOf } from '../support/docs.ts';
 const path = join(root, 'docs', 'reference', 'sdk.md');
 const heading = '\n## Reference\n';
 
-test('the reference is what the docstrings and the examples say', async () => {
+test('the reference matches the docstrings and examples', async () => {
   const [guides = ''] = textOf('docs/reference/sdk.md').split(heading);
   const intro = `The examples are tests in \`examples/sdk.test.ts\`, and share this setup:\n\n\`\`\`ts\n${sdkStage()}\n\`\`\``;
   const page = `${guides}${heading}\n${intro}\n\n${sdkReference()}\n`;

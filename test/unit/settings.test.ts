@@ -15,12 +15,12 @@ const fieldsOf = (given: Record<string, unknown>): string[] => {
   }
 };
 
-it('nothing given: the defaults', () => {
+it('uses the defaults when nothing is given', () => {
   expect(settingsFrom()).toEqual(defaultSettings);
   expect(settingsFrom({ maxRetries: undefined })).toEqual(defaultSettings);
 });
 
-it('what is given takes the place of the default, and of nothing else', () => {
+it('a given setting overrides only its own default', () => {
   expect(settingsFrom({ maxRetries: 0, quorum: 1 })).toEqual({
     ...defaultSettings,
     maxRetries: 0,
@@ -33,7 +33,7 @@ describe('a value must be a number above 0', () => {
     expect(fieldsOf({ retryBackoffMs: value })).toEqual(['settings.retryBackoffMs']);
   });
 
-  it('in every setting; only those of which 0 means none or never may be 0', () => {
+  it('in every setting, except those where 0 means none or never', () => {
     const zeroes = (Object.keys(defaultSettings) as (keyof Settings)[]).filter(
       (key) => !fieldsOf({ [key]: 0 }).includes(`settings.${key}`),
     );
@@ -41,7 +41,7 @@ describe('a value must be a number above 0', () => {
   });
 });
 
-it('a refused value is told what is allowed, 0 where it is', () => {
+it('the error states the allowed range, including 0 where it is allowed', () => {
   expect(() => settingsFrom({ retryBackoffMs: -1 })).toThrow(
     'settings.retryBackoffMs must be a number above 0',
   );

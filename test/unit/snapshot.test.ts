@@ -59,7 +59,7 @@ function ordersIn(state: FleetState): unknown {
 }
 
 describe('a restored state', () => {
-  it('is the state that the snapshot was taken of, order and all, through bytes or not', () => {
+  it('equals the original state, including order, with or without encoding', () => {
     fc.assert(
       fc.property(histories(80), ways, (steps, way) => {
         const { state } = live(steps);
@@ -73,7 +73,7 @@ describe('a restored state', () => {
     );
   });
 
-  it('goes on like the other one at every entry, and neither moves the other or the snapshot', () => {
+  it('evolves like the original at every entry, and shares nothing with it or the snapshot', () => {
     fc.assert(
       fc.property(histories(60), fc.nat(), ways, (steps, n, way) => {
         const { entries } = live(steps);
@@ -97,7 +97,7 @@ describe('a restored state', () => {
     );
   });
 
-  it('lets a leader do what it would have done: the same placements, timers, lists and figures', () => {
+  it('gives a leader the same placements, timers, lists and statistics', () => {
     fc.assert(
       fc.property(histories(80), (steps) => {
         const fleet = live(steps);
@@ -108,7 +108,7 @@ describe('a restored state', () => {
     );
   });
 
-  it('has the same told of what comes', () => {
+  it('publishes the same events for later entries', () => {
     fc.assert(
       fc.property(histories(60), fc.nat(), (steps, n) => {
         const { entries } = live(steps);
@@ -168,7 +168,7 @@ function derivedFrom(state: FleetState, fleet: Harness): unknown {
   };
 }
 
-describe('what is no snapshot is refused:', () => {
+describe('an invalid snapshot is refused:', () => {
   const snapshot = (): Record<string, unknown> => {
     const fleet = new Harness();
     fleet.join('a', { slots: 3, labels: { zone: 'x' } });
@@ -193,14 +193,14 @@ describe('what is no snapshot is refused:', () => {
     expect(codeOf(value)).toBe('LEDGER_BROKEN');
   });
 
-  it('one of another version, which it names', () => {
+  it('another version, which the error names', () => {
     expect(() => restore({ ...snapshot(), v: 1 })).toThrow('version is 1');
     expect(() => restore({ ...snapshot(), v: 99 })).toThrow(
       'written by a newer release: upgrade this process',
     );
   });
 
-  it('one without any of its fields', () => {
+  it('any missing field', () => {
     expect(codeOf(snapshot())).toBe('restored');
     for (const name of Object.keys(snapshot())) {
       const { [name]: _, ...rest } = snapshot();
@@ -208,7 +208,7 @@ describe('what is no snapshot is refused:', () => {
     }
   });
 
-  it('one without any of its counts', () => {
+  it('any missing count', () => {
     const counts = snapshot()['counts'] as Record<string, unknown>;
     for (const name of Object.keys(counts)) {
       const { [name]: _, ...rest } = counts;
@@ -216,18 +216,15 @@ describe('what is no snapshot is refused:', () => {
     }
   });
 
-  it.each(['members', 'tasks', 'proposals', 'requests', 'keys', 'ended'])(
-    'one with a field too few in %s',
-    (name) => {
-      const rows = snapshot()[name] as unknown[];
-      const [first, ...rest] = rows;
-      expect(first).toBeDefined();
-      const short = Array.isArray(first) ? first.slice(1) : null;
-      expect(codeOf({ ...snapshot(), [name]: [short, ...rest] })).toBe('LEDGER_BROKEN');
-    },
-  );
+  it.each(['members', 'tasks', 'proposals', 'requests', 'keys', 'ended'])('a missing field in %s', (name) => {
+    const rows = snapshot()[name] as unknown[];
+    const [first, ...rest] = rows;
+    expect(first).toBeDefined();
+    const short = Array.isArray(first) ? first.slice(1) : null;
+    expect(codeOf({ ...snapshot(), [name]: [short, ...rest] })).toBe('LEDGER_BROKEN');
+  });
 
-  it('one in which a member holds, or the ended name, a task that is not there', () => {
+  it('a member or ended list that refers to a missing task', () => {
     expect(codeOf({ ...snapshot(), tasks: [] })).toBe('LEDGER_BROKEN');
     const ended = snapshot()['ended'] as TaskId[];
     expect(codeOf({ ...snapshot(), ended: [...ended, 'nothing'] })).toBe('LEDGER_BROKEN');
@@ -235,7 +232,7 @@ describe('what is no snapshot is refused:', () => {
     expect(codeOf({ ...snapshot(), decided: ['nothing'] })).toBe('LEDGER_BROKEN');
   });
 
-  it('whatever stands in place of any value in it, it never fails in another way', () => {
+  it('any replaced value causes no other kind of error', () => {
     const odd = fc.oneof(fc.constantFrom(null, -1, 0.5, '', 'x', [], {}, [null], true), fc.jsonValue());
     fc.assert(
       fc.property(fc.nat(), odd, (n, value) => {

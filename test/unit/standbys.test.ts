@@ -15,34 +15,34 @@ const one = (id: string, score: number, more: Partial<Eligible> = {}): Eligible 
 const standby = { isStandby: true };
 const ids = (chosen: readonly Eligible[]): string => chosen.map(({ id }) => id).join('');
 
-describe('of those who may stand by', () => {
-  test('the best are chosen, equal ones by id', () => {
+describe('choosing standbys', () => {
+  test('chooses the best, with ties broken by id', () => {
     expect(ids(chooseStandbys([one('d', 1), one('c', 3), one('b', 1), one('a', 2)], 3))).toBe('cab');
   });
 
-  test('all are, when there is room', () => {
+  test('chooses all when there is room', () => {
     expect(ids(chooseStandbys([one('b', 1), one('a', 2)], 5))).toBe('ab');
   });
 
-  test('one that stands by already stays when another is a little better', () => {
+  test('keeps a current standby when another agent is slightly better', () => {
     const priority = 0;
     const eligible = [one('a', 0, { ...standby, priority }), one('b', 1, { priority })];
     expect(ids(chooseStandbys(eligible, 1))).toBe('a');
   });
 
-  test('it gives way to one whose score exceeds its own by more than 1', () => {
+  test('replaces a standby with an agent whose score is more than 1 higher', () => {
     const priority = 0;
     const eligible = [one('a', -0.2, { ...standby, priority }), one('b', 1, { priority })];
     expect(ids(chooseStandbys(eligible, 1))).toBe('b');
   });
 
-  test('it gives way to one of a higher priority, unless that one is the worse of the two now', () => {
+  test('replaces a standby with a higher-priority agent, unless that agent now scores lower', () => {
     const a = one('a', 1.2, { ...standby, priority: 1 });
     expect(ids(chooseStandbys([a, one('b', 2, { priority: 2 })], 1))).toBe('b');
     expect(ids(chooseStandbys([a, one('b', 1.1, { priority: 2 })], 1))).toBe('a');
   });
 
-  test('who drains comes last, and gives way to anybody', () => {
+  test('ranks a draining agent last, and replaces it with any other', () => {
     const leaving = one('a', 9, { ...standby, isDraining: true });
     expect(ids(chooseStandbys([leaving, one('b', 1)], 1))).toBe('b');
     expect(ids(chooseStandbys([leaving, one('b', 1)], 2))).toBe('ba');
@@ -59,7 +59,7 @@ const fleet = fc
   .array(anybody, { maxLength: 12 })
   .map((all): Eligible[] => all.map((each, i) => ({ ...each, id: `n${i}` as AgentId })));
 
-test('as many as there are places for, and chosen again they are the same', () => {
+test('fills every place, and choosing again changes nothing', () => {
   fc.assert(
     fc.property(fleet, fc.integer({ min: 1, max: 6 }), (eligible, max) => {
       const chosen = chooseStandbys(eligible, max);
@@ -70,7 +70,7 @@ test('as many as there are places for, and chosen again they are the same', () =
   );
 });
 
-test('nobody is left out whose score exceeds that of one who is chosen by more than 1', () => {
+test('omits no agent that outscores a chosen one by more than 1', () => {
   fc.assert(
     fc.property(fleet, fc.integer({ min: 1, max: 6 }), (eligible, max) => {
       const chosen = chooseStandbys(eligible, max).filter(({ isDraining }) => !isDraining);
@@ -81,13 +81,13 @@ test('nobody is left out whose score exceeds that of one who is chosen by more t
   );
 });
 
-test('two stand by while a crowd joins', () => {
+test('keeps two standbys during a mass join', () => {
   expect(placesFor(false, { standbysMax: 5 })).toBe(5);
   expect(placesFor(true, { standbysMax: 5 })).toBe(2);
   expect(placesFor(true, { standbysMax: 1 })).toBe(1);
 });
 
-test('a crowd is over when hardly anybody joins any more, so that nobody is called and dismissed in turn', () => {
+test('treats a mass join as over only when joins have nearly stopped, to avoid churn', () => {
   expect(
     [10, 30, 10, 3, 10].reduce<boolean[]>((was, joins) => [...was, isCrowd(joins, was.at(-1) ?? false)], []),
   ).toEqual([false, true, true, false, false]);

@@ -18,7 +18,7 @@ function stateOf(): FleetState {
   return fleet.state;
 }
 
-it('is the same, in whatever order the state was filled', () => {
+it('the hash does not depend on insertion order', () => {
   const state = stateOf();
   const turned = Object.fromEntries(
     Object.entries(state)
@@ -34,7 +34,7 @@ it('is the same, in whatever order the state was filled', () => {
   expect(canonical(turned)).toBe(canonical(state));
 });
 
-it('is another when any part of the state is', () => {
+it('the hash changes when any part of the state changes', () => {
   const state = stateOf();
   const text = canonical(state);
   const silent = Object.keys(state).filter((key) => {

@@ -44,7 +44,7 @@ function unmetOf(statistics: Statistics): Map<string, number> {
   );
 }
 
-it('are the same, fed with every event or built from the state, at any time', () => {
+it('incremental statistics always equal those built from the state', () => {
   fc.assert(
     fc.property(histories(80), (steps) => {
       const { fleet, statistics } = fed();
@@ -67,7 +67,7 @@ it('are the same, fed with every event or built from the state, at any time', ()
 });
 
 describe('the last minute', () => {
-  it('counts what was completed in it', () => {
+  it('counts the tasks completed in it', () => {
     const { fleet, statistics } = fed();
     fleet.join('a', { slots: 9 });
     for (let i = 0; i < 3; i += 1) fleet.completed(fleet.running('a'));
@@ -85,7 +85,7 @@ describe('the last minute', () => {
     });
   });
 
-  it('says how long tasks waited for their first attempt, from when they could have had it', () => {
+  it('measures the wait for the first attempt from when a task became ready', () => {
     const { fleet, statistics } = fed();
     fleet.join('a', { slots: 9 });
     const [one, two] = fleet.submitAll([{}, { delayMs: 1_000 }]);
@@ -104,8 +104,8 @@ describe('the last minute', () => {
   });
 });
 
-describe('what nobody could take', () => {
-  it('is what no present member could, whether it has time for it or not', () => {
+describe('unplaceable work', () => {
+  it('is work that no present member could run, even with a free slot', () => {
     const { fleet, statistics } = fed();
     const id = fleet.submit({ requiredCapabilities: ['x'] });
     expect(statistics.unmet()).toMatchObject([{ tasks: 1, lack: { kind: 'capability', capability: 'x' } }]);

@@ -6,7 +6,7 @@ import { Replica } from '../../src/runtime/ledger/replica.ts';
 import { charts } from '../../actors/table.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 
-it('goes on while it is found often enough, and begins anew after a gap', () => {
+it('a streak continues while it is observed often enough, and restarts after a gap', () => {
   let streak: Streak | null = null;
   const since = [0, 400, 1_400, 2_401, 3_000].map((now) => {
     streak = found(streak, { now, gapMsMax: 1_000 });
@@ -31,7 +31,7 @@ function follower() {
   return { world, replica, broken };
 }
 
-it('a ledger that is found shorter at two fail-overs, hours apart, is not taken for broken', async () => {
+it('a ledger that looks shorter at two fail-overs hours apart is not reported as broken', async () => {
   const { world, replica, broken } = follower();
   for (let failOver = 0; failOver < 3; failOver += 1) {
     replica.foundEnd(4, 5);

@@ -33,14 +33,14 @@ test.each([
   ['an error of a class without a name of its own', new TooHot('no'), { name: 'TooHot', message: 'no' }],
   ['a code that is a number', { code: 14, message: 'unavailable' }, { message: 'unavailable', code: '14' }],
   ['an object like an error', { code: 'E_LIMIT', message: 'slow' }, { message: 'slow', code: 'E_LIMIT' }],
-  ['an object that is none', { status: 503 }, { message: '{"status":503}' }],
+  ['an object that is not an error', { status: 503 }, { message: '{"status":503}' }],
   ['an instance without fields', new Map(), { message: '[object Map]' }],
   ['a text', 'no', { message: 'no' }],
   ['an empty text', '', { message: 'the handler threw an empty string' }],
   ['nothing', undefined, { message: 'undefined' }],
   ['null', null, { message: 'null' }],
   ['a symbol', Symbol('why'), { message: 'Symbol(why)' }],
-  ['an error that says nothing', new RangeError(), { name: 'RangeError', message: 'RangeError' }],
+  ['an empty error', new RangeError(), { name: 'RangeError', message: 'RangeError' }],
   ['an error without a message', withMessage(undefined), { name: 'Error', message: 'Error' }],
   ['an error whose message is an object', withMessage({ why: 1 }), { name: 'Error', message: '{"why":1}' }],
   ['an emoji at the cut', `${'x'.repeat(8_191)}😀!`, { message: `${'x'.repeat(8_191)}😀` }],
@@ -51,8 +51,8 @@ test.each([
 });
 
 test.each([
-  ['an object without a prototype that holds itself', circular()],
-  ['what does not want to be looked at', hostile],
+  ['a self-referencing object without a prototype', circular()],
+  ['an object that throws when inspected', hostile],
 ])('%s cannot be shown as text', (_, thrown) => {
   expect(taskErrorOf(thrown)).toEqual({
     message: 'the handler threw a value that cannot be converted to text',
@@ -65,7 +65,7 @@ function circular(): object {
   return value;
 }
 
-describe('what led to it is kept:', () => {
+describe("an error's causes are kept:", () => {
   const cause = { name: 'Error', message: refused.message, code: 'ECONNREFUSED' };
   test.each([
     ['a cause', new TypeError('fetch failed', { cause: refused }), [cause]],
@@ -79,14 +79,14 @@ describe('what led to it is kept:', () => {
       new AggregateError([new Error('one'), refused], 'all failed'),
       [{ name: 'Error', message: 'one' }, cause],
     ],
-    ['the cause of what must not be tried again', new DoNotRetry('bad page', { cause: refused }), [cause]],
+    ['the cause of a DoNotRetry', new DoNotRetry('bad page', { cause: refused }), [cause]],
     ['a cause that is a text', new Error('no', { cause: 'full' }), [{ message: 'full' }]],
-    ['no cause, of an error that is its own', loop, undefined],
+    ['no cause for an error that is its own cause', loop, undefined],
   ])('%s', (_, thrown, causes) => {
     expect(taskErrorOf(thrown).causes).toEqual(causes);
   });
 
-  test('and said in one line, nothing twice', () => {
+  test('and summarised in one line without repeats', () => {
     const thrown = new Error('no page: fetch failed', {
       cause: new Error('fetch failed', { cause: refused }),
     });
@@ -94,13 +94,13 @@ describe('what led to it is kept:', () => {
   });
 });
 
-test('it says where it was thrown, without its message', () => {
+test('the stack is kept without its message', () => {
   const { stack = '' } = taskErrorOf(new Error('secret\nof two lines'));
   expect(stack).toMatch(/^at .*task-error\.test\.ts:\d+:\d+/);
   expect(stack).not.toContain('secret');
 });
 
-test('however large it is, the report of it is let in', () => {
+test('the report is accepted however large the error is', () => {
   const long = '😀'.repeat(10_000);
   let thrown = Object.assign(new Error(long), { name: long, code: long });
   for (let i = 0; i < 30; i += 1) {

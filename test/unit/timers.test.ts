@@ -63,7 +63,7 @@ describe('there is a timer for', () => {
     expect(kinds).toEqual(['proposals.drop']);
   });
 
-  it('forgetting who left and who died', () => {
+  it('forgetting departed and dead members', () => {
     const fleet = new Harness();
     fleet.join('alive');
     decideLeave(fleet, fleet.join('left'));
@@ -76,7 +76,7 @@ describe('there is a timer for', () => {
   });
 });
 
-it('nothing is taken before it is due', () => {
+it('no timer fires before it is due', () => {
   const fleet = new Harness();
   fleet.submit({ delayMs: 100 });
   const timers = new Timers(fleet.state, settings);
@@ -86,7 +86,7 @@ it('nothing is taken before it is due', () => {
   expect(timers.nextAt()).toBeNull();
 });
 
-it('there are no more timers than records that wait for a time, whatever has ended before its timer was due', () => {
+it('timers never outnumber the records that wait for a time, even when records end early', () => {
   const fleet = new Harness();
   fleet.join('a', { slots: 1_000 });
   const timers = new Timers(fleet.state, settings);
@@ -109,7 +109,7 @@ it('there are no more timers than records that wait for a time, whatever has end
   expect(ofTasks).toEqual([{ kind: 'task.timeout', at: fleet.at + 3_600_000, id: running, attempt: 1 }]);
 });
 
-it('an index that followed every event decides what a fresh one would', () => {
+it('an incrementally updated index matches a fresh one', () => {
   fc.assert(
     fc.property(histories(50), (steps) => {
       const fleet = new Harness({ forgetMembersMs: FORGET }, [0, 0.5]);

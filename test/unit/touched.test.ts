@@ -21,7 +21,7 @@ function live(steps: readonly Step[]): Harness {
   return fleet;
 }
 
-it('every record that an entry changed is touched by it, and what it touched is sound', () => {
+it('every record that an entry changes is marked as touched, and touched records are valid', () => {
   fc.assert(
     fc.property(histories(60), (steps) => {
       const state = emptyState();
@@ -41,7 +41,7 @@ it('every record that an entry changed is touched by it, and what it touched is 
   );
 });
 
-it('a task that ends and is dropped in one entry has changed its agent', () => {
+it('a task that ends and is dropped in one entry touches its agent', () => {
   const fleet = new Harness({ endedTasksMax: 0 });
   fleet.join('a');
   const id = fleet.running('a');
@@ -51,7 +51,7 @@ it('a task that ends and is dropped in one entry has changed its agent', () => {
   expect(touchedBy(since, fleet.state).members).toContain('a');
 });
 
-it('an agent that was taken for dead and comes back with fewer slots was not given too much before', () => {
+it('a falsely dead agent that returns with fewer slots is not reported as overloaded', () => {
   const fleet = new Harness();
   fleet.join('a', { slots: 2 });
   const before = fleet.events().length;
@@ -63,7 +63,7 @@ it('an agent that was taken for dead and comes back with fewer slots was not giv
   expect(violationsIn(fleet.state, touchedBy(since, fleet.state), since)).toEqual([]);
 });
 
-it('damage to what an entry touched is noticed', () => {
+it('detects damage to a touched record', () => {
   const fleet = new Harness();
   fleet.join('a');
   const before = fleet.events().length;

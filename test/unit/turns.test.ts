@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { inTurn } from '../../src/nats/connection/turns.ts';
 
-test('eight connections are opened at once, the others in their order, and a failed one holds up nobody', async () => {
+test('opens eight connections at once and the rest in order, and a failure blocks none', async () => {
   const begun: number[] = [];
   const ends: (() => void)[] = [];
   const opened = Array.from({ length: 20 }, (_, i) =>

@@ -151,7 +151,7 @@ describe('a comma in a password', () => {
 });
 
 describe('flags and files', () => {
-  test('lists and ids', () => {
+  test('parses lists and ids', () => {
     expect(list(name('capability'))('gpu,linux', ['arm'])).toEqual(['arm', 'gpu', 'linux']);
     expect(recordId('id')('01k5abcdefghjkmnpqrstvwxyz')).toBe('01K5ABCDEFGHJKMNPQRSTVWXYZ');
   });
@@ -214,7 +214,7 @@ describe('HTTP', () => {
     properties: { at: { type: 'integer' }, step_ms: { type: 'integer' }, wait: { type: 'boolean' } },
   } as const;
 
-  test('parameters', () => {
+  test('parses parameters', () => {
     expect(() => parseParameters(schema, { at: '1.000' })).toThrow('at is ambiguous');
     expect(parseParameters(schema, { step_ms: '5m', wait: 'True', task_id: 'a'.repeat(26) })).toEqual({
       step_ms: 300_000,
@@ -223,7 +223,7 @@ describe('HTTP', () => {
     });
   });
 
-  test('times', () => {
+  test('parses times', () => {
     for (const time of ['2026-03-01T12:00', '1772366400'])
       expect(whenOf({ time })).toEqual({ time: Date.UTC(2026, 2, 1, 12) });
     expect(() => whenOf({ time: '2026-02-30' })).toThrow('28 days');

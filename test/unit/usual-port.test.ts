@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { onUsualPort } from '../../src/cli/up/local-server.ts';
 import { freePort } from '../support/free-port.ts';
 
-test('the usual port that somebody takes at the last moment is another one, and no failure', async () => {
+test('falls back to another port if the default port is taken at the last moment', async () => {
   const usual = await freePort();
   const rival = createServer();
   const start = async (port = 0): Promise<number> => {
@@ -19,7 +19,7 @@ test('the usual port that somebody takes at the last moment is another one, and 
   rival.close();
 });
 
-test('what fails for another reason is not tried elsewhere', async () => {
+test('does not try another port after other errors', async () => {
   const tried: number[] = [];
   const start = async (port = 0): Promise<never> => {
     tried.push(port);

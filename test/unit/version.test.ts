@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { VERSION } from '../../src/sdk/version.ts';
 
-it('is that of package.json', () => {
+it('the version matches package.json', () => {
   const path = join(import.meta.dirname, '..', '..', 'package.json');
   expect(JSON.parse(readFileSync(path, 'utf8'))).toMatchObject({ version: VERSION });
 });

@@ -30,7 +30,7 @@ const tasks = fc.array(fc.record({ priority: fc.integer({ min: 1, max: 10 }), is
   maxLength: 30,
 });
 
-it('a queue gives its tasks by priority, then age, and skips what waits no more', () => {
+it('a queue yields tasks by priority, then age, and skips those no longer waiting', () => {
   fc.assert(
     fc.property(tasks, (given) => {
       const all = given.map(({ priority }, i) => waiting(i, { priority }));
@@ -55,7 +55,7 @@ it('a queue gives its tasks by priority, then age, and skips what waits no more'
   );
 });
 
-it('a queue that nobody takes from holds at most about twice as many tasks as wait in it', () => {
+it('an unconsumed queue holds at most about twice as many entries as waiting tasks', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(7), { minLength: 1, maxLength: 200, size: 'max' }), (fates) => {
       const index = new Queues();
@@ -79,7 +79,7 @@ it('a queue that nobody takes from holds at most about twice as many tasks as wa
 });
 
 describe('a requirement', () => {
-  it('is the type and the capabilities, and nothing else', () => {
+  it('consists of only the type and the capabilities', () => {
     const index = new Queues();
     index.add(waiting(0, { priority: 1, target: 'here' }));
     index.add(waiting(1, { priority: 9, target: 'there' }));
@@ -93,7 +93,7 @@ describe('a requirement', () => {
     ]);
   });
 
-  it('has a signature of its own', () => {
+  it('has a unique signature', () => {
     const name = fc.stringMatching(/^[A-Za-z0-9_-]{1,3}$/);
     const requirement = fc.record({
       type: name,
@@ -109,7 +109,7 @@ describe('a requirement', () => {
   });
 });
 
-it('of two tasks exactly one goes first', () => {
+it('tasks are totally ordered', () => {
   fc.assert(
     fc.property(fc.nat(9), fc.nat(9), fc.nat(3), fc.nat(3), (p, q, i, j) => {
       fc.pre(i !== j);

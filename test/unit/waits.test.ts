@@ -38,7 +38,7 @@ function scene() {
   return { world, waits, one, two, answers, ask, end };
 }
 
-it('tasks that end one soon after the other are told in one answer, as soon as the last has ended', async () => {
+it('tasks that end in quick succession share one reply, sent when the last ends', async () => {
   const { world, one, two, answers, ask, end } = scene();
   ask('both', [one, two]);
   ask('first', [one]);
@@ -51,7 +51,7 @@ it('tasks that end one soon after the other are told in one answer, as soon as t
   expect(answers).toHaveLength(2);
 });
 
-it('a long task holds up the outcome of a short one for a moment only, and others wait on', async () => {
+it("a long task delays a short task's outcome only briefly, and other waits continue", async () => {
   const { world, one, two, answers, ask, end } = scene();
   ask('both', [one, two]);
   ask('second', [two]);
@@ -62,7 +62,7 @@ it('a long task holds up the outcome of a short one for a moment only, and other
   expect(answers).toEqual([['hasty'], ['both', one], ['second', two]]);
 });
 
-it('a leader whose term ends tells the outcomes that it has', () => {
+it('a leader sends the outcomes that it has when its term ends', () => {
   const { waits, one, two, answers, ask, end } = scene();
   ask('both', [one, two]);
   ask('second', [two]);

@@ -15,7 +15,7 @@ function pageOf(fleet: Harness, size: { readonly width: number; readonly height:
   return lines.map((line) => rendered(line, false));
 }
 
-test('it says who leads, what waits and why, and who works', () => {
+test('shows the leader, the waiting tasks with reasons, and the working agents', () => {
   const fleet = new Harness();
   fleet.join('ada', { slots: 3, handles: ['scan'] });
   fleet.running('ada', { type: 'scan' });
@@ -27,7 +27,7 @@ test('it says who leads, what waits and why, and who works', () => {
   expect(page).toMatch(/ada +■□□/);
 });
 
-test('no line is wider than the terminal, no page higher, and nobody else moves its cursor', () => {
+test('the frame fits the terminal, and untrusted text cannot move the cursor', () => {
   const fleet = new Harness();
   const long = '\u001b[2J漢'.repeat(50);
   for (let each = 0; each < 12; each += 1) {
@@ -42,7 +42,7 @@ test('no line is wider than the terminal, no page higher, and nobody else moves 
   }
 });
 
-test('a chart reaches from nothing to the largest value', () => {
+test('a chart spans from zero to the largest value', () => {
   expect(sparkline([0, 1, 2, 4, 8])).toBe('▁▂▃▅█');
   expect(sparkline([0, 0])).toBe('▁▁');
 });

@@ -170,7 +170,7 @@ test('a call saves the outcomes of a round before it submits the next', async ()
   });
 });
 
-describe('beside a call that has nearly all children open that a task may have', () => {
+describe('beside a call that nearly reaches the limit of open children', () => {
   const tasks = (length: number, type: string) => Array.from({ length }, () => ({ type }));
 
   test('another call does not use a saved value for each of its short rounds', async () => {

@@ -14,7 +14,7 @@ class Declined extends Error {
   response = { status: 402, socket: new Map(), retry: () => undefined };
 }
 
-describe('a failure that the handler goes on from', () => {
+describe('a caught step failure', () => {
   test('is thrown again on replay, without running the step', async () => {
     const ran: string[] = [];
     const { outcome } = await stage({

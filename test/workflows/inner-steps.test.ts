@@ -60,7 +60,7 @@ test('a failed step throws although an inner step never ends', async () => {
   expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
 });
 
-test('a failure that a failed try did not get to await does not fail the attempt', async () => {
+test('an unawaited failure inside a failed try does not fail the attempt', async () => {
   const { outcome } = await stage({
     work: (_, { step }) =>
       step(

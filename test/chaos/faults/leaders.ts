@@ -11,14 +11,14 @@ export const leaders: readonly Fault[] = [
     parts: [
       {
         when: 'before it is sent; stored; acknowledged and not dispatched',
-        tests: faulty('a leader that is killed when its append is at "%s" loses no acknowledged task'),
+        tests: faulty('killing a leader with its append at "%s" loses no acknowledged task'),
       },
       {
         when: 'sent and not stored yet',
         tests: scenario(
           'slots',
-          'an append that lands after its leader was killed, in a slot that is free, is part of what the next leader goes on from',
-          'an append that is let go when another term has its slot is refused, and nothing of it is begun or seen',
+          'the next leader builds on an append that lands after its leader was killed',
+          'a delayed append is refused and has no effects once another term has taken its sequence',
         ),
       },
       {
@@ -26,7 +26,7 @@ export const leaders: readonly Fault[] = [
         tests: [
           ...of(
             'test/integration/leader-kills.test.ts',
-            'leaders that are killed while proposals are open and tasks run lose no ballot, no decision and no outcome',
+            'killing leaders during votes and tasks loses no ballot, decision or outcome',
           ),
           ...of(
             'test/http/leader-kill.test.ts',
@@ -44,11 +44,11 @@ export const leaders: readonly Fault[] = [
     parts: [
       {
         when: 'a real process',
-        tests: faulty('a leader that is frozen until another leads stops nothing when it thaws'),
+        tests: faulty('a frozen leader disrupts nothing when it thaws after being replaced'),
       },
       {
         when: 'simulated, and it can lead again',
-        tests: simulated('a frozen leader is replaced, finds that out when it thaws, and can lead again'),
+        tests: simulated('a frozen leader is replaced, learns of it when it thaws, and can lead again'),
       },
     ],
   },
@@ -61,21 +61,21 @@ export const leaders: readonly Fault[] = [
         when: 'its leader is stopped, and another term has the slot',
         tests: scenario(
           'slots',
-          'an append that is let go when another term has its slot is refused, and nothing of it is begun or seen',
+          'a delayed append is refused and has no effects once another term has taken its sequence',
         ),
       },
       {
         when: 'its leader is killed, and the slot is free',
         tests: scenario(
           'slots',
-          'an append that lands after its leader was killed, in a slot that is free, is part of what the next leader goes on from',
+          'the next leader builds on an append that lands after its leader was killed',
         ),
       },
       {
         when: 'its leader has sent it again',
         tests: scenario(
           'slots',
-          'an append that hangs is sent again into its slot, and the copy that comes late changes nothing',
+          'a stalled append is resent at the same sequence, and the late copy changes nothing',
         ),
       },
     ],
@@ -87,16 +87,13 @@ export const leaders: readonly Fault[] = [
     parts: [
       {
         when: 'its connections end, or nothing passes any more',
-        tests: scenario(
-          'cuts',
-          'a leader that nothing reaches any more (%s) stops leading by itself, and one new term begins',
-        ),
+        tests: scenario('cuts', 'an unreachable leader (%s) steps down, and exactly one new term begins'),
       },
       {
         when: 'in another region than the ledger',
         tests: of(
           'test/infra/two-regions.test.ts',
-          'a leader in the other region leads no more after a %s, and the region of the ledger elects',
+          "a leader in the other region steps down after a %s, and the ledger's region elects another",
         ),
       },
     ],
@@ -108,10 +105,7 @@ export const leaders: readonly Fault[] = [
     parts: [
       {
         when: 'its append is stored, and nobody tells it',
-        tests: scenario(
-          'cuts',
-          'what a leader sends that hears nothing any more is in the ledger once, whoever answers for it',
-        ),
+        tests: scenario('cuts', 'appends of a leader that can send but not receive are stored exactly once'),
       },
     ],
   },
@@ -133,7 +127,7 @@ export const leaders: readonly Fault[] = [
         when: 'put right while it leads',
         tests: of(
           'test/simulation/clocks.test.ts',
-          'and whose clock is put right while it leads, expires nothing early and hangs nothing',
+          'expires nothing early and hangs nothing when the clock is corrected during its term',
         ),
       },
       {
@@ -150,18 +144,18 @@ export const leaders: readonly Fault[] = [
       {
         when: 'there is no lease, and nothing in the streams expires by a clock of the server',
         tests: [
-          ...of('test/integration/broken-stream.test.ts', 'of that name has %s'),
+          ...of('test/integration/broken-stream.test.ts', 'already exists with %s'),
           ...of(
             'test/conformance/nats-stream.test.ts',
-            'is created as the ledger needs it, and accepted the next time',
+            'is created with the required configuration, and accepted on reopening',
           ),
         ],
       },
       {
         when: 'a leader that is silent is replaced though nobody took anything from it',
         tests: [
-          ...faulty('a leader that is frozen until another leads stops nothing when it thaws'),
-          ...simulated('a frozen leader is replaced, finds that out when it thaws, and can lead again'),
+          ...faulty('a frozen leader disrupts nothing when it thaws after being replaced'),
+          ...simulated('a frozen leader is replaced, learns of it when it thaws, and can lead again'),
         ],
       },
       {
@@ -180,14 +174,14 @@ export const leaders: readonly Fault[] = [
         when: 'one in five, on a real server',
         tests: scenario(
           'slots',
-          'of many acknowledgements one in five is lost: each task is there once, in one term, and then the fleet is as fast as before',
+          'losing one acknowledgement in five duplicates no task, changes no term, and throughput recovers',
         ),
       },
       {
         when: 'with every other fault of the ledger, simulated',
         tests: of(
           'test/simulation/appender.test.ts',
-          'under every fault of the ledger, one content per slot (seed %i)',
+          'each sequence gets one content under every ledger fault (seed %i)',
         ),
       },
     ],
@@ -201,7 +195,7 @@ export const leaders: readonly Fault[] = [
         when: 'a hundred, simulated',
         tests: scenario(
           'candidates',
-          'a leader dies before a hundred that could all lead: one new term, and everybody goes on',
+          "a leader's death among a hundred electable agents causes exactly one new term",
         ),
       },
       {
@@ -211,8 +205,11 @@ export const leaders: readonly Fault[] = [
       {
         when: 'health up and down',
         tests: [
-          ...scenario('candidates', 'a leader whose health goes up and down all the time leads on'),
-          ...of('test/integration/leading.test.ts', 'with a margin and a tenure it is given the lead, once'),
+          ...scenario('candidates', 'a leader with flapping health stays leader'),
+          ...of(
+            'test/integration/leading.test.ts',
+            'with a margin and a tenure, a better agent takes over once',
+          ),
         ],
       },
     ],

@@ -11,22 +11,16 @@ export const others: readonly Fault[] = [
         when: 'said again, twice, after elections, a death and a new process of the same name',
         tests: scenario(
           'late',
-          'ballots, reports, heartbeats and candidacies said again after elections and deaths count for nothing',
+          'replayed ballots, reports, heartbeats and candidacies are ignored after elections and deaths',
         ),
       },
       {
         when: 'said again by somebody else who may say it',
-        tests: permissions(
-          'permissions-forged',
-          'what was said once, said again by somebody who may, changes nothing',
-        ),
+        tests: permissions('permissions-forged', 'a message replayed by a permitted user changes nothing'),
       },
       {
         when: 'a beat that is overtaken',
-        tests: of(
-          'test/unit/roster.test.ts',
-          'a beat that comes behind a later one of the same process is not heeded',
-        ),
+        tests: of('test/unit/roster.test.ts', 'ignores an out-of-order heartbeat of the same process'),
       },
       {
         when: 'lost, doubled, late and out of order at random, simulated',
@@ -44,22 +38,22 @@ export const others: readonly Fault[] = [
         when: 'while servers die, and whoever comes later goes on from a snapshot',
         tests: of(
           'test/integration/cluster.test.ts',
-          'a ledger of three copies is shortened while servers are killed, and whoever comes later goes on from a snapshot',
+          'a three-replica ledger is compacted while servers are killed, and later agents start from a snapshot',
         ),
       },
       {
         when: 'a follower lags',
         tests: [
-          ...snapshots('an agent that was cut off while the ledger was shortened goes on from a snapshot'),
+          ...snapshots('an agent that was cut off during compaction resumes from a snapshot'),
           ...scenario(
             'blocked',
-            'a standby that stands still through a flood has, once it goes on, what the others have, and kept little of it in memory',
+            'a standby frozen during a flood catches up without buffering the backlog in memory',
           ),
         ],
       },
       {
         when: 'somebody joins',
-        tests: snapshots('an agent that joins behind a purge goes on from a snapshot, and can lead'),
+        tests: snapshots('an agent that joins after a purge starts from a snapshot, and can lead'),
       },
       {
         when: 'the writer of a snapshot dies at any step',
@@ -70,16 +64,19 @@ export const others: readonly Fault[] = [
           ),
           ...of(
             'test/simulation/snapshotter-crashes.test.ts',
-            'a snapshotter may die at any step %s: whoever comes next goes on from what is there',
+            'the next snapshotter recovers from a crash at any step %s',
           ),
         ],
       },
       {
         when: 'a purge comes late, or again',
         tests: [
-          ...of('test/conformance/nats.test.ts', 'can be repeated, and by less: nothing more is removed'),
+          ...of(
+            'test/conformance/nats.test.ts',
+            'removes nothing more when repeated with the same or a lower sequence',
+          ),
           ...snapshots(
-            'a standby whose stream was made anew behind its back does not shorten the new one',
+            'a standby does not compact a stream that was recreated without its knowledge',
             'a state whose ledger is %s is not saved, and nothing is purged for it',
           ),
         ],
@@ -88,7 +85,7 @@ export const others: readonly Fault[] = [
         when: 'copies of the state',
         tests: of(
           'test/integration/state-hash.test.ts',
-          'leader, standbys, a replay, and a snapshot with what follows it have the same state at the same sequence',
+          'the leader, standbys, a full replay and a snapshot replay agree on the state at a sequence',
         ),
       },
     ],
@@ -102,21 +99,21 @@ export const others: readonly Fault[] = [
         when: 'it wakes, done, when another has begun them',
         tests: scenario(
           'late',
-          'an agent that sleeps past its tasks and then reports them is refused: another does them, each once',
+          'late reports of a frozen agent are refused, and another agent completes each task once',
         ),
       },
       {
         when: 'its handler is told to stop',
         tests: of(
           'test/simulation/attempts.test.ts',
-          'an attempt that was lost while it ran counts, and what a thawed agent says of it is refused: its handler is told to stop',
+          "an attempt lost while running counts, and the thawed agent's report is refused and its handler aborted",
         ),
       },
       {
         when: 'a result is sent twice',
         tests: scenario(
           'late',
-          'ballots, reports, heartbeats and candidacies said again after elections and deaths count for nothing',
+          'replayed ballots, reports, heartbeats and candidacies are ignored after elections and deaths',
         ),
       },
       {
@@ -134,14 +131,14 @@ export const others: readonly Fault[] = [
         when: 'a real process, and what it would read next is gone by then',
         tests: scenario(
           'blocked',
-          'a standby that stands still through a flood has, once it goes on, what the others have, and kept little of it in memory',
+          'a standby frozen during a flood catches up without buffering the backlog in memory',
         ),
       },
       {
         when: 'a backlog larger than what the server sends ahead; a message lost on the way',
         tests: adapter(
           'keeps up with a backlog larger than its flow control window, in order',
-          'misses nothing when a message is lost on the way',
+          'misses nothing when a message is lost in transit',
         ),
       },
     ],
@@ -156,8 +153,8 @@ export const others: readonly Fault[] = [
         when: "others' subjects",
         tests: permissions(
           'permissions',
-          '%s may not publish as anybody else, nor touch what is not its own',
-          "%s may not hear others' inboxes, answers and the private root",
+          "%s may not publish as another user or on other roles' subjects",
+          "%s may not subscribe to others' inboxes, replies or the private root",
         ),
       },
       {
@@ -165,21 +162,18 @@ export const others: readonly Fault[] = [
         tests: [
           ...permissions(
             'permissions-forged',
-            'a forged reply subject leads nowhere, whoever asks whatever it may ask',
-            'who sends is what the subject says: a name in a body is refused, or means nothing',
-            'headers of JetStream and of tracing do nothing to the ledger',
+            'a forged reply subject gets no reply, for any role and permitted request',
+            'the subject identifies the sender, and a name in the body is refused or ignored',
+            'JetStream and tracing headers do not affect the ledger',
           ),
-          ...permissions(
-            'replies',
-            'a forged reply subject leads nowhere: no request of any kind is answered there',
-          ),
+          ...permissions('replies', 'no request is answered on a forged reply subject'),
         ],
       },
       {
         when: 'too large, too deep, or plain nonsense',
         tests: permissions(
           'permissions-forged',
-          'floods of what an agent and a client may send: the fleet works, within its memory, and says so once a second',
+          'under floods of permitted messages the fleet works within its memory, and logs once a second',
         ),
       },
     ],

@@ -11,18 +11,21 @@ export const servers: readonly Fault[] = [
         when: 'the leader is connected to another server, and waits 25 s for them to elect',
         tests: scenario(
           'servers',
-          'the server that leads the ledger is killed at work: writes go on, nothing is lost, and the same agent leads',
+          "killing the stream's leading server under load loses nothing and keeps the fleet's leader",
         ),
       },
       {
         when: 'for as long as servers may take to elect, simulated',
-        tests: of('test/simulation/fail-over.test.ts', 'the leader keeps its term meanwhile (seed %i)'),
+        tests: of(
+          'test/simulation/fail-over.test.ts',
+          'the leader keeps its term during a JetStream fail-over (seed %i)',
+        ),
       },
       {
         when: 'the ledger is shortened all the time',
         tests: of(
           'test/integration/cluster.test.ts',
-          'a ledger of three copies is shortened while servers are killed, and whoever comes later goes on from a snapshot',
+          'a three-replica ledger is compacted while servers are killed, and later agents start from a snapshot',
         ),
       },
     ],
@@ -36,7 +39,7 @@ export const servers: readonly Fault[] = [
         when: 'the routes between the servers pass nothing any more',
         tests: scenario(
           'minority',
-          'a leader that is left with the minority of the servers gets nothing acknowledged, says so, and the others elect',
+          'a leader on the minority side commits nothing and reports it, while the majority elects another',
         ),
       },
     ],
@@ -50,7 +53,7 @@ export const servers: readonly Fault[] = [
         when: 'three servers',
         tests: scenario(
           'servers',
-          'all servers are killed at once and started again: every entry is where it was, and the fleet goes on by itself',
+          'killing and restarting all servers keeps every entry, and the fleet recovers unaided',
         ),
       },
       {
@@ -61,7 +64,7 @@ export const servers: readonly Fault[] = [
             'test/infra/nats-servers.test.ts',
             'on one server keeps what was acknowledged when the server is killed',
           ),
-          ...adapter('by %s keeps bus and follower going, and the ledger whole'),
+          ...adapter('by %s keeps the bus and follower running and the ledger intact'),
         ],
       },
     ],
@@ -75,28 +78,28 @@ export const servers: readonly Fault[] = [
         when: 'the only server, always',
         tests: scenario(
           'power',
-          'a server that syncs every write loses its power: nothing that was acknowledged is lost',
+          'a power cut loses no acknowledged write on a server that syncs every write',
         ),
       },
       {
         when: 'one of three, then all of them, always',
         tests: scenario(
           'power',
-          'of three servers that sync every write one loses its power, then all: nothing that was acknowledged is lost',
+          'power cuts on one and then all three syncing servers lose no acknowledged write',
         ),
       },
       {
         when: 'the default',
         tests: scenario(
           'power',
-          'a server that syncs as NATS does by default loses its power: the agents notice, end, and write no more',
+          'agents detect a power cut on a server with default sync, and exit without writing',
         ),
       },
       {
         when: 'the tail of the ledger is gone, whatever took it',
         tests: scenario(
           'power',
-          'a server comes back with an older copy of its store: the agents notice, end, and write no more',
+          'agents detect a server restored from an older store, and exit without writing',
         ),
       },
     ],
@@ -110,7 +113,7 @@ export const servers: readonly Fault[] = [
         when: 'the disk of one of three, then of all',
         tests: scenario(
           'disk',
-          'a full disk of one server of three stops nobody; full disks of all stop writing, and room brings the fleet back whole',
+          'one full disk of three has no effect; three full disks stop writes until space is freed',
         ),
       },
       {
@@ -118,15 +121,13 @@ export const servers: readonly Fault[] = [
         tests: [
           ...of(
             'test/integration/broken.test.ts',
-            'takes nothing new when its ledger is full, and says what makes room',
+            'refuses new work when its ledger is full, and says how to free space',
           ),
           ...of(
             'test/integration/doctor.test.ts',
-            'that is nearly full: that submits are refused, and what makes room',
+            'that is nearly full: says that submits are refused and how to free space',
           ),
-          ...snapshots(
-            'a ledger that is nearly full takes nothing new until it was shortened, and loses nothing',
-          ),
+          ...snapshots('a nearly full ledger refuses new work until it is compacted, and loses nothing'),
         ],
       },
     ],
@@ -140,26 +141,26 @@ export const servers: readonly Fault[] = [
         when: 'deleted; made anew; put back to an older copy; another ledger; an entry of a stranger',
         tests: of(
           'test/integration/broken-stream.test.ts',
-          '%s: the agent says so, ends with exit code 1, and writes no more',
+          '%s: the agent reports it, stops writing and exits with code 1',
         ),
       },
       {
         when: 'the whole store of the server is an older one',
         tests: scenario(
           'power',
-          'a server comes back with an older copy of its store: the agents notice, end, and write no more',
+          'agents detect a server restored from an older store, and exit without writing',
         ),
       },
       {
         when: 'made anew, or put back, while nobody runs, and its snapshots stay',
         tests: [
           ...snapshots(
-            'nobody leads on a ledger that was made anew while nobody ran: its snapshots tell, and stay',
-            'nobody leads on a ledger that was put back to an older copy while nobody ran',
+            'no agent leads a ledger that was recreated offline, and the old snapshots are kept',
+            'no agent leads a ledger that was restored offline from an older copy',
           ),
           ...of(
             'test/integration/broken-stream.test.ts',
-            'deleted while nobody ran: its snapshots tell, an agent that starts says what to do, and a new ledger is not begun',
+            'was deleted while no agent ran: a starting agent finds its snapshots, gives advice and creates no new ledger',
           ),
         ],
       },
@@ -172,7 +173,7 @@ export const servers: readonly Fault[] = [
         when: 'shortened by somebody else',
         tests: of(
           'test/integration/broken-stream.test.ts',
-          'was shortened, and no snapshot covers what is gone',
+          'was truncated, and no snapshot covers the missing entries',
         ),
       },
     ],
@@ -186,15 +187,12 @@ export const servers: readonly Fault[] = [
         when: 'an entry of a newer release',
         tests: scenario(
           'newer',
-          'an entry %s stops everybody who cannot read it, and nothing is written behind it',
+          'an entry %s stops every agent that cannot read it, and nothing is appended after it',
         ),
       },
       {
         when: 'servers, of the same release',
-        tests: scenario(
-          'servers',
-          'servers are restarted one after the other at work: nothing is lost, and the fleet goes on by itself',
-        ),
+        tests: scenario('servers', 'a rolling restart of the servers under load loses nothing'),
       },
       {
         when: 'agents, of the same release',

@@ -31,7 +31,7 @@ async function flood(client: Fleet, bytes: number): Promise<void> {
   await Promise.all(Array.from({ length: 8 }, loop));
 }
 
-test('a standby that stands still through a flood has, once it goes on, what the others have, and kept little of it in memory', async () => {
+test('a standby frozen during a flood catches up without buffering the backlog in memory', async () => {
   const scene = await stage.scene(server().url, settings);
   const first = await scene.start({ id: 'first', priority: 3 });
   const [second, third] = await Promise.all([

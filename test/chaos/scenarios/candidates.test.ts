@@ -13,7 +13,7 @@ const server = withServer();
 const stage = withStage('candidates');
 
 /** In virtual time: so many processes are too much for a small machine. */
-test('a leader dies before a hundred that could all lead: one new term, and everybody goes on', async () => {
+test("a leader's death among a hundred electable agents causes exactly one new term", async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const fleet = new SimulatedFleet(world, { settings: { standbysMax: 100, heartbeatIntervalMs: 5_000 } });
   const handlers = { work: () => Promise.resolve('done') };
@@ -35,7 +35,7 @@ test('a leader dies before a hundred that could all lead: one new term, and ever
   expect(ledger.state.term).toBe(term + 1);
 });
 
-test('a leader whose health goes up and down all the time leads on', async () => {
+test('a leader with flapping health stays leader', async () => {
   const scene = await stage.scene(server().url);
   const { fleet, client } = scene;
   const join = async (id: string): Promise<Agent> => {

@@ -23,7 +23,7 @@ async function trio<T extends { readonly url: string; stop(): Promise<void> }>(b
 }
 
 test.each(['cut', 'stall'] as const)(
-  'a leader that nothing reaches any more (%s) stops leading by itself, and one new term begins',
+  'an unreachable leader (%s) steps down, and exactly one new term begins',
   async (how) => {
     const { scene, proxy, first, all } = await trio(startTcpProxy(server()));
     const handles = await echoes(scene.client, 20);
@@ -41,7 +41,7 @@ test.each(['cut', 'stall'] as const)(
   },
 );
 
-test('what a leader sends that hears nothing any more is in the ledger once, whoever answers for it', async () => {
+test('appends of a leader that can send but not receive are stored exactly once', async () => {
   const { scene, proxy, first, all } = await trio(startHoldingProxy(server()));
   const held = proxy.holdNext(isAppend);
   const submitted = echoes(scene.client, 20);

@@ -29,7 +29,7 @@ function fill({ folder }: PoweredDisk): void {
 }
 
 test.runIf(isLong)(
-  'a full disk of one server of three stops nobody; full disks of all stop writing, and room brings the fleet back whole',
+  'one full disk of three has no effect; three full disks stop writes until space is freed',
   async ({ skip }) => {
     skip(why !== null, why ?? '');
     const disk = { one: makePoweredDisk(), two: makePoweredDisk(), three: makePoweredDisk() };

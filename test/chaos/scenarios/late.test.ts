@@ -37,7 +37,7 @@ async function recordAgents({ fleet }: Scene): Promise<Tape> {
   };
 }
 
-test('ballots, reports, heartbeats and candidacies said again after elections and deaths count for nothing', async () => {
+test('replayed ballots, reports, heartbeats and candidacies are ignored after elections and deaths', async () => {
   const scene = await stage.scene(server().url, settings);
   const { client } = scene;
   const agents = new Map(
@@ -91,7 +91,7 @@ test('ballots, reports, heartbeats and candidacies said again after elections an
   expect(second.aborted).toEqual([]);
 });
 
-test('an agent that sleeps past its tasks and then reports them is refused: another does them, each once', async () => {
+test('late reports of a frozen agent are refused, and another agent completes each task once', async () => {
   // It is given up later than its handlers take: they are done when it wakes, before it can hear that nobody waits.
   const scene = await stage.scene(server().url, { ...settings, deadAfterIntervals: 12 });
   const { client } = scene;

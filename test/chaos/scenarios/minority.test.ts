@@ -30,7 +30,7 @@ afterAll(async () => {
 });
 
 test.runIf(isLong)(
-  'a leader that is left with the minority of the servers gets nothing acknowledged, says so, and the others elect',
+  'a leader on the minority side commits nothing and reports it, while the majority elects another',
   async () => {
     const alone = cluster().urlOf('one');
     const others = [cluster().urlOf('two'), cluster().urlOf('three')];

@@ -41,7 +41,7 @@ test.each([
     'written by a newer release: upgrade this process',
   ],
 ])(
-  'an entry %s stops everybody who cannot read it, and nothing is written behind it',
+  'an entry %s stops every agent that cannot read it, and nothing is appended after it',
   async (_, change, says) => {
     const scene = await stage.scene(server().url, { heartbeatIntervalMs: 200 });
     const agents = [

@@ -38,9 +38,7 @@ async function expectDetected(
   });
 }
 
-test('a server that syncs every write loses its power: nothing that was acknowledged is lost', async ({
-  skip,
-}) => {
+test('a power cut loses no acknowledged write on a server that syncs every write', async ({ skip }) => {
   skip(why !== null, why ?? '');
   const disk = stage.ending(makePoweredDisk());
   const server = stage.ending(await startPrivateServer({ binary, storeDir: join(disk.folder, 'store') }));
@@ -55,7 +53,7 @@ test('a server that syncs every write loses its power: nothing that was acknowle
   await expectEachOnce(scene, await work.stop(), server.url);
 });
 
-test('a server that syncs as NATS does by default loses its power: the agents notice, end, and write no more', async ({
+test('agents detect a power cut on a server with default sync, and exit without writing', async ({
   skip,
 }) => {
   skip(why !== null, why ?? '');
@@ -83,7 +81,7 @@ test('a server that syncs as NATS does by default loses its power: the agents no
   await expectDetected(agents, { fleet: scene.fleet, servers: server.url, found });
 });
 
-test('a server comes back with an older copy of its store: the agents notice, end, and write no more', async () => {
+test('agents detect a server restored from an older store, and exit without writing', async () => {
   const server = stage.ending(await startPrivateServer({ binary }));
   const scene = await stage.scene(server.url, hasty);
   const agents = await pair(scene, 1);
@@ -105,7 +103,7 @@ test('a server comes back with an older copy of its store: the agents notice, en
 });
 
 test.runIf(isLong)(
-  'of three servers that sync every write one loses its power, then all: nothing that was acknowledged is lost',
+  'power cuts on one and then all three syncing servers lose no acknowledged write',
   async ({ skip }) => {
     skip(why !== null, why ?? '');
     const disk = { one: makePoweredDisk(), two: makePoweredDisk(), three: makePoweredDisk() };

@@ -23,7 +23,7 @@ async function trio(): Promise<Scene> {
   return scene;
 }
 
-test('the server that leads the ledger is killed at work: writes go on, nothing is lost, and the same agent leads', async () => {
+test("killing the stream's leading server under load loses nothing and keeps the fleet's leader", async () => {
   const scene = await trio();
   const killed = await moveLeaderFrom('one', cluster(), scene.stream);
   const work = keepWorking(scene.client);
@@ -36,7 +36,7 @@ test('the server that leads the ledger is killed at work: writes go on, nothing 
   expect(leadersOf(report)).toEqual(['1 first']);
 });
 
-test('all servers are killed at once and started again: every entry is where it was, and the fleet goes on by itself', async () => {
+test('killing and restarting all servers keeps every entry, and the fleet recovers unaided', async () => {
   const scene = await trio();
   const work = keepWorking(scene.client);
   await work.goesOn();
@@ -56,17 +56,14 @@ test('all servers are killed at once and started again: every entry is where it 
   expect(kept.slice(0, delivered.length)).toEqual(delivered);
 });
 
-test.runIf(isLong)(
-  'servers are restarted one after the other at work: nothing is lost, and the fleet goes on by itself',
-  async () => {
-    const scene = await trio();
-    const work = keepWorking(scene.client);
-    for (const name of servers) {
-      await work.goesOn();
-      await cluster().restart(name);
-      await untilWhole(cluster(), scene.stream);
-    }
+test.runIf(isLong)('a rolling restart of the servers under load loses nothing', async () => {
+  const scene = await trio();
+  const work = keepWorking(scene.client);
+  for (const name of servers) {
     await work.goesOn();
-    await expectEachOnce(scene, await work.stop(), cluster().urls);
-  },
-);
+    await cluster().restart(name);
+    await untilWhole(cluster(), scene.stream);
+  }
+  await work.goesOn();
+  await expectEachOnce(scene, await work.stop(), cluster().urls);
+});

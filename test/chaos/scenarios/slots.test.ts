@@ -40,7 +40,7 @@ async function timed(run: () => Promise<void>): Promise<number> {
   return performance.now() - from;
 }
 
-test('an append that is let go when another term has its slot is refused, and nothing of it is begun or seen', async () => {
+test('a delayed append is refused and has no effects once another term has taken its sequence', async () => {
   const { scene, proxy, first, second, third } = await trio();
   const held = proxy.holdNext(isAppend);
   const submitted = echoes(scene.client, 20);
@@ -61,7 +61,7 @@ test('an append that is let go when another term has its slot is refused, and no
   expect(new Set(copies.map(({ hash }) => hash)).size).toBe(1);
 });
 
-test('an append that lands after its leader was killed, in a slot that is free, is part of what the next leader goes on from', async () => {
+test('the next leader builds on an append that lands after its leader was killed', async () => {
   const { scene, proxy, first, second, third } = await trio();
   const held = proxy.holdNext(isAppend);
   const submitted = echoes(scene.client, 20);
@@ -80,7 +80,7 @@ test('an append that lands after its leader was killed, in a slot that is free, 
   ]);
 });
 
-test('an append that hangs is sent again into its slot, and the copy that comes late changes nothing', async () => {
+test('a stalled append is resent at the same sequence, and the late copy changes nothing', async () => {
   const { scene, proxy } = await trio();
   const held = proxy.holdNext(isAppend);
   const handles = await echoes(scene.client, 20);
@@ -92,7 +92,7 @@ test('an append that hangs is sent again into its slot, and the copy that comes 
   expect(leadersOf(report)).toEqual(['1 first']);
 });
 
-test('of many acknowledgements one in five is lost: each task is there once, in one term, and then the fleet is as fast as before', async () => {
+test('losing one acknowledgement in five duplicates no task, changes no term, and throughput recovers', async () => {
   const { scene, proxy } = await trio();
   const work = keepWorking(scene.client);
   // Processes are slow at first.

@@ -11,14 +11,14 @@ async function withLeader(stage: Stage): Promise<void> {
 }
 
 export const admissions: Behaviours = {
-  'an agent that nobody lets in gives up after as long as it was told to': play({}, async (stage) => {
+  'an agent that is not admitted gives up after its join timeout': play({}, async (stage) => {
     stage.join({ w: { ...worker, joinTimeoutMs: 4_000 } });
     await stage.run(3_900);
     expectThat(!stage.fleet.ended.has('w'), 'w still waits');
     await stage.ends('w', 'NO_LEADER', 200);
   }),
 
-  'an agent that is not connected gives up, too': play({}, async (stage) => {
+  'an agent that cannot connect also gives up': play({}, async (stage) => {
     stage.world.broker.restart(30_000);
     stage.join({ w: { ...worker, joinTimeoutMs: 4_000 } });
     await stage.ends('w', 'NO_NATS', 4_100);
@@ -36,7 +36,7 @@ export const admissions: Behaviours = {
     expectThat(stage.member('w') === 'alive', 'w lives on');
   }),
 
-  'an agent that was let in has no time to lose any more': play({}, async (stage) => {
+  'the join timeout no longer applies once an agent has joined': play({}, async (stage) => {
     await withLeader(stage);
     stage.join({ w: { ...worker, joinTimeoutMs: 1_000 } });
     await stage.stand({ w: 'alive' }, 500);
@@ -47,7 +47,7 @@ export const admissions: Behaviours = {
     await stage.led('a');
   }),
 
-  'of two processes that join with one id at the same moment, one holds it': play({}, async (stage) => {
+  'when two processes join with the same id at once, one gets it': play({}, async (stage) => {
     await withLeader(stage);
     const ids = Array.from({ length: PAIRS }, (_, i) => `w${i}`);
     for (const id of ids) {

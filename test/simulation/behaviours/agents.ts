@@ -17,7 +17,7 @@ async function withWorker(stage: Stage, more: object = {}): Promise<void> {
 const offline = (stage: Stage, host: string): boolean => stage.node(host).worker.state === 'offline';
 
 export const agents: Behaviours = {
-  'an agent that comes before any leader is let in when there is one': play({}, async (stage) => {
+  'an agent that starts before any leader joins once there is one': play({}, async (stage) => {
     stage.join({ w: worker });
     await stage.run(3_000);
     stage.join({ a: {} });
@@ -42,14 +42,14 @@ export const agents: Behaviours = {
     await shows('idle');
   }),
 
-  'an agent that is told to leave before it is connected goes at once': play({}, async (stage) => {
+  'an agent that is told to leave before it connects ends at once': play({}, async (stage) => {
     stage.world.broker.restart(5_000);
     stage.join({ w: worker });
     stage.node('w').leave();
     await stage.ends('w', null, 100);
   }),
 
-  'an agent that is told to leave while nobody lets it in goes after a while': play({}, async (stage) => {
+  'an agent that is told to leave while waiting to join ends after a timeout': play({}, async (stage) => {
     stage.join({ w: worker });
     await stage.run(1_000);
     stage.node('w').leave();
@@ -96,7 +96,7 @@ export const agents: Behaviours = {
     },
   ),
 
-  'a connection that is lost and found again changes nothing': play({}, async (stage) => {
+  'a reconnect changes nothing': play({}, async (stage) => {
     await withWorker(stage);
     const id = await stage.submit({ ms: 3_000 });
     await stage.becomes(id, 'running');
@@ -124,24 +124,21 @@ export const agents: Behaviours = {
       expectThat(status === 'completed' && attempt === 1, 'what it did is recorded');
     }),
 
-  'an agent that joins, drains or leaves when the connection breaks goes on where it was': play(
-    {},
-    async (stage) => {
-      stage.join({ w: worker });
-      await stage.run(100);
-      stage.world.broker.restart(500);
-      await stage.run(50);
-      stage.join({ a: {} });
-      await stage.stand({ w: 'alive' });
-      const id = await stage.submit({ ms: 3_000 }, { requiredCapabilities: [] });
-      await stage.becomes(id, 'running');
-      stage.node('w').leave();
-      await stage.run(5);
-      stage.world.broker.restart(500);
-      await stage.ends('w', null, 8_000);
-      await stage.stand({ w: 'left' });
-    },
-  ),
+  'an agent resumes joining, draining or leaving after a reconnect': play({}, async (stage) => {
+    stage.join({ w: worker });
+    await stage.run(100);
+    stage.world.broker.restart(500);
+    await stage.run(50);
+    stage.join({ a: {} });
+    await stage.stand({ w: 'alive' });
+    const id = await stage.submit({ ms: 3_000 }, { requiredCapabilities: [] });
+    await stage.becomes(id, 'running');
+    stage.node('w').leave();
+    await stage.run(5);
+    stage.world.broker.restart(500);
+    await stage.ends('w', null, 8_000);
+    await stage.stand({ w: 'left' });
+  }),
 
   'an agent that was silent is suspect, and alive again when it answers': play({}, async (stage) => {
     await withWorker(stage);
@@ -158,7 +155,7 @@ export const agents: Behaviours = {
     expectThat(stage.task(id).attempt === 1, 'its work was not touched');
   }),
 
-  'a suspect is asked again and again, not once': play({}, async (stage) => {
+  'a suspect is probed repeatedly': play({}, async (stage) => {
     await withWorker(stage);
     const stranger = new Stranger(stage, 'z');
     let asked = 0;
@@ -171,7 +168,7 @@ export const agents: Behaviours = {
     expectThat(stage.member('z') === 'alive', 'z answers, so it lives');
   }),
 
-  'a suspect can be drained, and stays so when it answers': play({}, async (stage) => {
+  'a suspect can be drained, and stays draining when it answers': play({}, async (stage) => {
     await withWorker(stage);
     stage.world.host('w').pause();
     await stage.run(3_800);
@@ -206,7 +203,7 @@ export const agents: Behaviours = {
     await stage.stand({ w: 'alive' });
   }),
 
-  'a draining agent that was not to be reached for a moment is asked again, and keeps its work': play(
+  'a draining agent that is briefly unreachable is probed again, and keeps its work': play(
     { settings: { heartbeatIntervalMs: 5_000 } },
     async (stage) => {
       await withWorker(stage, { capabilities: ['x'] });
@@ -235,7 +232,7 @@ export const agents: Behaviours = {
     expectThat(stage.node('w').incarnation === incarnation, 'it is the same process');
   }),
 
-  'an id that a living agent holds is refused to another': play({}, async (stage) => {
+  "a live agent's id is refused to another process": play({}, async (stage) => {
     await withWorker(stage);
     await stage.run(100);
     stage.join({ w: { ...worker, host: 'elsewhere' } });
@@ -244,7 +241,7 @@ export const agents: Behaviours = {
     expectThat(stage.member('w') === 'alive', 'w lives on');
   }),
 
-  'a process whose id was taken while it slept stops its work and ends': play({}, async (stage) => {
+  'a process whose id was taken while it was frozen stops its work and ends': play({}, async (stage) => {
     await withWorker(stage, { capabilities: ['x'] });
     const id = await stage.submit(deaf, { requiredCapabilities: ['x'] });
     await stage.becomes(id, 'running');
@@ -262,7 +259,7 @@ export const agents: Behaviours = {
     await stage.until('which has the work', () => stage.started.includes(`elsewhere ${id}/2`));
   }),
 
-  'an agent that left can come again': play({}, async (stage) => {
+  'an agent that left can rejoin': play({}, async (stage) => {
     await withWorker(stage);
     stage.node('w').leave();
     await stage.ends('w', null);
@@ -271,7 +268,7 @@ export const agents: Behaviours = {
     await stage.stand({ w: 'alive' }, 3_000);
   }),
 
-  'who left or died is forgotten after a while': play(
+  'departed and dead agents are forgotten after a while': play(
     { settings: { forgetMembersMs: 2_000 } },
     async (stage) => {
       await withWorker(stage);
@@ -287,7 +284,7 @@ export const agents: Behaviours = {
     },
   ),
 
-  'an agent can change what it offers while it runs': play({}, async (stage) => {
+  'an agent can change its profile while it runs': play({}, async (stage) => {
     await withWorker(stage);
     const id = await stage.submit({}, { requiredCapabilities: ['x'] });
     await stage.run(1_000);

@@ -11,7 +11,7 @@ async function withWorker(stage: Stage, more: object = {}): Promise<void> {
 }
 
 export const changes: Behaviours = {
-  'a new capability ends a wait and its reason, a lost one begins them': play({}, async (stage) => {
+  "gaining a capability ends a task's wait, and losing one starts a wait": play({}, async (stage) => {
     await withWorker(stage);
     const reasons = async (): Promise<string> => (await stage.ask(stage.client.status())).reasons.join('; ');
     const first = await stage.submit({}, mine);
@@ -27,7 +27,7 @@ export const changes: Behaviours = {
     expectThat((await reasons()).includes('`x`, which no agent has'), 'and it says so');
   }),
 
-  'with fewer slots than it uses, an agent goes on and gets no more until it has room': play(
+  'an agent whose slots are reduced keeps its tasks and gets no more until it has room': play(
     {},
     async (stage) => {
       await withWorker(stage, { slots: 3 });
@@ -71,7 +71,7 @@ export const changes: Behaviours = {
     },
   ),
 
-  'a change that is made while it is offline is told when it is back': play({}, async (stage) => {
+  'a change made while offline is announced after the reconnect': play({}, async (stage) => {
     await withWorker(stage);
     const id = await stage.submit({}, mine);
     stage.world.broker.restart(1_000);
@@ -80,7 +80,7 @@ export const changes: Behaviours = {
     await stage.becomes(id, 'completed', 10_000);
   }),
 
-  'a change that is made while it joins is told when it is in': play({}, async (stage) => {
+  'a change made while joining is announced after the join': play({}, async (stage) => {
     stage.join({ a: { handlers: {} } });
     await stage.led('a');
     await stage.stand({ a: 'alive' });

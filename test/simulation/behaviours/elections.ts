@@ -19,7 +19,7 @@ function lateBest(candidates: readonly Candidate[]): readonly Candidate[] {
 }
 
 export const elections: Behaviours = {
-  'the best score leads, and nobody disturbs it': play({}, async (stage) => {
+  'the agent with the best score leads unchallenged': play({}, async (stage) => {
     stage.join(abc);
     await stage.led('b', 3_000);
     await stage.stand({ a: 'alive', b: 'alive', c: 'alive' });
@@ -32,25 +32,19 @@ export const elections: Behaviours = {
     await stage.led('a', 3_000);
   }),
 
-  'a killed leader is followed by the best, who knows that it is the best and claims at once': play(
-    {},
-    async (stage) => {
-      stage.join(abc);
-      await stage.led('b');
-      await stage.run(4_000);
-      stage.fleet.kill('b');
-      await stage.led('c', 1_000);
-      const { lastElection } = stage.ledger;
-      expectThat(
-        lastElection !== null && lastElection.durationMs < 50,
-        'c claims without waiting for answers',
-      );
-      await stage.run(6_000);
-      expectThat(stage.ledger.term === 2, 'one election');
-    },
-  ),
+  'after a leader is killed, the known best agent claims at once': play({}, async (stage) => {
+    stage.join(abc);
+    await stage.led('b');
+    await stage.run(4_000);
+    stage.fleet.kill('b');
+    await stage.led('c', 1_000);
+    const { lastElection } = stage.ledger;
+    expectThat(lastElection !== null && lastElection.durationMs < 50, 'c claims without waiting for answers');
+    await stage.run(6_000);
+    expectThat(stage.ledger.term === 2, 'one election');
+  }),
 
-  'a better one that is not ready to stand says so, and the weaker one waits for it': play(
+  'a weaker candidate waits for a better agent that is not ready yet': play(
     { rank: lateBest, settings: { standbysMax: 3 } },
     async (stage) => {
       stage.join({ a: { priority: 9 } });
@@ -73,7 +67,7 @@ export const elections: Behaviours = {
     },
   ),
 
-  'a better one that answers and does not claim is ignored': play({}, async (stage) => {
+  'a better candidate that answers but does not claim is ignored': play({}, async (stage) => {
     const stranger = new Stranger(stage, 'z');
     let answeredAt = Infinity;
     stranger.listen((from, said) => {
@@ -86,21 +80,24 @@ export const elections: Behaviours = {
     expectThat(stage.world.now - answeredAt > CLAIM_WINDOW_MS, 'a waited for it');
   }),
 
-  'a better one that stands and does not claim is ignored, and not told to wait': play({}, async (stage) => {
-    const stranger = new Stranger(stage, 'z');
-    let stoodAt = Infinity;
-    stranger.listen((_, said) => {
-      if (said.kind !== 'candidacy') return;
-      stoodAt = Math.min(stoodAt, stage.world.now);
-      stranger.stand(said.term);
-    });
-    stage.join({ a: {} });
-    await stage.led('a', 5_000);
-    expectThat(stage.world.now - stoodAt > CLAIM_WINDOW_MS, 'a waited for it');
-    expectThat(!stranger.heard.some(({ said }) => said.kind === 'answer'), 'only better ones answer');
-  }),
+  'a better candidate that announces itself but does not claim is ignored, and not told to wait': play(
+    {},
+    async (stage) => {
+      const stranger = new Stranger(stage, 'z');
+      let stoodAt = Infinity;
+      stranger.listen((_, said) => {
+        if (said.kind !== 'candidacy') return;
+        stoodAt = Math.min(stoodAt, stage.world.now);
+        stranger.stand(said.term);
+      });
+      stage.join({ a: {} });
+      await stage.led('a', 5_000);
+      expectThat(stage.world.now - stoodAt > CLAIM_WINDOW_MS, 'a waited for it');
+      expectThat(!stranger.heard.some(({ said }) => said.kind === 'answer'), 'only better ones answer');
+    },
+  ),
 
-  'who stands while somebody leads is told who': play({}, async (stage) => {
+  'a candidate is told about the current leader': play({}, async (stage) => {
     stage.join({ a: {} });
     await stage.led('a');
     await stage.run(500);
@@ -115,7 +112,7 @@ export const elections: Behaviours = {
     expectThat(stage.ledger.term === 1, 'and leads on');
   }),
 
-  'a leader that answers again in time is not replaced, and who had deferred stands at the next chance': play(
+  'a leader that answers again in time stays, and an agent that deferred is a candidate next time': play(
     { settings: { standbysMax: 3 } },
     async (stage) => {
       stage.join({ a: { priority: 9 }, b: { priority: 2 }, c: { priority: 1 }, d: { priority: 3 } });
@@ -141,23 +138,26 @@ export const elections: Behaviours = {
     },
   ),
 
-  'who deferred to the new leader does not stand against it': play({ settings: seldom }, async (stage) => {
-    stage.join({ a: { priority: 9 }, b: { priority: 8 }, c: { priority: 1 } });
-    await stage.led('a');
-    await stage.stand({ a: 'alive', b: 'alive', c: 'alive' });
-    // Now c finds the leader gone before the best does, now after it.
-    for (const [round, leader] of ['a', 'b', 'a', 'b', 'a', 'b'].entries()) {
-      await stage.run(2_500 + 60 * round);
-      stage.fleet.kill(leader);
-      await stage.led(leader === 'a' ? 'b' : 'a', 6_000);
-      await stage.run(2_000);
-      expectThat(stage.ledger.term === round + 2, 'nobody stands against it');
-      stage.fleet.revive(leader);
-      await stage.until('it is back', () => stage.node(leader).elector?.isStandby === true);
-    }
-  }),
+  'an agent that deferred to the new leader does not challenge it': play(
+    { settings: seldom },
+    async (stage) => {
+      stage.join({ a: { priority: 9 }, b: { priority: 8 }, c: { priority: 1 } });
+      await stage.led('a');
+      await stage.stand({ a: 'alive', b: 'alive', c: 'alive' });
+      // Now c finds the leader gone before the best does, now after it.
+      for (const [round, leader] of ['a', 'b', 'a', 'b', 'a', 'b'].entries()) {
+        await stage.run(2_500 + 60 * round);
+        stage.fleet.kill(leader);
+        await stage.led(leader === 'a' ? 'b' : 'a', 6_000);
+        await stage.run(2_000);
+        expectThat(stage.ledger.term === round + 2, 'nobody stands against it');
+        stage.fleet.revive(leader);
+        await stage.until('it is back', () => stage.node(leader).elector?.isStandby === true);
+      }
+    },
+  ),
 
-  'a better one that comes too late does not stand against the new leader': play(
+  'a better agent that arrives too late does not challenge the new leader': play(
     { settings: seldom, rank: lateBest },
     async (stage) => {
       stage.join({ a: { priority: 9 } });

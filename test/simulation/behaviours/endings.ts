@@ -23,20 +23,17 @@ export const endings: Behaviours = {
     await stage.ends('w', null, 500);
   }),
 
-  'an agent that leaves, and was taken for dead meanwhile, ends when it hears of it': play(
-    {},
-    async (stage) => {
-      const id = await withBusyWorker(stage);
-      stage.world.host('w').cut();
-      stage.node('w').leave();
-      await stage.stand({ w: 'dead' }, 8_000);
-      stage.world.host('w').heal();
-      await stage.ends('w', null, 1_500);
-      expectThat(stage.aborted.includes(`w ${id}/1`), 'its handler was told to stop');
-    },
-  ),
+  'a leaving agent that was declared dead ends when it learns of that': play({}, async (stage) => {
+    const id = await withBusyWorker(stage);
+    stage.world.host('w').cut();
+    stage.node('w').leave();
+    await stage.stand({ w: 'dead' }, 8_000);
+    stage.world.host('w').heal();
+    await stage.ends('w', null, 1_500);
+    expectThat(stage.aborted.includes(`w ${id}/1`), 'its handler was told to stop');
+  }),
 
-  'a task that comes to an agent after it was told to leave is not begun': play({}, async (stage) => {
+  'a task that arrives after an agent was told to leave is not started': play({}, async (stage) => {
     await withBusyWorker(stage);
     const asks = `conclave.${stage.fleet.name}.agent.join.w`;
     stage.world.broker.mute('a', asks, 'lost');
@@ -50,20 +47,17 @@ export const endings: Behaviours = {
     await stage.ends('w', null);
   }),
 
-  'work that is handed back counts for nothing, though the agent is cut off at that moment': play(
-    {},
-    async (stage) => {
-      const id = await withBusyWorker(stage, { ms: 3_600_000 });
-      stage.node('w').leave();
-      await stage.run(7_000);
-      stage.world.host('w').cut();
-      await stage.run(2_000);
-      expectThat(stage.aborted.includes(`w ${id}/1`), 'its handler was told to stop');
-      stage.world.host('w').heal();
-      await stage.ends('w', null, 1_000);
-      await stage.stand({ w: 'left' }, 100);
-      const { attempts, failures } = stage.task(id);
-      expectThat(attempts[0]?.end === 'returned' && failures === 0, 'it does not count');
-    },
-  ),
+  'handed-back work uses no retry, even if the agent is cut off at that moment': play({}, async (stage) => {
+    const id = await withBusyWorker(stage, { ms: 3_600_000 });
+    stage.node('w').leave();
+    await stage.run(7_000);
+    stage.world.host('w').cut();
+    await stage.run(2_000);
+    expectThat(stage.aborted.includes(`w ${id}/1`), 'its handler was told to stop');
+    stage.world.host('w').heal();
+    await stage.ends('w', null, 1_000);
+    await stage.stand({ w: 'left' }, 100);
+    const { attempts, failures } = stage.task(id);
+    expectThat(attempts[0]?.end === 'returned' && failures === 0, 'it does not count');
+  }),
 };

@@ -40,23 +40,26 @@ async function staysSuspect(stage: Stage, id: string): Promise<void> {
 }
 
 export const inboxes: Behaviours = {
-  'an agent that beats and does not answer its inbox is suspect until it does': play({}, async (stage) => {
-    const id = await withDeafWorker(stage, 'lost');
-    await staysSuspect(stage, 'w');
-    expectThat((await suspicionOf(stage, 'w')) === 'inbox', 'its inbox is why');
-    const { reasons } = await stage.ask(stage.client.status());
-    expectThat(
-      reasons.some((each) => each.startsWith('w is suspect: it sends heartbeats')),
-      reasons.join('; '),
-    );
-    expectThat(stage.task(id).attempt === 1, 'it is given nothing new');
-    mute(stage, 'w', null);
-    await stage.becomes(id, 'completed', 1_000);
-    expectThat((await stage.seen('w')).state === 'alive', 'w is alive again');
-    expectThat((await suspicionOf(stage, 'w')) === null, 'nothing is held against it');
-  }),
+  'an agent with heartbeats but a silent inbox is suspect until the inbox answers': play(
+    {},
+    async (stage) => {
+      const id = await withDeafWorker(stage, 'lost');
+      await staysSuspect(stage, 'w');
+      expectThat((await suspicionOf(stage, 'w')) === 'inbox', 'its inbox is why');
+      const { reasons } = await stage.ask(stage.client.status());
+      expectThat(
+        reasons.some((each) => each.startsWith('w is suspect: it sends heartbeats')),
+        reasons.join('; '),
+      );
+      expectThat(stage.task(id).attempt === 1, 'it is given nothing new');
+      mute(stage, 'w', null);
+      await stage.becomes(id, 'completed', 1_000);
+      expectThat((await stage.seen('w')).state === 'alive', 'w is alive again');
+      expectThat((await suspicionOf(stage, 'w')) === null, 'nothing is held against it');
+    },
+  ),
 
-  'an agent whose inbox is not there is suspect and not dead while it beats': play(
+  'an agent without an inbox is suspect, not dead, while it sends heartbeats': play(
     { settings: { heartbeatIntervalMs: 2_500, unreachableMs: 2_000 } },
     async (stage) => {
       const id = await withDeafWorker(stage, 'barred', async () => {
@@ -76,7 +79,7 @@ export const inboxes: Behaviours = {
     },
   ),
 
-  'what a deaf agent was not given goes to another and does not count': play({}, async (stage) => {
+  'a task that never reached a deaf agent is reassigned without using a retry': play({}, async (stage) => {
     const able = { ...worker, capabilities: ['x'] };
     stage.join({ a: { handlers: {} }, w: able, v: able });
     await stage.led('a');
@@ -90,7 +93,7 @@ export const inboxes: Behaviours = {
     expectThat(task.attempts[1]?.agent === 'v', 'v has done it');
   }),
 
-  'what an agent has confirmed goes on while its inbox is silent': play({}, async (stage) => {
+  "confirmed attempts continue while an agent's inbox is silent": play({}, async (stage) => {
     stage.join({ a: { handlers: {} }, w: { ...worker, capabilities: ['x'], slots: 2 } });
     await stage.led('a');
     await stage.stand({ a: 'alive', w: 'alive' });
@@ -107,13 +110,13 @@ export const inboxes: Behaviours = {
     await stage.becomes(second, 'completed', 1_000);
   }),
 
-  'a deaf agent that dies is dead by its silence': play({}, async (stage) => {
+  'a deaf agent is declared dead when its heartbeats stop': play({}, async (stage) => {
     await withDeafWorker(stage, 'barred');
     stage.fleet.kill('w');
     await stage.stand({ w: 'dead' }, 6_000);
   }),
 
-  'a new leader finds a deaf agent by itself': play({}, async (stage) => {
+  'a new leader detects a deaf agent on its own': play({}, async (stage) => {
     const id = await withDeafWorker(stage, 'lost');
     stage.join({ b: { handlers: {} } });
     await stage.stand({ b: 'alive' });

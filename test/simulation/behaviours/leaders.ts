@@ -9,7 +9,7 @@ function holdAppends(stage: Stage, host: string, times: number): void {
 }
 
 export const leaders: Behaviours = {
-  'a frozen leader is replaced, finds that out when it thaws, and can lead again': play({}, async (stage) => {
+  'a frozen leader is replaced, learns of it when it thaws, and can lead again': play({}, async (stage) => {
     stage.join(ab);
     await stage.led('a');
     await stage.run(3_000);
@@ -23,7 +23,7 @@ export const leaders: Behaviours = {
     expectThat(stage.ledger.term === 3, 'three terms');
   }),
 
-  'a leader that is cut off stops by itself, and follows when it is back': play({}, async (stage) => {
+  'a cut-off leader steps down, and follows the new leader when it returns': play({}, async (stage) => {
     stage.join({ ...ab, c: {} });
     await stage.led('a');
     await stage.run(3_000);
@@ -56,7 +56,7 @@ export const leaders: Behaviours = {
     },
   ),
 
-  'a leader whose append is stored and not acknowledged leads on': play({}, async (stage) => {
+  'a leader stays when its append is stored but not acknowledged': play({}, async (stage) => {
     stage.join(ab);
     await stage.led('a');
     await stage.stand({ b: 'alive' });
@@ -85,7 +85,7 @@ export const leaders: Behaviours = {
     await stage.led('b', 3_000);
   }),
 
-  'who claims too late gives way, and can claim again': play({}, async (stage) => {
+  'an agent that claims too late yields, and can claim again': play({}, async (stage) => {
     stage.join({ ...ab, c: { priority: 5 } });
     await stage.led('c');
     await stage.run(4_000);
@@ -110,7 +110,7 @@ export const leaders: Behaviours = {
     await stage.until('one leads', () => stage.fleet.leaders().length === 1, 20_000);
   }),
 
-  'the only one that may lead claims again when its claim was not answered': play({}, async (stage) => {
+  'the only electable agent claims again after an unanswered claim': play({}, async (stage) => {
     holdAppends(stage, 'a', 3);
     stage.join({ a: {} });
     await stage.led('a', 15_000);
@@ -119,7 +119,7 @@ export const leaders: Behaviours = {
     await stage.led('a', 3_000);
   }),
 
-  'who cannot read the ledger does not lead until it can': play({}, async (stage) => {
+  'an agent does not lead until it can read the ledger': play({}, async (stage) => {
     stage.join({ ...ab, c: { priority: 5 } });
     await stage.led('c');
     await stage.run(4_000);
@@ -131,7 +131,7 @@ export const leaders: Behaviours = {
     await stage.until('one leads', () => stage.fleet.leaders().length === 1, 8_000);
   }),
 
-  'a leader that leaves goes on leading until its work is done, then hands over': play({}, async (stage) => {
+  'a leaving leader leads until its work is done, then hands over': play({}, async (stage) => {
     stage.join({ a: { priority: 5 }, b: {} });
     await stage.led('a');
     await stage.stand({ a: 'alive', b: 'alive' });
@@ -151,31 +151,31 @@ export const leaders: Behaviours = {
     expectThat(stage.ledger.term === 2, 'one election');
   }),
 
-  'a leader on a server that goes hands over before it is disconnected': play({}, async (stage) => {
-    stage.join(ab);
-    await stage.led('a');
-    await stage.run(3_000);
-    stage.world.broker.lameDuck(5_000);
-    await stage.until('a hands over', () => stage.ledger.term === 2, 2_000);
-    expectThat(stage.ledger.lastElection?.cause === 'handover', 'by handover');
-    await stage.led(stage.ledger.leader?.id ?? '', 10_000);
-  }),
-
-  'a leader whose server goes does not hold up a weaker one that stands, though it could lead itself': play(
+  'a leader on a server that is shutting down hands over before it is disconnected': play(
     {},
     async (stage) => {
-      stage.join({ a: { priority: 9 } });
+      stage.join(ab);
       await stage.led('a');
-      stage.join({ b: { priority: 1 } });
-      await stage.until('b stands by', () => stage.node('b').elector?.isStandby === true);
-      // b does not know yet that it is the best of the others, and asks.
+      await stage.run(3_000);
       stage.world.broker.lameDuck(5_000);
-      await stage.until('b leads', () => stage.ledger.leader?.id === 'b', 1_000);
-      expectThat(stage.ledger.term === 2, 'at once');
+      await stage.until('a hands over', () => stage.ledger.term === 2, 2_000);
+      expectThat(stage.ledger.lastElection?.cause === 'handover', 'by handover');
+      await stage.led(stage.ledger.leader?.id ?? '', 10_000);
     },
   ),
 
-  'all die and are started again: the work goes on': play({}, async (stage) => {
+  'a leader whose server is shutting down does not delay a weaker candidate': play({}, async (stage) => {
+    stage.join({ a: { priority: 9 } });
+    await stage.led('a');
+    stage.join({ b: { priority: 1 } });
+    await stage.until('b stands by', () => stage.node('b').elector?.isStandby === true);
+    // b does not know yet that it is the best of the others, and asks.
+    stage.world.broker.lameDuck(5_000);
+    await stage.until('b leads', () => stage.ledger.leader?.id === 'b', 1_000);
+    expectThat(stage.ledger.term === 2, 'at once');
+  }),
+
+  'work continues after all agents die and restart': play({}, async (stage) => {
     stage.join({ ...ab, c: {} });
     await stage.led('a');
     await stage.stand({ b: 'alive', c: 'alive' });

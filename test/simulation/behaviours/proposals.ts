@@ -14,17 +14,17 @@ async function decides(stage: Stage, expected: string, more: object = {}): Promi
 }
 
 export const proposals: Behaviours = {
-  'more for it than against it: approved': play({}, async (stage) => {
+  'a majority in favour approves': play({}, async (stage) => {
     await fleetOf(stage, { a: 'approve', b: 'approve', c: 'reject' });
     await decides(stage, 'approved');
   }),
 
-  'as many against it as for it: rejected': play({}, async (stage) => {
+  'a tie rejects': play({}, async (stage) => {
     await fleetOf(stage, { a: 'approve', b: 'reject' });
     await decides(stage, 'rejected');
   }),
 
-  'too few take part: expired, at the deadline': play({}, async (stage) => {
+  'a proposal without a quorum expires at its deadline': play({}, async (stage) => {
     await fleetOf(stage, { a: 'approve' });
     await decides(stage, 'expired', { voters: ['x', 'y'], timeoutMs: 3_000 });
   }),
@@ -65,7 +65,7 @@ export const proposals: Behaviours = {
     );
   }),
 
-  'people and the fleet must both approve, whoever leads': play({}, async (stage) => {
+  'people and the fleet must both approve, under any leader': play({}, async (stage) => {
     await fleetOf(stage, { a: 'approve', b: 'approve', c: 'approve' });
     await stage.led('a');
     const id = await stage.ask(
@@ -94,7 +94,7 @@ export const proposals: Behaviours = {
     expectThat(known()?.ballots.size === 4, 'four ballots');
   }),
 
-  'nobody waits for the vote of the dead': play({}, async (stage) => {
+  'a dead voter is not awaited': play({}, async (stage) => {
     await fleetOf(stage, { a: 'approve', b: 'approve', c: 'approve', d: 'approve' });
     await stage.led('a');
     stage.world.host('d').pause();

@@ -62,7 +62,7 @@ export const removals: Behaviours = {
     await stage.ends('w', 'REMOVED', 500);
   }),
 
-  'a voter that is removed while it thinks votes no more': play({}, async (stage) => {
+  'a voter that is removed while deciding casts no ballot': play({}, async (stage) => {
     const { clock } = stage.world.host('w').ports(stage.fleet.name);
     const vote = (): Promise<'approve'> =>
       new Promise((resolve) => clock.setTimeout(() => resolve('approve'), 3_000));
@@ -99,7 +99,7 @@ export const removals: Behaviours = {
     },
   ),
 
-  'who left or died can be removed, and is forgotten at once': play({}, async (stage) => {
+  'a departed or dead agent can be removed, and is forgotten at once': play({}, async (stage) => {
     stage.join({ a: {}, w: worker, v: worker });
     await stage.led('a');
     await stage.stand({ w: 'alive', v: 'alive' });
@@ -128,24 +128,21 @@ export const removals: Behaviours = {
     expectThat(stage.ledger.lastElection?.cause === 'handover', 'it handed over');
   }),
 
-  'a leader that is removed ends although nobody follows it and nothing reaches it': play(
-    {},
-    async (stage) => {
-      stage.join({ a: {}, w: worker });
-      await stage.led('a');
-      await stage.stand({ a: 'alive', w: 'alive' });
-      stage.world.broker.mute('a', subjectsOf(stage.fleet.name).inbox(stage.node('a').id), 'lost');
-      await stage.ask(stage.client.remove('a'));
-      await stage.ends('a', 'REMOVED', 1_000);
-      await stage.run(5_000);
-      expectThat(stage.ledger.term === 1, 'it stood no more');
-      stage.join({ a: {} });
-      await stage.led('a', 15_000);
-      await stage.stand({ a: 'alive' });
-    },
-  ),
+  'a removed leader ends even with no successor and no incoming messages': play({}, async (stage) => {
+    stage.join({ a: {}, w: worker });
+    await stage.led('a');
+    await stage.stand({ a: 'alive', w: 'alive' });
+    stage.world.broker.mute('a', subjectsOf(stage.fleet.name).inbox(stage.node('a').id), 'lost');
+    await stage.ask(stage.client.remove('a'));
+    await stage.ends('a', 'REMOVED', 1_000);
+    await stage.run(5_000);
+    expectThat(stage.ledger.term === 1, 'it stood no more');
+    stage.join({ a: {} });
+    await stage.led('a', 15_000);
+    await stage.stand({ a: 'alive' });
+  }),
 
-  'a standby that is removed while it is frozen never stands again': play({}, async (stage) => {
+  'a standby that is removed while frozen is never a candidate again': play({}, async (stage) => {
     stage.join({ a: { priority: 1 }, b: { priority: 2, handlers: {} } });
     await stage.run(3_000);
     const leader = stage.fleet.leader()?.id ?? '';
@@ -161,16 +158,13 @@ export const removals: Behaviours = {
     await stage.led(leader, 15_000);
   }),
 
-  'a removal goes on through the death of the leader in the middle, and happens once': play(
-    {},
-    async (stage) => {
-      const ids = [1, 2, 3, 5, 9].map((ms) => `w${ms}`);
-      stage.join({ a: { handlers: {} }, b: { handlers: {} } });
-      stage.join(Object.fromEntries(ids.map((id) => [id, worker])));
-      await stage.run(3_000);
-      await stage.stand(Object.fromEntries(['a', 'b', ...ids].map((id) => [id, 'alive'])));
-      for (const id of ids) await removeAndKill(stage, id, Number(id.slice(1)));
-      expectThat(stage.ledger.removed.size === ids.length, 'each was removed once');
-    },
-  ),
+  'a removal takes effect once, even if the leader dies midway': play({}, async (stage) => {
+    const ids = [1, 2, 3, 5, 9].map((ms) => `w${ms}`);
+    stage.join({ a: { handlers: {} }, b: { handlers: {} } });
+    stage.join(Object.fromEntries(ids.map((id) => [id, worker])));
+    await stage.run(3_000);
+    await stage.stand(Object.fromEntries(['a', 'b', ...ids].map((id) => [id, 'alive'])));
+    for (const id of ids) await removeAndKill(stage, id, Number(id.slice(1)));
+    expectThat(stage.ledger.removed.size === ids.length, 'each was removed once');
+  }),
 };

@@ -44,7 +44,7 @@ function intervalOf(stage: Stage, id: string): number | undefined {
 }
 
 export const standbys: Behaviours = {
-  'of twelve who may lead, the leader and the five best follow the ledger, and no other': play(
+  'of twelve electable agents, only the leader and the five best follow the ledger': play(
     { settings: { standbysMax: 5 } },
     async (stage) => {
       const ids = Array.from({ length: 12 }, (_, i) => `n${String(12 - i).padStart(2, '0')}`);
@@ -59,7 +59,7 @@ export const standbys: Behaviours = {
     },
   ),
 
-  'the leader and all that stand by die: one that slept leads': play({ settings: two }, async (stage) => {
+  'a sleeping agent leads after the leader and all standbys die': play({ settings: two }, async (stage) => {
     stage.join(abcde);
     await stage.led('a');
     await settled(stage, ['d', 'e']);
@@ -72,7 +72,7 @@ export const standbys: Behaviours = {
     expectThat(sleepers(stage).length === 0, 'and the other one stands by');
   }),
 
-  'one that sleeps and gets a higher priority stands by, and leads when an election is asked for': play(
+  'a sleeping agent with a raised priority becomes a standby, and wins a requested election': play(
     { settings: two },
     async (stage) => {
       stage.join(abcde);
@@ -89,7 +89,7 @@ export const standbys: Behaviours = {
     },
   ),
 
-  'a wish for an election is heard by those who sleep, if there is nobody else': play(
+  'sleeping agents accept an election request if no other agent can': play(
     { settings: { ...two, deadAfterIntervals: 60 } },
     async (stage) => {
       stage.join(abcde);
@@ -103,7 +103,7 @@ export const standbys: Behaviours = {
     },
   ),
 
-  'orders of one that does not lead, whatever term they name, send nobody to sleep': play(
+  'orders from a non-leader put no agent to sleep, whatever their term': play(
     { settings: two },
     async (stage) => {
       stage.join({ a: { priority: 9 }, b: { priority: 5 }, c: {} });
@@ -123,7 +123,7 @@ export const standbys: Behaviours = {
     },
   ),
 
-  'a standby that is late for a moment keeps its place': play({ settings: two }, async (stage) => {
+  'a briefly late standby keeps its place': play({ settings: two }, async (stage) => {
     stage.join(abcde);
     await stage.led('a');
     await settled(stage, ['d', 'e']);
@@ -135,7 +135,7 @@ export const standbys: Behaviours = {
     expectThat(stage.ledger.counts.deaths === 0, 'nobody died');
   }),
 
-  'who sleeps through a cut is told so when it is back, and does nothing meanwhile': play(
+  'an agent that sleeps through a cut stays idle, and gets its orders when it returns': play(
     { settings: two },
     async (stage) => {
       stage.join(abcde);
@@ -149,7 +149,7 @@ export const standbys: Behaviours = {
     },
   ),
 
-  'the leader stretches the interval of a fleet that beats too much, and takes nobody for dead': play(
+  'the leader lengthens the heartbeat interval of a large fleet without false deaths': play(
     { settings: { ...two, heartbeatsPerSecondMax: 3 } },
     async (stage) => {
       stage.join({ ...abcde, f: { electable: false } });
@@ -176,7 +176,7 @@ export const standbys: Behaviours = {
     },
   ),
 
-  'an agent that drains is not taken for dead when a small fleet is told to beat faster': play(
+  "a draining agent is not declared dead when a small fleet's heartbeat interval shrinks": play(
     { settings: { heartbeatsPerSecondMax: 0.4, deadAfterIntervals: 4 } },
     async (stage) => {
       const ids = Array.from({ length: 10 }, (_, i) => `n${i}`);
@@ -196,7 +196,7 @@ export const standbys: Behaviours = {
     },
   ),
 
-  'a better one that joins later does not depose a healthy leader': play({}, async (stage) => {
+  'a better agent that joins later does not depose a healthy leader': play({}, async (stage) => {
     stage.join({ a: { priority: 1 } });
     await stage.led('a');
     stage.join({ b: { priority: 99 } });
@@ -205,7 +205,7 @@ export const standbys: Behaviours = {
     expectThat(stage.ledger.term === 1, 'a leads on');
   }),
 
-  'a leader that is told to gives way to a much better one, once, and not before its tenure is over': play(
+  'with preemption, a leader yields once to a much better agent, and only after its tenure': play(
     { settings: { preemptMargin: 2, preemptTenureMs: 20_000 } },
     async (stage) => {
       stage.join({ a: { priority: 1 } });

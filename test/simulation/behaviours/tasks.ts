@@ -28,9 +28,8 @@ export const tasks: Behaviours = {
     expectThat(stage.task(handle.id).status === 'completed', 'completed');
   }),
 
-  'a failing task is tried again, each time later, until its retries are used up; by hand once more': play(
-    {},
-    async (stage) => {
+  'a failing task is retried with growing delays until its retries run out, and can be retried manually':
+    play({}, async (stage) => {
       await fleetOf(stage);
       const id = await stage.submit({ failures: 3 }, { maxRetries: 2 });
       await stage.becomes(id, 'failed', 15_000);
@@ -40,8 +39,7 @@ export const tasks: Behaviours = {
       expectThat(pause(0) >= 250 && pause(1) >= 500, 'with growing pauses');
       await stage.ask(stage.client.retry(id));
       await stage.becomes(id, 'completed');
-    },
-  ),
+    }),
 
   'an attempt that runs too long is stopped and another follows': play({}, async (stage) => {
     await fleetOf(stage);
@@ -58,21 +56,18 @@ export const tasks: Behaviours = {
     );
   }),
 
-  'an attempt that runs too long is stopped, and not the one after it, also when the ledger is slow': play(
-    {},
-    async (stage) => {
-      await fleetOf(stage);
-      const id = await stage.submit({ ms: 10_000 }, { runTimeoutMs: 500, maxRetries: 5 });
-      await stage.becomes(id, 'running');
-      await stage.run(400);
-      stage.world.ledger(stage.fleet.name).holdNextAppend('a');
-      const wasToldToStop = (attempt: number): boolean =>
-        stage.aborted.some((each) => each.endsWith(`${id}/${attempt}`));
-      await stage.until('the first is told to stop', () => wasToldToStop(1));
-      await stage.run(50);
-      expectThat(stage.task(id).attempt === 2 && !wasToldToStop(2), 'the second goes on');
-    },
-  ),
+  'a run timeout stops only its own attempt, even when the ledger is slow': play({}, async (stage) => {
+    await fleetOf(stage);
+    const id = await stage.submit({ ms: 10_000 }, { runTimeoutMs: 500, maxRetries: 5 });
+    await stage.becomes(id, 'running');
+    await stage.run(400);
+    stage.world.ledger(stage.fleet.name).holdNextAppend('a');
+    const wasToldToStop = (attempt: number): boolean =>
+      stage.aborted.some((each) => each.endsWith(`${id}/${attempt}`));
+    await stage.until('the first is told to stop', () => wasToldToStop(1));
+    await stage.run(50);
+    expectThat(stage.task(id).attempt === 2 && !wasToldToStop(2), 'the second goes on');
+  }),
 
   'a task expires while it waits for its retry': play({}, async (stage) => {
     await fleetOf(stage);
@@ -83,7 +78,7 @@ export const tasks: Behaviours = {
     expectThat(stage.task(id).error?.code === 'EXPIRED', 'it has expired');
   }),
 
-  'a task that nobody has yet is cancelled at once': play({}, async (stage) => {
+  'an unassigned task is cancelled at once': play({}, async (stage) => {
     await fleetOf(stage);
     await cancels(stage, await stage.submit({}, nobody), 'cancelled');
     await cancels(stage, await stage.submit({}, { delayMs: 60_000 }), 'cancelled');
@@ -158,7 +153,7 @@ export const tasks: Behaviours = {
     await stage.becomes(id, 'completed', 1_000);
   }),
 
-  'what a dead agent had goes to another': play({}, async (stage) => {
+  "a dead agent's tasks are reassigned": play({}, async (stage) => {
     await fleetOf(stage);
     const ids = await Promise.all([1, 2, 3, 4].map(() => stage.submit({ ms: 1_500 })));
     for (const id of ids) await stage.becomes(id, 'running');
@@ -168,7 +163,7 @@ export const tasks: Behaviours = {
     expectThat(lost.length > 0, 'something was lost and done by another');
   }),
 
-  'what a restarted agent does not know of any more goes to another': play({}, async (stage) => {
+  'tasks that a restarted agent has forgotten are reassigned': play({}, async (stage) => {
     await fleetOf(stage);
     stage.join({ w: { electable: false, capabilities: ['x'] } });
     await stage.stand({ w: 'alive' });
@@ -204,7 +199,7 @@ export const tasks: Behaviours = {
     await stage.becomes(id, 'failed');
   }),
 
-  'work goes on under a new leader: nothing is lost, nothing is done twice': play({}, async (stage) => {
+  'work continues under a new leader without loss or duplication': play({}, async (stage) => {
     await fleetOf(stage);
     const ids = await Promise.all([0, 1, 2, 3, 4, 5].map((i) => stage.submit({ ms: 300 * i })));
     await stage.run(200);

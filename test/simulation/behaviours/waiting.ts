@@ -42,7 +42,7 @@ export const waiting: Behaviours = {
     await stage.becomes(await suspended(stage, { expiresMs: 1_000 }), 'failed');
   }),
 
-  'a task that replaces one that has begun waits for its end': play({}, async (stage) => {
+  'a task that replaces a started task waits for it to end': play({}, async (stage) => {
     const id = await suspended(stage, { name: 'one' });
     const next = await stage.ask(stage.client.submit({ type: 'listen', name: 'one', replaces: true }));
     await stage.run(500);

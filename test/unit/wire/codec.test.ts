@@ -33,7 +33,7 @@ const problemOf = (data: Uint8Array, headers = {}): string => {
 describe.each(formats)('%s', (format) => {
   const headers = { 'Content-Type': contentTypes[format] };
 
-  it('comes back as it went, with its content type and without', () => {
+  it('survives a round trip, with or without its content type', () => {
     fc.assert(
       fc.property(message, (value) => {
         fc.pre(!/"(__proto__|constructor|prototype)":/.test(JSON.stringify(value)));
@@ -53,7 +53,7 @@ describe.each(formats)('%s', (format) => {
     );
   });
 
-  it('gives bytes that no later message overwrites', () => {
+  it('returns bytes that later messages do not overwrite', () => {
     const first = encode({ a: 1 }, format);
     const copy = Uint8Array.from(first);
     for (let i = 0; i < 100; i++) encode({ b: 'x'.repeat(500) }, format);
@@ -76,23 +76,23 @@ describe.each(formats)('%s', (format) => {
   });
 });
 
-describe('which format it is', () => {
+describe('format detection', () => {
   it.each([
     ['application/json', 'json'],
     ['application/json; charset=utf-8', 'json'],
     ['application/msgpack', 'msgpack'],
-  ])('is what Content-Type %s says, whatever the bytes look like', (type, format) => {
+  ])('follows Content-Type %s, whatever the bytes look like', (type, format) => {
     expect(formatOf(bytes('{}'), { 'Content-Type': type })).toBe(format);
     expect(formatOf(hex('80'), { 'content-type': type })).toBe(format);
   });
 
-  it('without one, is told by the first byte', () => {
+  it('uses the first byte when there is no content type', () => {
     for (let first = 0; first < 256; first++) {
       expect(formatOf(Uint8Array.of(first), {})).toBe(first < 0x80 ? 'json' : 'msgpack');
     }
   });
 
-  it('a content type that lies is an error, not a guess', () => {
+  it('fails on a wrong content type instead of guessing', () => {
     expect(problemOf(bytes('{"a":1}'), { 'Content-Type': contentTypes.msgpack })).toContain(
       'not MessagePack',
     );
@@ -100,7 +100,7 @@ describe('which format it is', () => {
   });
 });
 
-it('is what any decoder of MessagePack reads: every object is a map, and names its keys', () => {
+it('writes standard MessagePack: every object is a map with named keys', () => {
   const value = { id: 'x', tasks: [{ type: 'a' }, { type: 'b' }] };
   const hex = Buffer.from(encode(value, 'msgpack')).toString('hex');
   const [two, one] = ['(82|de0002)', '(81|de0001)'];
@@ -111,7 +111,7 @@ it('is what any decoder of MessagePack reads: every object is a map, and names i
 it.each([
   ['d3', 2 ** 40],
   ['cf', 2 ** 40],
-])('an integer of 64 bits, which other encoders write (%s), is a number', (type, expected) => {
+])('decodes a 64-bit integer from other encoders (%s) as a number', (type, expected) => {
   expect(decode(hex(`81 a1 61 ${type} 00 00 01 00 00 00 00 00`))).toEqual({ a: expected });
 });
 
@@ -119,7 +119,7 @@ it('an empty message is an empty object', () => {
   expect(decode(new Uint8Array())).toEqual({});
 });
 
-describe('what a person types is understood', () => {
+describe('accepts hand-typed input', () => {
   it.each([
     ['{"type":"scan"}', { type: 'scan' }],
     [' {"a":1}\n', { a: 1 }],
@@ -131,7 +131,7 @@ describe('what a person types is understood', () => {
   });
 });
 
-it('takes no text of MessagePack that is not UTF-8, wherever it stands', () => {
+it('rejects MessagePack strings that are not UTF-8, in any position', () => {
   // One value of each kind, with bytes in it that would begin a text elsewhere.
   const others =
     'c0 cc ff cb 3f f0 00 00 00 00 a1 ff d1 a1 ff ca 3f a1 a1 a1 ce a2 ff ff ff c4 02 a1 ff 81 a1 61 d0 ff d9 02 c3 a9 dc 00 01 a0 de 00 00';
@@ -150,12 +150,12 @@ describe('garbage is INVALID:', () => {
     ['bytes that are not UTF-8', hex('7b 22 ff 22 3a 31 7d')],
     ['half of a surrogate pair', bytes('{"a":"\\ud800"}')],
     ['half of a MessagePack map', hex('82 a1 61 01')],
-    ['MessagePack with something behind it', hex('81 a1 61 01 01')],
-    ['a list of four thousand million', hex('dd ff ff ff ff')],
-    ['a map of four thousand million', hex('df ff ff ff ff')],
-    ['a text of four thousand million bytes', hex('db ff ff ff ff')],
-    ['two hundred thousand lists in each other', Uint8Array.from([...Array<number>(200_000).fill(0x91), 1])],
-    ['two hundred thousand lists in each other, as JSON', bytes('['.repeat(200_000) + ']'.repeat(200_000))],
+    ['MessagePack with trailing bytes', hex('81 a1 61 01 01')],
+    ['a list of four billion items', hex('dd ff ff ff ff')],
+    ['a map of four billion entries', hex('df ff ff ff ff')],
+    ['a string of four billion bytes', hex('db ff ff ff ff')],
+    ['two hundred thousand nested lists', Uint8Array.from([...Array<number>(200_000).fill(0x91), 1])],
+    ['two hundred thousand nested lists, as JSON', bytes('['.repeat(200_000) + ']'.repeat(200_000))],
     ['a byte that MessagePack never uses', hex('91 c1')],
   ])('%s', (_, data) => {
     expect(problemOf(data)).not.toBe('accepted');
@@ -168,11 +168,11 @@ describe('garbage is INVALID:', () => {
     ['an error', new Error('x')],
     ['an integer of 100 bits', 10n ** 30n],
     ['a typed array', new Float64Array([1])],
-  ])('%s, which only MessagePack extensions can say', (_, value) => {
+  ])('%s, which needs a MessagePack extension', (_, value) => {
     expect(problemOf(extended.pack({ payload: [value] }))).toMatch(/^payload\.0 is /);
   });
 
-  it('whatever the bytes are, the answer is a value or INVALID', () => {
+  it('any bytes give a value or INVALID', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 60 }),
@@ -185,7 +185,7 @@ describe('garbage is INVALID:', () => {
     );
   });
 
-  it('also when a good message was changed in one place', () => {
+  it('a valid message with one change gives a value or INVALID', () => {
     fc.assert(
       fc.property(
         message,
@@ -202,7 +202,7 @@ describe('garbage is INVALID:', () => {
     );
   });
 
-  it('and it leaves nothing behind: the next message is read as ever', () => {
+  it('a failed decode does not affect the next message', () => {
     // A record definition: the next 0x40 would be read as that record.
     problemOf(hex('92 d4 72 40 91 a1 61 05'));
     expect(decode(hex('92 40 07'))).toEqual([0x40, 7]);

@@ -29,7 +29,7 @@ describe('a task', () => {
     expect(problemsOf(validator, {})).toEqual({ type: 'is required' });
   });
 
-  it('with everything is taken', () => {
+  it('with every field is accepted', () => {
     const task = {
       type: 'scan',
       payload: { any: ['thing'] },
@@ -62,11 +62,11 @@ describe('a task', () => {
     ['idempotencyKey', ''],
     ['idempotencyKey', 'x'.repeat(256)],
     ['approval', true],
-  ])('with a bad %s (%j) is told so', (field, value) => {
+  ])('with a bad %s (%j) gets an error for that field', (field, value) => {
     expect(Object.keys(problemsOf(validator, { type: 'scan', [field]: value }))).toEqual([field]);
   });
 
-  it('is told of every bad field at once, also of those inside', () => {
+  it('gets errors for all bad fields at once, including nested ones', () => {
     const bad = {
       type: 'a b',
       priority: 11,
@@ -93,12 +93,12 @@ describe('a task', () => {
     ]);
   });
 
-  it('gets a list that ends, however much is wrong', () => {
+  it('gets a bounded list of errors', () => {
     const bad = Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`field${i}`, 1]));
     expect(Object.keys(problemsOf(validator, { type: 'scan', ...bad }))).toHaveLength(20);
   });
 
-  it.each([null, 5, 'scan', [], [{ type: 'scan' }]])('is an object, not %j', (value) => {
+  it.each([null, 5, 'scan', [], [{ type: 'scan' }]])('must be an object, not %j', (value) => {
     expect(problemsOf(validator, value)).toEqual({ message: 'must be object' });
   });
 });
@@ -114,12 +114,12 @@ describe('a batch', () => {
     });
   });
 
-  it('holds at least one', () => {
+  it('must hold at least one task', () => {
     expect(problemsOf(validator, { tasks: [] })).toHaveProperty('tasks');
   });
 });
 
-it('a word that must be one of several: all of them are named', () => {
+it('an enum error lists all allowed values', () => {
   expect(problemsOf(validatorFor(BallotSchema), { proposal: 'p', decision: 'yes' })).toEqual({
     decision: 'must be one of approve, reject, abstain',
   });
@@ -134,7 +134,7 @@ it('a word that must be one of several: all of them are named', () => {
 
 describe('a profile', () => {
   const validator = validatorFor(ProfileSchema);
-  it('of the harness is one', () => {
+  it('from the test harness is valid', () => {
     expect(problemsOf(validator, profileOf())).toBe('ok');
     expect(
       problemsOf(validator, profileOf({ priority: -5.5, handles: ['*', 'scan'], labels: { zone: 'a b' } })),
@@ -151,12 +151,12 @@ describe('a profile', () => {
     ['handles.0', { handles: ['a b'] }],
     ['labels.zone', { labels: { zone: 5 } }],
     ['labels.a b', { labels: { 'a b': 'x' } }],
-  ])('with bad %s is told so', (field, given) => {
+  ])('with bad %s gets an error for that field', (field, given) => {
     expect(problemsOf(validator, { ...profileOf(), ...given })).toHaveProperty([field]);
   });
 });
 
-describe('between our own processes', () => {
+describe('internal messages', () => {
   const beat = {
     incarnation: 'i',
     health: 1,
@@ -175,7 +175,7 @@ describe('between our own processes', () => {
     reportsPending: 0,
   };
 
-  it('a heartbeat may say more than is known here: a newer version may beat', () => {
+  it('a heartbeat may have unknown fields from a newer version', () => {
     const validator = validatorFor(HeartbeatSchema);
     expect(problemsOf(validator, beat)).toBe('ok');
     expect(problemsOf(validator, { ...beat, mood: 'fine' })).toBe('ok');
@@ -191,12 +191,12 @@ describe('between our own processes', () => {
       expect(problemsOf(validator, { ...least, [name]: undefined })).toEqual({ [name]: expect.any(String) });
   });
 
-  it('so may the answer to a probe', () => {
+  it('a probe reply may have unknown fields', () => {
     const reply = { incarnation: 'i', isLeading: false, term: 0, sequence: 0 };
     expect(problemsOf(validatorFor(InboxReplySchema), { ...reply, mood: 'fine' })).toBe('ok');
   });
 
-  it('a join, a drain and a leave are three messages', () => {
+  it('join, drain and leave are three distinct messages', () => {
     const validator = validatorFor(JoinSchema);
     expect(problemsOf(validator, { kind: 'join', incarnation: 'i', profile: profileOf() })).toBe('ok');
     expect(problemsOf(validator, { kind: 'leave', incarnation: 'i' })).toBe('ok');
@@ -239,21 +239,21 @@ describe('a message', () => {
     expect(validator.admit(encode({ a: 1 }, format), {})).toEqual({ kind: 'ok', value: { a: 1 } });
   });
 
-  it('that cannot be read is a problem, not an exception', () => {
+  it('that cannot be decoded gives a problem, not an exception', () => {
     expect(validator.admit(new TextEncoder().encode('{a:1}'), {})).toEqual({
       kind: 'bad',
       problem: { code: 'INVALID', message: 'the message is not JSON' },
     });
   });
 
-  it('that is empty lacks its fields', () => {
+  it('that is empty is reported as missing its fields', () => {
     expect(validator.admit(new Uint8Array(), {})).toMatchObject({
       problem: { fields: [{ field: 'a', message: 'is required' }] },
     });
   });
 });
 
-it('a digest tells bodies apart, and is the same for text and its bytes', () => {
+it('a digest distinguishes bodies, and is the same for text and its bytes', () => {
   expect(digestOf('a')).toBe(digestOf(new TextEncoder().encode('a')));
   expect(digestOf('a')).not.toBe(digestOf('b'));
   expect(digestOf('a')).toMatch(/^[A-Za-z0-9_-]{22}$/);

@@ -17,16 +17,16 @@ function sample(): Entry {
   return { ...fleet.entries[0]!, previous: 'ab'.repeat(32), events: rest.flatMap((entry) => entry.events) };
 }
 
-it('come back as they went', () => {
+it('entries survive a round trip', () => {
   expect(decodeEntry(encodeEntry(sample()))).toEqual(sample());
 });
 
-it('give the same bytes each time, so that a slot can be compared with what was sent', () => {
+it('entries encode deterministically, so stored bytes can be compared with sent bytes', () => {
   expect(encodeEntry(sample())).toEqual(encodeEntry(sample()));
   expect(hashOf(encodeEntry(sample()))).toBe(hashOf(encodeEntry(sample())));
 });
 
-it('have a hash that any change of a byte changes', () => {
+it("an entry's hash changes with any byte", () => {
   const data = encodeEntry(sample());
   expect(hashOf(data)).toMatch(/^[0-9a-f]{64}$/);
   for (let i = 0; i < data.length; i += 7) {
@@ -36,7 +36,7 @@ it('have a hash that any change of a byte changes', () => {
   }
 });
 
-describe('are not entries, and say so without throwing:', () => {
+describe('invalid entries are reported without throwing:', () => {
   const good = sample();
   it.each<[string, unknown]>([
     ['nothing', null],
@@ -44,7 +44,7 @@ describe('are not entries, and say so without throwing:', () => {
     ['a list', [good]],
     ['another version', { ...good, v: 2 }],
     ['no genesis', { ...good, genesis: undefined }],
-    ['half a term', { ...good, term: 1.5 }],
+    ['a fractional term', { ...good, term: 1.5 }],
     ['no leader', { ...good, leader: 5 }],
     ['no incarnation', { ...good, incarnation: null }],
     ['no time', { ...good, at: '5' }],
@@ -67,7 +67,7 @@ describe('are not entries, and say so without throwing:', () => {
     );
   });
 
-  it('an entry that was changed or cut: an entry, or none', () => {
+  it('a changed or truncated entry decodes to an entry or to nothing', () => {
     const data = encodeEntry(good);
     fc.assert(
       fc.property(fc.nat(data.length - 1), fc.nat(255), fc.nat(data.length - 1), (place, byte, cut) => {

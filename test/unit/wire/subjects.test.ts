@@ -8,7 +8,7 @@ import { agent } from '../harness.ts';
 const subjects = subjectsOf('red');
 const operations: readonly AgentOperation[] = ['heartbeat', 'election', 'join', 'report', 'ballot'];
 
-it('are those of the table in the design', () => {
+it('the subjects match the table in the design', () => {
   expect({
     stream: subjects.stream,
     ledger: subjects.ledger,
@@ -28,7 +28,7 @@ it('are those of the table in the design', () => {
   });
 });
 
-it('what relies on “no responders” is under the private root, and nothing else is', () => {
+it('exactly the subjects that rely on “no responders” are under the private root', () => {
   const watchable = [
     ...operationNames.map((operation) => subjects.api(operation)),
     ...operations.map((operation) => subjects.agent(operation, '*')),
@@ -38,7 +38,7 @@ it('what relies on “no responders” is under the private root, and nothing el
     expect(subject).toMatch(/^_conclave\.red\./);
 });
 
-it('operations are tokens, each once', () => {
+it('operation names are unique subject tokens', () => {
   expect(new Set(operationNames).size).toBe(operationNames.length);
   for (const operation of operationNames) expect(operation).toMatch(/^[a-zA-Z]+$/);
 });
@@ -57,36 +57,36 @@ describe('a fleet’s name', () => {
   );
 });
 
-describe('who sends', () => {
+describe('the sender', () => {
   it.each(operations)('is read from the subject of a %s', (operation) => {
     expect(subjects.senderOf(subjects.agent(operation, agent('agent_001')))).toBe('agent_001');
   });
 
   it.each([
     ['another fleet', 'conclave.tan.agent.join.a'],
-    ['a fleet whose name begins the same', 'conclave.redder.agent.join.a'],
+    ['a fleet whose name has the same prefix', 'conclave.redder.agent.join.a'],
     ['no agent subject', 'conclave.red.api.submit'],
     ['the private root', '_conclave.red.inbox.a'],
     ['no id', 'conclave.red.agent.join.'],
-    ['an id too many', 'conclave.red.agent.join.a.b'],
+    ['an extra id', 'conclave.red.agent.join.a.b'],
     ['a wildcard', 'conclave.red.agent.join.*'],
-    ['an id that is no name', 'conclave.red.agent.join.a b'],
+    ['an id that is not a valid name', 'conclave.red.agent.join.a b'],
     ['an id that is too long', `conclave.red.agent.join.${'x'.repeat(64)}`],
     ['nothing', ''],
-  ])('is nobody for %s', (_, subject) => {
+  ])('is absent for %s', (_, subject) => {
     expect(subjects.senderOf(subject)).toBeNull();
   });
 });
 
 describe('a person', () => {
-  it('votes on a subject of their own, where no agent is heard', () => {
+  it('votes on a personal subject, separate from those of agents', () => {
     expect(subjects.person('alice')).toBe('conclave.red.person.ballot.alice');
     expect(subjects.personOf(subjects.person('alice'))).toBe('alice');
     expect(subjects.senderOf(subjects.person('alice'))).toBeNull();
     expect(subjects.personOf(subjects.agent('ballot', agent('alice')))).toBeNull();
   });
 
-  it.each(['*', '>', 'a,b', '', 'x'.repeat(128)])('is not named %j', (name) => {
+  it.each(['*', '>', 'a,b', '', 'x'.repeat(128)])('may not be named %j', (name) => {
     expect(errorOf(() => subjects.person(name))).toMatchObject({ fields: [{ field: 'person' }] });
     expect(subjects.personOf(`conclave.red.person.ballot.${name}`)).toBeNull();
   });
@@ -102,7 +102,7 @@ function errorOf(run: () => unknown): unknown {
   throw new Error('nothing was thrown');
 }
 
-describe('an answer goes to', () => {
+describe('allowed reply subjects', () => {
   const pinned = subjectsOf('red', { arePrefixesPinned: true });
   it.each([
     ['nowhere when none is wanted', null, null, true, true],

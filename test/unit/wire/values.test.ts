@@ -26,7 +26,7 @@ test.each(valueRows('From a program'))('%s', (given, arrives) => {
   check(() => plain(value), arrives);
 });
 
-describe('what was copied is read alike from both formats:', () => {
+describe('a copied value decodes alike from both formats:', () => {
   const sound = valueRows('From a program').filter(([, arrives]) => refusalIn(arrives) === null);
   test.each(sound)('%s', (given, arrives) => {
     const value = plain(runInThisContext(`(${given})`));
@@ -56,19 +56,19 @@ test('every bad field is named, up to twenty of them', () => {
   expect(errorOf(() => plain(Array(1_000).fill(NaN))).fields).toHaveLength(20);
 });
 
-test('what is named can be sent, however long or broken it is', () => {
+test('field names in errors can be sent, however long or malformed', () => {
   const [problem] = errorOf(() => plain({ ['😀'.repeat(1_000)]: NaN })).fields;
   expect(problem?.field).toBe(`${'😀'.repeat(254)}…`);
   const [broken] = errorOf(() => plain({ '\ud83d': NaN })).fields;
   expect(broken?.field).toBe('\ufffd');
 });
 
-test('65,536 keys and more are an object like any other', () => {
+test('an object with 65,536 or more keys is handled normally', () => {
   const wide = Object.fromEntries(Array.from({ length: 70_000 }, (_, i) => [`k${i}`, i]));
   expect(decode(encode(plain(wide), 'msgpack'))).toEqual(wide);
 });
 
-test('one object in many places is refused before it fills the memory', () => {
+test('an object referenced many times is refused before it exhausts memory', () => {
   let value: unknown = 'x'.repeat(100);
   for (let i = 0; i < 30; i += 1) value = [value, value];
   expect(errorOf(() => plain(value, { field: 'result', bytesMax: 1_000 }))).toMatchObject({
@@ -78,12 +78,12 @@ test('one object in many places is refused before it fills the memory', () => {
   expect(errorOf(() => plain(new Uint8Array(100_000_000), { bytesMax: 1_000 })).code).toBe('TOO_LARGE');
 });
 
-test('an integer of a million digits costs no time', () => {
+test('an integer of a million digits is handled quickly', () => {
   const { message } = errorOf(() => decode(new TextEncoder().encode(`[${'9'.repeat(1_000_000)}]`)));
   expect(message).toBe('0 must be a finite number, not Infinity');
 });
 
-test('a copy does not change with what it was made of', () => {
+test('a copy is independent of its source', () => {
   const value = { list: [1] };
   const copy = plain(value);
   value.list.push(2);
