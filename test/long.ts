@@ -21,6 +21,7 @@ export const longFiles: readonly string[] = [
   'test/integration/try-agent.test.ts',
   'test/e2e/on-call.test.ts',
   'test/e2e/everybody.test.ts',
+  'test/package/start-pages.test.ts',
   'test/package/projects.test.ts',
   'test/package/runtimes.test.ts',
   'test/http/scopes.test.ts',

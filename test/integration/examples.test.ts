@@ -37,10 +37,8 @@ test('the README shows the first example word for word', () => {
   expect(example.trimEnd().split('\n')).toHaveLength(20);
 });
 
-test('the first example prints what the README says', async () => {
-  const stdout = await outputOf('hello-fleet');
-  expect(stdout).toBe('hello world, says ada\nthe fleet agrees\n');
-  expect(readme).toContain('```\n' + stdout + '```\n');
+test('hello-fleet: an agent greets, and the fleet agrees', async () => {
+  expect(await outputOf('hello-fleet')).toBe('hello world, says ada\nthe fleet agrees\n');
 });
 
 test('the docs index says how to run each example, and each is run here or in the demo', () => {

@@ -1,8 +1,6 @@
 /** The code and the commands in the documents are right. */
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { programOf } from '../../src/cli/command-line.ts';
 import { blocksByHeading, documents, root, textOf } from '../support/docs.ts';
@@ -10,8 +8,10 @@ import { blocksByHeading, documents, root, textOf } from '../support/docs.ts';
 const examples = readdirSync(join(root, 'examples'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.ts'))
   .map((name) => withoutIndent(textOf(`examples/${name}`)));
-/** What people copy. The rest of the reference comes from docstrings. */
-const toCopy = documents.filter((path) => !path.startsWith('docs/reference/') || path.endsWith('/sdk.md'));
+/** What people copy. The rest of the reference comes from docstrings, and test/package/start-pages.test.ts runs the first pages. */
+const toCopy = documents.filter(
+  (path) => !/^(README|docs\/(start|reference)\/)/.test(path) || path.endsWith('/sdk.md'),
+);
 const program = programOf(false);
 
 test.each(toCopy)('every TypeScript block in %s comes from an example', (path) => {
@@ -33,19 +33,6 @@ test.each(documents.filter((path) => path !== 'CHANGELOG.md'))(
     if (path !== 'README.md') expect(text).not.toMatch(/\bnpx(?: -\S+)* conclave/);
   },
 );
-
-test('the handlers of the first agent do what its page says', async () => {
-  const blocks = blocksByHeading(textOf('docs/start/first-agent.md'), 'js');
-  const [handlers = ''] = [...blocks.values()].flat();
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-doc-'));
-  const file = join(folder, 'handlers.mjs');
-  writeFileSync(file, handlers);
-  const { tasks } = (await import(pathToFileURL(file).href)) as {
-    readonly tasks: { greet: (task: { payload: { name: string } }) => string };
-  };
-  rmSync(folder, { recursive: true });
-  expect(tasks.greet({ payload: { name: 'world' } })).toBe('hello world');
-});
 
 test.each(documents.filter((path) => blocksIn(path, 'sh').length > 0))(
   '%s shows only existing commands',

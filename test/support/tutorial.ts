@@ -1,0 +1,58 @@
+/**
+ * Reads a page of the manual as the steps that its reader takes. The conventions:
+ *
+ * - A code block is a whole file. The paragraph before it names it: "Save this as `hello.mts`".
+ * - A block in `sh` is run with bash. If its last line ends with `# keeps running`, it runs beside the later steps, until a
+ *   paragraph begins with "Press Ctrl-C".
+ * - A block in `text` is the standard output of the last block in `sh`. `…` stands for any text within a line, or alone on its line
+ *   for any lines. `TASK`, `PROPOSAL` and `PID` stand for one word, which replaces them in later commands.
+ */
+export type TutorialStep =
+  | { readonly kind: 'save'; readonly file: string; readonly text: string }
+  | { readonly kind: 'run'; readonly script: string; readonly keepsRunning: boolean; output?: string }
+  | { readonly kind: 'interrupt' };
+
+const placeholders = /\b(?:TASK|PROPOSAL|PID)\b/g;
+
+export function stepsOf(page: string): TutorialStep[] {
+  const steps: TutorialStep[] = [];
+  for (const [, prose = '', language, text = ''] of page.matchAll(/([\s\S]*?)^```(\w*)\n([\s\S]*?)^```$/gm)) {
+    if (/\n\nPress Ctrl-C/.test(prose)) steps.push({ kind: 'interrupt' });
+    const last = steps.at(-1);
+    if (language === 'sh')
+      steps.push({ kind: 'run', script: text, keepsRunning: text.endsWith('# keeps running\n') });
+    else if (language === 'text' || language === '') {
+      if (last?.kind !== 'run' || last.output !== undefined) throw new Error(`no command prints:\n${text}`);
+      last.output = text;
+    } else {
+      const [, file] = /\bas\s`([\w-]+\.\w+)`/.exec(prose.trimEnd().split('\n\n').at(-1) ?? '') ?? [];
+      if (file === undefined) throw new Error(`the page does not say where to save:\n${text}`);
+      steps.push({ kind: 'save', file, text });
+    }
+  }
+  return steps;
+}
+
+/** Matches what a command prints, with a named group for each placeholder. Runs of spaces may differ, as columns do. */
+export function outputPattern(output: string): RegExp {
+  const seen = new Set<string>();
+  const source = output
+    .replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
+    .replaceAll(/ +/g, ' +')
+    .replaceAll(/^…\n/gm, String.raw`(?:.*\n)*?`)
+    .replaceAll('…', '.*')
+    .replaceAll(placeholders, (name) => {
+      if (seen.has(name)) return String.raw`\k<${name}>`;
+      seen.add(name);
+      return String.raw`(?<${name}>\w+)`;
+    });
+  return new RegExp(`^${source}$`);
+}
+
+export function withValues(script: string, values: Readonly<Record<string, string>>): string {
+  return script.replaceAll(placeholders, (name) => {
+    const value = values[name];
+    if (value === undefined) throw new Error(`no command has printed ${name}`);
+    return value;
+  });
+}
