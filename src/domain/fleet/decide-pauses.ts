@@ -1,4 +1,8 @@
-/** Pausing and resuming by name, which may be that of work, a schedule or an agent. */
+/**
+ * A paused task is not assigned until it is resumed; tasks that are already assigned continue. A pause is named `type:scan`,
+ * `capability:gpu`, `tenant:acme`, `tenant:*`, or `*` for all tasks. `schedule:nightly` stops a schedule's ticks. Any other name is
+ * an agent id.
+ */
 import { accepted, refused, refusedLastingly, type DecisionContext, type Verdict } from '../base/decision.ts';
 import { decideDrain, decideResume } from '../members/decide-members.ts';
 import type { AgentId } from '../base/ids.ts';

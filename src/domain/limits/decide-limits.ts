@@ -1,4 +1,4 @@
-/** Decisions about limits: setting and removing one, and failing a task that no window could ever admit. */
+/** Sets and removes limits. */
 import { requireFormat } from '../formats/format.ts';
 import {
   accepted,

@@ -1,8 +1,4 @@
-/**
- * Pauses. A paused task is not assigned until it is resumed; tasks that are already assigned continue. A pause is named
- * `type:scan`, `capability:gpu`, `tenant:acme`, `tenant:*`, or `*` for all tasks. `schedule:nightly` stops a
- * schedule's ticks. Any other name is an agent id.
- */
+/** Which pause applies to a task. */
 import type { FleetState, Pause } from '../base/state.ts';
 import { scopesOf, type Scoped } from '../limits/scopes.ts';
 

@@ -315,7 +315,7 @@ export function withTraceOf({ traceparent, options }: Task['spec'], task: TaskRe
 }
 
 /** The sends with children addressed by id. Those to a key that has no open child are left out. */
-export function lettersOf({ durable, spec }: Task, sends: readonly ReportedMessage[]): AddressedMessage[] {
+export function messagesOf({ durable, spec }: Task, sends: readonly ReportedMessage[]): AddressedMessage[] {
   return sends.flatMap(({ to, ...outgoing }) => {
     if (!('child' in to))
       return { to, ...outgoing, start: outgoing.start && withTraceOf(spec, outgoing.start) };
@@ -333,7 +333,7 @@ function refusalOfSends(
   hasLimits: boolean,
 ): Refusal | null {
   if (sends.length === 0) return null;
-  const found = deliveriesOf(context.state, lettersOf(task, sends));
+  const found = deliveriesOf(context.state, messagesOf(task, sends));
   if (found.kind === 'refused') return found;
   const limit = hasLimits ? mailboxLimitOf(found.value) : null;
   return limit === null ? null : refused('LIMIT_REACHED', limit);

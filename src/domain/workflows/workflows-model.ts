@@ -1,6 +1,6 @@
 /**
  * The events of tasks that wait, and the part of their state that is not in a task. What a task saved and was sent is in
- * `Task.durable` (`durable.ts`).
+ * `Task.durable` (`workflow-state.ts`).
  */
 import { defineModel } from '../base/feature-model.ts';
 import { column, rowOf } from '../base/rows.ts';

@@ -26,7 +26,7 @@ export interface SavedCall {
   readonly outcomes?: readonly ChildOutcome[];
   /** Instead of the outcomes, if the call threw. */
   readonly failure?: ChildFailure;
-  /** See `call-digests.ts`. */
+  /** See `call.ts`. */
   readonly digests?: string;
 }
 

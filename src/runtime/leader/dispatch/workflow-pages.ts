@@ -1,5 +1,5 @@
 /**
- * What an attempt is given of its task's durable state, in pages. Until the attempt reports, nothing that it is shown can change, so
+ * What an attempt is given of its task's workflow state, in pages. Until the attempt reports, nothing that it is shown can change, so
  * a cursor is a position in the three lists taken together.
  */
 import {
