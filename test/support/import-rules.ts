@@ -27,7 +27,7 @@ const surface = [
   'node:',
 ];
 const http = [...surface, 'src/http/', 'src/mcp/', 'npm:'];
-export const command = [
+const command = [
   ...surface,
   ...[
     'src/index.ts',

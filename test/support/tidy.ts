@@ -5,7 +5,7 @@
  * Imports are found with regular expressions, not with a compiler: the formatter's layout makes that safe here.
  */
 import { posix } from 'node:path';
-import { command, importTable, packageHomes } from './import-rules.ts';
+import { importTable, packageHomes } from './import-rules.ts';
 
 /** Path from the repository's root (`src/ports.ts`) → text. */
 export type Files = ReadonlyMap<string, string>;

@@ -20,10 +20,10 @@ import type {
 } from './events.ts';
 import type { FeatureState } from '../fleet/models.ts';
 import type { Proposal, ProposalStatus } from './proposal.ts';
-import { IdMap, IdSet } from './id-map.ts';
+import type { IdMap, IdSet } from './id-map.ts';
 import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
-import { endStatuses, taskStatuses, type memberStates } from './statuses.ts';
+import type { endStatuses, taskStatuses, memberStates } from './statuses.ts';
 import type { OutputRecord } from '../output/records.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
 import type { MessageReceipt } from './request-fields.ts';
