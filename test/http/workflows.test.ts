@@ -1,8 +1,10 @@
 /** Tasks that wait, over a real broker: through HTTP, the command, MCP and the metrics. */
 import { StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { expect, test } from 'vitest';
+import { createMachine, sendTo } from 'xstate';
 import { makeToken } from '../../src/http/access/tokens.ts';
 import type { Fleet, Handler, HttpOptions } from '../../src/index.ts';
+import { defineMachine, named } from '../../src/machines/index.ts';
 import { ANSWER_BYTES_MAX } from '../../src/mcp/budget.ts';
 import { conclave } from '../support/command.ts';
 import { assistantOn } from '../support/mcp-client.ts';
@@ -80,6 +82,21 @@ test('a message by name starts its task once, and the metrics count the wait', a
   expect(text).toMatch(/^conclave_task_suspensions_total\S* 1$/m);
   expect(text).toMatch(/^conclave_task_wakeups_total\{.*cause="message".*\} 1$/m);
   expect(text).toMatch(/^conclave_task_messages_total\S* 2$/m);
+});
+
+test('the metrics count dropped and delayed messages between instances', async () => {
+  const entry = [{ conclave$$to: { id: 'gone' } }, named('inbox', 'late')].map((to: any) =>
+    sendTo(to, { type: 'hello' }),
+  );
+  const sender = defineMachine('sender', createMachine({ entry }));
+  const { call, agents } = await site({
+    agents: [{ id: 'ada', tasks: { sender: sender.handle().handler } }],
+  });
+  await agents[0]?.fleet.submit(sender);
+  await until(async () => /^conclave_task_messages_delayed\S* 1$/m.test((await call('/metrics')).text));
+  expect((await call('/metrics')).text).toMatch(
+    /^conclave_task_messages_dropped_total\{.*cause="ended".*\} 1$/m,
+  );
 });
 
 test('a retry can discard the steps, or the first unread message', async () => {

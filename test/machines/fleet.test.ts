@@ -140,28 +140,15 @@ test('a child machine gets events, answers its parent, and returns its output', 
   expect(await (await fleet.submit(thing)).result()).toBe('bye');
 });
 
-test('a message to a missing instance fails its sender at that event, unless it has orStart', async () => {
+test('an address overrides the name and the key in the defaults of the instance that it starts', async () => {
   const other = defineMachine('other', createMachine({ on: { add: { actions: count } } }), {
-    // The address overrides these.
     defaults: { name: 'default', replaces: true, idempotencyKey: 'once' },
   });
-  const thing = typeOf(
-    {
-      on: {
-        start: { actions: sendTo(named(other, 'x', { orStart: {} }), { type: 'add' }) },
-        lost: { actions: sendTo(named(other, 'y'), { type: 'add' }) },
-      },
-    },
-    { defaults: { maxRetries: 0 } },
-  );
+  const thing = typeOf({
+    on: { start: { actions: sendTo(named(other, 'x', { orStart: {} }), { type: 'add' }) } },
+  });
   const { fleet, pass } = await fleetWith(thing.handle(), other.handle());
-  const instance = fleet.named(thing, 'one');
-  await fleet.pause('type:thing');
-  for (const type of ['start', 'lost', 'start']) await instance.send({ type }, { orStart: {} });
-  await fleet.resume('type:thing');
-  const { id, error } = await instance.outcome();
-  expect(error?.code).toBe('NOT_FOUND');
-  await fleet.retry(id, { skip: true });
+  for (const name of ['one', 'two']) await fleet.named(thing, name).send({ type: 'start' }, { orStart: {} });
   await pass(1_000);
   expect((await fleet.named(other, 'x').snapshot()).context).toEqual({ n: 2 });
 });

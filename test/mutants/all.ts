@@ -6,6 +6,7 @@ import { accounts } from './accounts.ts';
 import { answers } from './answers.ts';
 import { failures } from './failures.ts';
 import { formats } from './formats.ts';
+import { instanceMessages } from './instance-messages.ts';
 import { leaderWork } from './leader-work.ts';
 import { groups } from './groups.ts';
 import { lifetime } from './lifetime.ts';
@@ -50,6 +51,7 @@ export const mutants: readonly Mutant[] = [
   ...repairs,
   ...lifetime,
   ...machines,
+  ...instanceMessages,
   ...versions,
   ...steps,
   ...output,

@@ -69,6 +69,7 @@ const domainOrder = [
   'placement',
   'members',
   'schedules',
+  'messages',
   'tasks',
   'pauses',
   'limits',

@@ -21,6 +21,9 @@ type Draw = (count: number) => number;
 const oneOf = <T>(draw: Draw, items: readonly T[]): T => items[draw(items.length)] as T;
 const some = <T>(draw: Draw, make: () => T): T[] => Array.from({ length: oneOf(draw, [0, 0, 1, 2]) }, make);
 
+/** Two fill a mailbox. */
+const large = 'x'.repeat(400_000);
+
 function requestOf(draw: Draw): Partial<TaskRequest> {
   const name = oneOf(draw, ['a', 'b']);
   const replacing = named(name, { replaces: true, maxDelayMs: 30_000 });
@@ -38,9 +41,10 @@ function requestOf(draw: Draw): Partial<TaskRequest> {
 
 function changesOf(draw: Draw, other: TaskId): Partial<TaskChanges> {
   const key = (): string => oneOf(draw, ['k', 'l', 'm', 'n']);
-  const letter = { type: oneOf(draw, [null, 'go']), data: 'data', start: null };
+  const letter = { type: oneOf(draw, [null, 'go']), data: oneOf(draw, ['data', 'data', large]), start: null };
   const message = { number: draw(5), at: 0, type: null };
   const journal = { after: draw(3), ...oneOf(draw, [{}, { of: key() }, { order: 1 + draw(4), message }]) };
+  const byName = { to: { type: 'scan', name: oneOf(draw, ['a', 'b']) } };
   const start = { to: { type: 'scan', name: 'a' }, start: taskOf(named('a')) };
   return {
     values:
@@ -51,8 +55,9 @@ function changesOf(draw: Draw, other: TaskId): Partial<TaskChanges> {
     votes: draw(5) === 0 ? [{ key: key(), proposal: proposalOf() }] : [],
     sends: some(draw, () => ({
       ...letter,
-      ...oneOf(draw, [{ to: { child: key() } }, { to: { id: other } }, start]),
+      ...oneOf(draw, [{ to: { child: key() } }, { to: { id: other } }, byName, start]),
     })),
+    ...oneOf(draw, [{}, { states: ['a'] }]),
   };
 }
 
@@ -159,6 +164,13 @@ test('every history keeps the invariants, replays, and leaves earlier copies unc
     endOnFailure: true,
   });
   expect([...types]).toEqual(
-    expect.arrayContaining(['task.saved', 'task.woken', 'task.retried', 'tasks.dropped']),
+    expect.arrayContaining([
+      'task.saved',
+      'task.woken',
+      'task.retried',
+      'tasks.dropped',
+      'message.released',
+      'task.messageDropped',
+    ]),
   );
 });

@@ -6,7 +6,8 @@ import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
 import { noChanges, type ChildRequest, type TaskChanges } from '../../src/domain/reports/changes.ts';
 import { decideFollowUps } from '../../src/domain/tasks/decide-follow-ups.ts';
-import { decideSend, type Address, type OutgoingMessage } from '../../src/domain/tasks/decide-send.ts';
+import { decideSend, type OutgoingMessage } from '../../src/domain/tasks/decide-send.ts';
+import type { Address } from '../../src/domain/base/request-fields.ts';
 import type { StoredMessage } from '../../src/domain/workflows/workflow-state.ts';
 import type { WakeCondition } from '../../src/domain/workflows/workflows-model.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';
@@ -55,10 +56,10 @@ export class WaitingHarness extends Harness {
     );
   }
 
-  send(to: TaskId | Address, letter: Partial<OutgoingMessage> = {}, key = `send-${this.#sends++}`) {
+  send(to: TaskId | Address, outgoing: Partial<OutgoingMessage> = {}, key = `send-${this.#sends++}`) {
     const address = typeof to === 'string' ? { id: to } : to;
     return decideSend(this, { key, digest: 'body' }, [
-      { to: address, type: null, data: 'data', start: null, ...letter },
+      { to: address, type: null, data: 'data', start: null, ...outgoing },
     ]);
   }
 

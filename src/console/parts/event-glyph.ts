@@ -25,6 +25,8 @@ const glyphs: Readonly<Record<string, Glyph>> = {
   'task.attemptFailed': 'failed',
   'task.failed': 'failed',
   'task.retried': 'pending',
+  'task.messageDelayed': 'scheduled',
+  'task.messageDropped': 'skipped',
   'task.cleanupStarted': 'cancelled',
   'task.descendantsCancelled': 'cancelled',
   'task.cancelled': 'cancelled',

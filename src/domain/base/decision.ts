@@ -10,6 +10,7 @@ import { problem, type ErrorCode, type FieldProblem, type Problem } from './erro
 import type { AgentId, TaskId } from './ids.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { FleetState, Member, Task } from './state.ts';
+import type { DroppedMessage } from '../messages/messages-model.ts';
 import type { Calendar, ClockReading } from '../schedules/calendar.ts';
 
 export interface DecisionContext {
@@ -43,6 +44,8 @@ export interface DecisionContext {
   readonly calendar?: Calendar;
   /** The latest reading of the NATS server's clock in this term. Default: none yet. */
   readonly clockReading?: ClockReading | null;
+  /** Logs a dropped message once the decision is committed. Below format 4, the ledger has no event for it. */
+  logDropped?(message: DroppedMessage): void;
   /** Marks the start of a separate decision, which may go into another entry. `bytes` adds to its estimated size. */
   mayBreak?(bytes?: number): void;
 }

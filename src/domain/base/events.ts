@@ -276,6 +276,8 @@ export type EventOf<T extends EventType> = Extract<LedgerEvent, { readonly type:
 const besideLifecycle = [
   'task.saved',
   'task.messaged',
+  'task.messageDelayed',
+  'task.messageDropped',
   'task.cleanupStarted',
   'task.descendantsCancelled',
   'task.lowered',

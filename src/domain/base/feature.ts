@@ -41,6 +41,8 @@ export interface TimerSource {
   };
   /** The record whose timer the end of this task can change, if any. This is on the hot path. */
   changedByEnd?(state: FleetState, id: TaskId): string | null;
+  /** The same for any event of this task. */
+  changedByTask?(state: FleetState, id: TaskId, event: LedgerEvent): string | null;
   /** When the record's timer is due, or null if it has none or the record is gone. */
   dueAt(state: FleetState, id: string): number | null;
   /** Decides a due timer, which is then removed unless an emitted event sets it again. */

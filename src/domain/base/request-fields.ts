@@ -35,3 +35,6 @@ export interface Tick {
   /** The task was requested with `runSchedule`, and `at` is the time of that request. */
   readonly isManual: boolean;
 }
+
+/** The recipient of a message. */
+export type Address = { readonly id: TaskId } | { readonly type: string; readonly name: string };

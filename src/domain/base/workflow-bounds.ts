@@ -10,6 +10,11 @@ export const SAVED_BYTES_MAX = 2_097_152;
 /** Unread messages that were sent to one task. The ends of its children and votes do not count. */
 export const UNREAD_MAX = 1_000;
 export const UNREAD_BYTES_MAX = 1_048_576;
+/** Messages from instances that are delayed for one recipient. Beyond this, their senders wait. */
+export const BACKLOG_MAX = 10_000;
+export const BACKLOG_BYTES_MAX = 4_194_304;
+/** How long a message from an instance waits for a task to hold its name. */
+export const HOLDER_WAIT_MS = 60_000;
 
 /** Open children and votes of one task. */
 export const OPEN_CHILDREN_MAX = 1_000;

@@ -11,6 +11,7 @@ import type { FeatureEventFields, FeatureName } from './models.ts';
 import { schedulesFeature } from '../schedules/schedules-feature.ts';
 import { incidentsFeature } from '../incidents/incidents-feature.ts';
 import { lifetimeFeature } from '../workflows/lifetime-feature.ts';
+import { messagesFeature } from '../messages/messages-feature.ts';
 import { applyTask } from './apply-task.ts';
 import { applyMessaged, applySaved } from '../workflows/apply-workflow.ts';
 import { checkWorkflow, checkReferences, saveProblem, wakeProblem } from '../workflows/check-workflows.ts';
@@ -45,6 +46,7 @@ const features = Object.values({
   durable: workflowsFeature,
   incidents: incidentsFeature,
   lifetime: lifetimeFeature,
+  messages: messagesFeature,
 } satisfies { readonly [Name in FeatureName]: Feature<Name> });
 
 type Apply = (state: FleetState, event: LedgerEvent, charts: Charts) => void;

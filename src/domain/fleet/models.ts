@@ -10,6 +10,7 @@ import { schedulesModel } from '../schedules/schedules-model.ts';
 import { workflowsModel } from '../workflows/workflows-model.ts';
 import { incidentsModel } from '../incidents/incidents-model.ts';
 import { lifetimeModel } from '../workflows/lifetime-model.ts';
+import { messagesModel } from '../messages/messages-model.ts';
 
 /** Add a feature here. The compiler then asks for its behaviour in `features.ts`. */
 const models = {
@@ -21,6 +22,7 @@ const models = {
   durable: workflowsModel,
   incidents: incidentsModel,
   lifetime: lifetimeModel,
+  messages: messagesModel,
 };
 
 export type FeatureName = keyof typeof models;

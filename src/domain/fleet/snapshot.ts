@@ -223,6 +223,7 @@ export function measured(state: Records): KeptBytes {
   for (const proposal of state.proposals.values()) bytes.kept += proposal.bytes;
   for (const { windows } of state.limits.values()) bytes.kept += bytesOfWindows(windows);
   for (const record of state.statecharts.values()) bytes.kept += chartBytes(record);
+  for (const backlog of state.backlogs.values()) bytes.kept += backlog.bytes;
   for (const store of [state.requests, state.keys])
     for (const [key, remembered] of store) bytes.kept += keyBytes(key, remembered);
   for (const id of state.failed) bytes.failed += bytesWithGate(state, present(state.tasks.get(id), id));

@@ -38,6 +38,8 @@ interface Pending {
 
 type ChangedBy = Partial<Record<string, 'all' | ((event: LedgerEvent) => string | null)>>;
 
+const taskFollowers = timerSources.filter((source) => source.changedByTask !== undefined);
+
 export class Timers {
   readonly #heap = new KeyedHeap<Pending>((a, b) => a.timer.at < b.timer.at);
   readonly #state: FleetState;
@@ -59,6 +61,10 @@ export class Timers {
 
   /** Call after the event has been applied. */
   observe(event: LedgerEvent): void {
+    const id = taskOf(event);
+    if (id !== null)
+      for (const source of taskFollowers)
+        this.#watchRecord(source, source.changedByTask?.(this.#state, id, event) ?? null);
     switch (event.type) {
       case 'task.submitted':
         if (event.task.notBefore !== null || (event.task.options?.expiresMs ?? event.task.tick) !== undefined)

@@ -23,7 +23,6 @@ import {
   deliveriesOf,
   mailboxLimitOf,
   versionFieldsOf,
-  type Address,
   type AddressedMessage,
   type OutgoingMessage,
 } from '../tasks/decide-send.ts';
@@ -38,6 +37,8 @@ import {
 } from '../workflows/workflow-state.ts';
 import type { NamedValue } from '../workflows/workflows-model.ts';
 import { holderOf, nameKeyOf } from '../workflows/names.ts';
+import { reasonToWait } from '../messages/decide-messages.ts';
+import type { Address } from '../base/request-fields.ts';
 import { keyLimitOf } from '../keys/request-keys.ts';
 import { keyedIn, planOf } from '../tasks/submit-task.ts';
 
@@ -314,13 +315,18 @@ export function withTraceOf({ traceparent, options }: Task['spec'], task: TaskRe
   };
 }
 
-/** The sends with children addressed by id. Those to a key that has no open child are left out. */
-export function messagesOf({ durable, spec }: Task, sends: readonly ReportedMessage[]): AddressedMessage[] {
-  return sends.flatMap(({ to, ...outgoing }) => {
+/** Only an instance of a statechart reports its states. */
+export function isOfInstance({ states }: TaskChanges): boolean {
+  return states !== undefined;
+}
+
+/** The sends with children addressed by id. Those to an unknown key are left out, and a workflow's to a child that has ended. */
+export function messagesOf({ durable, spec }: Task, changes: TaskChanges): AddressedMessage[] {
+  return changes.sends.flatMap(({ to, ...outgoing }) => {
     if (!('child' in to))
       return { to, ...outgoing, start: outgoing.start && withTraceOf(spec, outgoing.start) };
     const child = durable?.children.get(to.child);
-    return child?.status === 'open' && child.kind === 'child'
+    return child?.kind === 'child' && (child.status === 'open' || isOfInstance(changes))
       ? { to: { id: child.id as TaskId }, ...outgoing }
       : [];
   });
@@ -329,11 +335,16 @@ export function messagesOf({ durable, spec }: Task, sends: readonly ReportedMess
 function refusalOfSends(
   context: DecisionContext,
   task: Task,
-  { sends }: TaskChanges,
+  changes: TaskChanges,
   hasLimits: boolean,
 ): Refusal | null {
-  if (sends.length === 0) return null;
-  const found = deliveriesOf(context.state, messagesOf(task, sends));
+  if (changes.sends.length === 0) return null;
+  const sends = messagesOf(task, changes);
+  if (isOfInstance(changes)) {
+    const submitted = changes.children.map((child) => child.task);
+    return reasonToWait(context, { sender: task, sends, submitted, hasLimits });
+  }
+  const found = deliveriesOf(context.state, sends);
   if (found.kind === 'refused') return found;
   const limit = hasLimits ? mailboxLimitOf(found.value) : null;
   return limit === null ? null : refused('LIMIT_REACHED', limit);

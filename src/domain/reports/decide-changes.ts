@@ -8,10 +8,18 @@ import type { Task } from '../base/state.ts';
 import { decideChart } from '../statecharts/decide-statecharts.ts';
 import type { TaskRequest } from '../tasks/create-task.ts';
 import { openProposal } from '../votes/decide-proposals.ts';
-import { messagesOf, removalsOf, withTraceOf, type ChildRequest, type TaskChanges } from './changes.ts';
+import {
+  isOfInstance,
+  messagesOf,
+  removalsOf,
+  withTraceOf,
+  type ChildRequest,
+  type TaskChanges,
+} from './changes.ts';
 import { cancelOrphan } from '../tasks/decide-follow-ups.ts';
 import { createReplacing } from '../tasks/decide-names.ts';
 import { store } from '../tasks/decide-send.ts';
+import { sendFromInstance } from '../messages/decide-messages.ts';
 import { submitOne } from '../tasks/submit-task.ts';
 
 /** `commit` is given if the attempt continues. */
@@ -50,7 +58,10 @@ export function emitChanges(
     }));
     context.emit({ type: 'task.saved', id, attempt: task.attempt, started });
   }
-  for (const outgoing of messagesOf(task, changes.sends)) store(context, outgoing, { from: id });
+  for (const outgoing of messagesOf(task, changes)) {
+    if (isOfInstance(changes)) sendFromInstance(context, task, outgoing);
+    else store(context, outgoing, { from: id });
+  }
 }
 
 /** Undefined unless the attempt has fetched further messages. */

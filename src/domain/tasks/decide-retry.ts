@@ -188,6 +188,8 @@ function skippedOf(state: FleetState, task: Task): number[] {
   const number = blame === undefined ? first : blame.message;
   if (number === undefined) return [];
   const message = mailbox?.get(number);
+  // It was kept for the retry.
+  if (message?.kind === 'sent' && message.at > (task.endedAt ?? Infinity)) return [];
   // The end of a child that has been retried is not the one that the attempt failed on.
   const isNewEnd = message?.kind === 'child' && (number > shown || isOutdated(state, message));
   return isNewEnd ? [] : [number];
@@ -248,7 +250,7 @@ function warningsOf(state: FleetState, task: Task, stuck: readonly string[]): st
 // A task can fail before its first attempt because it was not approved, or for a reason that a retry may overcome.
 
 /** For a failed task. One that needs approval and expired before it ran may have expired during its vote. */
-function wasNotApproved({ attempt, error, spec }: Task): boolean {
+export function wasNotApproved({ attempt, error, spec }: Task): boolean {
   return (
     attempt === 0 && spec.proposal !== null && (error?.code === 'NOT_APPROVED' || error?.code === 'EXPIRED')
   );

@@ -11,9 +11,10 @@ import {
   type Refusal,
   type Verdict,
 } from '../base/decision.ts';
+import type { EventOf } from '../base/events.ts';
 import { given } from '../base/fields.ts';
 import type { TaskId } from '../base/ids.ts';
-import type { MessageReceipt } from '../base/request-fields.ts';
+import type { Address, MessageReceipt } from '../base/request-fields.ts';
 import { isEnded, type FleetState, type Task } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { createTask, tasksLimitOf, type TaskRequest } from './create-task.ts';
@@ -32,8 +33,6 @@ import {
 import { getOrMake } from '../../lib/get-or-make.ts';
 import { latestOf } from '../workflows/chains.ts';
 import { hasChildTasks } from '../capacity/reserve.ts';
-
-export type Address = { readonly id: TaskId } | { readonly type: string; readonly name: string };
 
 /** A validated message. */
 export interface OutgoingMessage extends VersionFields {
@@ -131,7 +130,10 @@ function recipientOf(state: FleetState, outgoing: AddressedMessage): Verdict<Tas
   return refused('ALREADY_ENDED', `task ${task.spec.id} is ${task.status}`);
 }
 
-function taskAt(state: FleetState, { to, once }: AddressedMessage): Task | undefined {
+export function taskAt(
+  state: FleetState,
+  { to, once }: Pick<AddressedMessage, 'to' | 'once'>,
+): Task | undefined {
   if ('id' in to) return latestOf(state, to.id);
   const { type, name } = to;
   return once === true ? latestNamed(state, type, name) : holderOf(state, { type, options: { name } });
@@ -166,12 +168,17 @@ function roomLimitOf(context: DecisionContext, deliveries: readonly Delivery[]):
 /** Why a mailbox cannot take its delivery, or null. */
 export function mailboxLimitOf(deliveries: readonly Delivery[]): string | null {
   for (const { task, count, bytes } of deliveries) {
+    if (hasRoomFor(task, count, bytes)) continue;
     const { sent = 0, sentBytes = 0 } = task?.durable ?? {};
-    if (sent + count <= UNREAD_MAX && sentBytes + bytes <= UNREAD_BYTES_MAX) continue;
     const who = task === null ? 'the new task' : `task ${task.spec.id}`;
     return `${who} has ${sent} unread messages of ${sentBytes} bytes, and the limit is ${UNREAD_MAX} messages or ${UNREAD_BYTES_MAX} bytes; send again when it has read some`;
   }
   return null;
+}
+
+export function hasRoomFor(task: Task | null, count: number, bytes: number): boolean {
+  const { sent = 0, sentBytes = 0 } = task?.durable ?? {};
+  return sent + count <= UNREAD_MAX && sentBytes + bytes <= UNREAD_BYTES_MAX;
 }
 
 /** Stores a message that `deliveriesOf` has accepted. Returns null if its recipient has ended since. */
@@ -180,35 +187,37 @@ export function store(
   outgoing: AddressedMessage,
   sender: { readonly from?: TaskId; readonly by?: string },
 ): MessageReceipt | null {
-  const found = recipientOf(context.state, outgoing);
+  const { state } = context;
+  const found = recipientOf(state, outgoing);
   if (found.kind === 'refused') return null;
   const task = found.value;
   const { type, data, start, once } = outgoing;
   const id = task?.spec.id ?? createTask(context, start as TaskRequest);
-  const number = (context.state.tasks.get(id)?.durable?.numbered ?? 0) + 1;
-  const restart = task === null || start === null || once === true ? {} : { start };
-  const version = versionOf(context.state, outgoing, id, sender.from);
-  context.emit({
-    type: 'task.messaged',
-    id,
-    number,
+  const version = neededVersionOf(state, outgoing, sender.from && state.tasks.get(sender.from));
+  const number = emitMessage(context, id, {
     messageType: type,
     data,
-    ...restart,
-    ...version,
+    ...(task !== null && start !== null && once !== true && { start }),
+    ...(version > FIRST_VERSION && { version }),
     ...sender,
   });
   return { id, number, isStarted: task === null };
 }
 
-function versionOf(
-  { format, tasks }: FleetState,
-  outgoing: OutgoingMessage,
-  to: TaskId,
-  from?: TaskId,
-): { version?: number } {
-  if (format < VERSIONS_FORMAT) return {};
-  const inherited = inheritedVersion(from && tasks.get(from), tasks.get(to)?.spec.type ?? '');
-  const version = Math.max(askedVersion(outgoing), inherited);
-  return version > FIRST_VERSION ? { version } : {};
+/** Returns the message's number. */
+export function emitMessage(
+  context: DecisionContext,
+  id: TaskId,
+  fields: Omit<EventOf<'task.messaged'>, 'type' | 'id' | 'number'>,
+): number {
+  const number = (context.state.tasks.get(id)?.durable?.numbered ?? 0) + 1;
+  context.emit({ type: 'task.messaged', id, number, ...fields });
+  return number;
+}
+
+/** The version of its type that the recipient needs to read the message. */
+export function neededVersionOf(state: FleetState, outgoing: AddressedMessage, sender?: Task): number {
+  if (state.format < VERSIONS_FORMAT) return FIRST_VERSION;
+  const type = 'id' in outgoing.to ? latestOf(state, outgoing.to.id)?.spec.type : outgoing.to.type;
+  return Math.max(askedVersion(outgoing), inheritedVersion(sender, type ?? ''));
 }

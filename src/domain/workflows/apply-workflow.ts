@@ -76,7 +76,8 @@ export function addChild(durable: WorkflowState, child: Omit<Child, 'status' | '
 export function applyMessaged(state: FleetState, event: EventOf<'task.messaged'>): void {
   const { id, number, messageType: type, data, start, version } = event;
   const task = present(state.tasks.get(id), 'task ', id);
-  assert(!isEnded(task), 'a message is sent to a task that has ended');
+  const isKeptForRetry = task.status === 'failed' && state.format >= 4;
+  assert(!isEnded(task) || isKeptForRetry, 'a message is sent to a task that has ended');
   const message = {
     kind: 'sent',
     number,

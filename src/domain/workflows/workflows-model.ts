@@ -105,7 +105,7 @@ export interface WorkflowEvents {
     readonly missedCleanup?: true;
   };
   'task.woken': { readonly id: TaskId; readonly cause: WakeCause };
-  /** A message was sent to the task. The ends of children and votes become messages without an event. */
+  /** A message was sent to the task, which from format 4 on may have failed. The ends of children and votes become messages without an event. */
   'task.messaged': {
     readonly id: TaskId;
     readonly number: number;

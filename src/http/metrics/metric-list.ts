@@ -7,6 +7,7 @@
  */
 import { skipCauses } from '../../domain/schedules/schedule.ts';
 import { appendBucketsMs } from '../../runtime/reads/index.ts';
+import { dropCauses } from '../../domain/messages/messages-model.ts';
 import { wakeCauses } from '../../domain/workflows/workflows-model.ts';
 
 export interface MetricDefinition {
@@ -131,6 +132,16 @@ export const metricList = {
     wakeCauses,
   ),
   conclave_task_messages_total: counter('fleet', 'Messages sent to tasks since this server started'),
+  conclave_task_messages_dropped_total: counterBy(
+    'fleet',
+    'Messages from instances that were dropped since this server started, by cause: ended, unheld',
+    'cause',
+    dropCauses,
+  ),
+  conclave_task_messages_delayed: gauge(
+    'fleet',
+    'Messages from instances that wait for room in a mailbox, or for a task to hold a name',
+  ),
   conclave_tasks_reassigned_total: counter('fleet', 'Lost attempts whose task was queued again'),
   conclave_task_waiting_seconds: histogram('fleet', 'Ledger time from submission to first assignment', waits),
   conclave_task_run_seconds: histogram(

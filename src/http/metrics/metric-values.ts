@@ -80,8 +80,10 @@ export function countEvent(
       fleet.add('conclave_task_wakeups_total', { cause: event.cause });
       break;
     case 'task.messaged':
-    case 'task.lowered':
       fleet.add('conclave_task_messages_total');
+      break;
+    case 'task.messageDropped':
+      fleet.add('conclave_task_messages_dropped_total', { cause: event.cause });
       break;
     case 'schedule.ticked': {
       const { schedules, serverClock } = readReplica.state;
@@ -118,6 +120,11 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   const shares = view.capacity?.limits.map(({ setting, used, max }) => [setting, used / max] as const);
   fleet.set('conclave_capacity_used_ratio', 'setting', shares ?? []);
   fleet.setOne('conclave_capacity_waiting_tasks', view.capacity?.waiting ?? null);
+  const backlogs = [...readReplica.state.backlogs.values()];
+  fleet.setOne(
+    'conclave_task_messages_delayed',
+    backlogs.reduce((sum, { messages }) => sum + messages.length, 0),
+  );
   fillSchedules(fleet, readReplica);
   fillReady(fleet, readReplica);
   fleet.set('conclave_agents', 'state', Object.entries(states));

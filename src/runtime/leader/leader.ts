@@ -35,6 +35,7 @@ import type { LeaderOptions } from './options.ts';
 import { announcedFeatures, announcedVersions, announcementsIn } from '../heartbeats/announcements.ts';
 import { cronCalendar } from '../reads/cron-calendar.ts';
 import { ServerClockWatch } from './watches/server-clock.ts';
+import { dropText, type DroppedMessage } from '../../domain/messages/messages-model.ts';
 import { decideFollowUps, hasFollowUps } from '../../domain/tasks/decide-follow-ups.ts';
 import { LeaderRoom } from './watches/room.ts';
 
@@ -184,6 +185,7 @@ export class Leader {
         return fullness === null ? null : `the ledger ${fullness}`;
       },
       mayBreak: (bytes = 0) => this.committer.admit(bytes),
+      logDropped: this.#logDropped,
     };
   }
 
@@ -251,6 +253,12 @@ export class Leader {
     this.#formatWatch.close();
     this.#alarm.close();
   }
+
+  readonly #logDropped = (dropped: DroppedMessage): void => {
+    const { id: task, messageType } = dropped;
+    const fields = { task, messageType, reason: dropText(dropped) };
+    this.committer.afterCommit(() => this.options.log.warn(fields, 'a message was dropped'));
+  };
 
   #askedBy(message: Incoming): Pick<Asked, 'by'> {
     const by = this.options.subjects.callerOf(message);

@@ -101,6 +101,8 @@ function textOfEvent(event: LedgerEvent, entry: Written['entry'], names: Names):
       return ofMany(`ledger upgraded to format ${event.format}`);
     case 'request.accepted':
       return ofMany(`request for ${counted(idsIn(event.tasks).length, 'task')} accepted`);
+    case 'message.released':
+      return ofMany('a delayed message no longer waits');
     case 'tasks.dropped':
       return ofMany(`${counted(event.ids.length, 'ended task')} no longer kept`);
     default: {

@@ -150,7 +150,7 @@ function tellTask(event: TaskEvent, state: FleetState, at: number): PublicEvent 
 
 /** Saved values and messages may be large, so their events name them only. */
 function withoutValues(event: TaskEvent): object {
-  if (event.type === 'task.messaged') {
+  if (event.type === 'task.messaged' || event.type === 'task.messageDelayed') {
     const { data: _, start: _start, ...fields } = event;
     return fields;
   }

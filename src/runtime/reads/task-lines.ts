@@ -8,6 +8,7 @@ import type { Attempt } from '../../domain/base/state.ts';
 import { unpacked } from '../../wire/encoding/packed.ts';
 import type { LineView } from '../../wire/views/history.ts';
 import type { WakeCause } from '../../domain/workflows/workflows-model.ts';
+import { addressText, dropText } from '../../domain/messages/messages-model.ts';
 import { namesAndRest } from '../../lib/name-list.ts';
 
 /** A line without its sequence, time and kind. */
@@ -100,6 +101,19 @@ export function taskLine(
       ];
       return plain(`${what} was sent a message`, parts.flat().join(', ') || null);
     }
+    case 'task.messageDelayed': {
+      const awaited = event.cause === 'holder' ? 'to start' : 'to read its earlier messages';
+      return plain(
+        `${messageWords(event)} from ${what} is delayed`,
+        `it waits for ${clipped(addressText(event.to))} ${awaited}`,
+      );
+    }
+    case 'task.messageDropped':
+      return {
+        tone: 'warn',
+        text: `${messageWords(event)} from ${what} was dropped`,
+        detail: clipped(dropText(event)),
+      };
     case 'attempt.released':
       return plain(`${event.agent} freed a slot`, `attempt ${event.attempt} of ${what} had already ended`);
     case 'attempt.wrote':
@@ -125,6 +139,10 @@ export function taskLine(
     case 'task.retried':
       return plain(`${what} was retried`, `${retryWords(event)}${askedText(event)}`);
   }
+}
+
+function messageWords({ messageType }: { readonly messageType: string | null }): string {
+  return messageType === null ? 'a message' : `message ${clipped(messageType)}`;
 }
 
 function retryWords({ from, isWithParent }: EventOf<'task.retried'>): string {

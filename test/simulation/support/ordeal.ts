@@ -10,6 +10,7 @@ import {
   type TraceSink,
 } from '../../../src/simulation/index.ts';
 import { courseOf, type CourseName } from './courses.ts';
+import { instanceHandlers, keepMessaging } from './instance-workload.ts';
 import { logsTo, type Logged } from './narration.ts';
 import { keepScheduling } from './schedule-workload.ts';
 import { Witness, type EntrySink } from './witness.ts';
@@ -86,7 +87,7 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
       priority: random.below(3),
       slots: 1 + random.below(4),
       electable: i < 3 || random.next() < 0.6,
-      handlers: { work: handlerOn(id, id, work), flow: workflows.handlerOn(id) },
+      handlers: { work: handlerOn(id, id, work), flow: workflows.handlerOn(id), ...instanceHandlers },
       vote: () => (['approve', 'approve', 'reject', 'abstain'] as const)[random.below(4)] ?? 'abstain',
     });
   }
@@ -94,6 +95,7 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
   const workloads = clients.map((id) => keepAsking(fleet.client(id, 120_000), id, work));
   if (hasSchedules(seed)) workloads.push(keepScheduling(fleet.client('scheduler', 120_000), work));
   if (hasWorkflows(seed)) workloads.push(workflows.keepStarting(fleet.client('workflows', 120_000)));
+  if (hasInstances(seed)) workloads.push(keepMessaging(fleet.client('instances', 120_000), work));
   let strikes = 0;
   const onStrike = (kind: StrikeKind, hostId: string): void => {
     strikes += 1;
@@ -149,6 +151,9 @@ const hasSchedules = (seed: number): boolean => seed % 4 >= 2;
 
 /** Six in seven of the fleets have workflows. The others have only plain tasks. */
 const hasWorkflows = (seed: number): boolean => seed % 7 !== 0;
+
+/** A third of the fleets have instances of statecharts that send each other messages. */
+const hasInstances = (seed: number): boolean => seed % 3 === 1;
 
 /** Two thirds of the worlds have three copies of the ledger, and the longer patience that comes with them. */
 const replicasOf = (seed: number): number => (seed % 3 === 0 ? 1 : 3);

@@ -131,7 +131,9 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
   if (successor !== undefined) bytes += storedBytes(successor.payload as string);
   for (const key of cancel) bytes += EVENT_BYTES + valueBytes(key);
   for (const { key } of [...children, ...votes]) bytes += EVENT_BYTES + ITEM_BYTES + valueBytes(key);
-  for (const send of sends) bytes += bytesOfOutgoing(send, state);
+  // The event of a delayed message has its address.
+  for (const send of sends)
+    bytes += bytesOfOutgoing(send, state) + ('name' in send.to ? valueBytes(send.to) : 0);
   const proposals = votes.map(({ proposal }) => proposal);
   return (
     bytes +

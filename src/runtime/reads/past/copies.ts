@@ -53,9 +53,15 @@ export function applyShared(state: FleetState, entry: Entry, sequence: number): 
 
 /** The tasks that this event may change even though they have ended. */
 function revivedBy(event: LedgerEvent): readonly TaskId[] {
-  if (event.type === 'task.retried' || event.type === 'task.lowered' || event.type === 'attempt.wrote')
+  const { type } = event;
+  if (
+    type === 'task.retried' ||
+    type === 'task.lowered' ||
+    type === 'task.messaged' ||
+    type === 'attempt.wrote'
+  )
     return [event.id];
-  if (event.type !== 'member.joined' || event.survived === undefined) return [];
+  if (type !== 'member.joined' || event.survived === undefined) return [];
   return event.survived.map((key) => partsOfKey(key).id);
 }
 

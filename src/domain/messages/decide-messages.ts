@@ -1,0 +1,168 @@
+/**
+ * Decides messages from instances of statecharts. A machine cannot catch a refusal, so the state of the recipient never causes a
+ * lasting one: the message is stored, delayed or dropped. Messages from one sender to one recipient are stored in order.
+ */
+import { present } from '../../lib/assert.ts';
+import { BACKLOG_BYTES_MAX, BACKLOG_MAX } from '../base/workflow-bounds.ts';
+import {
+  deliveriesOf,
+  emitMessage,
+  mailboxLimitOf,
+  neededVersionOf,
+  type AddressedMessage,
+} from '../tasks/decide-send.ts';
+import { nameKeyOf } from '../workflows/names.ts';
+import { reachableFormat, requireFormat } from '../formats/format.ts';
+import { refused, type DecisionContext, type Refusal } from '../base/decision.ts';
+import { given } from '../base/fields.ts';
+import type { TaskId } from '../base/ids.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { createTask, type TaskRequest } from '../tasks/create-task.ts';
+import { FIRST_VERSION } from '../versions/versions.ts';
+import {
+  addressText,
+  delayedBytes,
+  MESSAGES_FORMAT,
+  type DelayCause,
+  type DelayedMessage,
+  type DropCause,
+} from './messages-model.ts';
+import { backlogKeyOf, routeOf, type Route } from './routes.ts';
+
+/** The messages of one report. */
+export interface Sending {
+  readonly sender: Task;
+  readonly sends: readonly AddressedMessage[];
+  /** The tasks that the report submits before it sends. */
+  readonly submitted: readonly TaskRequest[];
+  /** False for a result. */
+  readonly hasLimits: boolean;
+}
+
+/** Why the sender itself must wait, or null. It is always `LIMIT_REACHED`, which uses no retry. */
+export function reasonToWait(context: DecisionContext, sending: Sending): Refusal | null {
+  const hasBacklogs = context.state.format >= MESSAGES_FORMAT || reachableFormat(context) >= MESSAGES_FORMAT;
+  const reason = hasBacklogs ? fullBacklogOf(context.state, sending) : obstacleInFormat3(context, sending);
+  return reason === null ? null : refused('LIMIT_REACHED', reason);
+}
+
+function fullBacklogOf(state: FleetState, { sends, hasLimits }: Sending): string | null {
+  if (!hasLimits || state.backlogs.size === 0) return null;
+  for (const { to } of sends) {
+    const { messages = [], bytes = 0 } = state.backlogs.get(backlogKeyOf(state, to)) ?? {};
+    if (messages.length >= BACKLOG_MAX || bytes >= BACKLOG_BYTES_MAX)
+      return `${messages.length} messages of ${bytes} bytes are delayed for ${addressText(to)}, and the limit is ${BACKLOG_MAX} messages or ${BACKLOG_BYTES_MAX} bytes`;
+  }
+  return null;
+}
+
+/** Format 3 has no backlogs, and a failed task takes no messages. So the sender waits with its message. */
+function obstacleInFormat3({ state, at }: DecisionContext, sending: Sending): string | null {
+  const { sender, sends, submitted, hasLimits } = sending;
+  const started = new Set(submitted.map(({ type, options }) => nameKeyOf(type, options?.name ?? '')));
+  const sentAt = firstTryOf(sender) ?? at;
+  const stored: AddressedMessage[] = [];
+  for (const outgoing of sends) {
+    const route = routeOf(state, messageOf(state, sender, outgoing, sentAt), at);
+    const key = backlogKeyOf(state, outgoing.to);
+    if (route.kind === 'start') started.add(key);
+    if (route.kind === 'holder' && !started.has(key))
+      return `its message waits up to a minute for ${addressText(outgoing.to)} to start`;
+    if ('task' in route && isEnded(route.task))
+      return `its message waits for a retry of ${addressText(outgoing.to)}, which has failed`;
+    if ('task' in route) stored.push(outgoing);
+  }
+  const found = deliveriesOf(state, stored);
+  return hasLimits && found.kind === 'accepted' ? mailboxLimitOf(found.value) : null;
+}
+
+/** When the first attempt since the task's last suspension was assigned. */
+function firstTryOf({ attempts }: Task): number | undefined {
+  return attempts[attempts.findLastIndex(({ end }) => end === 'suspended') + 1]?.assignedAt;
+}
+
+/** Call only if there is no `reasonToWait`. */
+export function sendFromInstance(context: DecisionContext, sender: Task, outgoing: AddressedMessage): void {
+  const { state, at } = context;
+  const message = messageOf(state, sender, outgoing, at);
+  const route = routeOf(state, message, at);
+  const isBehind = state.backlogs.size > 0 && state.backlogs.has(backlogKeyOf(state, outgoing.to));
+  if (route.kind === 'drop') drop(context, message, route.cause);
+  else if (route.kind === 'holder') {
+    if (canDelay(context)) delay(context, message, 'holder');
+    else drop(context, message, 'unheld');
+  } else if (isBehind) delay(context, started(context, message, route).message, 'room');
+  else if (route.kind === 'room' && canDelay(context)) delay(context, message, 'room');
+  else if (route.kind !== 'start' && isEnded(route.task) && !canDelay(context))
+    drop(context, message, 'ended');
+  else store(context, started(context, message, route));
+}
+
+/** Stores or drops the first message of a backlog, unless it must wait on. */
+export function releaseFirst(context: DecisionContext, key: string): void {
+  const [first] = present(context.state.backlogs.get(key), 'backlog ', key).messages;
+  if (first === undefined) return;
+  const route = routeOf(context.state, first, context.at);
+  if (route.kind === 'holder' || route.kind === 'room') return;
+  // The size is estimated from a sample, in which a character may count a third of its bytes.
+  context.mayBreak?.(route.kind === 'drop' ? 0 : 3 * delayedBytes(first));
+  const release = { type: 'message.released', backlog: key } as const;
+  if (route.kind === 'drop') {
+    context.emit(release);
+    drop(context, first, route.cause);
+    return;
+  }
+  const delivery = started(context, first, route);
+  context.emit(release);
+  store(context, delivery);
+}
+
+function canDelay(context: DecisionContext): boolean {
+  return requireFormat(context, MESSAGES_FORMAT, 'a message that cannot be delivered') === null;
+}
+
+function messageOf(state: FleetState, sender: Task, outgoing: AddressedMessage, at: number): DelayedMessage {
+  const { to, type, data, start, once } = outgoing;
+  const minVersion = neededVersionOf(state, outgoing, sender);
+  return {
+    id: sender.spec.id,
+    to,
+    messageType: type,
+    data,
+    at,
+    ...given({ start: start ?? undefined, once }),
+    ...(minVersion > FIRST_VERSION && { minVersion }),
+  };
+}
+
+interface Delivery {
+  readonly recipient: TaskId;
+  readonly message: DelayedMessage;
+}
+
+/** Starts the recipient if need be. A message starts at most one task, so it then loses its `start`. */
+function started(
+  context: DecisionContext,
+  message: DelayedMessage,
+  route: Extract<Route, { readonly kind: 'store' | 'start' | 'room' }>,
+): Delivery {
+  if (route.kind !== 'start') return { recipient: route.task.spec.id, message };
+  const { start, ...rest } = message;
+  return { recipient: createTask(context, start as TaskRequest), message: rest };
+}
+
+function store(context: DecisionContext, { recipient, message }: Delivery): void {
+  const { id: from, messageType, data, start, once, minVersion: version } = message;
+  const optional = given({ start: once === true ? undefined : start, version });
+  emitMessage(context, recipient, { messageType, data, ...optional, from });
+}
+
+function delay(context: DecisionContext, { at: _, ...content }: DelayedMessage, cause: DelayCause): void {
+  context.emit({ type: 'task.messageDelayed', ...content, cause });
+}
+
+function drop(context: DecisionContext, { id, to, messageType }: DelayedMessage, cause: DropCause): void {
+  const dropped = { id, to, messageType, cause };
+  if (canDelay(context)) context.emit({ type: 'task.messageDropped', ...dropped });
+  context.logDropped?.(dropped);
+}

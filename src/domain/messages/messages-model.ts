@@ -1,0 +1,100 @@
+/** The events and state of messages between instances that could not be stored in a mailbox when they were sent. */
+import { defineModel } from '../base/feature-model.ts';
+import { column, rowOf } from '../base/rows.ts';
+import { recordMap } from '../base/state-parts.ts';
+import type { Start } from '../workflows/workflows-model.ts';
+import type { TaskId } from '../base/ids.ts';
+import type { Address } from '../base/request-fields.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+
+export const MESSAGES_FORMAT = 4;
+
+/** `ended`: the recipient has ended, and cannot be retried. `unheld`: no task held the name in time. */
+export type DropCause = (typeof dropCauses)[number];
+export const dropCauses = ['ended', 'unheld'] as const;
+
+/** What a message waits for: a holder of the name, or room in the mailbox. */
+export type DelayCause = 'holder' | 'room';
+
+interface Envelope {
+  /** The sender, which may no longer be kept. */
+  readonly id: TaskId;
+  readonly to: Address;
+  readonly messageType: string | null;
+}
+
+interface Content extends Envelope {
+  /** In its stored form. */
+  readonly data: unknown;
+  readonly start?: Start;
+  readonly once?: true;
+  /** The version that the recipient needs for it, if that is above 1. */
+  readonly minVersion?: number;
+}
+
+export interface DelayedMessage extends Content {
+  /** Ledger time at which it was sent. */
+  readonly at: number;
+}
+
+export interface DroppedMessage extends Envelope {
+  readonly cause: DropCause;
+}
+
+export interface MessagesEvents {
+  /** The message joins the backlog of its recipient. */
+  'task.messageDelayed': Content & { readonly cause: DelayCause };
+  /** The first message leaves its backlog. The next event stores or drops it. */
+  'message.released': { readonly backlog: string };
+  /** Changes nothing. */
+  'task.messageDropped': DroppedMessage;
+}
+
+/** The delayed messages of one recipient, oldest first. It is never empty. */
+export interface Backlog {
+  /** See `backlogKeyOf`. */
+  readonly key: string;
+  readonly messages: DelayedMessage[];
+  /** The sum of `delayedBytes`. */
+  bytes: number;
+}
+
+export interface MessagesState {
+  readonly backlogs: Map<string, Backlog>;
+}
+
+export function delayedBytes(message: DelayedMessage): number {
+  return valueBytes(message);
+}
+
+export const messagesModel = defineModel<MessagesEvents, MessagesState>()({
+  format: MESSAGES_FORMAT,
+  events: {
+    'task.messageDelayed': { about: 'task', kind: 'task.messageDelayed' },
+    'message.released': { about: 'message', kind: null },
+    'task.messageDropped': { about: 'task', kind: 'task.messageDropped' },
+  },
+  state: {
+    backlogs: recordMap({
+      keyOf: ({ key }) => key,
+      row: rowOf<Backlog>('a backlog of messages', {
+        key: column.text(),
+        messages: {
+          write: (messages) => [...messages],
+          read: (fields) => fields.list((message) => message as DelayedMessage),
+        },
+        bytes: column.count,
+      }),
+      copy: (backlog) => ({ ...backlog, messages: [...backlog.messages] }),
+    }),
+  },
+});
+
+/** Such as `task t-1` or `order order-17`. */
+export function addressText(to: Address): string {
+  return 'id' in to ? `task ${to.id}` : `${to.type} ${to.name}`;
+}
+
+export function dropText({ to, cause }: DroppedMessage): string {
+  return cause === 'ended' ? `${addressText(to)} has ended` : `${addressText(to)} was not started in time`;
+}

@@ -1,0 +1,48 @@
+/** Where a message from an instance can go now: into a mailbox, into its recipient's backlog, or nowhere. */
+import { HOLDER_WAIT_MS } from '../base/workflow-bounds.ts';
+import { hasRoomFor, taskAt } from '../tasks/decide-send.ts';
+import { lacksItsName, nameKeyOf } from '../workflows/names.ts';
+import { firstIdOf, latestOf } from '../workflows/chains.ts';
+import { isEnded, type FleetState, type Task } from '../base/state.ts';
+import { valueBytes } from '../base/value-bytes.ts';
+import { wasNotApproved } from '../tasks/decide-retry.ts';
+import type { Address } from '../base/request-fields.ts';
+import type { DelayedMessage, DropCause } from './messages-model.ts';
+
+export type Route =
+  | { readonly kind: 'store'; readonly task: Task }
+  /** Nothing holds the name, and the message starts a task. */
+  | { readonly kind: 'start' }
+  | { readonly kind: 'room'; readonly task: Task }
+  | { readonly kind: 'holder'; readonly until: number }
+  | { readonly kind: 'drop'; readonly cause: DropCause };
+
+/** Ignores the messages that are ahead of this one. `now` is a ledger time. */
+export function routeOf(state: FleetState, message: DelayedMessage, now: number): Route {
+  const { to, data, start, at } = message;
+  const task = taskAt(state, message);
+  if (task !== undefined) {
+    if (!takesMessages(state, task)) return { kind: 'drop', cause: 'ended' };
+    // A message that is larger than a mailbox would otherwise wait for ever.
+    const fits = (task.durable?.sent ?? 0) === 0 || hasRoomFor(task, 1, valueBytes(data) + valueBytes(start));
+    return { kind: fits ? 'store' : 'room', task };
+  }
+  if ('id' in to) return { kind: 'drop', cause: 'ended' };
+  if (start !== undefined) return { kind: 'start' };
+  const until = at + HOLDER_WAIT_MS;
+  return now < until ? { kind: 'holder', until } : { kind: 'drop', cause: 'unheld' };
+}
+
+/** Whether the task is open, or has failed and can be retried. */
+export function takesMessages(state: FleetState, task: Task): boolean {
+  if (!isEnded(task)) return true;
+  return task.status === 'failed' && !lacksItsName(state, task) && !wasNotApproved(task);
+}
+
+/** The same for every address of one recipient, so that messages by id and by name stay in order. */
+export function backlogKeyOf(state: FleetState, to: Address): string {
+  if (!('id' in to)) return nameKeyOf(to.type, to.name);
+  const spec = latestOf(state, to.id)?.spec;
+  const name = spec?.options?.name;
+  return spec === undefined || name === undefined ? firstIdOf(state, to.id) : nameKeyOf(spec.type, name);
+}
