@@ -4,12 +4,24 @@ import { programOf } from '../src/cli/command-line.ts';
 import { examples } from '../src/cli/examples.ts';
 import { exitCodeMeanings, exitCodeOf } from '../src/cli/exit-codes.ts';
 
+/** The rows of one command's table. */
+interface Listing {
+  readonly name: string;
+  readonly rows: readonly string[][];
+}
+
+/** A command that shares this many options with an earlier one only names them. */
+const SHARED_MIN = 3;
+
 export function commandReference(): string {
   const program = programOf(false);
+  const listed: Listing[] = [];
   const groups = new Set(program.commands.map((command) => command.helpGroup()));
   const sections = [...groups].flatMap((group) => [
     `## ${group.replace(/:$/, '')}`,
-    ...program.commands.filter((command) => command.helpGroup() === group).flatMap(sectionOf),
+    ...program.commands
+      .filter((command) => command.helpGroup() === group)
+      .flatMap((command) => sectionOf(command, listed)),
   ]);
   return [
     '## Exit codes',
@@ -30,22 +42,31 @@ function exitCodeRows(): string[][] {
   });
 }
 
-function sectionOf(command: Command): string[] {
+/** Adds the command to `listed`. */
+function sectionOf(command: Command, listed: Listing[]): string[] {
   const name = command.name();
-  const options = command.options.filter((option) => isUngrouped(option) && !option.hidden);
-  const rows = [
-    ...command.registeredArguments.map((argument) => {
-      const word = `${argument.name()}${argument.variadic ? '...' : ''}`;
-      return [argument.required ? `\`<${word}>\`` : `\`[${word}]\``, prose(argument.description)];
-    }),
-    ...options.map(optionRow),
-  ];
+  const all = command.options.filter((option) => isUngrouped(option) && !option.hidden).map(optionRow);
+  const [shared] = listed
+    .map((earlier) => ({
+      name: earlier.name,
+      rows: all.filter((row) => earlier.rows.some((other) => other.join() === row.join())),
+    }))
+    .filter(({ rows }) => rows.length >= SHARED_MIN)
+    .toSorted((a, b) => b.rows.length - a.rows.length);
+  const rows = all.filter((row) => shared?.rows.includes(row) !== true);
+  listed.push({ name, rows });
+  const positionals = command.registeredArguments.map((argument) => {
+    const word = `${argument.name()}${argument.variadic ? '...' : ''}`;
+    return ` \`${argument.required ? `<${word}>` : `[${word}]`}\`: ${prose(argument.description)}.`;
+  });
+  const flags = shared?.rows.map(([cell = '']) => cell.replace(/ [<[].*/, '`'));
   // An example may end with a remark, after two or more spaces.
   const lines = (examples[name] ?? []).map((line) => line.replace(/ {2,}/, '  # '));
   return [
     `### ${name}`,
-    `${prose(command.description()).replace(/^\w/, (letter) => letter.toUpperCase())}.`,
-    ...(rows.length === 0 ? [] : [table(['argument or option', 'meaning'], rows)]),
+    `${prose(command.description()).replace(/^\w/, (letter) => letter.toUpperCase())}.${positionals.join('')}`,
+    ...(rows.length === 0 ? [] : [table(['option', 'meaning'], rows)]),
+    ...(shared === undefined ? [] : [`As in \`${shared.name}\`: ${flags?.join(', ')}.`]),
     `\`\`\`sh\n${lines.join('\n')}\n\`\`\``,
   ];
 }

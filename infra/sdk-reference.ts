@@ -1,6 +1,6 @@
 /**
- * Generates the reference in docs/reference/sdk.md from doc comments, with an example from `examples/sdk.test.ts` for each call.
- * A missing doc comment or example is an error. To regenerate the page: `node_modules/.bin/vitest run test/unit/sdk-doc.test.ts -u`.
+ * Generates the reference in docs/reference/sdk.md from doc comments and `examples/sdk.test.ts`. A call without a doc comment or an
+ * example is an error. To regenerate the page: `node_modules/.bin/vitest run test/unit/sdk-doc.test.ts -u`.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -54,6 +54,14 @@ const called: readonly (readonly [heading: string, ...(readonly [declaration: st
   ['Agent', ['Agent', 'agent']],
 ];
 
+/** The page prints the examples of these calls, and only the parameters of the others. */
+const shownWithExample = new Set([
+  ...['joinFleet', 'defineTask', 'type.task', 'type.handle', 'task.outcome', 'task.output'],
+  ...['submit', 'submitMany', 'submitToEach', 'named', 'tasks', 'cancelMany', 'vote', 'limit', 'onEvent'].map(
+    (name) => `fleet.${name}`,
+  ),
+]);
+
 /** These need a real NATS server, so they have no example: the examples run in the simulation. */
 const serverFunctions = ['startHttpServer', 'startPrivateServer', 'replayLedger', 'verifyLedger'];
 
@@ -64,7 +72,7 @@ const machineFunctions = ['defineMachine', 'fromTask', 'fromVote', 'named'];
 const given: readonly (readonly [heading: string, about: string, ...interfaces: string[]])[] = [
   ['Options of connectFleet', '', 'ConnectOptions', 'NatsAuth', 'BroughtConnections'],
   ['Options of joinFleet', 'The options of `connectFleet` except `inboxPrefix`, and:', 'JoinOptions'],
-  ['Argument of limit', 'See [groups and limits](../guides/limits.md).', 'LimitSpec'],
+  ['Argument of limit', 'See [groups and limits](../guides/groups.md).', 'LimitSpec'],
   ['Options of defineTask', '', 'TaskTypeOptions'],
   ['Options of defineMachine', '', 'MachineOptions'],
   ['Argument of migrate', '', 'OldInstance'],
@@ -91,15 +99,27 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
     'TaskInput',
     'TaskOptionValues',
   ],
-  ['Task approval', '', 'TaskApproval', 'PeopleInput'],
+  [
+    'Task approval',
+    '`people`, `approvals` and `agents` as in [a proposal](#a-proposal), and:',
+    'TaskApproval',
+  ],
   ['Task filter', '', 'TaskFilter', 'TaskChoice', 'PageFilter'],
   ['Failure filter', 'The fields of a task filter that select tasks, except `status`, and:', 'FailureFilter'],
   ['Type filter', '', 'TypeFilter'],
-  ['Selection of cancelMany and retryMany', '', 'TaskSelection', 'TaskChoice'],
+  [
+    'Selection of cancelMany and retryMany',
+    'The fields of a task filter that select tasks, and:',
+    'TaskSelection',
+  ],
   ['Options of cancelMany and retryMany', '', 'BulkOptions'],
   ['A proposal', '', 'ProposalInput', 'PeopleInput'],
   ['Proposal result', '', 'ProposalResult'],
-  ['Proposal filter', '', 'ProposalFilter', 'PageFilter'],
+  [
+    'Proposal filter',
+    '`order`, `skip`, `limit`, `cursor` and `preview` as in a task filter, and:',
+    'ProposalFilter',
+  ],
   ['Schedule', '', 'ScheduleSpec'],
   ['Schedule filter', '', 'ScheduleFilter'],
   ['Tick', '', 'Tick'],
@@ -132,7 +152,9 @@ export function sdkReference(): string {
   const call = (name: string, node: ts.Node): string => {
     const example = examples.get(name);
     if (example === undefined) missing.push(`${name} has no test in ${examplesFile}`);
-    return `#### ${name}\n\n${wordsOf(node, name)}\n\n\`\`\`ts\n${example ?? ''}\n\`\`\``;
+    if (shownWithExample.has(name))
+      return `#### ${name}\n\n${wordsOf(node, name)}\n\n\`\`\`ts\n${example ?? ''}\n\`\`\``;
+    return `#### ${name}\n\n\`${name}(${parametersOf(node)})\`: ${wordsOf(node, name)}`;
   };
   const table = (fields: readonly (readonly [string, ts.Node])[], of: string): string => {
     if (fields.length === 0) return '';
@@ -203,6 +225,16 @@ function membersOf(node: Declaration, isWanted: (member: ts.Node) => boolean): [
     if (known === undefined || docOf(known) === '') members.set(name.text, member);
   }
   return [...members];
+}
+
+function parametersOf(node: ts.Node): string {
+  if (!ts.isFunctionLike(node)) return '';
+  return node.parameters
+    .map(({ name, questionToken, initializer, dotDotDotToken }) => {
+      const isOptional = questionToken !== undefined || initializer !== undefined;
+      return `${dotDotDotToken === undefined ? '' : '...'}${name.getText()}${isOptional ? '?' : ''}`;
+    })
+    .join(', ');
 }
 
 function isMethod(member: ts.Node): boolean {

@@ -1,6 +1,6 @@
 /**
  * A night with a killed leader, a broker outage, a type that fails for two reasons, a slow type and 10,000 ordinary events.
- * An operator answers each question of docs/guides/on-call.md in at most three clicks, and with one command.
+ * An operator answers each question of docs/guides/troubleshooting.md in at most three clicks, and with one command.
  */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';

@@ -9,7 +9,7 @@ const heading = '\n## Reference\n';
 
 test('the reference matches the docstrings and examples', async () => {
   const [guides = ''] = textOf('docs/reference/sdk.md').split(heading);
-  const intro = `The examples are tests in \`examples/sdk.test.ts\`, and share this setup:\n\n\`\`\`ts\n${sdkStage()}\n\`\`\``;
+  const intro = `\`examples/sdk.test.ts\` has an example of every call. Those on this page share this setup:\n\n\`\`\`ts\n${sdkStage()}\n\`\`\``;
   const page = `${guides}${heading}\n${intro}\n\n${sdkReference()}\n`;
   await expect(await laidOut(page)).toMatchFileSnapshot(path);
 });

@@ -18,8 +18,6 @@ const shown: Readonly<Record<string, readonly string[]>> = {
   'Live statecharts': ['inspect', 'inspect.step', 'charts.reply'],
   Events: ['event'],
   Output: ['output', 'backlog', 'backlog.reply'],
-  'Messages from agents': ['heartbeat', 'join', 'join', 'join.reply', 'report.reply'],
-  'Messages to agents': ['orders'],
 };
 
 /** By the fleet's own check, and by another validator that reads what `conclave schema` prints. */
