@@ -25,7 +25,7 @@ export interface ChartEdge {
 /** An actor that a state invokes. */
 export interface ChartActor {
   readonly id: string;
-  /** Its name in the machine's `actors`. */
+  /** Its name in the machine's `actors`, or the name that XState gives to inline logic. */
   readonly src: string;
   /** What runs: a task of `type`, a vote, or the statechart `type`. */
   readonly kind?: 'task' | 'vote' | 'chart';
@@ -60,6 +60,14 @@ export interface ChartGraph {
   readonly actors?: readonly ChartActor[];
   /** Labels by a state's `id`, an edge's `on` and an edge's `guard`. */
   readonly labels?: { readonly [Part in 'states' | 'events' | 'guards']?: Readonly<Record<string, string>> };
+  /** The machines that it can invoke or spawn as part of the same instance. */
+  readonly children?: readonly ChildChart[];
+}
+
+export interface ChildChart {
+  /** As in `ChartActor`. */
+  readonly src: string;
+  readonly chart: ChartGraph;
 }
 
 /** Says what an actor's logic runs, or returns undefined if that is unknown. */
@@ -82,6 +90,28 @@ export function chartOf(machine: AnyStateMachine, describe: ActorDescriber = des
     ...optional('actors', actorsOf(root, source)),
     ...optional('labels', labelsOf(fieldOf(root.meta, 'labels'))),
   };
+}
+
+/** Many machines can share children, so a tree may be far larger than its code. */
+export const CHILD_CHARTS_MAX = 64;
+
+/** The chart with those of its child machines, and theirs. A machine that runs itself is listed as its own child once. */
+export function chartTreeOf(machine: AnyStateMachine, describe?: ActorDescriber): ChartGraph {
+  let count = 0;
+  const treeOf = (parent: AnyStateMachine, ancestors: readonly AnyStateMachine[]): ChartGraph => {
+    const chart = chartOf(parent, describe);
+    if (ancestors.includes(parent)) return chart;
+    const invoked = [chart, ...statesIn(chart)].flatMap(({ actors = [] }) => actors.map(({ src }) => src));
+    const children = [...new Set([...invoked, ...Object.keys(parent.implementations.actors)])].flatMap(
+      (src) => {
+        const logic = logicOf(parent, src);
+        if (!isMachine(logic) || (count += 1) > CHILD_CHARTS_MAX) return [];
+        return { src, chart: treeOf(logic, [...ancestors, parent]) };
+      },
+    );
+    return { ...chart, ...optional('children', children) };
+  };
+  return treeOf(machine, []);
 }
 
 /** All states, each before its children. */
@@ -107,8 +137,34 @@ export function edgeNameOf(
   const [, end, id = ''] = actorEnd.exec(type) ?? [];
   if (end === undefined) return eventNameOf(type);
   const src = actors.find((actor) => actor.id === id)?.src;
-  // XState's generated ids, such as `0.incident.scanning`, mean nothing to a reader.
-  return `${end} ${/^\d+\./.test(id) && typeof src === 'string' ? src : id}`;
+  return `${end} ${isGenerated(id) && typeof src === 'string' ? actorNameOf({ id, src }) : id}`;
+}
+
+const inlineSource = /^xstate\.invoke\.(\d+)\.(.*)$/s;
+
+/** An actor's name for people: its `src`, or for inline logic the first of its id and its machine's id that the author chose. */
+export function actorNameOf({ id, src, type }: Pick<ChartActor, 'id' | 'src' | 'type'>): string {
+  if (!inlineSource.test(src)) return src;
+  return isGenerated(id) ? (type ?? 'inline actor') : id;
+}
+
+/** XState's generated ids, such as `0.incident.scanning`, mean nothing to a reader. */
+function isGenerated(id: string): boolean {
+  return /^\d+\./.test(id);
+}
+
+function logicOf(machine: AnyStateMachine, src: string): unknown {
+  const [, index, nodeId] = inlineSource.exec(src) ?? [];
+  if (nodeId === undefined) return fieldOf(machine.implementations.actors, src);
+  // `getStateNodeById` takes the dots of a generated id for a path.
+  const find = (node: AnyStateNode): AnyStateNode[] =>
+    node.id === nodeId ? [node] : childrenOf(node).flatMap(find);
+  const invokes: unknown[] = [find(machine.root)[0]?.config.invoke].flat();
+  return fieldOf(invokes[Number(index)], 'src');
+}
+
+function isMachine(logic: unknown): logic is AnyStateMachine {
+  return fieldOf(logic, 'root') !== undefined && fieldOf(logic, 'implementations') !== undefined;
 }
 
 function labelsOf(given: unknown): ChartGraph['labels'] {
@@ -149,15 +205,14 @@ function initialOf(node: AnyStateNode): string | null {
 function actorsOf(node: AnyStateNode, { machine, describe }: Source): ChartActor[] {
   const child = textOf(node.meta, 'child');
   const invoked = node.invoke.map(({ id, src }): ChartActor => {
-    const logic = typeof src === 'string' ? fieldOf(machine.implementations.actors, src) : src;
+    const logic = typeof src === 'string' ? logicOf(machine, src) : src;
     return { id, src: typeof src === 'string' ? src : 'inline', ...describe(logic) };
   });
   return child === undefined ? invoked : [...invoked, { id: child, src: child, kind: 'chart', type: child }];
 }
 
-function describeMachine(logic: unknown): ReturnType<ActorDescriber> {
-  const type = textOf(logic, 'id');
-  return type === undefined || fieldOf(logic, 'root') === undefined ? undefined : { kind: 'chart', type };
+export function describeMachine(logic: unknown): ReturnType<ActorDescriber> {
+  return isMachine(logic) ? { kind: 'chart', ...optional('type', logic.config.id) } : undefined;
 }
 
 function edgesOf(node: AnyStateNode, source: Source): ChartEdge[] {

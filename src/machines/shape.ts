@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { AnyStateMachine } from 'xstate';
 import { SHAPE_BYTES_MAX, type ReportedChart } from '../domain/statecharts/statecharts-model.ts';
-import { chartOf, type ActorDescriber } from '../lib/chart-graph.ts';
+import { chartOf, chartTreeOf, describeMachine, type ActorDescriber } from '../lib/chart-graph.ts';
 import { utf8Length } from '../lib/utf8-length.ts';
 import type { WorkflowAttempt } from '../runtime/agent/workflow-attempt.ts';
 import { workOf } from './actors.ts';
@@ -13,12 +13,13 @@ const DIGEST_LENGTH = 11;
 
 const describe: ActorDescriber = (logic) => {
   const work = workOf(logic);
-  return work?.kind === 'task' ? { kind: 'task', type: work.type.type } : (work ?? undefined);
+  return work?.kind === 'task' ? { kind: 'task', type: work.type.type } : (work ?? describeMachine(logic));
 };
 
 export function shapeOf(machine: AnyStateMachine, version: number): Required<ReportedChart> {
-  const shape = JSON.stringify(chartOf(machine, describe));
-  const digest = createHash('sha256').update(`${version} ${shape}`).digest('base64url');
+  const tree = JSON.stringify(chartTreeOf(machine, describe));
+  const digest = createHash('sha256').update(`${version} ${tree}`).digest('base64url');
+  const shape = utf8Length(tree) <= SHAPE_BYTES_MAX ? tree : JSON.stringify(chartOf(machine, describe));
   return { version, digest: digest.slice(0, DIGEST_LENGTH), shape };
 }
 

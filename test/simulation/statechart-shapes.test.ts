@@ -63,6 +63,7 @@ test.each([
   ['not a chart', '[1]'],
   ['a state without its fields', JSON.stringify({ ...graph, states: [{ id: 'a' }] })],
   ['two states with one id', JSON.stringify({ ...graph, states: [...graph.states, ...graph.states] })],
+  ['a chart whose child is no chart', JSON.stringify({ ...graph, children: [{ src: 'a', chart: 1 }] })],
   ['too large', shape + ' '.repeat(SHAPE_BYTES_MAX)],
 ])('a shape that is %s fails no task, is not shown, and is not asked for again', async (_, text) => {
   const { run, shown } = await storing();

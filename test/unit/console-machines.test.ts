@@ -1,12 +1,14 @@
 /** What the console says about a statechart, and which parts it highlights for an instance. */
 import { expect, test } from 'vitest';
+import { createMachine, fromPromise, setup } from 'xstate';
 import { charts } from '../../src/cli/charts/charts.ts';
 import { ownChartOf } from '../../src/cli/charts/own-chart.ts';
-import { diagramOf, type Arrow } from '../../src/console/views/machines/diagram.ts';
+import { childId, diagramOf, type Arrow } from '../../src/console/views/machines/diagram.ts';
 import { acceptedEvents, instanceOf, timersByState } from '../../src/console/views/machines/instance.ts';
 import { arrowsOf, litBy } from '../../src/console/views/machines/lit.ts';
 import { linesOf } from '../../src/console/views/machines/sizes.ts';
-import { chartOf } from '../../src/lib/chart-graph.ts';
+import { chartOf, chartTreeOf } from '../../src/lib/chart-graph.ts';
+import { parseShape } from '../../src/wire/views/chart-shape.ts';
 import { orderMachine } from '../support/sample-machines.ts';
 
 const chart = chartOf(orderMachine);
@@ -98,5 +100,89 @@ test("an instance's timers and moves are matched to the chart, and malformed one
   expect([...timersByState(order, ['delivered'], timers)]).toEqual([
     ['delivered', { at: 5, event: 'after returnWindow' }],
   ]);
-  expect(instanceOf('text', chart)).toEqual({ version: null, context: undefined, timers: [], moves: [] });
+  expect(instanceOf('text', chart)).toEqual({
+    version: null,
+    context: undefined,
+    timers: [],
+    moves: [],
+    machines: [],
+  });
+});
+
+const check = createMachine({ id: 'fraud', initial: 'asking', states: { asking: {} } });
+const payment = createMachine({
+  initial: 'charging',
+  id: 'pay',
+  states: {
+    charging: { invoke: { src: check }, after: { 500: 'paid' }, on: { again: '#pay' } },
+    paid: { invoke: { src: fromPromise(async () => 1), onDone: 'charging' } },
+  },
+});
+const shop = setup({ actors: { payment, parcel: check } }).createMachine({
+  initial: 'paying',
+  states: {
+    paying: { invoke: { src: 'payment', onSnapshot: 'closed' }, after: { 500: 'closed' } },
+    closed: {},
+  },
+});
+const shopChart = parseShape(JSON.stringify(chartTreeOf(shop)))!;
+const shopDiagram = diagramOf({ chart: shopChart, name: 'shop', isCounted: true });
+
+test('invoked, spawned and inline child machines are regions beside their parent, with labelled arrows', () => {
+  const { root, nodes, arrows } = shopDiagram;
+  expect(root.children.map(({ label }) => label)).toEqual([
+    'shop',
+    'shop › payment',
+    'shop › payment › fraud',
+    'shop › parcel',
+  ]);
+  const inPayment = (id: string) => childId(['payment'], id);
+  expect(['paying', inPayment('charging'), inPayment('paid')].map((id) => nodes.get(id)?.actors)).toEqual([
+    ['runs payment'],
+    ['runs fraud'],
+    ['runs inline actor'],
+  ]);
+  expect(arrows.map(labelled)).toEqual(
+    expect.arrayContaining([
+      'paying → closed: payment changed or after 500 ms',
+      `${inPayment('paid')} → ${inPayment('charging')}: inline actor done`,
+      `${inPayment('charging')} → start:${inPayment('')}: again`,
+    ]),
+  );
+});
+
+test("a running child machine has its active states and its own timers, apart from its parent's", () => {
+  const child = { kind: 'machine', src: 'payment', state: { value: 'charging' } };
+  const inline = 'xstate.invoke.0.pay.charging';
+  const saved = {
+    actors: [
+      { ...child, id: 'first', key: 'a' },
+      { ...child, id: '0.pay.charging', key: 'b', parent: 'a', src: inline, state: { value: 'asking' } },
+      { ...child, id: 'ended', key: 'c', end: 'done' },
+      { ...child, id: 'orphan', key: 'd', parent: 'unknown' },
+      { id: 'task', key: 'e', src: 'job' },
+    ],
+    timers: [
+      { id: 'xstate.after.500.pay.charging', at: 1, owner: 'a' },
+      { id: 'xstate.after.500.(machine).paying', at: 2 },
+    ],
+  };
+  const { machines, timers } = instanceOf(saved, shopChart);
+  const [charging, asking] = [childId(['payment'], 'charging'), childId(['payment', inline], 'asking')];
+  expect(machines.map(({ id, states }) => [id, states])).toEqual([
+    ['first', [charging]],
+    [null, [asking]],
+  ]);
+  expect(shopDiagram.nodes.has(asking)).toBe(true);
+  const byState = timersByState(shopDiagram, ['paying', charging, asking], timers);
+  expect([...byState].map(([state, { at }]) => [state, at])).toEqual([
+    ['paying', 2],
+    [charging, 1],
+  ]);
+});
+
+test('a machine that spawns itself has a finite chart', () => {
+  const folder = createMachine({ initial: 'open', states: { open: {} } }, { actors: {} });
+  Object.assign(folder.implementations.actors, { folder });
+  expect(chartTreeOf(folder).children).toEqual([{ src: 'folder', chart: chartOf(folder) }]);
 });

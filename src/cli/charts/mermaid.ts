@@ -1,5 +1,11 @@
 /** Prints a statechart as a Mermaid state diagram (https://mermaid.js.org/syntax/stateDiagram.html). */
-import { statesIn, type ChartEdge, type ChartGraph, type ChartState } from '../../lib/chart-graph.ts';
+import {
+  actorNameOf,
+  statesIn,
+  type ChartEdge,
+  type ChartGraph,
+  type ChartState,
+} from '../../lib/chart-graph.ts';
 import { visibleLine } from '../../lib/visible-text.ts';
 
 /** Gives a state's id in the diagram. */
@@ -55,7 +61,10 @@ function declarationOf(
   const declared = `${indent}state "${escaped(label)}" as ${id}`;
   const children = (state.actors ?? [])
     .filter(({ kind }) => kind === 'chart')
-    .map(({ src }) => `${indent}  state "child chart ${escaped(src)}" as ${idOf(`${state.id}.${src}`)}`);
+    .map(
+      (actor) =>
+        `${indent}  state "child chart ${escaped(actorNameOf(actor))}" as ${idOf(`${state.id}.${actor.src}`)}`,
+    );
   if (state.states.length === 0 && children.length === 0) return [declared];
   const initial = state.initial === null ? [] : [`${indent}  [*] --> ${idOf(state.initial)}`];
   const inner = state.states.flatMap((child, index) => [
@@ -79,7 +88,7 @@ function noteOf({ id, description, actors = [] }: ChartState, idOf: IdOf): strin
     ...(description === null
       ? []
       : [visibleLine(description.replaceAll(/\s+/g, ' ')).replaceAll(/\bend note\b/gi, 'end#32;note')]),
-    ...actors.filter(({ kind }) => kind !== 'chart').map(({ src }) => `invokes ${escaped(src)}`),
+    ...actors.filter(({ kind }) => kind !== 'chart').map((actor) => `invokes ${escaped(actorNameOf(actor))}`),
   ];
   return lines.length === 0
     ? []

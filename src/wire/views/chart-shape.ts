@@ -1,5 +1,5 @@
 /** Reads the shape of a statechart. An agent sent it and the leader stored it unread, so it may be anything. */
-import type { ChartGraph, ChartState } from '../../lib/chart-graph.ts';
+import { type ChartGraph, type ChartState, CHILD_CHARTS_MAX } from '../../lib/chart-graph.ts';
 import { Type } from '../validation/schema.ts';
 import { validatorFor } from '../validation/validator.ts';
 import { Closed } from './views.ts';
@@ -41,6 +41,7 @@ const graphValidator = validatorFor(
     description: Type.Optional(text),
     edges: Type.Optional(edges),
     labels: Type.Optional(Closed({ states: labels, events: labels, guards: labels })),
+    children: Type.Optional(Type.Array(Closed({ src: text, chart: Type.Unknown() }))),
   }),
 );
 const stateValidator = validatorFor(
@@ -58,7 +59,7 @@ const stateValidator = validatorFor(
   }),
 );
 
-/** Returns null unless the JSON is a chart whose states have distinct ids. */
+/** Returns null unless the JSON is a chart whose states have distinct ids, and whose children are such charts. */
 export function parseShape(json: string): ChartGraph | null {
   let value: unknown;
   try {
@@ -66,6 +67,10 @@ export function parseShape(json: string): ChartGraph | null {
   } catch {
     return null;
   }
+  return isChart(value, 0) ? value : null;
+}
+
+function isChart(value: unknown, generation: number): value is ChartGraph {
   const ids = new Set<string>();
   const isState = (each: unknown, depth: number): boolean => {
     if (depth > NESTING_MAX || stateValidator.check(each).kind !== 'ok') return false;
@@ -74,7 +79,11 @@ export function parseShape(json: string): ChartGraph | null {
     ids.add(id);
     return states.every((inner) => isState(inner, depth + 1));
   };
-  if (graphValidator.check(value).kind !== 'ok') return null;
-  const graph = value as ChartGraph;
-  return graph.states.every((state) => isState(state, 1)) ? graph : null;
+  if (generation > CHILD_CHARTS_MAX || graphValidator.check(value).kind !== 'ok') return false;
+  const { states, children = [] } = value as ChartGraph;
+  return (
+    states.every((state) => isState(state, 1)) &&
+    new Set(children.map(({ src }) => src)).size === children.length &&
+    children.every(({ chart }) => isChart(chart, generation + 1))
+  );
 }

@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useSize } from '../../parts/size.ts';
 import { count, plural } from '../../parts/wording.ts';
 import { Chart, unitOf, type ChartMarks } from './chart.tsx';
-import type { Diagram } from './diagram.ts';
+import { isOfChild, type Diagram } from './diagram.ts';
 import type { Box, Layout } from './layout.ts';
 import { useLayout } from './layout-worker.ts';
 import { Minimap } from './minimap.tsx';
@@ -51,7 +51,8 @@ export function Canvas({ name, diagram, noun, selected, hrefOf, ...marks }: Prop
       Math.abs(top - view.scrollTop) < view.clientHeight / 2 - 30;
     if (!isSeen) view.scrollTo(left, top);
   }, [layout, selected, position?.states[0]]);
-  const where = position === null ? '' : `, in state ${position.states.join(' and ')}`;
+  const where =
+    position === null ? '' : `, in state ${position.states.filter((id) => !isOfChild(id)).join(' and ')}`;
   return (
     <>
       <div class={isExpanded ? 'frame expanded' : 'frame'} ref={frame}>

@@ -1,6 +1,13 @@
 /** What is drawn of a statechart, without positions: a tree of labelled nodes, and one arrow for each pair of them. */
 import { getOrMake } from '../../../lib/get-or-make.ts';
-import type { ChartActor, ChartEdge, ChartGraph, ChartState } from '../../../lib/chart-graph.ts';
+import {
+  actorNameOf,
+  statesIn,
+  type ChartActor,
+  type ChartEdge,
+  type ChartGraph,
+  type ChartState,
+} from '../../../lib/chart-graph.ts';
 import { actorLabel, conditionLabel, eventLabel, stateLabel } from './labels.ts';
 
 export interface DiagramNode {
@@ -44,6 +51,8 @@ export interface Diagram {
 
 export interface DiagramSource {
   readonly chart: ChartGraph;
+  /** The heading of the chart beside its child machines. Default: its id. */
+  readonly name?: string;
   readonly isCounted: boolean;
   /** The initial state means that the instance does not exist yet, so it is drawn as the start dot. */
   readonly startsAbsent?: boolean;
@@ -58,12 +67,22 @@ export function innerId(chart: string, id: string): string {
   return `${chart}:${id}`;
 }
 
+/** The id that a state of a child machine has in the diagram. `sources`: the `src` of each machine from the root down to it. */
+export function childId(sources: readonly string[], id = ''): string {
+  return `child ${JSON.stringify(sources)} ${id}`;
+}
+
+export function isOfChild(id: string): boolean {
+  return id.startsWith('child [');
+}
+
 /** A chart's transitions while its nodes are built. Ids are those of the diagram. */
 type Edges = { readonly source: string; readonly target: string | null; readonly transition: Transition }[];
 
 interface Scope {
   readonly source: DiagramSource;
   readonly idOf: (id: string) => string;
+  readonly isInner: boolean;
   readonly edges: Edges;
   readonly starts: Arrow[];
 }
@@ -76,26 +95,25 @@ const blank = { label: '', description: null, actors: [], isRegion: false, isCou
 
 export function diagramOf(source: DiagramSource): Diagram {
   const { chart, regions = [] } = source;
-  const scope: Scope = { source, idOf: (id) => id, edges: [], starts: [] };
+  const scope: Scope = { source, idOf: (id) => id, isInner: false, edges: [], starts: [] };
   const main = (id: string): OpenNode => ({
     ...blank,
     id,
     kind: chart.initial === null ? 'parallel' : 'compound',
     children: childrenOf(chart, id, scope),
   });
-  const root: OpenNode =
-    regions.length === 0
-      ? main('')
-      : {
-          ...blank,
-          id: '',
-          kind: 'parallel',
-          children: [
+  const beside = (children: OpenNode[]): OpenNode => ({ ...blank, id: '', kind: 'parallel', children });
+  let root: OpenNode;
+  if (chart.children === undefined) {
+    root =
+      regions.length === 0
+        ? main('')
+        : beside([
             { ...main('lifecycle'), label: 'Lifecycle', isRegion: true },
             ...regions.map((region) => nodeOf(region, true, scope)),
-          ],
-        };
-  addEdges({ id: '', edges: chart.edges ?? [], actors: chart.actors ?? [] }, scope);
+          ]);
+    addEdges({ id: '', edges: chart.edges ?? [], actors: chart.actors ?? [] }, scope);
+  } else root = beside(machineRegions([], source.name ?? chart.chart, scope));
   const nodes = new Map<string, OpenNode>();
   const parents = new Map<string, string>();
   const register = (node: OpenNode, parent?: OpenNode): void => {
@@ -117,8 +135,10 @@ export function diagramOf(source: DiagramSource): Diagram {
       owner.children.push(any);
       register(any, owner);
     }
-    // The root has no border, so an arrow that restarts the machine ends at its start dot.
-    const to = isLoop ? from : target === '' ? (root.children[0]?.id ?? from) : target;
+    // A machine has no border, so an arrow that restarts it ends at its start dot.
+    const isRestart =
+      target === '' || (target !== null && parents.get(target) === '' && chart.children !== undefined);
+    const to = isLoop ? from : isRestart ? (nodes.get(target)?.children[0]?.id ?? from) : target;
     const arrow = getOrMake(arrows, JSON.stringify([from, to]), () => ({
       from,
       to,
@@ -135,6 +155,29 @@ export function isInside({ parents }: Pick<Diagram, 'parents'>, inner: string, o
   let id: string | undefined = inner;
   while (id !== undefined && id !== outer) id = parents.get(id);
   return id !== undefined;
+}
+
+/** One region for the machine of the scope, and one for each machine below it. */
+function machineRegions(sources: readonly string[], label: string, scope: Scope): OpenNode[] {
+  const { chart } = scope.source;
+  const id = childId(sources);
+  const isRoot = sources.length === 0;
+  const own: Scope = { ...scope, idOf: (each) => (isRoot && each !== '' ? each : childId(sources, each)) };
+  const { edges = [], actors = [], description = null } = chart;
+  addEdges({ id, edges, actors }, own);
+  const kind = chart.states.length === 0 ? 'atomic' : chart.initial === null ? 'parallel' : 'compound';
+  const region: OpenNode = {
+    ...{ ...blank, id, kind, label, description, isRegion: true },
+    actors: actors.map(actorLabel),
+    children: childrenOf(chart, id, own),
+  };
+  const invoked = [chart, ...statesIn(chart)].flatMap((state) => state.actors ?? []);
+  const below = (chart.children ?? []).flatMap(({ src, chart: child }) => {
+    const name = actorNameOf(invoked.find((actor) => actor.src === src) ?? { id: src, src });
+    const source = { chart: child, isCounted: false };
+    return machineRegions([...sources, src], `${label} › ${name}`, { ...scope, source });
+  });
+  return [region, ...below];
 }
 
 function childrenOf(
@@ -167,6 +210,7 @@ function nodeOf(state: ChartState, isRegion: boolean, scope: Scope): OpenNode {
     const children = childrenOf(inner.chart, id, {
       ...scope,
       source: inner,
+      isInner: true,
       idOf: (each) => innerId(name, each),
     });
     return { ...common, kind: 'compound', label, actors: [`runs every ${name}`], children };
@@ -182,7 +226,7 @@ function nodeOf(state: ChartState, isRegion: boolean, scope: Scope): OpenNode {
 
 function addEdges(
   { id, edges, actors }: { id: string; edges: readonly ChartEdge[]; actors: readonly ChartActor[] },
-  { source: { chart }, idOf, edges: all }: Scope,
+  { source: { chart }, idOf, isInner, edges: all }: Scope,
 ): void {
   for (const edge of edges) {
     const label = eventLabel(chart, edge, actors);
@@ -190,7 +234,7 @@ function addEdges(
       ...edge,
       label,
       condition: conditionLabel(chart, edge, edges),
-      isInner: idOf('') !== '',
+      isInner,
     };
     all.push({ source: id, target: edge.target === null ? null : idOf(edge.target), transition });
   }

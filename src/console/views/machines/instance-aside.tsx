@@ -2,13 +2,13 @@
 import type { Task, Workflow } from '../../api/shapes.ts';
 import { Icon, type Glyph } from '../../parts/icon.tsx';
 import { Json } from '../../parts/json.tsx';
-import { clock, duration, plural } from '../../parts/wording.ts';
+import { clock, count, duration, plural } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
 import { shownAt, time } from '../../state/shown.ts';
 import type { Diagram } from './diagram.ts';
-import { acceptedEvents, type Instance, type Timer } from './instance.ts';
+import { acceptedEvents, type ChildMachine, type Instance, type Timer } from './instance.ts';
 import { labelOf, nextOf } from './lit.ts';
-import { Moves, Section } from './machine-aside.tsx';
+import { labelsOf, Moves, Section } from './machine-aside.tsx';
 import { SendEvent } from './send-event.tsx';
 
 interface Props {
@@ -20,6 +20,7 @@ interface Props {
 
 /** Older children that have ended are in the task's panel. */
 const ENDED_SHOWN = 3;
+const MACHINES_SHOWN = 20;
 
 const glyphs: Readonly<Record<string, Glyph>> = {
   open: 'ballot',
@@ -37,7 +38,7 @@ const glyphs: Readonly<Record<string, Glyph>> = {
 export function InstanceAside({ diagram, task, workflow, instance }: Props) {
   const { task_id: id, status, states, totals } = workflow;
   const isOpen = status !== 'completed' && status !== 'failed' && status !== 'cancelled';
-  const { context, timers, moves } = instance;
+  const { context, timers, moves, machines } = instance;
   const hasContext = typeof context === 'object' && context !== null && Object.keys(context).length > 0;
   const path = `tasks/${encodeURIComponent(id)}`;
   return (
@@ -50,6 +51,7 @@ export function InstanceAside({ diagram, task, workflow, instance }: Props) {
         </Section>
       )}
       {isOpen && timers.length > 0 && <Timers {...{ diagram, states, timers }} />}
+      {machines.length > 0 && <ChildMachines diagram={diagram} of={machines} />}
       {workflow.children.length > 0 && <Children of={workflow.children} />}
       {totals.messages > 0 && (
         <Section title="Unread events" extra={<span>{plural(totals.messages, 'event')}</span>}>
@@ -85,11 +87,11 @@ function Timers(props: {
   readonly timers: readonly Timer[];
 }) {
   const { diagram, states, timers } = props;
-  const next = nextOf(diagram, states);
   return (
     <Section title="Timers">
       <ol class="list">
         {timers.map((timer, index) => {
+          const next = nextOf(diagram, timer.states ?? states);
           const arrow = next.find(({ transitions }) => transitions.some(({ on }) => on === timer.event));
           const label = arrow?.transitions.find(({ on }) => on === timer.event)?.label ?? timer.event;
           const target =
@@ -107,6 +109,28 @@ function Timers(props: {
           );
         })}
       </ol>
+    </Section>
+  );
+}
+
+function ChildMachines({ diagram, of }: { readonly diagram: Diagram; readonly of: readonly ChildMachine[] }) {
+  return (
+    <Section title="Child machines" extra={<span>{count(of.length)} running</span>}>
+      <ol class="list">
+        {of.slice(0, MACHINES_SHOWN).map(({ key, id, region, states }) => {
+          const known = states.filter((state) => state !== region && diagram.nodes.has(state));
+          return (
+            <li key={key}>
+              <Icon of="running" />
+              <p>
+                {id ?? diagram.nodes.get(region)?.label ?? 'unnamed'}
+                {known.length > 0 && <small>in {labelsOf(diagram, known)}</small>}
+              </p>
+            </li>
+          );
+        })}
+      </ol>
+      {of.length > MACHINES_SHOWN && <p class="dim">and {count(of.length - MACHINES_SHOWN)} more</p>}
     </Section>
   );
 }

@@ -1,12 +1,25 @@
 /** Reads what an instance of a user's statechart has saved. An agent wrote it, so any part may be missing or of another type. */
 import { edgeNameOf, eventNameOf, statesIn, type ChartGraph } from '../../../lib/chart-graph.ts';
-import type { Diagram } from './diagram.ts';
+import { childId, isOfChild, type Diagram } from './diagram.ts';
 import { nextOf, type Move } from './lit.ts';
 
 export interface Timer {
   readonly at: number;
   /** As `ChartEdge.on` names it, or the event of a delayed `raise`. */
   readonly event: string;
+  /** The active states of the child machine that set it. Absent for the instance's own. */
+  readonly states?: readonly string[];
+}
+
+/** A running child machine, which is stored with the instance. */
+export interface ChildMachine {
+  readonly key: string;
+  /** Its id, if its author chose one. */
+  readonly id: string | null;
+  /** Its region in the diagram. */
+  readonly region: string;
+  /** Its active leaf states, by their ids in the diagram. */
+  readonly states: readonly string[];
 }
 
 export interface Instance {
@@ -16,6 +29,8 @@ export interface Instance {
   readonly timers: readonly Timer[];
   /** Newest first. */
   readonly moves: readonly Move[];
+  /** Each before its own children. */
+  readonly machines: readonly ChildMachine[];
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -43,16 +58,20 @@ export function versionOf(saved: unknown): number | null {
 }
 
 export function instanceOf(saved: unknown, chart: ChartGraph): Instance {
-  const { snapshot, timers, moves } = fieldsOf(saved);
+  const { snapshot, timers, moves, actors: stored } = fieldsOf(saved);
+  const machines = machinesOf(stored);
   const actors = [chart, ...statesIn(chart)].flatMap((state) => state.actors ?? []);
   return {
     version: versionOf(saved),
     context: fieldsOf(snapshot)['context'],
+    machines,
     timers: itemsOf(timers)
       .map(fieldsOf)
-      .flatMap(({ id, at, label }) => {
+      .flatMap(({ id, at, label, owner }) => {
         const event = typeof id === 'string' && id.startsWith('xstate.after.') ? eventNameOf(id) : label;
-        return isTime(at) && typeof event === 'string' ? [{ at, event }] : [];
+        if (!isTime(at) || typeof event !== 'string') return [];
+        if (owner === undefined) return { at, event };
+        return { at, event, states: machines.find(({ key }) => key === owner)?.states ?? [] };
       })
       .sort((a, b) => a.at - b.at),
     moves: itemsOf(moves)
@@ -74,6 +93,31 @@ export function instanceOf(saved: unknown, chart: ChartGraph): Instance {
   };
 }
 
+function machinesOf(actors: unknown): ChildMachine[] {
+  const sourcesByKey = new Map<unknown, readonly string[]>([[undefined, []]]);
+  return itemsOf(actors)
+    .map(fieldsOf)
+    .flatMap(({ kind, id, src, key, parent, path, state, end }) => {
+      const above = sourcesByKey.get(parent);
+      if (kind !== 'machine' || above === undefined || typeof src !== 'string' || typeof key !== 'string')
+        return [];
+      const sources = path === undefined ? [...above, src] : textsOf(path);
+      sourcesByKey.set(key, sources);
+      if (end !== undefined) return [];
+      const states = leavesOf(fieldsOf(state)['value']).map((keys) => childId(sources, keys.join('.')));
+      const isChosen = typeof id === 'string' && !/^(\d+\.|x:)/.test(id);
+      return { key, id: isChosen ? id : null, region: childId(sources), states };
+    });
+}
+
+/** The keys that lead to each leaf of a state value. */
+function leavesOf(value: unknown): string[][] {
+  if (typeof value === 'string') return [[value]];
+  const entries = Object.entries(fieldsOf(value));
+  if (entries.length === 0) return [[]];
+  return entries.flatMap(([key, inner]) => leavesOf(inner).map((path) => [key, ...path]));
+}
+
 function detailOf(event: string): Pick<Move, 'detail'> {
   return event === 'xstate.init' ? { detail: 'started' } : {};
 }
@@ -86,7 +130,9 @@ export function timersByState(
 ): Map<string, Timer> {
   const found = states.flatMap((state) => {
     const events = nextOf(diagram, [state]).flatMap(({ transitions }) => transitions.map(({ on }) => on));
-    const timer = timers.find(({ event }) => events.includes(event));
+    const timer = timers.find(
+      (each) => events.includes(each.event) && (each.states?.includes(state) ?? !isOfChild(state)),
+    );
     return timer === undefined ? [] : [[state, timer] as const];
   });
   return new Map(found);

@@ -1,5 +1,11 @@
 /** Turns the names in a statechart into text for people. A label that the chart gives always wins. */
-import type { ChartActor, ChartEdge, ChartGraph, ChartState } from '../../../lib/chart-graph.ts';
+import {
+  actorNameOf,
+  type ChartActor,
+  type ChartEdge,
+  type ChartGraph,
+  type ChartState,
+} from '../../../lib/chart-graph.ts';
 import { duration } from '../../parts/wording.ts';
 
 type Labelled = Pick<ChartGraph, 'labels'>;
@@ -21,9 +27,10 @@ export function stateLabel(chart: Labelled, { id, key, label }: ChartState): str
   return label ?? given(chart, 'states', id) ?? wordsOf(key);
 }
 
-export function actorLabel({ src, kind, type }: ChartActor): string {
+export function actorLabel(actor: ChartActor): string {
+  const { kind, type } = actor;
   if (kind === 'vote') return 'asks for a vote';
-  return `runs ${type ?? src}`;
+  return `runs ${(kind === 'task' ? type : undefined) ?? actorNameOf(actor)}`;
 }
 
 /** `actors`: those of the state that the edge leaves. */
@@ -31,6 +38,9 @@ export function eventLabel(chart: Labelled, edge: ChartEdge, actors: readonly Ch
   const { on, trigger, delayMs } = edge;
   const label = edge.label ?? given(chart, 'events', on);
   if (label !== undefined) return label;
+  const watched = actors.find(({ id }) => on === `xstate.snapshot.${id}`);
+  if (watched !== undefined) return `${wordsOf(actorNameOf(watched))} changed`;
+  if (on === 'xstate.route') return 'route';
   if (trigger === undefined) return on === '*' ? 'any other event' : wordsOf(on);
   const name = on.slice(trigger.length + 1);
   if (trigger === 'always') return 'at once';

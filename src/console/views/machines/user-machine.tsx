@@ -7,7 +7,7 @@ import { useFetched } from '../../state/fetched.ts';
 import { hrefOf, route } from '../../state/route.ts';
 import { shownAt } from '../../state/shown.ts';
 import { Canvas } from './canvas.tsx';
-import { diagramOf, type Diagram } from './diagram.ts';
+import { diagramOf, isOfChild, type Diagram } from './diagram.ts';
 import { instanceOf, timersByState, versionOf, type Instance } from './instance.ts';
 import { InstanceAside, timeLeft } from './instance-aside.tsx';
 import { useLast } from './last.ts';
@@ -34,12 +34,13 @@ export function UserMachine({ type }: { readonly type: string }) {
   // The drawing stays, with its zoom, while another moment or version loads.
   const chart = useLast(current);
   const shape = useMemo(() => chart?.shape ?? null, [chart?.digest]);
-  const diagram = useMemo(() => shape && diagramOf({ chart: shape, isCounted: true }), [shape]);
+  const diagram = useMemo(() => shape && diagramOf({ chart: shape, name: type, isCounted: true }), [shape]);
   const instance = useMemo(() => shape && instanceOf(saved, shape), [saved, shape]);
-  const position = useMemo(
-    () => workflow && instance && { states: workflow.states, moves: instance.moves },
-    [workflow, instance],
-  );
+  const position = useMemo(() => {
+    if (workflow === null || instance === null) return null;
+    const ofChildren = instance.machines.flatMap(({ states }) => states);
+    return { states: [...workflow.states, ...new Set(ofChildren)], moves: instance.moves };
+  }, [workflow, instance]);
   const linkTo: LinkTo = (change) =>
     hrefOf({ view: 'machines', id: routeIdOf(type), filter: { ...filter, ...change } });
   if (diagram === null || instance === null) {
@@ -56,7 +57,9 @@ export function UserMachine({ type }: { readonly type: string }) {
   const selected =
     diagram.nodes.has(filter['state'] ?? '') && filter['state'] !== '' ? (filter['state'] ?? null) : null;
   const timers =
-    workflow === null || hasEnded(workflow) ? [] : timersByState(diagram, workflow.states, instance.timers);
+    workflow === null || hasEnded(workflow)
+      ? []
+      : timersByState(diagram, position?.states ?? [], instance.timers);
   return (
     <>
       <section class="canvas">
@@ -87,7 +90,7 @@ export function UserMachine({ type }: { readonly type: string }) {
         {workflow !== null && selected === null && (
           <InstanceAside {...{ diagram, task, workflow, instance }} />
         )}
-        {current !== null && (of === null || selected !== null) && (
+        {current !== null && (selected === null ? of === null : !isOfChild(selected)) && (
           <Instances chart={current} {...{ diagram, selected, linkTo }} />
         )}
         {current !== null && of === null && current.versions.length > 1 && (
