@@ -24,6 +24,7 @@ export const longFiles: readonly string[] = [
   'test/package/start-pages.test.ts',
   'test/package/projects.test.ts',
   'test/package/runtimes.test.ts',
+  'test/compat/xstate.test.ts',
   'test/http/scopes.test.ts',
   'test/integration/doctor.test.ts',
   'test/integration/doctor-limits.test.ts',

@@ -20,6 +20,17 @@ export function otherXState(version: string): Promise<string | null> {
   return fetched(`xstate-${version}`, `xstate@${version}`, 'package');
 }
 
+/** The highest version in the range. Prints `SKIPPED` and returns null if the registry does not say. */
+export async function newestXState(range: string): Promise<string | null> {
+  const got = await execa('npm', ['view', `xstate@${range}`, 'version', '--json'], { reject: false });
+  if (got.failed || got.stdout === '') {
+    process.stdout.write(`SKIPPED: the versions of xstate cannot be listed: ${got.stderr.split('\n')[0]}\n`);
+    return null;
+  }
+  const versions: string[] = [JSON.parse(got.stdout)].flat();
+  return versions.sort(new Intl.Collator('en', { numeric: true }).compare).at(-1) ?? null;
+}
+
 /** The path of one member of a package's archive. Prints `SKIPPED` and returns null if the package cannot be fetched. */
 async function fetched(name: string, spec: string, member: string): Promise<string | null> {
   const path = join(folder, name);

@@ -1,0 +1,85 @@
+/** `conclave/machines` uses private parts of XState, so its tests also run on both ends of the allowed versions. */
+import { execa } from 'execa';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test, type TestContext } from 'vitest';
+import { root, textOf } from '../support/docs.ts';
+import { newestXState, otherXState } from '../support/other-runtimes.ts';
+
+const range: string = JSON.parse(textOf('package.json')).dependencies.xstate;
+const installed: string = JSON.parse(textOf('node_modules/xstate/package.json')).version;
+/** Tests of the protocol's own charts, which always run on Conclave's copy. */
+const ownCharts = ['agent', 'coordinator', 'election', 'records'].map(
+  (name) => `test/machines/${name}.test.ts`,
+);
+/** Parts of the run, each of which stays well inside the time limit of a test. */
+const shards = ['1/4', '2/4', '3/4', '4/4'];
+
+describe.for([
+  ['oldest', () => range.slice(1)],
+  ['newest', () => newestXState(range)],
+] as const)('on the %s XState that package.json allows', ([, find]) => {
+  test.for(shards)('the machine tests pass (%s)', async (shard, context) => {
+    const version = (await find()) ?? context.skip();
+    // The rest of the suite has run them on this one.
+    if (version !== installed) await runOn(version, ['src', 'actors', 'test'], [`--shard=${shard}`], context);
+  });
+});
+
+describe("when the user's machines come from the oldest XState that the guide names", () => {
+  test.for(shards)('the machine tests pass (%s)', async (shard, context) => {
+    const [, minor] = /XState machine \((5\.\d+) or a later/.exec(textOf('docs/guides/statecharts.md')) ?? [];
+    expect(minor).toBeDefined();
+    const flags = [`--shard=${shard}`, ...ownCharts.map((file) => `--exclude=${file}`)];
+    await runOn(`${minor}.0`, ['test'], flags, context);
+  });
+});
+
+/** Runs them in a copy of the project in which the folders `importers` find that version. */
+async function runOn(
+  version: string,
+  importers: readonly string[],
+  flags: readonly string[],
+  { skip, signal }: TestContext,
+): Promise<void> {
+  const xstate = (await otherXState(version)) ?? skip();
+  const cwd = mkdtempSync(join(tmpdir(), 'conclave-xstate-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  for (const name of ['src', 'actors', 'test', 'package.json', 'tsconfig.json', 'vitest.config.ts'])
+    cpSync(join(root, name), join(cwd, name), { recursive: true });
+  symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
+  const copy = join(cwd, 'other/node_modules');
+  mkdirSync(copy, { recursive: true });
+  cpSync(xstate, join(copy, 'xstate'), { recursive: true });
+  for (const folder of importers) symlinkSync(copy, join(cwd, folder, 'node_modules'));
+
+  const words = ['run', 'test/machines/', '--maxWorkers=1', '--reporter=json', '--outputFile=report.json'];
+  const { stderr, exitCode } = await execa(join(root, 'node_modules/.bin/vitest'), [...words, ...flags], {
+    cwd,
+    env: { TESTS: 'all', SAMPLES: 'small' },
+    cancelSignal: signal,
+    reject: false,
+  });
+  const report = JSON.parse(readFileSync(join(cwd, 'report.json'), 'utf8')) as Report;
+  const failures = report.testResults.flatMap(({ message, assertionResults }) => [
+    ...(message === '' ? [] : [message]),
+    ...assertionResults.flatMap(({ title, failureMessages }) =>
+      failureMessages.map((text) => `${title}: ${text}`),
+    ),
+  ]);
+  expect(failures, `on XState ${version}`).toEqual([]);
+  expect(exitCode, stderr).toBe(0);
+  expect(report.numPassedTests).toBeGreaterThan(0);
+}
+
+interface Report {
+  readonly numPassedTests: number;
+  readonly testResults: readonly {
+    readonly message: string;
+    readonly assertionResults: readonly {
+      readonly title: string;
+      readonly failureMessages: readonly string[];
+    }[];
+  }[];
+}
