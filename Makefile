@@ -112,7 +112,7 @@ schemathesis: build ## what a public tester of APIs finds in the HTTP API, again
 	node --import ./test/support/typescript.mjs infra/scripts/schemathesis.ts
 
 fuzz-wire: setup ## MESSAGES messages that nobody should send, at every subject of a fleet: simulated, and a few on a real server
-	FUZZ_MESSAGES=$(MESSAGES) $(vitest) test/simulation/wire-fuzz.test.ts test/simulation/answer-fuzz.test.ts test/integration/wire-fuzz.test.ts
+	FUZZ_MESSAGES=$(MESSAGES) $(vitest) test/simulation/wire-fuzz.test.ts test/simulation/reply-fuzz.test.ts test/integration/wire-fuzz.test.ts
 
 simulate: build ## whole fleets under SEEDS seeds, with faults, invariants checked after every step
 	SEEDS=$(SEEDS) COURSE=$(COURSE) node dist/test/simulation/simulate.js
@@ -121,10 +121,10 @@ differential: setup ## compare random workflows under faults with plain async co
 	FURTHER_SEEDS=$(SEEDS) SEED=$(SEED) $(vitest) test/workflows/differential.test.ts
 
 crowds: setup ## hundreds of agents that start, lose their broker, come and go together: SEEDS fleets of 300 to 1,000
-	CROWDS=$(SEEDS) $(vitest) test/simulation/crowds.test.ts
+	CROWDS=$(SEEDS) $(vitest) test/simulation/large-fleets.test.ts
 
 comebacks: setup ## how soon an agent leads that comes to a fleet which all have left, or where some died: SEEDS fleets of each kind
-	COMEBACKS=$(SEEDS) $(vitest) test/simulation/comebacks.test.ts
+	COMEBACKS=$(SEEDS) $(vitest) test/simulation/election-after-shutdown.test.ts
 
 replay: build ## what happens to the fleet of one SEED: a line per transition (TRACE=1: per step)
 	@SEED=$(SEED) TRACE=$(TRACE) node dist/test/simulation/replay.js
@@ -182,7 +182,7 @@ bench-memory: build ## peak memory of a full fleet, for the sizing rule (minutes
 
 bench-console: build ## what the console costs over 10,000 agents, in the server and in a browser, and how soon it shows the past (a minute)
 	node dist/bench/console.js
-	node dist/bench/jumps.js
+	node dist/bench/time-travel.js
 
 graph: build ## draw every statechart as Mermaid into dist/graph
 	node dist/lib/command.cjs graph --dir dist/graph

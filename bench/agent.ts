@@ -3,7 +3,7 @@ import type { JoinOptions } from 'conclave';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { resultFor } from './contestants/values.ts';
-import type { AgentOptions, Question, Usage } from './crew.ts';
+import type { AgentOptions, Question, Usage } from './agent-pool.ts';
 import { moduleOf } from './library.ts';
 import { startProfile, type Profile } from './report/profile.ts';
 

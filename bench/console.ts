@@ -8,7 +8,7 @@ import { chromium, type Page } from 'playwright-core';
 import { WebSocket } from 'ws';
 import { browserPath } from '../test/support/browser.ts';
 import { startWatchedHttp } from './http-process.ts';
-import { WrittenFleet } from './written-fleet.ts';
+import { WrittenFleet } from './synthetic-fleet.ts';
 
 /** What the browser has, as far as this file uses it in there. */
 declare const requestAnimationFrame: (next: (now: number) => void) => void;

@@ -8,7 +8,7 @@
 import { ConclaveError, connectFleet, defaultSettings, startPrivateServer, type Fleet } from 'conclave';
 import { connect } from 'nats';
 import { randomBytes } from 'node:crypto';
-import { startAgent, type Usage } from './crew.ts';
+import { startAgent, type Usage } from './agent-pool.ts';
 import { startWatchedHttp } from './http-process.ts';
 import { ask, endProcess } from './processes.ts';
 import { machineText } from './report/machine.ts';

@@ -5,8 +5,8 @@
  * quarter before it. `TASKS=n`, default 5,000,000: memory grows until the first keys of requests are forgotten.
  */
 import { connectFleet, startPrivateServer, verifyLedger, type Fleet } from 'conclave';
-import { startCrew, type Crew } from './crew.ts';
-import { openLedgerGauge, type LedgerGauge } from './gauge.ts';
+import { startCrew, type Crew } from './agent-pool.ts';
+import { openLedgerGauge, type LedgerGauge } from './ledger-size.ts';
 
 const AGENTS = 4;
 const LOOPS = 8;

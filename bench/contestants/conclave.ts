@@ -2,7 +2,7 @@
 import type { Fleet, GivenSettings } from 'conclave';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { startCrew, type Crew, type Usage } from '../crew.ts';
+import { startCrew, type Crew, type Usage } from '../agent-pool.ts';
 import { moduleOf } from '../library.ts';
 import { startProfile, type Share } from '../report/profile.ts';
 import { PATIENCE_MS, PROCESSES, type Contestant } from './contestant.ts';

@@ -1,7 +1,7 @@
 /** A fleet whose leader is killed again and again. */
 import { connectFleet } from 'conclave';
 import { setTimeout as delay } from 'node:timers/promises';
-import { startCrew } from '../crew.ts';
+import { startCrew } from '../agent-pool.ts';
 import { quantile } from '../measures/figures.ts';
 import { PATIENCE_MS, PROCESSES } from './contestant.ts';
 import type { Election } from './election.ts';

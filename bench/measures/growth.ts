@@ -1,8 +1,8 @@
 /** What more agents cost: the assignment of a task, and a leader that has nothing to do but to watch them. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { startAgent, type Usage } from '../crew.ts';
+import { startAgent, type Usage } from '../agent-pool.ts';
 import { ask, endProcess } from '../processes.ts';
-import { WrittenFleet } from '../written-fleet.ts';
+import { WrittenFleet } from '../synthetic-fleet.ts';
 import { assigningFleet } from './assignment.ts';
 import { inTurns, quantile, ratiosOf } from './figures.ts';
 import { findingOf, type Finding } from './finding.ts';

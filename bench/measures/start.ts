@@ -4,7 +4,7 @@ import type { Profiler } from 'node:inspector';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startBareProcess } from '../contestants/bare.ts';
-import { startAgent, type Usage } from '../crew.ts';
+import { startAgent, type Usage } from '../agent-pool.ts';
 import { ask, endProcess } from '../processes.ts';
 import { sharesOf, type Share } from '../report/profile.ts';
 import { inTurns } from './figures.ts';

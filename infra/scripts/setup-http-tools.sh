@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Puts nginx (conda-forge's) and promtool (Debian's) into .local/bin, for test/http/edges.test.ts. If it cannot, those tests use the
+# Puts nginx (conda-forge's) and promtool (Debian's) into .local/bin, for test/http/interoperability.test.ts. If it cannot, those tests use the
 # programs in PATH, or print SKIPPED.
 set -uo pipefail
 

@@ -16,7 +16,7 @@ const ways: readonly (readonly [string, ...string[]])[] = [
   ['unshare', '--user', '--map-root-user', ...own],
 ];
 
-/** What ground.ts is about to do. */
+/** What network.ts is about to do. */
 const trial = [
   'mount -t tmpfs tmpfs /run',
   'ip netns add trial',

@@ -1,10 +1,10 @@
 /** Carries out a schedule: each round's faults are struck, stay for its time, and are undone. */
 import { assertNever } from '../../src/lib/assert.ts';
 import { serverNames, type ClusterServers, type ServerName } from '../support/cluster-servers.ts';
-import type { Crew } from './crew.ts';
-import type { Links, Place, Undo } from './ground.ts';
+import type { Crew } from './agent-supervisor.ts';
+import type { Links, Place, Undo } from './network.ts';
 import type { Fault, Round, OperationSpec, Whom } from './schedule.ts';
-import { fairWeather, type Weather } from './weather.ts';
+import { fairWeather, type Weather } from './link-faults.ts';
 
 export interface Stage {
   readonly servers: ClusterServers;

@@ -4,7 +4,7 @@
  */
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { startTcpProxy, type FrameFate, type TcpProxy } from '../support/tcp-proxy.ts';
-import type { ProxyAddresses, ProxyTargets, Weather, WeatherReport } from './weather.ts';
+import type { ProxyAddresses, ProxyTargets, Weather, WeatherReport } from './link-faults.ts';
 
 const { seed, servers } = JSON.parse(process.argv[2] ?? '') as ProxyTargets;
 const random = new SeededRandom(seed);

@@ -15,12 +15,12 @@ import {
   type ServerPlace,
 } from '../support/cluster-servers.ts';
 import { freePort } from '../support/free-port.ts';
-import { settle } from './aftermath.ts';
+import { settle } from './final-checks.ts';
 import { Audit } from './audit.ts';
-import { Crew } from './crew.ts';
-import { prepareLoopback, prepareNamespaces, type Place } from './ground.ts';
+import { Crew } from './agent-supervisor.ts';
+import { prepareLoopback, prepareNamespaces, type Place } from './network.ts';
 import { setLimitsAndSchedule, startLoad } from './load.ts';
-import { judge } from './judgement.ts';
+import { judge } from './availability.ts';
 import { torment } from './nemesis.ts';
 import { startRecorder } from './recorder.ts';
 import { Recovery } from './recovery.ts';

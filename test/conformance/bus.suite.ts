@@ -1,7 +1,7 @@
 /** What every Bus must do, on NATS and simulated. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { BusStatus, Incoming, RequestOutcome } from '../../src/ports.ts';
-import { ask, bytes, Heard, known, listen, pass, text, untilStatus } from './patience.ts';
+import { ask, bytes, Heard, known, listen, pass, text, untilStatus } from './waiting.ts';
 import type { ConformanceWorld, MakeWorld } from './world.ts';
 
 export function busSuite(makeWorld: MakeWorld): void {

@@ -1,6 +1,6 @@
 /** What every Clock and Random must do. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { pass } from './patience.ts';
+import { pass } from './waiting.ts';
 import type { ConformanceWorld, MakeWorld } from './world.ts';
 
 /** Timers of an operating system may fire early by the part of a millisecond that they do not count. */

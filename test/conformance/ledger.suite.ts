@@ -14,7 +14,7 @@ import {
   said,
   text,
   untilStatus,
-} from './patience.ts';
+} from './waiting.ts';
 import type { ConformanceWorld, MakeWorld } from './world.ts';
 
 export function ledgerSuite(makeWorld: MakeWorld): void {

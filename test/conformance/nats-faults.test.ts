@@ -22,7 +22,7 @@ import {
   readSlot,
   text,
   untilStatus,
-} from './patience.ts';
+} from './waiting.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 
 const server = withServer();

@@ -15,7 +15,7 @@ import { hashOf } from '../../src/wire/encoding/entry.ts';
 import { binary, withServer } from '../support/nats-server.ts';
 import { startRawServer } from '../support/raw-server.ts';
 import { makeNatsWorld, type NatsWorld } from './nats-world.ts';
-import { bytes, listed, load, noise, openLedger, save, saved } from './patience.ts';
+import { bytes, listed, load, noise, openLedger, save, saved } from './waiting.ts';
 
 /** Three chunks. */
 const LARGE = 1_200_001;

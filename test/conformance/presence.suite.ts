@@ -1,7 +1,7 @@
 /** What every Bus must know of who subscribes to a subject, on NATS and simulated. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Bus, SubscriberPresence } from '../../src/ports.ts';
-import { known, pass, untilStatus } from './patience.ts';
+import { known, pass, untilStatus } from './waiting.ts';
 import type { ConformanceWorld, MakeWorld } from './world.ts';
 
 export function presenceSuite(makeWorld: MakeWorld): void {

@@ -1,6 +1,6 @@
 /** What every Ledger must do when entries are removed from its beginning: ledger rule 7 in docs/internals/design.md. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { append, fill, Heard, openLedger, purge, readBounds, readSlot, said, text } from './patience.ts';
+import { append, fill, Heard, openLedger, purge, readBounds, readSlot, said, text } from './waiting.ts';
 import type { ConformanceWorld, MakeWorld } from './world.ts';
 
 export function purgeSuite(makeWorld: MakeWorld): void {

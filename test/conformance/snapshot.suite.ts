@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { LedgerConnection } from '../../src/ports.ts';
-import { bytes, drop, listed, load, noise, openLedger, save, saved, text } from './patience.ts';
+import { bytes, drop, listed, load, noise, openLedger, save, saved, text } from './waiting.ts';
 import type { ConformanceWorld, MakeWorld } from './world.ts';
 
 /** More than two chunks on either adapter. */

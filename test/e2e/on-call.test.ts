@@ -12,7 +12,7 @@ import { freePort } from '../support/free-port.ts';
 import { withServer } from '../support/nats-server.ts';
 import { PATIENCE_MS } from '../support/until.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, saysThat, withReader } from './visitor.ts';
+import { hasNoBrowser, saysThat, withReader } from './console-session.ts';
 
 const ZONE = 'Europe/Berlin';
 /** Each is submitted, assigned and completed. */

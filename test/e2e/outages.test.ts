@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import { freePort } from '../support/free-port.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, saysThat, withVisitor } from './visitor.ts';
+import { hasNoBrowser, saysThat, withVisitor } from './console-session.ts';
 
 /** After a leader's death the page shows the next one within this time. */
 const FAIL_OVER_MS = 2_000;

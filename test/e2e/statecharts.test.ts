@@ -6,7 +6,7 @@ import { connectFleet } from '../../src/index.ts';
 import { defineMachine, fromTask } from '../../src/machines/index.ts';
 import { conclave } from '../support/command.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, withVisitor } from './visitor.ts';
+import { hasNoBrowser, withVisitor } from './console-session.ts';
 
 const alert = defineMachine(
   'alert',

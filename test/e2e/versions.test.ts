@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { defineTask } from '../../src/index.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, withVisitor } from './visitor.ts';
+import { hasNoBrowser, withVisitor } from './console-session.ts';
 
 describe.skipIf(hasNoBrowser)('the task panel after a rollback', () => {
   const { open, call, join } = withVisitor(['--agents', '1']);

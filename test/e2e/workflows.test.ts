@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Handler } from '../../src/index.ts';
 import { lifetimeHandlers } from '../support/lifetime-handlers.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, withVisitor } from './visitor.ts';
+import { hasNoBrowser, withVisitor } from './console-session.ts';
 
 const triage: Handler = async (_task, { step, call, receive }) => {
   await step('plan', () => ({ hosts: 3 }));

@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { clientOf, type FuzzClient } from './fuzz-client.ts';
 import type { ApiDocument, Operation } from './fuzz-document.ts';
-import { Judge } from './fuzz-judge.ts';
+import { Judge } from './fuzz-checks.ts';
 import { requestOf, type FuzzRequest } from './fuzz-request.ts';
 import { verdictOf } from './fuzz-verdict.ts';
 

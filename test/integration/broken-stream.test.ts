@@ -3,7 +3,7 @@ import { connect, type JetStreamManager, type NatsConnection, type StreamConfig 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { joinFleet } from '../../src/index.ts';
 import { endAgents, startAgent } from '../support/agent-process.ts';
-import { agentWords, expectAnswer } from '../support/answers.ts';
+import { agentWords, expectAnswer } from '../support/command-errors.ts';
 import { conclave, startConclave } from '../support/command.ts';
 import { withServer } from '../support/nats-server.ts';
 

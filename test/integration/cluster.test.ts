@@ -3,7 +3,7 @@
  * processes of their own. What begins later goes on from a snapshot, and has what the others have.
  */
 import { afterEach, expect, test } from 'vitest';
-import { openLedgerGauge, type LedgerGauge } from '../../bench/gauge.ts';
+import { openLedgerGauge, type LedgerGauge } from '../../bench/ledger-size.ts';
 import { connectFleet, verifyLedger, type Fleet, type TaskHandle } from '../../src/index.ts';
 import { endAgents, startAgent, type AgentProcess, type Copy } from '../support/agent-process.ts';
 import { withCluster, type ServerName } from '../support/nats-cluster.ts';

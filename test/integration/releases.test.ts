@@ -8,7 +8,7 @@ import { findNatsServer } from '../../src/nats/server/server-binary.ts';
 import { startCluster, type NatsCluster } from '../support/nats-cluster.ts';
 import { binary } from '../support/nats-server.ts';
 import { olderServer } from '../support/older-servers.ts';
-import { servers, untilWhole } from '../chaos/scenarios/copies.ts';
+import { servers, untilWhole } from '../chaos/scenarios/ledger-replicas.ts';
 import { expectEachOnce, keepWorking, withStage, type Scene } from '../chaos/scenarios/stage.ts';
 
 const older = olderServer('CONCLAVE_OLDER_NATS_SERVER');

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { root, tableRows, textOf } from '../support/docs.ts';
-import { excesses, titleOf } from './excesses.ts';
+import { excesses, titleOf } from './over-limit-cases.ts';
 import type { Measured } from './measure.ts';
 
-/** Limits that no input exceeds here, by the start of their row. A new limit belongs in `excesses.ts` if it refuses anything. */
+/** Limits that no input exceeds here, by the start of their row. A new limit belongs in `over-limit-cases.ts` if it refuses anything. */
 const unmeasured = {
   'shed load rather than refuse an input; see floods.test.ts': [
     'heartbeats processed per agent',

@@ -3,7 +3,7 @@
  * of functions, which does not depend on the machine. An argument selects the rows whose title contains it.
  */
 import { Session } from 'node:inspector/promises';
-import type { Excess } from './excesses.ts';
+import type { Excess } from './over-limit-cases.ts';
 
 export interface Run {
   readonly code: unknown;
@@ -27,7 +27,7 @@ await session.post('Profiler.enable');
 await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false });
 // Only code that is loaded from here on is counted.
 const { simulateFleet } = await import('../../src/simulation/index.ts');
-const { excesses, titleOf } = await import('./excesses.ts');
+const { excesses, titleOf } = await import('./over-limit-cases.ts');
 
 /** The calls since the last time. */
 async function takeCalls(): Promise<number> {

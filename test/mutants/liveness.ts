@@ -166,7 +166,7 @@ export const liveness: readonly Mutant[] = [
     find: 'if (watched === undefined || watched.isArriving) return;',
     replace: 'if (watched === undefined) return;',
     tests: of(
-      'simulation/grace',
+      'simulation/grace-periods',
       'a newly joined agent is not declared dead before it has subscribed to its inbox',
     ),
   },
@@ -176,7 +176,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);',
     replace: '',
-    tests: of('simulation/late', 'a repeated join request counts as a sign of life'),
+    tests: of('simulation/stale-messages', 'a repeated join request counts as a sign of life'),
   },
   {
     rule: '6, full timeout',
@@ -184,7 +184,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (gap > settings.heartbeatIntervalMs || !isReceiving()) this.graceForAll();',
     replace: 'if (!isReceiving()) this.graceForAll();',
-    tests: of('simulation/grace', 'a leader that was frozen gives every agent a full timeout'),
+    tests: of('simulation/grace-periods', 'a leader that was frozen gives every agent a full timeout'),
   },
   {
     rule: '6, full timeout',
@@ -192,7 +192,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (gap > settings.heartbeatIntervalMs || !isReceiving()) this.graceForAll();',
     replace: 'if (gap > settings.heartbeatIntervalMs) this.graceForAll();',
-    tests: of('simulation/grace', 'a leader that was cut off gives every agent a full timeout'),
+    tests: of('simulation/grace-periods', 'a leader that was cut off gives every agent a full timeout'),
   },
   {
     rule: '6, full timeout',
@@ -201,7 +201,7 @@ export const liveness: readonly Mutant[] = [
     find: 'if (this.#isReturning) this.graceForAll();',
     replace: '',
     tests: of(
-      'simulation/grace',
+      'simulation/grace-periods',
       'after a broker outage, agents get time to reconnect before their timeout starts',
     ),
   },
@@ -211,7 +211,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'now: clock.now(),',
     replace: 'now: clock.now() - 3_600_000,',
-    tests: of('simulation/grace', 'a new leader gives every agent a full timeout'),
+    tests: of('simulation/grace-periods', 'a new leader gives every agent a full timeout'),
   },
   {
     rule: '6, mass loss',
@@ -279,7 +279,7 @@ export const liveness: readonly Mutant[] = [
 `,
     replace: '',
     tests: of(
-      'simulation/late',
+      'simulation/stale-messages',
       'an assignment that another process acknowledged does not count as delivered',
     ),
   },
@@ -290,7 +290,7 @@ export const liveness: readonly Mutant[] = [
     find: 'for (const member of options.state.members.values()) this.#derive(member);',
     replace: '',
     tests: of(
-      'simulation/late',
+      'simulation/stale-messages',
       'an assignment that another process acknowledged does not count as delivered',
     ),
   },
@@ -300,7 +300,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: "if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');",
     replace: '',
-    tests: of('simulation/late', 'a new leader aborts cancelled attempts and requests missing votes'),
+    tests: of(
+      'simulation/stale-messages',
+      'a new leader aborts cancelled attempts and requests missing votes',
+    ),
   },
   {
     rule: '6, effects',
@@ -308,7 +311,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: "if (proposal.status === 'open') this.#askForVotes(proposal.spec.id);",
     replace: '',
-    tests: of('simulation/late', 'a new leader aborts cancelled attempts and requests missing votes'),
+    tests: of(
+      'simulation/stale-messages',
+      'a new leader aborts cancelled attempts and requests missing votes',
+    ),
   },
   {
     rule: '6, effects',
@@ -325,7 +331,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/agent/attempts.ts',
     find: 'if (this.#running.has(key) || this.#ended.has(key)) continue;',
     replace: '',
-    tests: of('simulation/late', 'a duplicate assignment runs once'),
+    tests: of('simulation/stale-messages', 'a duplicate assignment runs once'),
   },
   {
     rule: '6, effects',
@@ -334,7 +340,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/agent/attempts.ts',
     find: ' || this.#ended.has(key)',
     replace: '',
-    tests: of('simulation/late', 'a duplicate assignment runs once'),
+    tests: of('simulation/stale-messages', 'a duplicate assignment runs once'),
   },
   {
     rule: '6, effects',
@@ -343,7 +349,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/work-message.ts',
     find: 'assignmentOf(task, attempt, draft)',
     replace: 'assignmentOf(task, { ...attempt, fencingToken: draft.state.fencingToken }, draft)',
-    tests: of('simulation/late', 'an assignment resent by a new leader keeps the token of its original term'),
+    tests: of(
+      'simulation/stale-messages',
+      'an assignment resent by a new leader keeps the token of its original term',
+    ),
   },
   {
     rule: '6, reconciliation',
@@ -351,7 +360,10 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: '  stopUnknown(leader, member, heartbeat);\n',
     replace: '',
-    tests: of('simulation/late', 'an agent that reports a task it does not own is told to abort it'),
+    tests: of(
+      'simulation/stale-messages',
+      'an agent that reports a task it does not own is told to abort it',
+    ),
   },
   {
     rule: '6, reconciliation',
@@ -360,7 +372,7 @@ export const liveness: readonly Mutant[] = [
     find: '  loseMissing(leader, member, heartbeat, missed);\n',
     replace: '',
     tests: of(
-      'simulation/late',
+      'simulation/stale-messages',
       'an attempt is lost only after two heartbeats omit it with no report pending',
     ),
   },
@@ -371,7 +383,7 @@ export const liveness: readonly Mutant[] = [
     find: 'const MISSING_MAX = 2;',
     replace: 'const MISSING_MAX = 1;',
     tests: of(
-      'simulation/late',
+      'simulation/stale-messages',
       'an attempt is lost only after two heartbeats omit it with no report pending',
     ),
   },
@@ -382,7 +394,7 @@ export const liveness: readonly Mutant[] = [
     find: 'if (heartbeat.reportsPending > 0) return;',
     replace: '',
     tests: of(
-      'simulation/late',
+      'simulation/stale-messages',
       'an attempt is lost only after two heartbeats omit it with no report pending',
     ),
   },
@@ -392,7 +404,7 @@ export const liveness: readonly Mutant[] = [
     file: 'src/runtime/agent/report-outbox.ts',
     find: 'this.#waiting = [...again, ...this.#waiting];',
     replace: 'if (again.length < 0) this.#waiting = [...again];',
-    tests: of('simulation/late', 'a report is resent until it is answered'),
+    tests: of('simulation/stale-messages', 'a report is resent until it is answered'),
   },
   {
     rule: '6, reports',
@@ -401,7 +413,7 @@ export const liveness: readonly Mutant[] = [
     find: "isRefusal: (answers) => answers.some((each) => each !== 'recorded'),",
     replace: '',
     tests: of(
-      'simulation/late',
+      'simulation/stale-messages',
       'an abort is sent only after a fresh append, so a deposed leader cannot send one',
     ),
   },

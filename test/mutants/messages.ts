@@ -2,10 +2,10 @@
 import { fleet, of, type Mutant } from './mutant.ts';
 
 const spoken = of(
-  'simulation/late',
+  'simulation/stale-messages',
   'a request without headers gets JSON, and a refusal has a code and field errors',
 );
-const watched = of('simulation/late', 'broadcasts of agents and leaders are JSON');
+const watched = of('simulation/stale-messages', 'broadcasts of agents and leaders are JSON');
 
 export const messages: readonly Mutant[] = [
   {
@@ -48,7 +48,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/messaging/agent-subscription.ts',
     find: 'onMessage(admitted, from);',
     replace: 'onMessage(admitted, (admitted as { id?: AgentId }).id ?? from);',
-    tests: of('simulation/late', "a heartbeat's sender comes from the subject, not the body"),
+    tests: of('simulation/stale-messages', "a heartbeat's sender comes from the subject, not the body"),
   },
   {
     rule: '4, sender',
@@ -104,7 +104,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/service.ts',
     find: 'name: subjects.services.api,',
     replace: "name: 'agents',",
-    tests: of('simulation/late', 'only the leader runs the service `conclave-api-<fleet>`'),
+    tests: of('simulation/stale-messages', 'only the leader runs the service `conclave-api-<fleet>`'),
   },
   {
     rule: '4, replies',
@@ -158,7 +158,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/agent/inbox.ts',
     find: 'const position = { term: term(), sequence };',
     replace: 'const position = { term: 0 * term(), sequence };',
-    tests: of('simulation/late', "an agent's inbox replies carry its latest known term"),
+    tests: of('simulation/stale-messages', "an agent's inbox replies carry its latest known term"),
   },
   {
     rule: '4, terms',
@@ -167,7 +167,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/election/election-messages.ts',
     find: 'if (from === id || message.term < this.#term) return;',
     replace: 'if (from === id) return;',
-    tests: of('simulation/late', 'a candidacy from a past term is ignored'),
+    tests: of('simulation/stale-messages', 'a candidacy from a past term is ignored'),
   },
   {
     rule: '4, incarnation',
@@ -186,7 +186,7 @@ export const messages: readonly Mutant[] = [
     find: 'if (reply.incarnation === state.members.get(id)?.incarnation) this.liveness.answered(id);',
     replace: 'this.liveness.answered(id);',
     tests: of(
-      'simulation/late',
+      'simulation/stale-messages',
       'an agent whose inbox another process answers is declared dead when its heartbeats stop',
     ),
   },
@@ -198,7 +198,7 @@ export const messages: readonly Mutant[] = [
     find: 'if (reply.incarnation !== message.to) return false;',
     replace: '',
     tests: of(
-      'simulation/late',
+      'simulation/stale-messages',
       'an assignment that another process acknowledged does not count as delivered',
     ),
   },
@@ -209,7 +209,7 @@ export const messages: readonly Mutant[] = [
     find: 'const isForUs = (message: Incoming): boolean => isVacant() && mayAnswer(message, null, options);',
     replace:
       'const isForUs = (message: Incoming): boolean => mayAnswer(message, null, options) || isVacant();',
-    tests: of('simulation/late', 'standbys do not answer requests while there is a leader'),
+    tests: of('simulation/stale-messages', 'standbys do not answer requests while there is a leader'),
   },
   {
     rule: '4, content',
@@ -341,7 +341,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'else leader.requestQueue.reject(message,',
     replace: 'else leader.options.rejections.count(message.subject,',
-    tests: of('simulation/late', "an agent's message that is too large for an entry is refused"),
+    tests: of('simulation/stale-messages', "an agent's message that is too large for an entry is refused"),
   },
   {
     rule: '4, invalid messages',
@@ -357,7 +357,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/wire/validation/validator.ts',
     find: 'if (validator.Check(value)) return',
     replace: 'if (validator.Check(value) || value !== undefined) return',
-    tests: of('unit/wire/door'),
+    tests: of('unit/wire/validator'),
   },
   {
     rule: '4, validation',
@@ -389,7 +389,7 @@ export const messages: readonly Mutant[] = [
     file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'if (data.length <= bytesMax) return validator.admit(data, headers);',
     replace: 'if (data.length <= 100 * bytesMax) return validator.admit(data, headers);',
-    tests: of('simulation/late', "an agent's message that is too large for an entry is refused"),
+    tests: of('simulation/stale-messages', "an agent's message that is too large for an entry is refused"),
   },
   {
     rule: '4, invalid messages',
@@ -406,7 +406,7 @@ export const messages: readonly Mutant[] = [
     find: 'if (this.#isBrought) this.#takeLeave();',
     replace: 'if (this.#isBrought && this.#open.size < 0) this.#takeLeave();',
     tests: of(
-      'integration/brought-connections',
+      'integration/own-connections',
       "an agent and a client share a caller's connection, and leave it unchanged",
     ),
   },
@@ -417,7 +417,7 @@ export const messages: readonly Mutant[] = [
     find: 'if (connection === undefined || connect !== undefined) return;',
     replace: 'if (connection === undefined || connection !== null) return;',
     tests: of(
-      'integration/brought-connections',
+      'integration/own-connections',
       'a single connection is enough only for a client or a non-electable agent',
     ),
   },

@@ -409,7 +409,7 @@ export const reading: readonly Mutant[] = [
     file: 'src/runtime/election/dormancy.ts',
     find: 'if (this.#awake.size >= ENOUGH) this.#sleepOn();',
     replace: '',
-    tests: of('simulation/crowds', 'only a few agents of a large fleet wake when there is no leader'),
+    tests: of('simulation/large-fleets', 'only a few agents of a large fleet wake when there is no leader'),
   },
   {
     rule: '3, soft state',

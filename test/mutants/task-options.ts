@@ -1,7 +1,7 @@
 /** When and where a task runs. */
 import { of, type Mutant } from './mutant.ts';
 
-const file = 'simulation/when-and-where';
+const file = 'simulation/task-timing';
 
 export const taskOptions: readonly Mutant[] = [
   {

@@ -8,7 +8,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/reports/decide-reports.ts',
     find: 'report.commit <= (task.durable?.commit ?? 0)',
     replace: 'report.commit < 0',
-    tests: of('unit/durable-decisions', 'a repeated commit is applied once'),
+    tests: of('unit/workflow-decisions', 'a repeated commit is applied once'),
   },
   {
     rule: 'waiting, saving',
@@ -16,7 +16,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/reports/decide-reports.ts',
     find: "if (!isOwned && !holdsResults(task, attempt)) return 'stale';",
     replace: "if (!isOwned && report.commit < 0) return 'stale';",
-    tests: of('unit/durable-decisions', "a stale attempt's save is refused, and does not free its slot"),
+    tests: of('unit/workflow-decisions', "a stale attempt's save is refused, and does not free its slot"),
   },
   {
     rule: 'waiting, suspending',
@@ -24,7 +24,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-workflow.ts',
     find: 'task.failures = task.interruptions',
     replace: 'task.interruptions',
-    tests: of('unit/durable-decisions', 'forgets failures and losses, and keeps ten attempts'),
+    tests: of('unit/workflow-decisions', 'forgets failures and losses, and keeps ten attempts'),
   },
   {
     rule: 'waiting, suspending',
@@ -32,7 +32,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-workflow.ts',
     find: ' || wakingMessage(durable) !== undefined',
     replace: '',
-    tests: of('unit/durable-decisions', 'only a message that the attempt was not shown wakes it'),
+    tests: of('unit/workflow-decisions', 'only a message that the attempt was not shown wakes it'),
   },
   {
     rule: 'waiting, messages',
@@ -40,7 +40,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/reports/changes.ts',
     find: 'number <= shown',
     replace: 'number <= durable.numbered',
-    tests: of('unit/durable-decisions', 'only a message that the attempt was not shown wakes it'),
+    tests: of('unit/workflow-decisions', 'only a message that the attempt was not shown wakes it'),
   },
   {
     rule: 'waiting, messages',
@@ -48,7 +48,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/tasks/decide-send.ts',
     find: 'sent + count <= UNREAD_MAX &&',
     replace: '',
-    tests: of('unit/durable-decisions', 'a mailbox takes 1,000 messages or 1 MiB'),
+    tests: of('unit/workflow-decisions', 'a mailbox takes 1,000 messages or 1 MiB'),
   },
   {
     rule: 'waiting, children',
@@ -56,7 +56,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-relations.ts',
     find: "if (task.status !== 'failed') abandonChildren(state, task);",
     replace: '',
-    tests: of('unit/durable-decisions', 'are cancelled, and votes withdrawn, when the parent is %s'),
+    tests: of('unit/workflow-decisions', 'are cancelled, and votes withdrawn, when the parent is %s'),
   },
   {
     rule: 'waiting, children',
@@ -65,7 +65,7 @@ export const waiting: readonly Mutant[] = [
     find: 'child?.id !== id',
     replace: 'child === undefined',
     tests: of(
-      'unit/durable-decisions',
+      'unit/workflow-decisions',
       'the end of a cancelled child is not reported, even if it came first',
     ),
   },
@@ -76,7 +76,7 @@ export const waiting: readonly Mutant[] = [
     find: 'suspended === 0 ? 1 : CLIENTS_SHARE',
     replace: 'suspended >= 0 ? 1 : CLIENTS_SHARE',
     tests: of(
-      'unit/durable-decisions',
+      'unit/workflow-decisions',
       'new tasks are refused at 80 % only while a task is suspended, and messages are not',
     ),
   },
@@ -108,7 +108,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/tasks/decide-follow-ups.ts',
     find: ' || lacksItsName(context.state, task)',
     replace: '',
-    tests: of('unit/durable-names', 'waits for a holder that has begun, and cancels one that has not'),
+    tests: of('unit/task-names', 'waits for a holder that has begun, and cancels one that has not'),
   },
   {
     rule: 'waiting, names',
@@ -116,7 +116,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/tasks/end-task.ts',
     find: 'if (first === undefined ||',
     replace: 'if (first !== undefined ||',
-    tests: of('unit/durable-names', 'with orStart go to a new task when the holder %s, in the same entry'),
+    tests: of('unit/task-names', 'with orStart go to a new task when the holder %s, in the same entry'),
   },
   {
     rule: 'waiting, names',
@@ -125,7 +125,7 @@ export const waiting: readonly Mutant[] = [
     find: 'isRestart && i === 0',
     replace: 'isRestart && i < 0',
     tests: of(
-      'unit/durable-names',
+      'unit/task-names',
       'start at most one task each, so a handler that reads none does not run for ever',
     ),
   },

@@ -15,7 +15,7 @@ const unanswered = fleet(
 );
 
 const unfit = of(
-  'simulation/unfit',
+  'simulation/cut-off-leader',
   'a cut-off leader soon reports that it is not leading, and steps down by the append deadline',
 );
 
@@ -340,7 +340,7 @@ export const writing: readonly Mutant[] = [
     find: 'connectNats(address, null,',
     replace: 'connectNats(address, new Redial(this.#options),',
     tests: of(
-      'integration/brought-connections',
+      'integration/own-connections',
       'connections are opened through the caller, without reconnects where required, and all are closed',
     ),
   },
@@ -352,7 +352,7 @@ export const writing: readonly Mutant[] = [
     find: 'const pingIntervalMs = 1_000;',
     replace: 'const pingIntervalMs = 120_000;',
     tests: of(
-      'integration/brought-connections',
+      'integration/own-connections',
       'connections are opened through the caller, without reconnects where required, and all are closed',
     ),
   },
@@ -411,7 +411,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/agent/inbox.ts',
     find: 'if (work.term < term()) return {};',
     replace: '',
-    tests: of('simulation/late', 'an assignment from a past term is answered but not run'),
+    tests: of('simulation/stale-messages', 'an assignment from a past term is answered but not run'),
   },
   {
     rule: '3.9',
@@ -420,7 +420,7 @@ export const writing: readonly Mutant[] = [
     file: 'src/runtime/heartbeats/directive-watch.ts',
     find: 'if (directives.term < term() || this.#isOutdone(directives)) return;',
     replace: '',
-    tests: of('simulation/late', 'commands from a past term are ignored'),
+    tests: of('simulation/stale-messages', 'commands from a past term are ignored'),
   },
   {
     rule: '3.10',

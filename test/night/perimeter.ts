@@ -6,7 +6,7 @@
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import type { ChartsMessage } from '../../src/wire/views/protocol-charts.ts';
 import { at, leadersCharts, profiles, voices, type ReplyPosition } from './agents.ts';
-import { Scribe, type Work } from './scribe.ts';
+import { Scribe, type Work } from './ledger-writer.ts';
 
 export interface Story {
   readonly fleet: string;

@@ -11,7 +11,7 @@ import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
 import { ConclaveError } from '../../src/domain/base/errors.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { Stage } from '../simulation/behaviours/stage.ts';
-import { eventsIn, logsTo, transitionIn } from '../simulation/support/narration.ts';
+import { eventsIn, logsTo, transitionIn } from '../simulation/support/trace-lines.ts';
 import { msOf, valueOf, type Command } from './script.ts';
 
 const json = { 'Content-Type': 'application/json' };

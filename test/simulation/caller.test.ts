@@ -8,7 +8,7 @@ import { Caller } from '../../src/sdk/requests/caller.ts';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { heardBy } from './support/talk.ts';
+import { heardBy } from './support/bus-fixture.ts';
 
 const subjects = subjectsOf('red');
 const json = { 'Content-Type': 'application/json' };

@@ -8,7 +8,7 @@ import type { FleetOptions } from '../../src/sdk/fleet/session.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import type { OperationName } from '../../src/wire/operations.ts';
-import { soundAnswers } from '../support/answer-values.ts';
+import { soundAnswers } from '../support/reply-samples.ts';
 
 const subjects = subjectsOf('red');
 const mark = { term: 1, sequence: 5 };

@@ -10,7 +10,7 @@ import { decode } from '../../src/wire/encoding/codec.ts';
 import type { InboxMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { accept, agent, Harness } from '../unit/harness.ts';
-import { portsOf, worldOf } from './support/talk.ts';
+import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 function stage() {
   const world = worldOf();

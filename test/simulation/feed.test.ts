@@ -5,7 +5,7 @@ import type { Bus } from '../../src/ports.ts';
 import { Feed } from '../../src/runtime/leader/dispatch/feed.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { Harness } from '../unit/harness.ts';
-import { portsOf, worldOf } from './support/talk.ts';
+import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 test('a few long results without a subscriber are skipped for a while, but never in a small entry', () => {
   const world = worldOf();

@@ -4,7 +4,7 @@ import type { RequestOutcome } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { decode, encode } from '../../src/wire/encoding/codec.ts';
-import { heartbeatOf } from '../support/beats.ts';
+import { heartbeatOf } from '../support/heartbeats.ts';
 
 async function led() {
   const world = new SimulatedWorld({ seed: 1 });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { OpenOutcome } from '../../src/ports.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 import { connect, setUp, slot, words, type Writer } from './support/ledger-writer.ts';
-import { text } from './support/talk.ts';
+import { text } from './support/bus-fixture.ts';
 
 describe('a ledger connection', () => {
   it('buffers its bytes through a short cut, and delivers them afterwards', () => {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { LedgerConnection, SaveOutcome, StoredSnapshot } from '../../src/ports.ts';
 import { SimulatedWorld, type FaultRates } from '../../src/simulation/index.ts';
-import { noise } from '../conformance/patience.ts';
+import { noise } from '../conformance/waiting.ts';
 import { connect, setUp, words } from './support/ledger-writer.ts';
 
 /** Seven chunks and their manifest. */

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 import { connect, setUp, slot, words } from './support/ledger-writer.ts';
-import { bytes } from './support/talk.ts';
+import { bytes } from './support/bus-fixture.ts';
 
 describe('an append', () => {
   it('that is held is stored on release if its sequence is still free', () => {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Bus, BusStatus } from '../../src/ports.ts';
 import type { FaultRates, SimulatedWorld } from '../../src/simulation/index.ts';
-import { ask, busOf, bytes, heardBy, say, text, worldOf } from './support/talk.ts';
+import { ask, busOf, bytes, heardBy, say, text, worldOf } from './support/bus-fixture.ts';
 
 describe('a cut', () => {
   const setUp = (): {

@@ -1,7 +1,7 @@
 /** When a change of an agent's load reaches its statechart. */
 import { expect, test } from 'vitest';
 import { Occupancy, type Level } from '../../src/runtime/agent/occupancy.ts';
-import { portsOf, worldOf } from './support/talk.ts';
+import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 test('short gaps between tasks cause no step, and a lasting one does', () => {
   const world = worldOf();

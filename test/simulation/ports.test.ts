@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { BusStatus, Clock, Incoming } from '../../src/ports.ts';
 import { SimulationFailed, SimulatedWorld, type FaultRates } from '../../src/simulation/index.ts';
-import { ask, busOf, bytes, heardBy, portsOf, say, text, worldOf } from './support/talk.ts';
+import { ask, busOf, bytes, heardBy, portsOf, say, text, worldOf } from './support/bus-fixture.ts';
 
 /** A little traffic with every core fault on. */
 function busy(seed: number, faults: Partial<FaultRates> = {}): SimulatedWorld {

@@ -2,8 +2,8 @@
  * `make replay SEED=n`: one seed's ordeal, a line for each transition of a statechart, for each event of the ledger, and
  * for each strike of the nemesis. With TRACE=1 every step of the world besides.
  */
-import { eventsIn, transitionIn } from './support/narration.ts';
-import { ordeal } from './support/ordeal.ts';
+import { eventsIn, transitionIn } from './support/trace-lines.ts';
+import { ordeal } from './support/fault-run.ts';
 
 const seed = Number(process.env['SEED'] ?? '');
 if (!Number.isSafeInteger(seed) || seed < 1) {

@@ -13,7 +13,7 @@ import { loadNewest, restoredFrom, type Loaded } from '../../src/runtime/ledger/
 import { encode } from '../../src/wire/encoding/codec.ts';
 import { encodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 import { connect } from './support/ledger-writer.ts';
-import { bytes, portsOf, worldOf } from './support/talk.ts';
+import { bytes, portsOf, worldOf } from './support/bus-fixture.ts';
 
 const first: Entry = {
   v: 1,

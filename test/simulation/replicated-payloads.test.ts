@@ -10,7 +10,7 @@ import { decode } from '../../src/wire/encoding/codec.ts';
 import type { WorkMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { agent, Harness, life } from '../unit/harness.ts';
-import { portsOf, worldOf } from './support/talk.ts';
+import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 const subjects = subjectsOf('f');
 const long = (mark: number): string => JSON.stringify(`${mark}`.padEnd(3_000, 'é'));

@@ -1,7 +1,7 @@
 /** Random fleets under random faults, one test a seed. `make simulate SEEDS=1000` plays more of them, and faster. */
 import { expect, test } from 'vitest';
 import { sample } from '../support/sample.ts';
-import { ordeal } from './support/ordeal.ts';
+import { ordeal } from './support/fault-run.ts';
 
 /** Eight in a row have one large fleet, one lone, two restless, and four long ones. */
 const seeds = Array.from({ length: sample({ usual: 16, small: 8 }) }, (_, i) => 1 + i);

@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';
-import { ordeal, type Verdict } from './support/ordeal.ts';
-import { courseNameOf, courseNames } from './support/courses.ts';
+import { ordeal, type Verdict } from './support/fault-run.ts';
+import { courseNameOf, courseNames } from './support/run-profiles.ts';
 
 const TWICE_EVERY = 100;
 const SAY_EVERY = 100;

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { defineTask, type Fleet, type JoinOptions, type TaskInput } from '../../src/index.ts';
 import { simulateFleet, type Simulation } from '../../src/simulation/index.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { heardBy } from './support/talk.ts';
+import { heardBy } from './support/bus-fixture.ts';
 
 const subject = subjectsOf('default').api('submit');
 

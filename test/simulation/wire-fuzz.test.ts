@@ -10,7 +10,7 @@ import type { RequestOutcome } from '../../src/ports.ts';
 import { silentLog, type Log } from '../../src/runtime/messaging/log.ts';
 import { SeededRandom, SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { fuzzMessages, type FuzzMessage } from '../support/wire-fuzz.ts';
-import { Witness } from './support/witness.ts';
+import { Witness } from './support/invariant-checker.ts';
 import { sample } from '../support/sample.ts';
 
 const MESSAGES = Number(process.env['FUZZ_MESSAGES'] ?? sample({ usual: 10_000, small: 3_000 }));

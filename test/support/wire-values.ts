@@ -3,7 +3,7 @@
  * seed makes of it by changing one thing or several.
  */
 import type { SeededRandom } from '../../src/simulation/index.ts';
-import { heartbeatOf } from './beats.ts';
+import { heartbeatOf } from './heartbeats.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

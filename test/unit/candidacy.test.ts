@@ -16,7 +16,7 @@ import { Roster } from '../../src/runtime/heartbeats/roster.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { heartbeatOf } from '../support/beats.ts';
+import { heartbeatOf } from '../support/heartbeats.ts';
 import { accept, agent, Harness, life } from './harness.ts';
 
 /** `b` in a fleet that `a` leads; its own priority is 5. */

@@ -8,7 +8,7 @@ import type { Slice } from '../../src/runtime/reads/page.ts';
 import { proposalStatuses, taskStatuses } from '../../src/domain/base/statuses.ts';
 import { Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
-import { tell } from './queries-stage.ts';
+import { tell } from './queries-fixture.ts';
 
 /** Fed from the beginning; built from the end. */
 function after(steps: readonly Step[]): { fleet: Harness; fed: Catalog } {

@@ -2,7 +2,7 @@
 import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
 import { Timers } from '../../src/domain/fleet/timers.ts';
 import type { Harness } from './harness.ts';
-import { tell } from './queries-stage.ts';
+import { tell } from './queries-fixture.ts';
 
 /** Decides on what is due, as a leader that has followed everything. */
 export function passed(fleet: Harness, timers: Timers): number {

@@ -8,7 +8,7 @@ import { Chronicle } from '../../src/runtime/reads/past/chronicle.ts';
 import { Milestones } from '../../src/runtime/reads/past/milestones.ts';
 import { applyShared } from '../../src/runtime/reads/past/copies.ts';
 import { accept, Harness } from './harness.ts';
-import { paperLedger, stateAfter } from './paper-ledger.ts';
+import { paperLedger, stateAfter } from './memory-ledger.ts';
 
 /** The incidents come first, and then a failure each minute for five hours. */
 function night(): Harness {

@@ -10,7 +10,7 @@ import { parseTimeBound } from '../../src/lib/parse/time-bound.ts';
 import { withFleetOption } from '../../src/lib/suggestions.ts';
 import { SEARCHED_CHARACTERS_MAX } from '../../src/runtime/reads/page.ts';
 import { packed } from '../../src/wire/encoding/packed.ts';
-import { QueriesStage } from './queries-stage.ts';
+import { QueriesStage } from './queries-fixture.ts';
 
 const MINUTE = 60_000;
 const refused = (host: string): TaskError => ({

@@ -13,7 +13,7 @@ import { Milestones } from '../../src/runtime/reads/past/milestones.ts';
 import { Past } from '../../src/runtime/reads/past/past.ts';
 import { PastStates } from '../../src/runtime/reads/past/past-states.ts';
 import { accept, Harness } from './harness.ts';
-import { paperLedger, stateAfter, type PaperLedger } from './paper-ledger.ts';
+import { paperLedger, stateAfter, type PaperLedger } from './memory-ledger.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
 
 function live(steps: readonly Step[]): Harness {

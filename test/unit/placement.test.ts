@@ -1,4 +1,4 @@
-/** Which agent gets which task: examples, and `placement-twin.ts` as the judge of everything else. */
+/** Which agent gets which task: examples, and `placement-reference.ts` as the judge of everything else. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideDrain } from '../../src/domain/members/decide-members.ts';
@@ -10,7 +10,7 @@ import type { AgentId, TaskId } from '../../src/domain/base/ids.ts';
 import { Placement, type Placed, type PlacementOptions } from '../../src/domain/placement/placement.ts';
 import { mustRunAlone } from '../../src/domain/tasks/running-alone.ts';
 import { agent, Harness } from './harness.ts';
-import { PlacementTwin } from './placement-twin.ts';
+import { PlacementTwin } from './placement-reference.ts';
 import { act, histories, historiesAfterCrashes, SoftState, type Step } from './random-history.ts';
 
 const nobodyKnown: PlacementOptions = { loadOf: () => 0, isEligible: () => true };

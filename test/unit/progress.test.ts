@@ -8,7 +8,7 @@ import { TasksPageSchema } from '../../src/wire/views/views.ts';
 import { cutNote, listed, type RunningAttemptReport } from '../../src/runtime/heartbeats/progress.ts';
 import type { ReceivedHeartbeat } from '../../src/runtime/heartbeats/roster.ts';
 import { type Harness, life } from './harness.ts';
-import { QueriesStage } from './queries-stage.ts';
+import { QueriesStage } from './queries-fixture.ts';
 
 /** Half of a character. */
 const TORN = '\ud83d';

@@ -15,7 +15,7 @@ import {
 } from '../../src/wire/views/views.ts';
 import { outcomeView } from '../../src/runtime/reads/views.ts';
 import { agent } from './harness.ts';
-import { QueriesStage } from './queries-stage.ts';
+import { QueriesStage } from './queries-fixture.ts';
 
 const many = (count: number): object[] => Array.from({ length: count }, () => ({}));
 const idsOf = (items: readonly { readonly id: string }[]): string[] => items.map(({ id }) => id);

@@ -11,7 +11,7 @@ import { Statistics } from '../../src/runtime/reads/statistics.ts';
 import { passed, watched } from './drops.ts';
 import { accept, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
-import { tell } from './queries-stage.ts';
+import { tell } from './queries-fixture.ts';
 
 /** Keeps a list of ends, and says what must be gone: the slow obvious version. */
 class Ends {

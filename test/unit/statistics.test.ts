@@ -9,7 +9,7 @@ import { signatureOf } from '../../src/domain/placement/pending-task.ts';
 import { Statistics } from '../../src/runtime/reads/statistics.ts';
 import { agent, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
-import { tell } from './queries-stage.ts';
+import { tell } from './queries-fixture.ts';
 
 function fed(): { fleet: Harness; statistics: Statistics } {
   const fleet = new Harness();

@@ -10,7 +10,7 @@
  * other work until it has emptied and run the task. Only one agent is emptied at a time, at most half of the multi-slot agents are
  * reserved, and ordinary tasks go first each time such a task ends.
  *
- * This is the leader's index over the state, rebuilt when a term starts. `placement-twin.ts` in the tests is the slow reference
+ * This is the leader's index over the state, rebuilt when a term starts. `placement-reference.ts` in the tests is the slow reference
  * implementation.
  */
 import {

@@ -16,7 +16,7 @@ export const leaders: readonly Fault[] = [
       {
         when: 'sent and not stored yet',
         tests: scenario(
-          'slots',
+          'delayed-appends',
           'the next leader builds on an append that lands after its leader was killed',
           'a delayed append is refused and has no effects once another term has taken its sequence',
         ),
@@ -60,21 +60,21 @@ export const leaders: readonly Fault[] = [
       {
         when: 'its leader is stopped, and another term has the slot',
         tests: scenario(
-          'slots',
+          'delayed-appends',
           'a delayed append is refused and has no effects once another term has taken its sequence',
         ),
       },
       {
         when: 'its leader is killed, and the slot is free',
         tests: scenario(
-          'slots',
+          'delayed-appends',
           'the next leader builds on an append that lands after its leader was killed',
         ),
       },
       {
         when: 'its leader has sent it again',
         tests: scenario(
-          'slots',
+          'delayed-appends',
           'a stalled append is resent at the same sequence, and the late copy changes nothing',
         ),
       },
@@ -173,7 +173,7 @@ export const leaders: readonly Fault[] = [
       {
         when: 'one in five, on a real server',
         tests: scenario(
-          'slots',
+          'delayed-appends',
           'losing one acknowledgement in five duplicates no task, changes no term, and throughput recovers',
         ),
       },

@@ -10,7 +10,7 @@ export const others: readonly Fault[] = [
       {
         when: 'said again, twice, after elections, a death and a new process of the same name',
         tests: scenario(
-          'late',
+          'stale-messages',
           'replayed ballots, reports, heartbeats and candidacies are ignored after elections and deaths',
         ),
       },
@@ -46,7 +46,7 @@ export const others: readonly Fault[] = [
         tests: [
           ...snapshots('an agent that was cut off during compaction resumes from a snapshot'),
           ...scenario(
-            'blocked',
+            'frozen-standby',
             'a standby frozen during a flood catches up without buffering the backlog in memory',
           ),
         ],
@@ -98,7 +98,7 @@ export const others: readonly Fault[] = [
       {
         when: 'it wakes, done, when another has begun them',
         tests: scenario(
-          'late',
+          'stale-messages',
           'late reports of a frozen agent are refused, and another agent completes each task once',
         ),
       },
@@ -112,7 +112,7 @@ export const others: readonly Fault[] = [
       {
         when: 'a result is sent twice',
         tests: scenario(
-          'late',
+          'stale-messages',
           'replayed ballots, reports, heartbeats and candidacies are ignored after elections and deaths',
         ),
       },
@@ -130,7 +130,7 @@ export const others: readonly Fault[] = [
       {
         when: 'a real process, and what it would read next is gone by then',
         tests: scenario(
-          'blocked',
+          'frozen-standby',
           'a standby frozen during a flood catches up without buffering the backlog in memory',
         ),
       },

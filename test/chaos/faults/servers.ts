@@ -120,7 +120,7 @@ export const servers: readonly Fault[] = [
         when: 'the byte limit',
         tests: [
           ...of(
-            'test/integration/broken.test.ts',
+            'test/integration/cli-errors.test.ts',
             'refuses new work when its ledger is full, and says how to free space',
           ),
           ...of(
@@ -186,7 +186,7 @@ export const servers: readonly Fault[] = [
       {
         when: 'an entry of a newer release',
         tests: scenario(
-          'newer',
+          'newer-entries',
           'an entry %s stops every agent that cannot read it, and nothing is appended after it',
         ),
       },

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { charts } from '../../../actors/table.ts';
 import { joinFleet, type Agent } from '../../../src/index.ts';
 import { SimulatedFleet, SimulatedWorld } from '../../../src/simulation/index.ts';
-import { Witness } from '../../simulation/support/witness.ts';
+import { Witness } from '../../simulation/support/invariant-checker.ts';
 import { withServer } from '../../support/nats-server.ts';
 import { until } from '../../support/until.ts';
 import { expectEachOnce, keepWorking, leadersOf, withStage } from './stage.ts';

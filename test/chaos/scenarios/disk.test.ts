@@ -7,7 +7,7 @@ import { connectFleet } from '../../../src/index.ts';
 import { startCluster } from '../../support/nats-cluster.ts';
 import { makePoweredDisk, whyNoPoweredDisk, type PoweredDisk } from '../../support/powered-disk.ts';
 import { until } from '../../support/until.ts';
-import { servers, untilWhole } from './copies.ts';
+import { servers, untilWhole } from './ledger-replicas.ts';
 import { expectEachOnce, isLong, keepWorking, untilSame, withStage } from './stage.ts';
 
 const why = whyNoPoweredDisk();

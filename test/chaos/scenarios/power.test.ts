@@ -11,7 +11,7 @@ import type { AgentProcess } from '../../support/agent-process.ts';
 import { startCluster, type ServerName } from '../../support/nats-cluster.ts';
 import { binary } from '../../support/nats-server.ts';
 import { makePoweredDisk, whyNoPoweredDisk } from '../../support/powered-disk.ts';
-import { untilWhole } from './copies.ts';
+import { untilWhole } from './ledger-replicas.ts';
 import { expectEachOnce, isLong, keepWorking, withStage, type Scene } from './stage.ts';
 
 const why = whyNoPoweredDisk();

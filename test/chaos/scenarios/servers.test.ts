@@ -5,7 +5,7 @@ import { verifyLedger } from '../../../src/index.ts';
 import { withValues } from '../../../src/wire/encoding/codec.ts';
 import { recordLedger } from '../../support/ledger-record.ts';
 import { withCluster } from '../../support/nats-cluster.ts';
-import { moveLeaderFrom, servers, untilWhole } from './copies.ts';
+import { moveLeaderFrom, servers, untilWhole } from './ledger-replicas.ts';
 import { expectEachOnce, isLong, keepWorking, leadersOf, withStage, type Scene } from './stage.ts';
 
 const cluster = withCluster();

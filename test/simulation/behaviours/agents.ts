@@ -2,7 +2,7 @@
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
-import { Stranger } from './stranger.ts';
+import { Stranger } from './wire-peer.ts';
 
 const deaf = { ms: 3_600_000, isUnresponsive: true };
 const worker = { electable: false };

@@ -3,7 +3,7 @@ import { admissions } from './admissions.ts';
 import { agents } from './agents.ts';
 import { changes } from './changes.ts';
 import { elections } from './elections.ts';
-import { endings } from './endings.ts';
+import { endings } from './shutdown.ts';
 import { inboxes } from './inboxes.ts';
 import { leaders } from './leaders.ts';
 import { proposals } from './proposals.ts';

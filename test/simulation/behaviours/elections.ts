@@ -2,7 +2,7 @@
 import type { Candidate } from '../../../src/domain/base/events.ts';
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { expectThat, play, type Behaviours } from './stage.ts';
-import { Stranger } from './stranger.ts';
+import { Stranger } from './wire-peer.ts';
 
 const abc = { a: { priority: 0 }, b: { priority: 2 }, c: { priority: 1 } };
 

@@ -15,7 +15,7 @@ import {
   type SimulatedAgentOptions,
   type SimulatedFleetOptions,
 } from '../../../src/simulation/index.ts';
-import { Witness, type EntrySink } from '../support/witness.ts';
+import { Witness, type EntrySink } from '../support/invariant-checker.ts';
 
 export type Behaviour = (charts: NodeCharts, seed: number) => Promise<void>;
 /** By name: a sentence about the fleet. */

@@ -1,7 +1,7 @@
 /** How the tests of the simulated ledger write and read: outcomes as words. */
 import type { AppendOutcome, LedgerConnection } from '../../../src/ports.ts';
 import { SimulatedWorld, type FaultRates, type SimulatedLedger } from '../../../src/simulation/index.ts';
-import { bytes, text } from './talk.ts';
+import { bytes, text } from './bus-fixture.ts';
 
 export interface Writer {
   readonly connection: LedgerConnection;

@@ -5,7 +5,7 @@ import type { Range, SeededRandom, SimulatedFleet } from '../../../src/simulatio
 import type { Fleet } from '../../../src/sdk/fleet.ts';
 import type { ProposalInput, TaskInput } from '../../../src/index.ts';
 import type { Clock } from '../../../src/ports.ts';
-import type { Witness } from './witness.ts';
+import type { Witness } from './invariant-checker.ts';
 import { changeLimit, groupAndCost } from './limited-work.ts';
 import { RetryLater } from '../../../src/runtime/agent/retry-later.ts';
 

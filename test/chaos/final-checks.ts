@@ -5,7 +5,7 @@
 import { verifyLedger, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { compareHashes, compareReplicas, compareWithRead } from './comparison.ts';
-import type { Crew } from './crew.ts';
+import type { Crew } from './agent-supervisor.ts';
 import { Finding, type Check } from './finding.ts';
 import { SCHEDULE, type Load } from './load.ts';
 import type { Recorder } from './recorder.ts';

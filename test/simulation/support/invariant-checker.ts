@@ -15,8 +15,8 @@ import {
 import type { Charts } from '../../../src/domain/base/transitions.ts';
 import type { SimulatedFleet, StoredEntry } from '../../../src/simulation/index.ts';
 import { decodeEntry, hashOf } from '../../../src/wire/encoding/entry.ts';
-import { Blame } from './blame.ts';
-import { Copies } from './copies.ts';
+import { Blame } from './lost-attempt-check.ts';
+import { Copies } from './replica-check.ts';
 import { unpacked } from '../../../src/wire/encoding/packed.ts';
 import { watchPurges } from './purges.ts';
 

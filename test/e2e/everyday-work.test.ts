@@ -7,7 +7,7 @@ import { makeToken } from '../../src/http/access/tokens.ts';
 import type { Handler } from '../../src/index.ts';
 import { freePort } from '../support/free-port.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, saysThat, withVisitor } from './visitor.ts';
+import { hasNoBrowser, saysThat, withVisitor } from './console-session.ts';
 
 interface Listed {
   readonly statistics: { readonly by_status: Readonly<Record<string, number>> };

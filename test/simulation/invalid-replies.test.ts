@@ -19,9 +19,9 @@ import type { SimulatedWorld } from '../../src/simulation/index.ts';
 import { decode, encode } from '../../src/wire/encoding/codec.ts';
 import type { ReportMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { heartbeatOf } from '../support/beats.ts';
+import { heartbeatOf } from '../support/heartbeats.ts';
 import { Stage } from './behaviours/stage.ts';
-import { portsOf, worldOf } from './support/talk.ts';
+import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 const json = { 'Content-Type': 'application/json' };
 const w = 'w' as AgentId;

@@ -1,7 +1,7 @@
 /** A standby whose process stands still while far more is written than it could keep in mind. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { openLedgerGauge } from '../../../bench/gauge.ts';
+import { openLedgerGauge } from '../../../bench/ledger-size.ts';
 import type { Fleet } from '../../../src/index.ts';
 import { withServer } from '../../support/nats-server.ts';
 import { until } from '../../support/until.ts';

@@ -3,7 +3,7 @@
  * through. `bench/million.ts` is the long form, and looks at memory too.
  */
 import { afterEach, expect, test } from 'vitest';
-import { openLedgerGauge, type LedgerGauge } from '../../bench/gauge.ts';
+import { openLedgerGauge, type LedgerGauge } from '../../bench/ledger-size.ts';
 import { slackOf } from '../../src/domain/settings/retention.ts';
 import { connectFleet, joinFleet, verifyLedger, type Agent, type Fleet } from '../../src/index.ts';
 import { withServer } from '../support/nats-server.ts';

@@ -13,7 +13,7 @@ import {
   SimulatedWorld,
   type SeededRandom,
 } from '../../../src/simulation/index.ts';
-import { Witness } from './witness.ts';
+import { Witness } from './invariant-checker.ts';
 
 export interface CrowdReport {
   /** What should not have happened. */

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
-import { crowd, Crowd } from './support/crowd.ts';
+import { crowd, Crowd } from './support/large-fleet.ts';
 
 const count = Number(process.env['CROWDS'] ?? 0);
 const seeds = Array.from({ length: Math.max(1, count) }, (_, i) => i + 1);

@@ -8,7 +8,7 @@ import { makeToken } from '../../src/http/access/tokens.ts';
 import { perimeter } from '../night/perimeter.ts';
 import { stage, type Stage } from '../night/stage.ts';
 import { faultsOn } from './accessibility.ts';
-import { hasNoBrowser, withReader } from './visitor.ts';
+import { hasNoBrowser, withReader } from './console-session.ts';
 
 /** At what moves, one after the other. */
 const LOOKS = 6;

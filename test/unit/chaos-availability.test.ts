@@ -1,6 +1,6 @@
 /** The figures of a chaos run are judged: what no fault gives is found, what one gives is not. */
 import { expect, test } from 'vitest';
-import { judge } from '../chaos/judgement.ts';
+import { judge } from '../chaos/availability.ts';
 import type { LoadFigures, Tally } from '../chaos/load.ts';
 import { Recovery } from '../chaos/recovery.ts';
 import { isLeaderInTime, isMostlyAtWork, LEADER_AFTER_MS_MAX, type Report } from '../chaos/report.ts';

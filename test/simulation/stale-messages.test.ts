@@ -16,10 +16,10 @@ import { decode, encode } from '../../src/wire/encoding/codec.ts';
 import type { Heartbeat } from '../../src/wire/messages/heartbeats.ts';
 import type { InboxMessage, InboxReply, WorkMessage } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
-import { heartbeatOf } from '../support/beats.ts';
+import { heartbeatOf } from '../support/heartbeats.ts';
 import { agent, Harness, life } from '../unit/harness.ts';
 import { Stage } from './behaviours/stage.ts';
-import { bytes, portsOf, worldOf } from './support/talk.ts';
+import { bytes, portsOf, worldOf } from './support/bus-fixture.ts';
 
 const w = 'w' as AgentId;
 const json = { 'Content-Type': 'application/json' };

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { chromium } from 'playwright-core';
 import { browserPath } from '../test/support/browser.ts';
 import { startWatchedHttp } from './http-process.ts';
-import { WrittenFleet } from './written-fleet.ts';
+import { WrittenFleet } from './synthetic-fleet.ts';
 
 const SPAN_MS = 1_800_000;
 const LOOKED_MS = 2_000;

@@ -27,7 +27,7 @@ import { EventMessageSchema } from '../../src/wire/messages/events.ts';
 import { InboxReplySchema } from '../../src/wire/messages/work.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { operationNames } from '../../src/wire/operations.ts';
-import { soundAnswers, soundEvents, soundReplies } from '../support/answer-values.ts';
+import { soundAnswers, soundEvents, soundReplies } from '../support/reply-samples.ts';
 import { fuzzBody } from '../support/wire-fuzz.ts';
 import { Harness } from '../unit/harness.ts';
 

@@ -2,7 +2,7 @@
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
 import { FORMAT_LATEST } from '../../../src/domain/base/format-numbers.ts';
-import { openLedgerGauge } from '../../../bench/gauge.ts';
+import { openLedgerGauge } from '../../../bench/ledger-size.ts';
 import { startHttpServer, verifyLedger } from '../../../src/index.ts';
 import { decodeTrusted, encode } from '../../../src/wire/encoding/codec.ts';
 import { hashOf } from '../../../src/wire/encoding/entry.ts';

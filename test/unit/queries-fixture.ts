@@ -4,7 +4,7 @@ import type { LedgerEvent } from '../../src/domain/base/events.ts';
 import type { ReceivedHeartbeat } from '../../src/runtime/heartbeats/roster.ts';
 import { Queries } from '../../src/runtime/reads/queries.ts';
 import type { Suspicion } from '../../src/wire/views/views.ts';
-import { heartbeatOf } from '../support/beats.ts';
+import { heartbeatOf } from '../support/heartbeats.ts';
 import { agent, Harness, life } from './harness.ts';
 
 export class QueriesStage {

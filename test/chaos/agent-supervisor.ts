@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Settings } from '../../src/index.ts';
 import { launchAgent, type AgentProcess, type Copy, type Start } from '../support/agent-process.ts';
-import type { Place } from './ground.ts';
-import { fairWeather, type ProxyAddresses, type ProxyTargets, type Weather } from './weather.ts';
+import type { Place } from './network.ts';
+import { fairWeather, type ProxyAddresses, type ProxyTargets, type Weather } from './link-faults.ts';
 
 export interface CrewOptions {
   readonly fleet: string;

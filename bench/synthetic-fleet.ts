@@ -15,7 +15,7 @@ import { encode } from '../src/wire/encoding/codec.ts';
 import type { Heartbeat } from '../src/wire/messages/heartbeats.ts';
 import type { InboxReply } from '../src/wire/messages/work.ts';
 import { subjectsOf } from '../src/wire/subjects.ts';
-import { incarnation, InventedFleet, type FleetShape } from './invented-fleet.ts';
+import { incarnation, InventedFleet, type FleetShape } from './synthetic-history.ts';
 
 export interface WrittenFleetOptions extends FleetShape {
   readonly servers: string;

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
-import { agentWords, expectAnswer } from '../support/answers.ts';
+import { agentWords, expectAnswer } from '../support/command-errors.ts';
 import { freePort } from '../support/free-port.ts';
 import { withServer } from '../support/nats-server.ts';
 import { startRawServer } from '../support/raw-server.ts';

@@ -9,11 +9,11 @@ import {
   type StrikeKind,
   type TraceSink,
 } from '../../../src/simulation/index.ts';
-import { courseOf, type CourseName } from './courses.ts';
+import { courseOf, type CourseName } from './run-profiles.ts';
 import { instanceHandlers, keepMessaging } from './instance-workload.ts';
-import { logsTo, type Logged } from './narration.ts';
+import { logsTo, type Logged } from './trace-lines.ts';
 import { keepScheduling } from './schedule-workload.ts';
-import { Witness, type EntrySink } from './witness.ts';
+import { Witness, type EntrySink } from './invariant-checker.ts';
 import { Workflows } from './workflow-workload.ts';
 import { handlerOn, keepAsking, type Workload } from './workload.ts';
 
