@@ -61,13 +61,13 @@ function sectionOf(command: Command, listed: Listing[]): string[] {
   });
   const flags = shared?.rows.map(([cell = '']) => cell.replace(/ [<[].*/, '`'));
   // An example may end with a remark, after two or more spaces.
-  const lines = (examples[name] ?? []).map((line) => line.replace(/ {2,}/, '  # '));
+  const example = examples[name]?.[0]?.replace(/ {2,}/, '  # ') ?? '';
   return [
     `### ${name}`,
     `${prose(command.description()).replace(/^\w/, (letter) => letter.toUpperCase())}.${positionals.join('')}`,
     ...(rows.length === 0 ? [] : [table(['option', 'meaning'], rows)]),
     ...(shared === undefined ? [] : [`As in \`${shared.name}\`: ${flags?.join(', ')}.`]),
-    `\`\`\`sh\n${lines.join('\n')}\n\`\`\``,
+    `\`\`\`sh\n${example}\n\`\`\``,
   ];
 }
 

@@ -28,7 +28,7 @@ export interface StepFunctions {
    * throws `ChildFailed`. With `{ settled: true }` it returns the outcomes instead.
    */
   readonly call: Call;
-  /** `ask(name, proposal)` opens a vote and suspends until it is decided. Returns `{ id, status, approved }`. */
+  /** `ask(name, proposal)` opens a vote and suspends until it is decided. Returns `{ id, status, approved, ballots }`. */
   readonly ask: (name: string, proposal: ProposalInput, options?: WaitOptions) => Promise<AskResult>;
   /** `receive(name, options)` returns the oldest unread message, and suspends until there is one. Returns null at its timeout. */
   readonly receive: Receive;
