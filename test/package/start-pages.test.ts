@@ -71,16 +71,15 @@ async function follow(steps: readonly TutorialStep[], cwd: string): Promise<void
       let printed = '';
       if (step.keepsRunning) {
         const running = execa('bash', words, { cwd, env, stdin: 'ignore', detached: true, reject: false });
-        let hasEnded = false;
-        const ended = running.finally(() => (hasEnded = true));
+        const hasEnded = () => running.exitCode !== null || running.signalCode !== null;
         running.stdout.on('data', (data: Buffer) => (printed += data.toString()));
         interrupts.push(async () => {
           // As a terminal does, to the whole process group.
-          if (!hasEnded) process.kill(-running.pid, 'SIGINT');
-          await ended;
+          if (!hasEnded()) process.kill(-Number(running.pid), 'SIGINT');
+          await running;
         });
-        await expect.poll(() => hasEnded || pattern.test(printed), { message }).toBe(true);
-        if (hasEnded) throw new Error(`${step.script}has ended: ${(await ended).stderr}`);
+        await expect.poll(() => hasEnded() || pattern.test(printed), { message }).toBe(true);
+        if (hasEnded()) throw new Error(`${step.script}has ended: ${(await running).stderr}`);
       } else {
         const run = async () =>
           (printed = `${(await execa('bash', words, { cwd, env, input: '' })).stdout}\n`);
