@@ -9,6 +9,7 @@
  */
 import type { AnyActorRef, InspectionEvent } from 'xstate';
 import { isRegionEvent, regionsOf, withoutMainRegion } from '../../../actors/regions.ts';
+import { WindowedCounter } from '../../lib/windowed-counter.ts';
 import type { Clock, Incoming, Subscription } from '../../ports.ts';
 import { contentTypes, encode } from '../../wire/encoding/codec.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
@@ -42,7 +43,6 @@ interface Shown {
 const WATCH_MS = 10_000;
 /** Maximum snapshots per second. The next snapshot reports how many were skipped. */
 const SNAPSHOTS_MAX = 200;
-const SECOND_MS = 1_000;
 const validator = validatorFor(WatchSchema);
 const headers = { 'Content-Type': contentTypes.json };
 
@@ -53,8 +53,7 @@ export class Inspector {
   readonly #subscriptions: readonly Subscription[];
   readonly #end: Timeout;
   #endsAt = 0;
-  #second = 0;
-  #sent = 0;
+  readonly #sent = new WindowedCounter({ bucketMs: 1_000, windowMs: 0, empty: () => ({ snapshots: 0 }) });
   #skipped = 0;
   #hasInspectFailed = false;
 
@@ -191,11 +190,9 @@ export class Inspector {
 
   /** Counts one snapshot against the per-second limit, and returns whether it may be sent. */
   #hasRoom(): boolean {
-    const second = Math.floor(this.#options.clock.now() / SECOND_MS);
-    if (second !== this.#second) this.#sent = 0;
-    this.#second = second;
-    this.#sent += 1;
-    if (this.#sent <= SNAPSHOTS_MAX) return true;
+    const second = this.#sent.at(this.#options.clock.now());
+    second.snapshots += 1;
+    if (second.snapshots <= SNAPSHOTS_MAX) return true;
     this.#skipped += 1;
     return false;
   }

@@ -7,6 +7,7 @@ import type { TaskId } from '../../domain/base/ids.ts';
 import type { FleetState } from '../../domain/base/state.ts';
 import type { LineView, RecentView } from '../../wire/views/history.ts';
 import { isHousekeeping } from '../../wire/views/housekeeping.ts';
+import { WindowedCounter } from '../../lib/windowed-counter.ts';
 import { lineOf, namesIn } from './event-lines.ts';
 
 type Row = RecentView['rows'][number];
@@ -20,13 +21,15 @@ const ROWS_MAX = 300;
 const FOLD_MS_MAX = 10_000;
 /** Maximum kinds listed in a fold. Rarer ones count only in its total. */
 const FOLD_KINDS_MAX = 20;
+/** Counts lines in the current second and the previous one. */
+const twoSeconds = { bucketMs: 1_000, windowMs: 1_000, empty: () => ({ lines: 0 }) };
 
 export class RecentLines {
   readonly #state: () => FleetState;
   /** The rows cover every entry after this sequence. */
   #after: number;
-  readonly #ordinary = new Rate();
-  readonly #others = new Rate();
+  readonly #ordinary = new WindowedCounter(twoSeconds);
+  readonly #others = new WindowedCounter(twoSeconds);
   #rows: (Row | Fold)[] = [];
   #seen = 0;
 
@@ -49,11 +52,10 @@ export class RecentLines {
       if (isHousekeeping(line)) continue;
       this.#seen += 1;
       const id = `${sequence}.${index}`;
-      const isMuch =
-        line.tone === 'plain'
-          ? this.#ordinary.count(entry.at) > ORDINARY_PER_SECOND
-          : this.#others.count(entry.at) > OTHERS_PER_SECOND;
-      if (isMuch) this.#fold(id, line);
+      const isOrdinary = line.tone === 'plain';
+      const counter = isOrdinary ? this.#ordinary : this.#others;
+      counter.at(entry.at).lines += 1;
+      if (perSecond(counter) > (isOrdinary ? ORDINARY_PER_SECOND : OTHERS_PER_SECOND)) this.#fold(id, line);
       else this.#push({ id, line, folded: null });
     }
   }
@@ -61,7 +63,7 @@ export class RecentLines {
   view(): RecentView {
     return {
       after: this.#after,
-      perSecond: this.#ordinary.perSecond,
+      perSecond: perSecond(this.#ordinary),
       rows: this.#rows.map((row) => (row instanceof Fold ? row.view() : row)),
     };
   }
@@ -89,27 +91,8 @@ function sequenceOf(row: Row | Fold | undefined): number | undefined {
   return row instanceof Fold ? row.sequence : row?.line?.sequence;
 }
 
-/** Counts lines in the current second and the previous one. */
-class Rate {
-  #second = 0;
-  #now = 0;
-  #before = 0;
-
-  get perSecond(): number {
-    return Math.max(this.#now, this.#before);
-  }
-
-  /** Counts one line and returns the rate per second. */
-  count(at: number): number {
-    const second = Math.floor(at / 1_000);
-    if (second !== this.#second) {
-      this.#before = second === this.#second + 1 ? this.#now : 0;
-      this.#second = second;
-      this.#now = 0;
-    }
-    this.#now += 1;
-    return this.perSecond;
-  }
+function perSecond(counter: WindowedCounter<{ lines: number }>): number {
+  return Math.max(0, ...counter.buckets().map(({ lines }) => lines));
 }
 
 /** A summary row for many lines. */

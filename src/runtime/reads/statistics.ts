@@ -18,8 +18,9 @@ import {
 } from '../../domain/base/state.ts';
 import { requirementOf, signatureOf, type Requirement } from '../../domain/placement/pending-task.ts';
 import type { StatusView } from '../../wire/views/views.ts';
+import { sumOf } from '../../lib/sum.ts';
+import { lastMinute, WindowedCounter } from '../../lib/windowed-counter.ts';
 import { firstAttemptOf, waitedMsOf } from '../../domain/tasks/durations.ts';
-import { LastMinute } from './last-minute.ts';
 
 export type TaskPace = Pick<
   StatusView['tasks'],
@@ -47,13 +48,13 @@ export class Statistics {
   readonly #wanted = new Map<string, Wanted>();
   readonly #unjudged = new Set<Wanted>();
   readonly #unmet = new Set<Wanted>();
-  readonly #completed = new LastMinute();
-  readonly #failed = new LastMinute();
+  /** `waitedMs`: how long the tasks had waited for those first attempts. */
+  readonly #minute = new WindowedCounter({
+    ...lastMinute,
+    empty: () => ({ completed: 0, failed: 0, firstAttempts: 0, waitedMs: 0 }),
+  });
   /** When each retained failed task failed, so that a retry can withdraw it. */
   readonly #failedAt = new Map<TaskId, number>();
-  /** First attempts, and how long their tasks had waited. */
-  readonly #firstAttempts = new LastMinute();
-  readonly #waitedMs = new LastMinute();
   #isMembershipNew = false;
 
   readonly #announcements: Announcements;
@@ -64,7 +65,7 @@ export class Statistics {
     for (const task of state.tasks.values()) {
       this.#weigh(task);
       const { endedAt, status } = task;
-      if (status === 'completed' && endedAt !== null) this.#completed.add(endedAt);
+      if (status === 'completed' && endedAt !== null) this.#minute.at(endedAt).completed += 1;
       if (status === 'failed' && endedAt !== null) this.#countFailed(task.spec.id, endedAt);
       const first = firstAttemptOf(task);
       if (first !== undefined) this.#countAssigned(task, first);
@@ -79,7 +80,7 @@ export class Statistics {
     else if (event.type === 'tasks.dropped' && this.#failedAt.size > 0)
       for (const each of event.ids) this.#failedAt.delete(each);
     if (event.type === 'task.assigned') this.#assigned(event);
-    else if (event.type === 'task.completed') this.#completed.add(this.#state.at);
+    else if (event.type === 'task.completed') this.#minute.at(this.#state.at).completed += 1;
     else if (id !== null) this.#weighById(id);
     else if (event.type === 'tasks.dropped') for (const dropped of event.ids) this.#unpend(dropped);
     else if (eventTable[event.type].about === 'member') this.#isMembershipNew = true;
@@ -87,12 +88,12 @@ export class Statistics {
 
   /** `now`: ledger time. */
   pace(now: number): TaskPace {
-    const completedPerMinute = this.#completed.sum(now);
-    const assigned = this.#firstAttempts.sum(now);
-    const waitingMs = assigned === 0 ? null : Math.round(this.#waitedMs.sum(now) / assigned);
+    const seconds = this.#minute.buckets(now - lastMinute.windowMs);
+    const assigned = sumOf(seconds, (each) => each.firstAttempts);
+    const waitingMs = assigned === 0 ? null : Math.round(sumOf(seconds, (each) => each.waitedMs) / assigned);
     return {
-      completedPerMinute,
-      failedPerMinute: this.#failed.sum(now),
+      completedPerMinute: sumOf(seconds, (each) => each.completed),
+      failedPerMinute: sumOf(seconds, (each) => each.failed),
       waitingMs,
       oldestWaitingMs: this.#oldestWaitingMs(now),
     };
@@ -203,18 +204,19 @@ export class Statistics {
   }
 
   #countFailed(id: TaskId, at: number): void {
-    this.#failed.add(at);
+    this.#minute.at(at).failed += 1;
     this.#failedAt.set(id, at);
   }
 
   #withdrawFailed(id: TaskId): void {
     const at = this.#failedAt.get(id);
-    if (at !== undefined) this.#failed.add(at, -1);
+    if (at !== undefined) this.#minute.at(at).failed -= 1;
     this.#failedAt.delete(id);
   }
 
   #countAssigned(task: Task, attempt: Attempt): void {
-    this.#firstAttempts.add(attempt.assignedAt);
-    this.#waitedMs.add(attempt.assignedAt, waitedMsOf(task, attempt));
+    const second = this.#minute.at(attempt.assignedAt);
+    second.firstAttempts += 1;
+    second.waitedMs += waitedMsOf(task, attempt);
   }
 }

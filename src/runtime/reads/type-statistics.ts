@@ -17,11 +17,11 @@ import {
 import { DurationHistogram } from '../../lib/duration-histogram.ts';
 import type { TypesQuery, TypesView, TypeView } from '../../wire/views/task-types.ts';
 import { PAGE_ITEMS } from '../../wire/views/views.ts';
+import { sumOf } from '../../lib/sum.ts';
+import { WindowedCounter } from '../../lib/windowed-counter.ts';
 import type { TypeCounts } from './catalog.ts';
 
 const BUCKET_MS = 60_000;
-/** Types counted at once. Further ones are ignored until others have been idle for an hour. */
-const TYPES_MAX = 1_000;
 /** Rates are taken over at least this long, so that one task does not look like a burst. */
 const SPAN_MS_MIN = 1_000;
 
@@ -37,19 +37,27 @@ interface Bucket extends TypeOutcomes {
 
 export class TypeStatistics {
   readonly #state: FleetState;
-  /** By type, then by ledger time divided by `BUCKET_MS`. */
-  readonly #types = new Map<string, Map<number, Bucket>>();
+  readonly #types = new WindowedCounter<Bucket>({
+    bucketMs: BUCKET_MS,
+    windowMs: TYPES_WINDOW_MS_MAX,
+    keysMax: 1_000,
+    empty: () => ({
+      completed: 0,
+      failed: 0,
+      waiting: new DurationHistogram(),
+      run: new DurationHistogram(),
+    }),
+  });
   /** What each retained failed task contributed. */
   readonly #failures = new Map<TaskId, { readonly bucket: Bucket; readonly runMs: number | null }>();
   /** Ledger time from which no task is missing. */
   readonly #completeFrom: number;
-  /** The newest bucket at the last sweep. */
-  #swept = 0;
 
   /** `retention`: the leader's settings, if this process knows them. */
   constructor(state: FleetState, retention?: TaskRetentionSettings) {
     this.#state = state;
     this.#completeFrom = completeFrom(state, retention);
+    this.#types.advance(state.at);
     for (const task of state.tasks.values()) {
       this.#assigned(task);
       this.#ended(task);
@@ -72,7 +80,7 @@ export class TypeStatistics {
 
   /** The type's outcomes in the default window. `now` is ledger time. */
   outcomes(type: string, now: number): TypeOutcomes {
-    return sumOf(this.#buckets(type, now - TYPES_WINDOW_MS));
+    return outcomesIn(this.#types.buckets(now - TYPES_WINDOW_MS, type));
   }
 
   /** `kept`: the retained tasks by type. `now` is ledger time. */
@@ -86,11 +94,11 @@ export class TypeStatistics {
       Number(((count * BUCKET_MS) / Math.max(SPAN_MS_MIN, now - from)).toPrecision(3));
     const rows = [...new Set([...kept.keys(), ...this.#types.keys()])]
       .filter((type) => (query.type ?? type) === type)
-      .map((type) => ({ type, ...sumOf(this.#buckets(type, start)), ...openOf(kept.get(type)) }))
+      .map((type) => ({ type, ...outcomesIn(this.#types.buckets(start, type)), ...openOf(kept.get(type)) }))
       .filter(({ type, completed, failed }) => kept.has(type) || completed + failed > 0)
       .sort(byAttention);
     const types = rows.slice(0, limit).map((row): TypeView => {
-      const buckets = this.#buckets(row.type, start);
+      const buckets = this.#types.buckets(start, row.type);
       return {
         ...row,
         completedPerMinute: perMinute(row.completed),
@@ -100,11 +108,6 @@ export class TypeStatistics {
       };
     });
     return { types, total: rows.length, from: Math.round(from), to: Math.round(now) };
-  }
-
-  #buckets(type: string, start: number): Bucket[] {
-    const oldest = Math.floor(start / BUCKET_MS);
-    return [...(this.#types.get(type) ?? [])].flatMap(([index, bucket]) => (index < oldest ? [] : bucket));
   }
 
   #assigned(task: Task | undefined): void {
@@ -135,31 +138,10 @@ export class TypeStatistics {
     if (failure.runMs !== null) failure.bucket.run.add(failure.runMs, -1);
   }
 
-  /** Null if this time is not counted, or there are too many types. */
+  /** Null if this time is not counted. */
   #bucketAt({ spec: { type } }: Task, at: number): Bucket | null {
     if (at < this.#completeFrom) return null;
-    const index = Math.floor(at / BUCKET_MS);
-    const known = this.#types.get(type)?.get(index);
-    if (known !== undefined) return known;
-    const oldest = Math.floor((this.#state.at - TYPES_WINDOW_MS_MAX) / BUCKET_MS);
-    if (oldest > this.#swept) this.#sweep(oldest);
-    if (index < oldest || (!this.#types.has(type) && this.#types.size >= TYPES_MAX)) return null;
-    const bucket = {
-      completed: 0,
-      failed: 0,
-      waiting: new DurationHistogram(),
-      run: new DurationHistogram(),
-    };
-    this.#types.set(type, (this.#types.get(type) ?? new Map<number, Bucket>()).set(index, bucket));
-    return bucket;
-  }
-
-  #sweep(oldest: number): void {
-    this.#swept = oldest;
-    for (const [type, buckets] of this.#types) {
-      for (const index of buckets.keys()) if (index < oldest) buckets.delete(index);
-      if (buckets.size === 0) this.#types.delete(type);
-    }
+    return this.#types.at(at, type);
   }
 }
 
@@ -175,13 +157,11 @@ function openOf(counts: Readonly<TypeCounts> | undefined): Pick<Row, 'pending' |
   return { pending, running: assigned + running + cancelling };
 }
 
-function sumOf(buckets: readonly Bucket[]): TypeOutcomes {
-  const sum = { completed: 0, failed: 0 };
-  for (const { completed, failed } of buckets) {
-    sum.completed += completed;
-    sum.failed += failed;
-  }
-  return sum;
+function outcomesIn(buckets: readonly Bucket[]): TypeOutcomes {
+  return {
+    completed: sumOf(buckets, (each) => each.completed),
+    failed: sumOf(buckets, (each) => each.failed),
+  };
 }
 
 function quantilesOf(histograms: readonly DurationHistogram[]): TypeView['runMs'] {

@@ -3,29 +3,22 @@ import type { LedgerEvent } from '../../../domain/base/events.ts';
 import type { TaskId } from '../../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
 import { commandText, nameList, type WorkProblem } from '../../../domain/base/work-problems.ts';
+import { sumOf } from '../../../lib/sum.ts';
+import { WindowedCounter } from '../../../lib/windowed-counter.ts';
 
 const WINDOW_MS = 300_000;
-const BUCKET_MS = 10_000;
 /** Fewer failures in the window say nothing about a type. */
 const FAILED_MIN = 10;
-/** Types that are counted at once. Further ones are ignored until others have been idle for a whole window. */
-const TYPES_MAX = 10_000;
-
-interface Outcomes {
-  completed: number;
-  failed: number;
-}
-
-interface Bucket {
-  completed: number;
-  readonly failed: Set<TaskId>;
-}
 
 export class FailingTypes {
   readonly #fleet: string;
   readonly #state: FleetState;
-  /** Outcomes by type, then by ledger time divided by `BUCKET_MS`. */
-  readonly #types = new Map<string, Map<number, Bucket>>();
+  readonly #types = new WindowedCounter({
+    bucketMs: 10_000,
+    windowMs: WINDOW_MS,
+    keysMax: 10_000,
+    empty: () => ({ completed: 0, failed: new Set<TaskId>() }),
+  });
 
   /** Starts from the ended tasks that the state keeps, so a fail-over does not hide a failing type. */
   constructor(fleet: string, state: FleetState) {
@@ -43,18 +36,18 @@ export class FailingTypes {
     const task = this.#state.tasks.get(event.id);
     if (task === undefined) return;
     if (event.type !== 'task.retried') this.#count(task);
-    else for (const { failed } of this.#types.get(task.spec.type)?.values() ?? []) failed.delete(event.id);
+    else for (const { failed } of this.#types.buckets(-Infinity, task.spec.type)) failed.delete(event.id);
   }
 
   /** `at`: ledger time. */
   check(at: number): WorkProblem | null {
-    const oldest = Math.floor((at - WINDOW_MS) / BUCKET_MS);
-    const failing: (Outcomes & { readonly type: string })[] = [];
-    for (const [type, buckets] of this.#types) {
-      const { completed, failed } = sumFrom(buckets, oldest);
-      if (buckets.size === 0) this.#types.delete(type);
-      if (failed >= FAILED_MIN && failed > completed) failing.push({ type, completed, failed });
-    }
+    this.#types.advance(at);
+    const failing = [...this.#types.keys()].flatMap((type) => {
+      const buckets = this.#types.buckets(at - WINDOW_MS, type);
+      const completed = sumOf(buckets, (each) => each.completed);
+      const failed = sumOf(buckets, (each) => each.failed.size);
+      return failed >= FAILED_MIN && failed > completed ? [{ type, completed, failed }] : [];
+    });
     const [worst, ...rest] = failing.sort((a, b) => b.failed - a.failed);
     if (worst === undefined) return null;
     const { type, completed, failed } = worst;
@@ -72,35 +65,10 @@ export class FailingTypes {
 
   #count({ spec, status, endedAt }: Task): void {
     if (endedAt === null || (status !== 'completed' && status !== 'failed')) return;
-    let buckets = this.#types.get(spec.type);
-    if (buckets === undefined) {
-      if (this.#types.size >= TYPES_MAX) return;
-      buckets = new Map();
-      this.#types.set(spec.type, buckets);
-    }
-    const index = Math.floor(endedAt / BUCKET_MS);
-    let outcomes = buckets.get(index);
-    if (outcomes === undefined) {
-      outcomes = { completed: 0, failed: new Set() };
-      buckets.set(index, outcomes);
-    }
+    const outcomes = this.#types.at(endedAt, spec.type);
     if (status === 'failed') outcomes.failed.add(spec.id);
     else outcomes.completed += 1;
   }
-}
-
-/** Deletes the buckets before `oldest`. */
-function sumFrom(buckets: Map<number, Bucket>, oldest: number): Outcomes {
-  const sum = { completed: 0, failed: 0 };
-  for (const [index, { completed, failed }] of buckets) {
-    if (index < oldest) {
-      buckets.delete(index);
-      continue;
-    }
-    sum.completed += completed;
-    sum.failed += failed.size;
-  }
-  return sum;
 }
 
 /**

@@ -5,8 +5,9 @@
 import type { EventOf } from '../../../domain/base/events.ts';
 import type { AgentId } from '../../../domain/base/ids.ts';
 import type { FleetState, Task } from '../../../domain/base/state.ts';
+import { sumOf } from '../../../lib/sum.ts';
+import { lastMinute, WindowedCounter } from '../../../lib/windowed-counter.ts';
 import { kindOf } from './kind.ts';
-import { LastMinute } from '../last-minute.ts';
 
 export interface Flow {
   /** Null for the overflow beyond `PAIRS_MAX`. */
@@ -18,17 +19,15 @@ export interface Flow {
 /** Maximum pairs of type and receiver that are counted separately. */
 const PAIRS_MAX = 5_000;
 const MINUTE_MS = 60_000;
-const SWEEP_MS = 5_000;
+const counted = { ...lastMinute, empty: () => ({ assigned: 0 }) };
 
 export class Flows {
   /** Receivers are kinds of agents, not agents. */
   readonly isByKind: boolean;
   readonly #state: FleetState;
-  readonly #byType = new Map<string, Map<string, LastMinute>>();
-  readonly #others = new LastMinute();
-  #pairs = 0;
-  /** Ledger time of the last sweep for idle pairs. */
-  #sweptAt = 0;
+  /** By type and receiver, joined by a space. A type has no spaces. */
+  readonly #pairs = new WindowedCounter({ ...counted, keysMax: PAIRS_MAX });
+  readonly #others = new WindowedCounter(counted);
 
   constructor(state: FleetState, { isByKind }: { readonly isByKind: boolean }) {
     this.isByKind = isByKind;
@@ -47,44 +46,26 @@ export class Flows {
 
   /** The flows with an assignment in the last minute. `now` is ledger time. */
   read(now: number): Flow[] {
-    const flows: Flow[] = [];
-    for (const [type, receivers] of this.#byType) {
-      for (const [to, minute] of receivers) {
-        const perMinute = minute.sum(now);
-        if (perMinute > 0) flows.push({ type, to, perMinute });
-      }
-    }
-    const perMinute = this.#others.sum(now);
-    return perMinute > 0 ? [...flows, { type: null, to: null, perMinute }] : flows;
+    const from = now - lastMinute.windowMs;
+    const flows = Array.from(this.#pairs.keys(), (pair): Flow => {
+      const space = pair.indexOf(' ');
+      const perMinute = sumOf(this.#pairs.buckets(from, pair), (each) => each.assigned);
+      return { type: pair.slice(0, space), to: pair.slice(space + 1), perMinute };
+    });
+    flows.push({
+      type: null,
+      to: null,
+      perMinute: sumOf(this.#others.buckets(from), (each) => each.assigned),
+    });
+    return flows.filter(({ perMinute }) => perMinute > 0);
   }
 
   #count({ spec }: Task, agent: AgentId, at: number): void {
     const member = this.#state.members.get(agent);
     const to = this.isByKind && member !== undefined ? kindOf(member.profile).name : agent;
-    this.#minuteOf(spec.type, to, at).add(at);
-  }
-
-  #minuteOf(type: string, to: string, at: number): LastMinute {
-    const known = this.#byType.get(type)?.get(to);
-    if (known !== undefined) return known;
-    if (this.#pairs >= PAIRS_MAX && at - this.#sweptAt >= SWEEP_MS) this.#sweep(at);
-    if (this.#pairs >= PAIRS_MAX) return this.#others;
-    const minute = new LastMinute();
-    const receivers = this.#byType.get(type) ?? new Map<string, LastMinute>();
-    this.#byType.set(type, receivers.set(to, minute));
-    this.#pairs += 1;
-    return minute;
-  }
-
-  #sweep(at: number): void {
-    this.#sweptAt = at;
-    for (const [type, receivers] of this.#byType) {
-      for (const [to, minute] of receivers) {
-        if (minute.sum(at) > 0) continue;
-        receivers.delete(to);
-        this.#pairs -= 1;
-      }
-      if (receivers.size === 0) this.#byType.delete(type);
-    }
+    const pair = `${spec.type} ${to}`;
+    this.#pairs.advance(at);
+    const second = this.#pairs.hasRoomFor(pair) ? this.#pairs.at(at, pair) : this.#others.at(at);
+    second.assigned += 1;
   }
 }
