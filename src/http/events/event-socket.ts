@@ -5,8 +5,8 @@
  * A disallowed origin (403, from `auth.ts`) or an invalid query (400) is rejected with a problem document before the upgrade.
  */
 import type { FastifyRequest } from 'fastify';
-import type { Clock, Subscription, TimerHandle } from '../../ports.ts';
-import type { ElectionNews, ReadReplica } from '../../runtime/reads/index.ts';
+import type { Clock, Subscription } from '../../ports.ts';
+import { Timeout, type ElectionNews, type ReadReplica } from '../../runtime/reads/index.ts';
 import { hearsayJson } from './event-json.ts';
 import type { EventLog } from './event-log.ts';
 import { eventQueryOf, eventQuerySchema, type EventQuery } from './event-query.ts';
@@ -43,20 +43,14 @@ export interface EventsOptions {
   readonly limits?: Partial<EventLimits>;
 }
 
-/** Limit on the send buffer of one socket. */
-const BUFFERED_BYTES_MAX = 1_048_576;
-const SLOW_READER_MS = 5_000;
-const SOCKETS_MAX = 1_000;
-const PING_INTERVAL_MS = 15_000;
-const CATCH_UP_WAIT_MS = 10_000;
 const CATCH_UP_POLL_MS = 100;
 
 const defaults: EventLimits = {
-  bufferedBytesMax: BUFFERED_BYTES_MAX,
-  slowReaderMs: SLOW_READER_MS,
-  socketsMax: SOCKETS_MAX,
-  pingIntervalMs: PING_INTERVAL_MS,
-  catchUpWaitMs: CATCH_UP_WAIT_MS,
+  bufferedBytesMax: 1_048_576,
+  slowReaderMs: 5_000,
+  socketsMax: 1_000,
+  pingIntervalMs: 15_000,
+  catchUpWaitMs: 10_000,
 };
 
 export function newSocketCounts(): SocketCounts {
@@ -95,11 +89,12 @@ class EventSockets {
   readonly #limits: EventLimits;
   readonly #streams = new Set<EventStream>();
   readonly #subscriptions: readonly Subscription[];
-  #pingTimer: TimerHandle | null = null;
+  readonly #pingTimer: Timeout;
   #isClosed = false;
 
   constructor(options: EventsOptions) {
     this.#options = options;
+    this.#pingTimer = new Timeout(options.clock);
     this.#limits = { ...defaults, ...options.limits };
     this.#subscriptions = [
       options.log.onGrown(() => {
@@ -152,7 +147,7 @@ class EventSockets {
     if (this.#isClosed) return;
     this.#isClosed = true;
     for (const each of this.#subscriptions) each.close();
-    if (this.#pingTimer !== null) this.#options.clock.clearTimeout(this.#pingTimer);
+    this.#pingTimer.clear();
     for (const stream of this.#streams) stream.close(closeCodes.goingAway, 'the server is closing');
   }
 
@@ -183,13 +178,13 @@ class EventSockets {
 
   /** Pings every socket periodically, or closes them all if the replica has broken. */
   #schedulePing(): void {
-    const { clock, readReplica } = this.#options;
-    this.#pingTimer = clock.setTimeout(() => {
+    const { readReplica } = this.#options;
+    this.#pingTimer.set(this.#limits.pingIntervalMs, () => {
       for (const stream of this.#streams) {
         if (readReplica.brokenBy === null) stream.ping();
         else stream.close(closeCodes.internal, 'this server can no longer replicate the ledger');
       }
       this.#schedulePing();
-    }, this.#limits.pingIntervalMs);
+    });
   }
 }

@@ -2,7 +2,8 @@
  * Sends events to one subscriber from a cursor into the event log, with no buffer of its own. Sending pauses while the socket
  * is full. A subscriber that stays behind is sent a position to resume from, and disconnected.
  */
-import type { Clock, TimerHandle } from '../../ports.ts';
+import type { Clock } from '../../ports.ts';
+import { Timeout } from '../../runtime/reads/index.ts';
 import type { AsOf } from '../../wire/views/views.ts';
 import { compare, type EventLog, type LoggedEvent, type Position } from './event-log.ts';
 import type { EventQuery, Filtered } from './event-query.ts';
@@ -36,12 +37,13 @@ export class EventStream {
   /** Ordinal of the next event in the log. */
   #next = 0;
   #state: 'opening' | 'reading' | 'resting' | 'blocked' | 'over' = 'opening';
-  #timer: TimerHandle | null = null;
+  readonly #timer: Timeout;
   readonly #peer: Peer;
 
   constructor(options: StreamOptions) {
     this.#options = options;
     const { socket, clock } = options;
+    this.#timer = new Timeout(clock);
     this.#peer = new Peer(socket, clock);
     socket.on('close', () => {
       this.#end();
@@ -122,7 +124,7 @@ export class EventStream {
   readonly #written = (): void => {
     const { socket, limits } = this.#options;
     if (this.#state !== 'blocked' || socket.bufferedAmount > limits.bufferedBytesMax / 2) return;
-    this.#stopTimer();
+    this.#timer.clear();
     this.#state = 'reading';
     this.read();
   };
@@ -133,20 +135,17 @@ export class EventStream {
   }
 
   #block(): void {
-    this.#stopTimer();
     this.#state = 'blocked';
-    this.#timer = this.#options.clock.setTimeout(() => {
-      this.#letGo();
-    }, this.#options.limits.slowReaderMs);
+    this.#timer.set(this.#options.limits.slowReaderMs, () => this.#letGo());
   }
 
   /** Yields to the event loop before continuing. */
   #rest(): void {
     this.#state = 'resting';
-    this.#timer = this.#options.clock.setTimeout(() => {
+    this.#timer.set(0, () => {
       this.#state = 'reading';
       this.read();
-    }, 0);
+    });
   }
 
   #letGo(): void {
@@ -159,11 +158,6 @@ export class EventStream {
 
   #end(): void {
     this.#state = 'over';
-    this.#stopTimer();
-  }
-
-  #stopTimer(): void {
-    if (this.#timer !== null) this.#options.clock.clearTimeout(this.#timer);
-    this.#timer = null;
+    this.#timer.clear();
   }
 }

@@ -2,8 +2,9 @@
  * Broadcasts a frequently changing view, computed once for all viewers a few times a second. Nothing runs while there are no
  * viewers. Updates are never queued: a slow viewer skips to the newest one.
  */
-import type { Clock, TimerHandle } from '../../ports.ts';
+import type { Clock } from '../../ports.ts';
 import type { Log } from '../../runtime/messaging/log.ts';
+import { Timeout } from '../../runtime/reads/index.ts';
 import { closeCodes, Peer, type Socket } from '../sockets/sockets.ts';
 
 export interface DigestOptions {
@@ -35,11 +36,12 @@ export class Digest {
   readonly #options: DigestOptions;
   readonly #viewers = new Set<Viewer>();
   #latest: string | null = null;
-  #timer: TimerHandle | null = null;
+  readonly #timer: Timeout;
   #isClosed = false;
 
   constructor(options: DigestOptions) {
     this.#options = options;
+    this.#timer = new Timeout(options.clock);
   }
 
   /** Adds a viewer and sends it the latest digest at once. */
@@ -63,8 +65,8 @@ export class Digest {
       this.#viewers.delete(viewer);
       if (this.#viewers.size === 0) this.#rest();
     });
-    if (this.#timer === null) this.#look();
-    else this.#tell(viewer);
+    if (this.#timer.isSet) this.#tell(viewer);
+    else this.#look();
   }
 
   close(): void {
@@ -83,12 +85,7 @@ export class Digest {
       return;
     }
     const pauseMs = DIGEST_PAUSES * (clock.now() - startedAt);
-    this.#timer = clock.setTimeout(
-      () => {
-        this.#look();
-      },
-      Math.min(DIGEST_KEEPALIVE_MS, Math.max(DIGEST_INTERVAL_MS, pauseMs)),
-    );
+    this.#timer.set(Math.min(DIGEST_KEEPALIVE_MS, Math.max(DIGEST_INTERVAL_MS, pauseMs)), () => this.#look());
     for (const viewer of this.#viewers) this.#tell(viewer);
   }
 
@@ -115,8 +112,7 @@ export class Digest {
   }
 
   #rest(): void {
-    if (this.#timer !== null) this.#options.clock.clearTimeout(this.#timer);
-    this.#timer = null;
+    this.#timer.clear();
     this.#latest = null;
   }
 }

@@ -5,7 +5,8 @@
  */
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import { ConclaveError } from '../../domain/base/errors.ts';
-import type { Clock, TimerHandle } from '../../ports.ts';
+import type { Clock } from '../../ports.ts';
+import { Timeout } from '../../runtime/reads/index.ts';
 import { Past } from '../../runtime/reads/past/past.ts';
 import type { PastSource } from '../../runtime/reads/past/source.ts';
 import { PAST_IDLE_MS, PAST_QUESTIONS_MAX } from '../requests/limits.ts';
@@ -32,14 +33,13 @@ export interface PastThreadOptions {
 export class PastThread {
   readonly #source: PastSource;
   readonly #fleet: string;
-  readonly #clock: Clock;
+  readonly #idle: Timeout;
   #running: Running | null = null;
-  #idle: TimerHandle | null = null;
 
   constructor({ source, fleet, clock }: PastThreadOptions) {
     this.#source = source;
     this.#fleet = fleet;
-    this.#clock = clock;
+    this.#idle = new Timeout(clock);
   }
 
   /**
@@ -61,7 +61,7 @@ export class PastThread {
 
   async close(): Promise<void> {
     await this.#running?.worker.terminate();
-    if (this.#idle !== null) this.#clock.clearTimeout(this.#idle);
+    this.#idle.clear();
   }
 
   #remote<Name extends keyof Past>(method: Name): Past[Name] {
@@ -84,15 +84,14 @@ export class PastThread {
 
   /** Restarts the idle timer that ends the worker. */
   #endWhenIdle(): void {
-    if (this.#idle !== null) this.#clock.clearTimeout(this.#idle);
-    this.#idle = null;
+    this.#idle.clear();
     const running = this.#running;
     if (running === null) return;
-    this.#idle = this.#clock.setTimeout(() => {
+    this.#idle.set(PAST_IDLE_MS, () => {
       if (running !== this.#running || running.calls.waiting > 0) return;
       this.#running = null;
       void running.worker.terminate();
-    }, PAST_IDLE_MS);
+    });
   }
 
   #start(): Running {

@@ -17,3 +17,4 @@ export type { ReadReplica } from './read-replica.ts';
 export { RecentLines } from './recent-lines.ts';
 export { attemptOf, Recoveries } from './recoveries.ts';
 export { scheduleStreaks } from './schedule-views.ts';
+export { Timeout } from '../messaging/timeout.ts';

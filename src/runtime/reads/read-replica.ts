@@ -9,9 +9,10 @@ import type { AgentId } from '../../domain/base/ids.ts';
 import type { Settings } from '../../domain/settings/settings.ts';
 import { isPresent, type FleetState, type MemberStatus } from '../../domain/base/state.ts';
 import type { Heartbeat } from '../../wire/messages/heartbeats.ts';
-import type { Bus, Clock, Ledger, Random, Subscription, TimerHandle } from '../../ports.ts';
+import type { Bus, Clock, Ledger, Random, Subscription } from '../../ports.ts';
 import type { Subjects } from '../../wire/subjects.ts';
 import type { AsOf } from '../../wire/views/views.ts';
+import { Timeout } from '../messaging/timeout.ts';
 import type { ElectionNews } from './election-watch.ts';
 import { LedgerTime } from '../ledger/ledger-time.ts';
 import { LedgerFault } from '../ledger/ledger-fault.ts';
@@ -59,8 +60,8 @@ export class ReadReplica {
   #brokenBy: Error | null = null;
   /** The stream's last sequence when this process started, or null until known. */
   #startedBehind: number | null = null;
-  #measuring: TimerHandle | null = null;
-  #heeding: TimerHandle | null = null;
+  readonly #measuring: Timeout;
+  readonly #heeding: Timeout;
   #online: Subscription | null = null;
   #isPrepared = false;
   #isClosed = false;
@@ -68,6 +69,8 @@ export class ReadReplica {
   constructor(options: ReadReplicaOptions) {
     this.#options = options;
     const { clock, random, ledger, log } = options;
+    this.#measuring = new Timeout(clock);
+    this.#heeding = new Timeout(clock);
     this.#time = new LedgerTime(clock);
     this.#waiters = new SequenceWaiters(clock);
     this.#fault = new LedgerFault(options);
@@ -229,8 +232,8 @@ export class ReadReplica {
     this.#replica.pause();
     this.#online?.close();
     this.roster.close();
-    const { clock } = this.#options;
-    for (const timer of [this.#measuring, this.#heeding]) if (timer !== null) clock.clearTimeout(timer);
+    this.#measuring.clear();
+    this.#heeding.clear();
     this.#waiters.close();
   }
 
@@ -247,13 +250,11 @@ export class ReadReplica {
 
   /** Logs ledger faults reported by agents. This process's own faults are logged where they are detected. */
   #heed(): void {
-    const { bus, clock } = this.#options;
+    const { bus } = this.#options;
     const heard = this.cutOffBy === null ? this.#hearsay() : null;
     if (heard !== null) this.#fault.found(heard);
     else if (bus.isOnline) this.#fault.over();
-    this.#heeding = clock.setTimeout(() => {
-      this.#heed();
-    }, HEED_MS);
+    this.#heeding.set(HEED_MS, () => this.#heed());
   }
 
   #entered(entry: Entry, sequence: number): void {
@@ -297,13 +298,10 @@ export class ReadReplica {
 
   /** Reads the stream's last sequence. A fleet that has never had a leader has no stream, and nothing to catch up with. */
   #measure(): void {
-    const { clock, ledger } = this.#options;
-    if (this.#measuring !== null) clock.clearTimeout(this.#measuring);
+    const { ledger } = this.#options;
+    this.#measuring.clear();
     const again = (): void => {
-      if (this.#isClosed) return;
-      this.#measuring = clock.setTimeout(() => {
-        this.#measure();
-      }, MEASURE_RETRY_MS);
+      if (!this.#isClosed) this.#measuring.set(MEASURE_RETRY_MS, () => this.#measure());
     };
     ledger.connect((outcome) => {
       if (this.#isClosed && outcome.kind === 'opened') outcome.connection.close();
