@@ -10,8 +10,8 @@ import type { StatusView } from '../../wire/views/views.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { SocketCounts } from '../events/event-socket.ts';
 import type { MetricNamesOf } from './metric-list.ts';
-import { limitSeries } from './limit-figures.ts';
-import { typeSeries } from './type-figures.ts';
+import type { LimitView } from '../../wire/messages/limits.ts';
+import type { TypeView } from '../../wire/views/task-types.ts';
 import { EXPIRED } from '../../domain/tasks/expiry.ts';
 import { SCHEDULE_PREFIX } from '../../domain/schedules/schedule.ts';
 import { timeFor } from '../../domain/base/schedule-time.ts';
@@ -137,10 +137,8 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   fleet.set('conclave_tasks', 'status', Object.entries(view.tasks.byStatus));
   fleet.set('conclave_tasks_by_type', 'type', bounded(Object.entries(view.tasks.byType)));
   fleet.setOne('conclave_task_oldest_waiting_seconds', (view.tasks.oldestWaitingMs ?? 0) / 1_000);
-  for (const [name, series] of typeSeries(readReplica.queries.types({ limit: TYPES_MAX }).types))
-    fleet.set(name, 'type', series);
-  for (const [name, series] of limitSeries(readReplica.queries.limits().limits))
-    fleet.set(name, 'limit', series);
+  fillTypes(fleet, readReplica.queries.types({ limit: TYPES_MAX }).types);
+  fillLimits(fleet, readReplica.queries.limits().limits);
   fleet.set('conclave_proposals', 'status', Object.entries(view.proposals.byStatus));
   fleet.setTotal('conclave_tasks_submitted_total', tasksCreated);
   fleet.setTotal('conclave_tasks_completed_total', counts.outcomes.completed);
@@ -154,6 +152,50 @@ export function fillFleet(fleet: Meter, { readReplica, status }: FigureSources):
   fleet.setTotal('conclave_tasks_reassigned_total', counts.reassigned);
 }
 
+/** Returns a function that sets a gauge with one series per item. Null leaves an item's series out. */
+function gaugesOver<Item>(
+  fleet: Meter,
+  label: string,
+  items: readonly Item[],
+  nameOf: (item: Item) => string,
+) {
+  return (metric: MetricNamesOf<'gauge'>, read: (item: Item) => number | null): void => {
+    const series = items.flatMap((item) => {
+      const value = read(item);
+      return value === null ? [] : [[nameOf(item), value] as const];
+    });
+    fleet.set(metric, label, series);
+  };
+}
+
+/**
+ * These are gauges over the last five minutes rather than counters: those would restart with the server, and would keep a series
+ * for every type that ever existed.
+ */
+function fillTypes(fleet: Meter, types: readonly TypeView[]): void {
+  const set = gaugesOver(fleet, 'type', types, ({ type }) => type);
+  set('conclave_type_completed_per_second', ({ completedPerMinute }) => completedPerMinute / 60);
+  set('conclave_type_failed_per_second', ({ failedPerMinute }) => failedPerMinute / 60);
+  set('conclave_type_failed_tasks', ({ failed }) => failed);
+  set('conclave_type_failed_ratio', ({ failed, completed }) =>
+    failed === 0 ? 0 : failed / (failed + completed),
+  );
+  set('conclave_type_waiting_p50_seconds', ({ waitingMs }) => waitingMs && waitingMs.p50 / 1_000);
+  set('conclave_type_waiting_p95_seconds', ({ waitingMs }) => waitingMs && waitingMs.p95 / 1_000);
+  set('conclave_type_run_p50_seconds', ({ runMs }) => runMs && runMs.p50 / 1_000);
+  set('conclave_type_run_p95_seconds', ({ runMs }) => runMs && runMs.p95 / 1_000);
+}
+
+/** Labelled by limit, of which there are at most 1,000, and never by group. */
+function fillLimits(fleet: Meter, limits: readonly LimitView[]): void {
+  const set = gaugesOver(fleet, 'limit', limits, ({ name }) => name);
+  set('conclave_limit_running', ({ active }) => active);
+  set('conclave_limit_running_max', ({ running }) => running);
+  set('conclave_limit_started', ({ starts, started }) => (starts === null ? null : started));
+  set('conclave_limit_started_max', ({ starts }) => starts);
+  set('conclave_limit_held_tasks', ({ held }) => held);
+}
+
 function fillSchedules(fleet: Meter, readReplica: FigureSources['readReplica']): void {
   const { state } = readReplica;
   const streaks = scheduleStreaks(state, readReplica.ledgerNow());
@@ -162,12 +204,7 @@ function fillSchedules(fleet: Meter, readReplica: FigureSources['readReplica']):
     ['active', streaks.length - paused],
     ['paused', paused],
   ]);
-  const set = (metric: MetricNamesOf<'gauge'>, read: (each: (typeof streaks)[number]) => number): void =>
-    fleet.set(
-      metric,
-      'schedule',
-      streaks.map((each) => [each.name, read(each)]),
-    );
+  const set = gaugesOver(fleet, 'schedule', streaks, ({ name }) => name);
   set('conclave_schedule_failed_runs', ({ failedRuns }) => failedRuns);
   set('conclave_schedule_skipped_ticks', ({ skippedTicks }) => skippedTicks);
   set('conclave_schedule_degraded', ({ isReported }) => Number(isReported));

@@ -6,7 +6,8 @@ import { inSteps, type BulkOptions, type TaskSelection } from '../../sdk/client.
 import { checkMaySearch } from '../access/write-only.ts';
 import type { Backend } from '../backend.ts';
 import { fieldPath } from '../../wire/validation/naming.ts';
-import { answers, problems } from '../schemas/openapi.ts';
+import { answers,  } from '../schemas/openapi.ts';
+import { writing } from '../schemas/openapi.ts';
 import { asOf, examples, shapes } from '../schemas/schemas.ts';
 import { warningsJsonSchema } from '../../wire/views/warnings.ts';
 
@@ -37,18 +38,14 @@ function bulkRoute(change: BulkChange, operationId: string, summary: string) {
   return (app: FastifyInstance, { writes, reads, freshKey }: Backend): void => {
     app.post<{ Body: object }>(
       `/coordination/tasks/${change}`,
-      {
-        config: { scope: 'operate' },
-        schema: {
-          operationId,
-          tags: ['tasks'],
-          summary,
-          description:
-            'Runs in atomic steps of 1,000 tasks. If it is interrupted, send it again to continue.',
-          body: { ...shapes.bulkInput.schema, examples: [examples.bulk] },
-          response: { 200: answers('the number of tasks', changed), ...problems(413, 415) },
-        },
-      },
+      writing('operate', {
+        operationId,
+        tags: ['tasks'],
+        summary,
+        description: 'Runs in atomic steps of 1,000 tasks. If it is interrupted, send it again to continue.',
+        body: { ...shapes.bulkInput.schema, examples: [examples.bulk] },
+        response: { 200: answers('the number of tasks', changed) },
+      }),
       async (request, reply) => {
         const { dryRun, before, ...selection } = shapes.bulkInput.inward(request.body) as BulkOptions &
           TaskSelection;

@@ -8,7 +8,7 @@ import { actorOf, isOwnWord } from '../access/auth.ts';
 import type { Backend } from '../backend.ts';
 import { inputHeaders } from '../schemas/header-schemas.ts';
 import { DECISION_GRACE_MS, DECISION_WAIT_MS } from '../requests/limits.ts';
-import { answers, problems, ref, written } from '../schemas/openapi.ts';
+import { answers, problems, ref, writing, written } from '../schemas/openapi.ts';
 import { byId, pages, queries } from '../schemas/pages.ts';
 import { fieldPath } from '../../wire/validation/naming.ts';
 import { addItem, addView } from '../requests/read-route.ts';
@@ -30,25 +30,23 @@ export function addPropose(app: FastifyInstance, backend: Backend): void {
   const { reads, writes, queries, freshKey } = backend;
   app.post<{ Body: object; Querystring: { readonly wait?: boolean } }>(
     `${path}/propose`,
-    {
-      config: { scope: 'operate', echoes: ['proposer'] },
-      schema: {
-        operationId: 'propose',
-        tags: ['consensus'],
-        summary: 'Open a proposal',
-        description:
-          'The electorate is fixed at opening: the live agents and the named voters. With people, only they decide, unless agents is true.',
-        headers: inputHeaders,
-        querystring: waitQuery,
-        body: { ...shapes.proposalInput.schema, examples: [examples.proposal] },
-        response: {
-          201: answers('opened; with wait, decided', written('Proposal', 'proposal_id'), {
-            Location: 'URL of the proposal',
-          }),
-          ...problems(409, 413, 415),
-        },
+    writing('operate', {
+      echoes: ['proposer'],
+      operationId: 'propose',
+      tags: ['consensus'],
+      summary: 'Open a proposal',
+      description:
+        'The electorate is fixed at opening: the live agents and the named voters. With people, only they decide, unless agents is true.',
+      headers: inputHeaders,
+      querystring: waitQuery,
+      body: { ...shapes.proposalInput.schema, examples: [examples.proposal] },
+      response: {
+        201: answers('opened; with wait, decided', written('Proposal', 'proposal_id'), {
+          Location: 'URL of the proposal',
+        }),
+        ...problems(409),
       },
-    },
+    }),
     async (request, reply) => {
       const body = shapes.proposalInput.inward(request.body) as ProposeMessage;
       const proposer = actorOf(request, 'proposer', body.proposer, 'http');
@@ -110,24 +108,22 @@ export function addBallots(app: FastifyInstance, { queries, reads, writes, hasTo
   const { required = [], ...ballot } = shapes.ballotInput.schema;
   app.post<ById & { Body: Omit<BallotMessage, 'proposal'> & { readonly voter?: string } }>(
     `${path}/proposals/:proposal_id/ballots`,
-    {
-      config: { scope: 'operate', echoes: ['voter', 'decision', 'reason'] },
-      schema: {
-        operationId: 'castBallot',
-        tags: ['consensus'],
-        summary: 'Vote as a named voter or person',
-        description:
-          'Repeating a ballot returns the first response; a different ballot is rejected. A named person must vote with a token of that name; no other token can vote for them, even with the admin scope.',
-        params: byId('proposal_id'),
-        body: {
-          ...ballot,
-          // A token votes under its own name.
-          required: required.filter((field) => field !== 'voter' || !hasTokens),
-          examples: [examples.ballot],
-        },
-        response: { 201: answers('counted', cast), ...problems(404, 409, 413, 415) },
+    writing('operate', {
+      echoes: ['voter', 'decision', 'reason'],
+      operationId: 'castBallot',
+      tags: ['consensus'],
+      summary: 'Vote as a named voter or person',
+      description:
+        'Repeating a ballot returns the first response; a different ballot is rejected. A named person must vote with a token of that name; no other token can vote for them, even with the admin scope.',
+      params: byId('proposal_id'),
+      body: {
+        ...ballot,
+        // A token votes under its own name.
+        required: required.filter((field) => field !== 'voter' || !hasTokens),
+        examples: [examples.ballot],
       },
-    },
+      response: { 201: answers('counted', cast), ...problems(404, 409) },
+    }),
     async (request, reply) => {
       const { proposal_id: proposal } = request.params;
       const { decision, reason } = request.body;

@@ -5,7 +5,7 @@ import { TERMS_MAX } from '../../domain/base/state.ts';
 import { look, type ElectionAnswer } from '../../runtime/reads/index.ts';
 import type { Backend } from '../backend.ts';
 import { ELECTION_WAIT_MS } from '../requests/limits.ts';
-import { answers, problems } from '../schemas/openapi.ts';
+import { answers, problems, writing } from '../schemas/openapi.ts';
 import { addView } from '../requests/read-route.ts';
 import { asOf, exactly, shapes } from '../schemas/schemas.ts';
 
@@ -54,17 +54,14 @@ export function addElection(app: FastifyInstance, backend: Backend): void {
 export function addTrigger(app: FastifyInstance, { reads, writes, queries, until }: Backend): void {
   app.post(
     `${path}/trigger`,
-    {
-      config: { scope: 'admin' },
-      schema: {
-        operationId: 'triggerElection',
-        tags: ['election'],
-        summary: 'Hold an election now',
-        description:
-          'Responds with the outcome: a higher term, whoever wins. Concurrent requests share one election.',
-        response: { 200: answers('a leader was elected', outcomeSchema), ...problems(409, 413, 415) },
-      },
-    },
+    writing('admin', {
+      operationId: 'triggerElection',
+      tags: ['election'],
+      summary: 'Hold an election now',
+      description:
+        'Responds with the outcome: a higher term, whoever wins. Concurrent requests share one election.',
+      response: { 200: answers('a leader was elected', outcomeSchema), ...problems(409) },
+    }),
     async (request, reply) => {
       const trigger = async (): Promise<number> =>
         (await writes.write({ request, reply }, 'trigger', {})).term;

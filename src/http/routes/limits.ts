@@ -4,7 +4,7 @@ import { LimitSchema, type LimitMessage } from '../../wire/messages/limits.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
 import type { Backend } from '../backend.ts';
 import { addView } from '../requests/read-route.ts';
-import { answers, problems, ref } from '../schemas/openapi.ts';
+import { answers, problems, ref, writing } from '../schemas/openapi.ts';
 import { asOf, exactly, shapes } from '../schemas/schemas.ts';
 
 const path = '/coordination/limits';
@@ -31,16 +31,13 @@ export function addLimitChanges(app: FastifyInstance, { reads, writes, freshKey 
   const fieldOf = (field: string): string => shapes.limitInput.field([field]).join('.');
   app.put<Named>(
     `${path}/:name`,
-    {
-      config: { scope: 'admin' },
-      schema: {
-        ...shared,
-        operationId: 'setLimit',
-        summary: 'Set or replace a limit: running, or starts with per_ms, or all three',
-        body: { ...shapes.limitInput.schema, examples: [{ running: 2 }, { starts: 100, per_ms: 60_000 }] },
-        response: { 200: answers('the limit is in force', named), ...problems(409, 413, 415) },
-      },
-    },
+    writing('admin', {
+      ...shared,
+      operationId: 'setLimit',
+      summary: 'Set or replace a limit: running, or starts with per_ms, or all three',
+      body: { ...shapes.limitInput.schema, examples: [{ running: 2 }, { starts: 100, per_ms: 60_000 }] },
+      response: { 200: answers('the limit is in force', named), ...problems(409) },
+    }),
     async (request, reply) => {
       const limit = shapes.limitInput.inward(request.body) as Omit<LimitMessage, 'name'>;
       await writes.write(
@@ -54,15 +51,12 @@ export function addLimitChanges(app: FastifyInstance, { reads, writes, freshKey 
   );
   app.delete<Named>(
     `${path}/:name`,
-    {
-      config: { scope: 'admin' },
-      schema: {
-        ...shared,
-        operationId: 'removeLimit',
-        summary: 'Remove a limit, if it exists',
-        response: { 200: answers('the limit does not exist', named), ...problems(409, 413, 415) },
-      },
-    },
+    writing('admin', {
+      ...shared,
+      operationId: 'removeLimit',
+      summary: 'Remove a limit, if it exists',
+      response: { 200: answers('the limit does not exist', named), ...problems(409) },
+    }),
     async (request, reply) => {
       await writes.write({ request, reply }, 'limit', { ...request.params, remove: true, key: freshKey() });
       return reads.answer(reply, { name: request.params.name });

@@ -11,7 +11,7 @@ import {
 } from '../../wire/messages/schedules.ts';
 import type { Backend } from '../backend.ts';
 import { addView, reading } from '../requests/read-route.ts';
-import { answers, problems, ref, written } from '../schemas/openapi.ts';
+import { answers, problems, ref, writing, written } from '../schemas/openapi.ts';
 import { pages, queries } from '../schemas/pages.ts';
 import { asOf, exactly, shapes, someOf } from '../schemas/schemas.ts';
 
@@ -19,7 +19,6 @@ const path = '/coordination/schedules';
 const tags = ['schedules'];
 const name = { ...(RunScheduleSchema.properties.name as object as JsonSchema), examples: ['nightly'] };
 const params = exactly({ name });
-const config = { scope: 'operate' } as const;
 
 interface Named {
   Params: { readonly name: string };
@@ -66,20 +65,17 @@ export function addScheduleChanges(app: FastifyInstance, { reads, writes, freshK
   };
   app.put<Named>(
     `${path}/:name`,
-    {
-      config,
-      schema: {
-        operationId: 'setSchedule',
-        tags,
-        summary: 'Create or replace a schedule, with cron or every_ms; repeating it changes nothing',
-        params,
-        body,
-        response: {
-          200: answers('the schedule, with its next five ticks', written('Schedule', 'name')),
-          ...problems(409, 413, 415),
-        },
+    writing('operate', {
+      operationId: 'setSchedule',
+      tags,
+      summary: 'Create or replace a schedule, with cron or every_ms; repeating it changes nothing',
+      params,
+      body,
+      response: {
+        200: answers('the schedule, with its next five ticks', written('Schedule', 'name')),
+        ...problems(409),
       },
-    },
+    }),
     async (request, reply) => {
       const definition = shapes.scheduleInput.inward(request.body) as Omit<ScheduleMessage, 'name'>;
       const message = { ...definition, name: request.params.name, key: freshKey() };
@@ -93,19 +89,16 @@ export function addScheduleChanges(app: FastifyInstance, { reads, writes, freshK
   );
   app.delete<Named>(
     `${path}/:name`,
-    {
-      config,
-      schema: {
-        operationId: 'removeSchedule',
-        tags,
-        summary: 'Remove a schedule, if it exists; its tasks continue',
-        params,
-        response: {
-          200: answers('the schedule does not exist', exactly({ name, as_of: asOf })),
-          ...problems(409, 413, 415),
-        },
+    writing('operate', {
+      operationId: 'removeSchedule',
+      tags,
+      summary: 'Remove a schedule, if it exists; its tasks continue',
+      params,
+      response: {
+        200: answers('the schedule does not exist', exactly({ name, as_of: asOf })),
+        ...problems(409),
       },
-    },
+    }),
     async (request, reply) => {
       await writes.write({ request, reply }, 'schedule', {
         name: request.params.name,
@@ -125,20 +118,17 @@ export function addScheduleRun(app: FastifyInstance, { reads, writes, freshKey }
   const submitted = exactly({ task_id: { type: 'string', description: 'id of the task' }, as_of: asOf });
   app.post<Named & { Body?: { readonly reason?: string } | null }>(
     `${path}/:name/run`,
-    {
-      config,
-      schema: {
-        operationId: 'runSchedule',
-        tags,
-        summary: "Submit a schedule's task now; no tick moves",
-        params,
-        body: {
-          anyOf: [someOf({ reason }), { type: 'null' }],
-          examples: [{ reason: 'the last run failed' }],
-        },
-        response: { 200: answers('the task is stored', submitted), ...problems(404, 409, 413, 415) },
+    writing('operate', {
+      operationId: 'runSchedule',
+      tags,
+      summary: "Submit a schedule's task now; no tick moves",
+      params,
+      body: {
+        anyOf: [someOf({ reason }), { type: 'null' }],
+        examples: [{ reason: 'the last run failed' }],
       },
-    },
+      response: { 200: answers('the task is stored', submitted), ...problems(404, 409) },
+    }),
     async (request, reply) => {
       const message = { ...request.body, name: request.params.name, key: freshKey() };
       const { id } = await writes.write({ request, reply }, 'runSchedule', message);

@@ -9,7 +9,7 @@ import { inTraceOf } from '../../wire/trace-context.ts';
 import type { TasksPage, TaskView } from '../../wire/views/views.ts';
 import type { Backend } from '../backend.ts';
 import { IDEMPOTENCY_HEADER } from '../requests/headers.ts';
-import { answers, problems, ref, written } from '../schemas/openapi.ts';
+import { answers, problems, ref, writing, written } from '../schemas/openapi.ts';
 import { byId, pages, queries } from '../schemas/pages.ts';
 import { inputHeaders } from '../schemas/header-schemas.ts';
 import { fieldPath } from '../../wire/validation/naming.ts';
@@ -167,28 +167,25 @@ function pageBody({ tasks, total, next, byStatus, byType }: TasksPage): object {
 export function addCancel(app: FastifyInstance, { writes, reads, queries, freshKey }: Backend): void {
   app.delete<ById & { Querystring: { readonly force?: boolean } }>(
     `${path}/:task_id`,
-    {
-      config: { scope: 'operate' },
-      schema: {
-        operationId: 'cancelTask',
-        tags: ['tasks'],
-        summary: 'Cancel a task',
-        description:
-          'A waiting task is cancelled at once; a running task once its handler has been told to stop; a task with `cleanupMs` once it has cleaned up. A failed task stays failed, and the descendants that it left running are cancelled.',
-        params: byId('task_id'),
-        // Other parameters are allowed, because earlier releases ignored the query.
-        querystring: {
-          type: 'object',
-          properties: { force: CancelSchema.properties.force },
-          additionalProperties: true,
-        },
-        response: {
-          200: answers('cancelled', changed),
-          202: answers('being cancelled', changed),
-          ...problems(404, 409, 413, 415),
-        },
+    writing('operate', {
+      operationId: 'cancelTask',
+      tags: ['tasks'],
+      summary: 'Cancel a task',
+      description:
+        'A waiting task is cancelled at once; a running task once its handler has been told to stop; a task with `cleanupMs` once it has cleaned up. A failed task stays failed, and the descendants that it left running are cancelled.',
+      params: byId('task_id'),
+      // Other parameters are allowed, because earlier releases ignored the query.
+      querystring: {
+        type: 'object',
+        properties: { force: CancelSchema.properties.force },
+        additionalProperties: true,
       },
-    },
+      response: {
+        200: answers('cancelled', changed),
+        202: answers('being cancelled', changed),
+        ...problems(404, 409),
+      },
+    }),
     async (request, reply) => {
       const { task_id: id } = request.params;
       const force = request.query.force === true && { force: true };
@@ -213,17 +210,14 @@ export function addRetry(app: FastifyInstance, { writes, reads, queries, freshKe
   };
   app.post<ById & { Body: RetryRequest | null | undefined }>(
     `${path}/:task_id/retry`,
-    {
-      config: { scope: 'operate' },
-      schema: {
-        operationId: 'retryTask',
-        tags: ['tasks'],
-        summary: 'Retry a failed task, or a suspended one from a step',
-        params: byId('task_id'),
-        body,
-        response: { 200: answers('queued again', retried), ...problems(404, 409, 413, 415) },
-      },
-    },
+    writing('operate', {
+      operationId: 'retryTask',
+      tags: ['tasks'],
+      summary: 'Retry a failed task, or a suspended one from a step',
+      params: byId('task_id'),
+      body,
+      response: { 200: answers('queued again', retried), ...problems(404, 409) },
+    }),
     async (request, reply) => {
       const { task_id: id } = request.params;
       const how = given({ fresh: request.body?.fresh, from: request.body?.from, skip: request.body?.skip });

@@ -5,7 +5,7 @@ import type { LowerMessage } from '../../wire/messages/admin.ts';
 import { fieldPath } from '../../wire/validation/naming.ts';
 import { warningsJsonSchema } from '../../wire/views/warnings.ts';
 import type { Backend } from '../backend.ts';
-import { answers, problems } from '../schemas/openapi.ts';
+import { answers, problems, writing } from '../schemas/openapi.ts';
 import { asOf, shapes } from '../schemas/schemas.ts';
 
 const lowered = {
@@ -22,18 +22,15 @@ export function addLowerVersion(app: FastifyInstance, { writes, reads }: Backend
   const shape = shapes.lowering;
   app.post<{ Body: object }>(
     '/coordination/tasks/lower-version',
-    {
-      config: { scope: 'admin' },
-      schema: {
-        operationId: 'lowerVersion',
-        tags: ['tasks'],
-        summary: 'Let an older version of a type continue its tasks',
-        description:
-          'For use after a rollback. It changes the open and failed tasks that need a higher version. If it is interrupted, send it again.',
-        body: { ...shape.schema, examples: [{ task_type: 'order', version: 1, dry_run: true }] },
-        response: { 200: answers('the number of tasks', lowered), ...problems(404, 409, 413, 415) },
-      },
-    },
+    writing('admin', {
+      operationId: 'lowerVersion',
+      tags: ['tasks'],
+      summary: 'Let an older version of a type continue its tasks',
+      description:
+        'For use after a rollback. It changes the open and failed tasks that need a higher version. If it is interrupted, send it again.',
+      body: { ...shape.schema, examples: [{ task_type: 'order', version: 1, dry_run: true }] },
+      response: { 200: answers('the number of tasks', lowered), ...problems(404, 409) },
+    }),
     async (request, reply) => {
       const lowering = shape.inward(request.body) as LowerMessage;
       const result = await lowerInSteps(

@@ -15,7 +15,7 @@ import { IDEMPOTENCY_HEADER } from '../requests/headers.ts';
 import { reading } from '../requests/read-route.ts';
 import { keysOf } from '../requests/writes.ts';
 import { inputHeaders } from '../schemas/header-schemas.ts';
-import { answers, problems, ref } from '../schemas/openapi.ts';
+import { answers, problems, ref, writing } from '../schemas/openapi.ts';
 import { byId, queries } from '../schemas/pages.ts';
 import { asOf, exactly, shapes } from '../schemas/schemas.ts';
 
@@ -32,23 +32,20 @@ export function addSend(app: FastifyInstance, { writes, reads, freshKey }: Backe
   const message = { description: 'any JSON; a statechart takes an object with a `type` as its event' };
   app.post<ById & { Body: { readonly message: unknown; readonly min_version?: number } }>(
     `${path}/messages`,
-    {
-      config: { scope: 'operate' },
-      schema: {
-        operationId: 'sendMessage',
-        tags,
-        summary: 'Send a message to a task, or an event to an instance of a statechart',
-        description: `Responds once the message is stored. With \`${IDEMPOTENCY_HEADER}\`, a retry stores nothing.`,
-        params,
-        headers: inputHeaders,
-        body: {
-          ...exactly({ message, min_version: SendSchema.properties.minVersion }),
-          required: ['message'],
-          examples: [{ message: { type: 'alarm' } }],
-        },
-        response: { 201: answers('stored', receipt), ...problems(404, 409, 413, 415) },
+    writing('operate', {
+      operationId: 'sendMessage',
+      tags,
+      summary: 'Send a message to a task, or an event to an instance of a statechart',
+      description: `Responds once the message is stored. With \`${IDEMPOTENCY_HEADER}\`, a retry stores nothing.`,
+      params,
+      headers: inputHeaders,
+      body: {
+        ...exactly({ message, min_version: SendSchema.properties.minVersion }),
+        required: ['message'],
+        examples: [{ message: { type: 'alarm' } }],
       },
-    },
+      response: { 201: answers('stored', receipt), ...problems(404, 409) },
+    }),
     async (request, reply) => {
       const body = {
         id: request.params.task_id,
@@ -74,18 +71,15 @@ export function addSendByName(app: FastifyInstance, { writes, reads, freshKey }:
   };
   app.post(
     '/coordination/tasks/messages',
-    {
-      config: { scope: 'operate' },
-      schema: {
-        operationId: 'sendMessageByName',
-        tags,
-        summary: 'Send a message to the task that has a name, or start that task',
-        description: `Responds once the message is stored. With \`${IDEMPOTENCY_HEADER}\`, a retry stores nothing.`,
-        headers: inputHeaders,
-        body: { ...shape.schema, required: ['task_type', 'name', 'message'], examples: [example] },
-        response: { 201: answers('stored', receipt), ...problems(404, 409, 413, 415) },
-      },
-    },
+    writing('operate', {
+      operationId: 'sendMessageByName',
+      tags,
+      summary: 'Send a message to the task that has a name, or start that task',
+      description: `Responds once the message is stored. With \`${IDEMPOTENCY_HEADER}\`, a retry stores nothing.`,
+      headers: inputHeaders,
+      body: { ...shape.schema, required: ['task_type', 'name', 'message'], examples: [example] },
+      response: { 201: answers('stored', receipt), ...problems(404, 409) },
+    }),
     async (request, reply) => {
       const message = shape.inward(request.body) as SendMessage;
       const start = message.orStart && { orStart: inTraceOf(request.headers, message.orStart) };

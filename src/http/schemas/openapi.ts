@@ -4,8 +4,10 @@
  */
 import swagger from '@fastify/swagger';
 import swaggerUi from '@fastify/swagger-ui';
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifySchema } from 'fastify';
+import { given } from '../../domain/base/fields.ts';
 import { VERSION } from '../../sdk/version.ts';
+import type { Scope } from '../access/tokens.ts';
 import { SEQUENCE_HEADER } from '../requests/headers.ts';
 import type { JsonSchema } from '../../wire/validation/naming.ts';
 import { warningsJsonSchema } from '../../wire/views/warnings.ts';
@@ -108,6 +110,19 @@ export type Responses = Readonly<Record<number, object>>;
 /** Error responses for the common statuses plus `own`. */
 export function problems(...own: readonly number[]): Responses {
   return onlyProblems(...new Set([...always, ...own]));
+}
+
+/** Route options for a write. Every write can be refused for its size or media type, so `response` need not list those. */
+export function writing(
+  scope: Scope,
+  {
+    echoes,
+    response,
+    ...schema
+  }: FastifySchema & { readonly response: Responses; readonly echoes?: readonly string[] },
+) {
+  const config = { scope, ...given({ echoes }) };
+  return { config, schema: { ...schema, response: { ...response, ...problems(413, 415) } } };
 }
 
 /** Error responses for exactly these statuses. */
