@@ -27,10 +27,7 @@ export function onFleet<Args extends unknown[]>(act: (connected: Connected, ...a
 }
 
 /** Connects, lets `use` do its work, and closes. Throws what either throws. */
-export async function withFleet(
-  command: Command,
-  use: (connected: Connected) => Promise<void>,
-): Promise<void> {
+export async function withFleet<T>(command: Command, use: (connected: Connected) => Promise<T>): Promise<T> {
   const shared = sharedOptionsOf(command);
   const { connectFleet } = await import('../sdk/connect.ts');
   const fleet = await connectFleet(await connectOptionsOf(shared, 'conclave'));
@@ -41,7 +38,7 @@ export async function withFleet(
     };
     const warnOfUnknown = async (choice: NamedChoice): Promise<void> =>
       printWarnings(shared.isJson, await unmatchedNames(choice, source));
-    await use({
+    return await use({
       fleet,
       shared,
       warnOfUnknown,

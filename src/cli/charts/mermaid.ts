@@ -6,6 +6,7 @@ import {
   type ChartGraph,
   type ChartState,
 } from '../../lib/chart-graph.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
 import { visibleLine } from '../../lib/visible-text.ts';
 
 /** Gives a state's id in the diagram. */
@@ -39,16 +40,14 @@ export function mermaidOf(chart: ChartGraph & { readonly regions?: readonly Char
 function idsOf(): IdOf {
   const ids = new Map<string, string>();
   const used = new Set<string>();
-  return (state) => {
-    const known = ids.get(state);
-    if (known !== undefined) return known;
-    const base = state.replaceAll(/[^A-Za-z0-9_]/g, '_') || 'machine';
-    let id = keywords.test(base) ? `${base}_` : base;
-    for (let number = 2; used.has(id); number += 1) id = `${base}_${number}`;
-    ids.set(state, id);
-    used.add(id);
-    return id;
-  };
+  return (state) =>
+    getOrMake(ids, state, () => {
+      const base = state.replaceAll(/[^A-Za-z0-9_]/g, '_') || 'machine';
+      let id = keywords.test(base) ? `${base}_` : base;
+      for (let number = 2; used.has(id); number += 1) id = `${base}_${number}`;
+      used.add(id);
+      return id;
+    });
 }
 
 function declarationOf(

@@ -43,7 +43,7 @@ async function config({ all = false, schema = false, check }: Options, command: 
   }
   if (check !== undefined) {
     const checked = configurationOf(await layersOfFile(check), { hasLogin: true });
-    const given = keyPaths.filter((path) => checked.entry(path).source.kind !== 'default');
+    const given = keyPaths.filter((path) => checked.isGiven(path));
     printAnswer(
       isJson,
       { ok: true, file: check, keys: given },

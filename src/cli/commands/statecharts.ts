@@ -55,11 +55,7 @@ async function readStatecharts(
     const options = await connectOptionsOf(sharedOptionsOf(command), 'conclave');
     return (await replayLedger({ ...options, at })).statecharts(filter);
   }
-  let charts: readonly StatechartView[] = [];
-  await withFleet(command, async ({ fleet }) => {
-    charts = await fleet.statecharts(filter);
-  });
-  return charts;
+  return withFleet(command, ({ fleet }) => fleet.statecharts(filter));
 }
 
 /** The chart's states in its own order, then those that only instances of other versions are in. */

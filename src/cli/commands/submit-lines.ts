@@ -3,6 +3,7 @@ import { statSync } from 'node:fs';
 import { ConclaveError, errorKinds, NOT_DONE, problemOf } from '../../domain/base/errors.ts';
 import { fileBytesMax, STANDARD_INPUT, type InputFile } from '../../files/read-file.ts';
 import type { Fleet, TaskHandle, TaskInput } from '../../index.ts';
+import { counted } from '../../lib/counted.ts';
 import { readJsonLines, type JsonLine } from '../input/json-lines.ts';
 
 /** Batch limits that fit one submit under the default settings. */
@@ -147,7 +148,7 @@ function withPosition(error: unknown, { stored, lastLine, inFlight }: Position):
     first === undefined ? message : `${lines}: ${message}`,
     stored === 0
       ? `no task was ${isUnknown ? 'confirmed' : 'stored'}`
-      : `stored: ${stored} ${stored === 1 ? 'task' : 'tasks'}, up to line ${lastLine}`,
+      : `stored: ${counted(stored, 'task')}, up to line ${lastLine}`,
     ...(isUnknown ? [`${lines} may have been stored too (all or none)`] : []),
     ...(stored > 0 || isUnknown
       ? [`not stored: everything after line ${isUnknown ? (last ?? 0) : lastLine}`]

@@ -1,9 +1,11 @@
 /** `conclave submit`: submits one task, many identical ones, or one for each line of a file. */
+import { counted } from '../../lib/counted.ts';
 import { duration } from '../../lib/duration.ts';
 import { Option, type Command } from 'commander';
 import { errorText } from '../../domain/base/error-text.ts';
 import { invalidField } from '../../domain/base/errors.ts';
 import type { Fleet, OutcomeView, TaskHandle, TaskInput } from '../../index.ts';
+import { getOrMake } from '../../lib/get-or-make.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { withFleet, type Connected } from '../fleet-connection.ts';
 import { countsOf, tableOf } from '../output/output.ts';
@@ -161,7 +163,7 @@ async function submitFile(
       remark(`stored ${stored}${total === null ? '' : ` of ${total}`} tasks so far`);
     },
   });
-  if (!isJson) remark(`stored ${count} ${count === 1 ? 'task' : 'tasks'}`);
+  if (!isJson) remark(`stored ${counted(count, 'task')}`);
   if (!wait) return;
   const outcomes = await withProgress({ total: count, isQuiet: isJson }, (progress) =>
     interrupt.or(Promise.all(pending.map((outcome) => outcome.then(progress.count)))),
@@ -208,9 +210,8 @@ function summaryOf(outcomes: readonly OutcomeView[], tookMs: number): Printable 
   }
   const byAgent = new Map<string, Record<string, number>>();
   for (const { agent, status } of outcomes) {
-    const counts = byAgent.get(agent ?? '') ?? {};
+    const counts = getOrMake(byAgent, agent ?? '', () => ({}));
     counts[status] = (counts[status] ?? 0) + 1;
-    byAgent.set(agent ?? '', counts);
   }
   const rows = [...byAgent]
     .sort(([a], [b]) => a.localeCompare(b))

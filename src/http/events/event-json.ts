@@ -2,6 +2,7 @@
  * Serialises events as JSON, in one envelope format with snake_case keys. Keys inside user data (payload, result, data,
  * labels) are left unchanged.
  */
+import { getOrMake } from '../../lib/get-or-make.ts';
 import type { PublicEvent } from '../../runtime/reads/index.ts';
 import { snakeCase } from '../../lib/snake-case.ts';
 
@@ -34,14 +35,6 @@ export function snakeKeys(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   const made: Record<string, unknown> = {};
   for (const [key, inner] of Object.entries(value))
-    made[snake(key)] = opaque.has(key) ? inner : snakeKeys(inner);
-  return made;
-}
-
-function snake(key: string): string {
-  const known = renamed.get(key);
-  if (known !== undefined) return known;
-  const made = snakeCase(key);
-  renamed.set(key, made);
+    made[getOrMake(renamed, key, snakeCase)] = opaque.has(key) ? inner : snakeKeys(inner);
   return made;
 }

@@ -1,5 +1,6 @@
 /** The fleet map: task types on the left, the leader in the middle, and agents on the right. */
 import type { ComponentChildren } from 'preact';
+import { sumOf } from '../../../lib/sum.ts';
 import type { Overview } from '../../api/shapes.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { count } from '../../parts/wording.ts';
@@ -107,15 +108,13 @@ function MembersHead({ fleet }: { readonly fleet: Overview }) {
 
 function KindsHead({ fleet }: { readonly fleet: Overview }) {
   const { kinds, status } = fleet;
-  const sum = (read: (kind: Overview['kinds'][number]) => number): number =>
-    kinds.reduce((all, kind) => all + read(kind), 0);
   const grain = grainOf(kinds);
   const square = grain.agents * grain.slots;
   return (
     <Head title="Agents" note={`${count(status.agents.total)}, by kind`}>
       <span>
         <i class="key" />
-        {count(sum(({ running }) => running))} of {count(sum(({ slots }) => slots))} slots
+        {count(sumOf(kinds, ({ running }) => running))} of {count(sumOf(kinds, ({ slots }) => slots))} slots
         {square > 1 && `, ${count(square)} per square`}
       </span>
     </Head>

@@ -2,6 +2,7 @@
 import { scoreOf } from '../../../domain/leadership/score.ts';
 import { usedSlots, type Member, type Proposal } from '../../../domain/base/state.ts';
 import { KINDS_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import { loadOf, type Seen } from '../views.ts';
 import { kindOf } from './kind.ts';
 import type { KindSums } from './survey.ts';
@@ -103,17 +104,16 @@ export function kindRows(kinds: readonly KindSums[]): KindRow[] {
 }
 
 function kindRow(name: string | null, kinds: readonly KindSums[]): KindRow {
-  const sum = (read: (kind: KindSums) => number): number => kinds.reduce((all, kind) => all + read(kind), 0);
   return {
     name,
     kinds: kinds.length,
-    agents: sum(({ agents }) => agents),
-    slots: sum(({ slots }) => slots),
-    running: sum(({ running }) => running),
+    agents: sumOf(kinds, ({ agents }) => agents),
+    slots: sumOf(kinds, ({ slots }) => slots),
+    running: sumOf(kinds, ({ running }) => running),
     filled: stairOf(kinds.map(({ byUsed }) => byUsed)),
     sizes: stairOf(kinds.map(({ bySlots }) => bySlots)),
-    suspect: sum(({ suspect }) => suspect),
-    dead: sum(({ dead }) => dead),
+    suspect: sumOf(kinds, ({ suspect }) => suspect),
+    dead: sumOf(kinds, ({ dead }) => dead),
   };
 }
 

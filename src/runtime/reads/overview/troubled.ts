@@ -2,6 +2,7 @@
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { OverviewView } from '../../../wire/views/overview.ts';
 import { usedSlots } from '../../../domain/base/state.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { Seen } from '../views.ts';
 import { kindOf } from './kind.ts';
 import { firstSinceOf, type RowContext } from './rows.ts';
@@ -73,15 +74,14 @@ export function sharedBy(group: readonly Seen[], members: readonly Seen[]): Shar
 
 function rowOf(group: readonly Seen[], members: readonly Seen[], standing: RowContext): TroubledRow {
   const shared = sharedBy(group, members);
-  const sum = (read: (seen: Seen) => number): number => group.reduce((all, seen) => all + read(seen), 0);
   return {
     state: group[0]?.state ?? 'suspect',
     agents: group.length,
     text: groupText(group),
     detail: shared === null ? null : `all ${shared.text}`,
     since: firstSinceOf(group, standing),
-    slots: sum(({ member }) => member.profile.slots),
-    running: sum(({ member }) => usedSlots(member)),
+    slots: sumOf(group, ({ member }) => member.profile.slots),
+    running: sumOf(group, ({ member }) => usedSlots(member)),
     id: group.length === 1 ? (group[0]?.member.id ?? null) : null,
     label: shared?.label ?? null,
   };

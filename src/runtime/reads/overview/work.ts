@@ -4,6 +4,7 @@ import type { Unmet } from '../../../domain/health/health.ts';
 import { holdsOf } from '../../../domain/pauses/holds.ts';
 import { pauseOfTask } from '../../../domain/pauses/pauses.ts';
 import { waitingSince, type FleetState, type Task } from '../../../domain/base/state.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { InTense } from '../../../lib/tense.ts';
 import { requirementOf, type Requirement } from '../../../domain/placement/pending-task.ts';
 import { WORK_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
@@ -95,11 +96,10 @@ function workRow({ type, counts, perMinute, stuck, completed, failed }: Work, sh
 }
 
 function restRow(works: readonly Work[], shop: Workshop): WorkRow {
-  const sum = (read: (work: Work) => number): number => works.reduce((all, work) => all + read(work), 0);
-  const pending = sum(({ counts }) => counts.pending);
-  const held = sum(({ counts }) => counts.awaiting_approval);
-  const scheduled = sum(({ counts }) => counts.scheduled);
-  const suspended = sum(({ counts }) => counts.suspended);
+  const pending = sumOf(works, ({ counts }) => counts.pending);
+  const held = sumOf(works, ({ counts }) => counts.awaiting_approval);
+  const scheduled = sumOf(works, ({ counts }) => counts.scheduled);
+  const suspended = sumOf(works, ({ counts }) => counts.suspended);
   const waiting = works.filter(({ counts }) => counts.pending > 0).slice(0, LOOKED_AT_MAX);
   const oldest = waiting.map(({ type }) => shop.catalog.oldest(type, 'pending'));
   const unnamed = shop.flows.find(({ type }) => type === null)?.perMinute ?? 0;
@@ -110,13 +110,13 @@ function restRow(works: readonly Work[], shop: Workshop): WorkRow {
     held,
     scheduled,
     ...(suspended === 0 ? {} : { suspended }),
-    running: sum(({ counts }) => runningOf(counts)),
+    running: sumOf(works, ({ counts }) => runningOf(counts)),
     oldestAt: earliest(oldest),
-    perMinute: sum(({ perMinute }) => perMinute) + unnamed,
-    completed: sum(({ completed }) => completed),
-    failed: sum(({ failed }) => failed),
+    perMinute: sumOf(works, ({ perMinute }) => perMinute) + unnamed,
+    completed: sumOf(works, ({ completed }) => completed),
+    failed: sumOf(works, ({ failed }) => failed),
     ...reasonFor(
-      { pending, held, stuck: sum(({ stuck }) => stuck), oldest: oldest[0], scheduled, suspended },
+      { pending, held, stuck: sumOf(works, ({ stuck }) => stuck), oldest: oldest[0], scheduled, suspended },
       shop,
     ),
   };
@@ -167,10 +167,9 @@ function reasonFor(
 function roomText(requirement: Requirement, { able, verb }: Workshop): string {
   if (requirement.agent !== undefined) return `${verb('waits', 'waited')} for agent ${requirement.agent}`;
   const capable = able.filter(({ ability }) => canTake(ability, requirement));
-  const sum = (read: (each: Able) => number): number => capable.reduce((all, each) => all + read(each), 0);
-  const present = sum((each) => each.present);
-  const alive = sum((each) => each.alive);
-  if (sum((each) => each.free) > 0) return 'queued';
+  const present = sumOf(capable, (each) => each.present);
+  const alive = sumOf(capable, (each) => each.alive);
+  if (sumOf(capable, (each) => each.free) > 0) return 'queued';
   if (present === 1) return `its only agent ${verb('is', 'was')} ${alive === 1 ? 'full' : 'unavailable'}`;
   if (alive < present) return `none of ${present} agents ${verb('has', 'had')} a free slot`;
   const [kind] = capable.map((each) => each.kind);
