@@ -4,12 +4,6 @@
  * JSON with the same value, and escaping twice changes nothing.
  */
 
-/** A run of ordinary text, or the escapes that replace a run of hidden characters. */
-export interface TextPart {
-  readonly text: string;
-  readonly isEscape: boolean;
-}
-
 /** Controls, format characters (bidirectional, zero-width, tags), separators, lone surrogates, fillers and the blank Braille cell. */
 const hidden = String.raw`[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\p{Default_Ignorable_Code_Point}\u2800]`;
 /** A tall stack of combining marks would cover the neighbouring lines. No script needs more than a few. */
@@ -39,21 +33,6 @@ export function visibleLine(text: string): string {
 /** Like `visibleLine`, but keeps line ends and tabs. Use it only where the text has a block of its own. */
 export function visibleBlock(text: string): string {
   return text.replaceAll(unsafeInBlock, escapeOf);
-}
-
-/** The result of `visibleLine` or `visibleBlock` in parts, for a display that highlights the escapes. */
-export function visibleParts(text: string, layout: 'line' | 'block' = 'line'): TextPart[] {
-  const parts: { text: string; isEscape: boolean }[] = [];
-  let end = 0;
-  for (const { 0: found, index } of text.matchAll(layout === 'line' ? unsafeInLine : unsafeInBlock)) {
-    if (index > end) parts.push({ text: text.slice(end, index), isEscape: false });
-    const last = parts.at(-1);
-    if (last?.isEscape === true) last.text += escapeOf(found);
-    else parts.push({ text: escapeOf(found), isEscape: true });
-    end = index + found.length;
-  }
-  if (end < text.length) parts.push({ text: text.slice(end), isEscape: false });
-  return parts;
 }
 
 function escapeOf(character: string): string {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { visibleBlock, visibleLine, visibleParts } from '../../src/lib/visible-text.ts';
+import { visibleBlock, visibleLine } from '../../src/lib/visible-text.ts';
 
 test.each([
   ['invoice_\u202efdp.exe', 'invoice_\\u202efdp.exe'],
@@ -35,14 +35,6 @@ test('a block keeps line ends and tabs, but not a bare carriage return', () => {
   expect(visibleBlock('a\n\tb\r\nc\rd\u202e')).toBe('a\n\tb\r\nc\\rd\\u202e');
 });
 
-test('parts separate escapes from text that only looks like one', () => {
-  expect(visibleParts('\\n\n\u202ex')).toEqual([
-    { text: '\\n', isEscape: false },
-    { text: '\\n\\u202e', isEscape: true },
-    { text: 'x', isEscape: false },
-  ]);
-});
-
 test('escaping removes all controls, is idempotent, and preserves the value of JSON', () => {
   const tricky = fc.constantFrom(...Array.from('\n\u001b\u202e\u200d\ufe0f\u0301\\"👩م\u{e0041}'));
   const unit = fc.oneof(
@@ -53,11 +45,6 @@ test('escaping removes all controls, is idempotent, and preserves the value of J
     const shown = visibleLine(text);
     expect(shown).not.toMatch(/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/u);
     expect(visibleLine(shown)).toBe(shown);
-    expect(
-      visibleParts(text)
-        .map((part) => part.text)
-        .join(''),
-    ).toBe(shown);
     expect(JSON.parse(visibleLine(JSON.stringify(text)))).toBe(text);
   });
   fc.assert(property, { seed: 1, numRuns: 500 });
