@@ -2,14 +2,12 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { OptionField } from '../../../domain/tasks/option-fields.ts';
 import type { OptionName } from '../../../domain/tasks/options.ts';
-import { change, read } from '../../api/request.ts';
-import type { Page, Task, Problems } from '../../api/shapes.ts';
-import { useActing } from '../../parts/acting.ts';
+import { read } from '../../api/request.ts';
+import type { Page, Task } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';
+import { useCreating } from '../../parts/creating.ts';
 import { Field } from '../../parts/field.tsx';
 import { Panel } from '../../parts/panel.tsx';
-import { useKeyOf } from '../../parts/request-key.ts';
-import { go } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
 import { draftLike, emptyDraft, hintOf, optionFields, pathOf, requestOf, type TaskDraft } from './draft.ts';
 
@@ -20,10 +18,7 @@ const otherFields = optionFields.filter((field) => !commonFields.includes(field)
 
 export function NewTask({ types }: { readonly types: readonly string[] }) {
   const [draft, setDraft] = useState(emptyDraft);
-  const [wrong, setWrong] = useState<Problems>({});
-  const { isBusy, problem, fields, act } = useActing();
-  const keyOf = useKeyOf();
-  const problems = { ...fields, ...wrong };
+  const { isBusy, problems, refusal, onSubmit } = useCreating('tasks', 'task_id', () => requestOf(draft));
   const optionField = (field: OptionField) => {
     const path = pathOf(field);
     return (
@@ -60,32 +55,13 @@ export function NewTask({ types }: { readonly types: readonly string[] }) {
       given.current = like;
     });
   };
-  const submit = (): void => {
-    const { body, problems: found } = requestOf(draft);
-    setWrong(found);
-    if (Object.keys(found).length > 0) return;
-    act(async () => {
-      const { task_id: id } = await change<Pick<Task, 'task_id'>>('POST', 'tasks', body, {
-        'Idempotency-Key': keyOf(body),
-      });
-      go({ id });
-    });
-  };
   useLayoutEffect(() => typeField()?.focus(), []);
-  const isUnnamed = problem !== null && Object.keys(fields).length === 0;
   return (
     <Panel
       title="New task"
       state={<span class="dim">Choose an existing type to prefill the form from its latest task.</span>}
     >
-      <form
-        ref={form}
-        class="region form"
-        onSubmit={(event) => {
-          event.preventDefault();
-          submit();
-        }}
-      >
+      <form ref={form} class="region form" onSubmit={onSubmit}>
         <Field
           name="Type"
           isRequired
@@ -119,9 +95,9 @@ export function NewTask({ types }: { readonly types: readonly string[] }) {
             The fleet has to approve it
           </span>
         </label>
-        {isUnnamed && (
+        {refusal !== null && (
           <p class="bad long" role="alert">
-            {problem}
+            {refusal}
           </p>
         )}
         <ActButton tone="main" why={whyNot.value} isBusy={isBusy}>

@@ -1,13 +1,11 @@
 /** The form that opens a vote. */
 import { isOneOf, weightings } from '../../../domain/base/statuses.ts';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { change } from '../../api/request.ts';
-import type { Proposal, Problems } from '../../api/shapes.ts';
-import { useActing } from '../../parts/acting.ts';
+import type { Proposal } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';
+import { useCreating } from '../../parts/creating.ts';
 import { Field } from '../../parts/field.tsx';
-import { useKeyOf } from '../../parts/request-key.ts';
-import { go, hrefOf } from '../../state/route.ts';
+import { hrefOf } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
 import { emptyDraft, requestOf, type ProposalDraft } from './draft.ts';
 
@@ -16,39 +14,19 @@ const weightingLabels = { equal: 'the same', health: 'by health', priority: 'by 
 /** `known`: existing proposals, whose types are suggested. */
 export function NewProposal({ known }: { readonly known: readonly Proposal[] }) {
   const [draft, setDraft] = useState(emptyDraft);
-  const [wrong, setWrong] = useState<Problems>({});
-  const { isBusy, problem, fields, act } = useActing();
-  const keyOf = useKeyOf();
-  const problems = { ...fields, ...wrong };
+  const request = () => requestOf(draft);
+  const { isBusy, problems, refusal, onSubmit } = useCreating('consensus/propose', 'proposal_id', request);
   const bind = (name: Exclude<keyof ProposalDraft, 'weighting'>, field: string = name) => ({
     value: draft[name],
     problem: problems[field],
     onChange: (value: string) => setDraft((latest) => ({ ...latest, [name]: value })),
   });
-  const propose = (): void => {
-    const { body, problems: found } = requestOf(draft);
-    setWrong(found);
-    if (Object.keys(found).length > 0) return;
-    act(async () => {
-      const headers = { 'Idempotency-Key': keyOf(body) };
-      const path = 'consensus/propose';
-      const { proposal_id: id } = await change<Pick<Proposal, 'proposal_id'>>('POST', path, body, headers);
-      go({ id });
-    });
-  };
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => form.current?.querySelector('input')?.focus(), []);
   const types = [...new Set(known.map(({ proposal_type: type }) => type))];
   return (
     <article>
-      <form
-        ref={form}
-        class="region form"
-        onSubmit={(event) => {
-          event.preventDefault();
-          propose();
-        }}
-      >
+      <form ref={form} class="region form" onSubmit={onSubmit}>
         <h1 class="long">New proposal</h1>
         <Field
           name="Type"
@@ -88,9 +66,9 @@ export function NewProposal({ known }: { readonly known: readonly Proposal[] }) 
             ))}
           </select>
         </div>
-        {problem !== null && Object.keys(fields).length === 0 && (
+        {refusal !== null && (
           <p class="bad long" role="alert">
-            {problem}
+            {refusal}
           </p>
         )}
         <div class="pair long">
