@@ -1,5 +1,6 @@
 /** Splits a value that is too long for one answer. */
 import { invalidField } from '../domain/base/errors.ts';
+import { bytesInMessage } from '../domain/base/sizes.ts';
 import { ANSWER_BYTES_MAX } from './budget.ts';
 import { prefixOf, textOf, UNTRUSTED_BYTES_MAX } from './untrusted.ts';
 
@@ -9,9 +10,6 @@ interface Part {
   readonly bytes: number;
   readonly nextOffset: number | null;
 }
-
-/** Room in an answer for what surrounds a part. */
-const ENVELOPE_BYTES = 500;
 
 /** The part of a value's text or JSON that starts at a byte offset. Throws `INVALID`, naming the field that the offset came from. */
 export function partOf(
@@ -30,7 +28,7 @@ export function partOf(
   for (let size = UNTRUSTED_BYTES_MAX; ; size /= 2) {
     const text = prefixOf(data.subarray(offset), size);
     // Escapes can make a text six times as long.
-    if (Buffer.byteLength(JSON.stringify(text)) > ANSWER_BYTES_MAX - ENVELOPE_BYTES) continue;
+    if (Buffer.byteLength(JSON.stringify(text)) > ANSWER_BYTES_MAX - bytesInMessage.toolPart) continue;
     const end = offset + Buffer.byteLength(text);
     return { text, bytes: data.length, nextOffset: end < data.length ? end : null };
   }

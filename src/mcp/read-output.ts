@@ -1,4 +1,5 @@
 /** The tool that reads a task's output and log. */
+import { bytesInMessage } from '../domain/base/sizes.ts';
 import { CURSOR_PATTERN, type OutputPiece } from '../runtime/reads/index.ts';
 import { ByIdSchema } from '../wire/messages/fields.ts';
 import { shapeOf } from '../wire/validation/naming.ts';
@@ -25,8 +26,6 @@ const PageSchema = Closed({
   hasMore: Flag('more output is available now'),
 });
 
-/** Size of an item besides its data. */
-const ITEM_BYTES = 100;
 /** The cursor before a long piece, and how many of its bytes have been read. */
 const AFTER_PATTERN = CURSOR_PATTERN.replace(/\$$/, '(\\+[0-9]{1,6})?$');
 
@@ -64,7 +63,7 @@ export const readOutput = toolOf({
         continue;
       }
       const isJoined = isText(last) && isText(item) && last.attempt === item.attempt;
-      bytes += bytesOf(item) + (isJoined ? 0 : ITEM_BYTES);
+      bytes += bytesOf(item) + (isJoined ? 0 : bytesInMessage.toolItem);
       if (last !== undefined && bytes > UNTRUSTED_BYTES_MAX)
         return { status, output: items, nextCursor, hasMore: true };
       if (isJoined) last.data += item.data;

@@ -4,6 +4,8 @@
  *
  * Members are not counted, since their number and profiles are bounded.
  */
+import { sumOf } from '../../lib/sum.ts';
+import { bytesInSnapshot } from './sizes.ts';
 import type { FleetState, Remembered, Task } from './state.ts';
 import { valueBytes } from './value-bytes.ts';
 
@@ -12,13 +14,6 @@ export { valueBytes };
 /** The state from which the byte totals are derived. */
 export type Records = Omit<FleetState, 'bytes'>;
 
-/** Fixed overhead per record: ids, times, numbers and its place in a retention queue. */
-const TASK_BYTES = 160;
-const ATTEMPT_BYTES = 110;
-const VERSIONS_BYTES = 50;
-const KEY_BYTES = 20;
-const RECEIPT_BYTES = 35;
-
 /** Bytes of the task's payload, stored options and result. */
 export function valuesIn({ spec, result }: Pick<Task, 'spec' | 'result'>): number {
   return valueBytes(spec.payload) + valueBytes(spec.options) + valueBytes(result);
@@ -26,20 +21,15 @@ export function valuesIn({ spec, result }: Pick<Task, 'spec' | 'result'>): numbe
 
 export function taskBytes(task: Task): number {
   const { spec, valueBytes: values, attempts, error, output, durable } = task;
-  let bytes = TASK_BYTES + values + spec.type.length + (spec.target?.length ?? 0);
+  let bytes = bytesInSnapshot.task + values + spec.type.length + (spec.target?.length ?? 0);
   for (const each of spec.requiredCapabilities) bytes += each.length;
   for (const { agent, error: thrown, blame } of attempts)
-    bytes +=
-      ATTEMPT_BYTES + agent.length + errorBytes(thrown) + (blame === undefined ? 0 : valueBytes(blame));
+    bytes += bytesInSnapshot.attempt + agent.length + valueBytes(thrown) + valueBytes(blame);
   if (output !== undefined) bytes += outputBytes(output);
   if (spec.parent !== undefined) bytes += valueBytes(spec.parent);
   if (durable !== undefined) bytes += workflowBytes(durable);
-  if (task.versions !== undefined) bytes += VERSIONS_BYTES;
-  return bytes + errorBytes(error);
-}
-
-function errorBytes(error: Task['error']): number {
-  return error === null ? 0 : valueBytes(error);
+  if (task.versions !== undefined) bytes += bytesInSnapshot.versions;
+  return bytes + valueBytes(error);
 }
 
 /** Bytes freed by dropping the task, including its approval proposal. */
@@ -52,27 +42,22 @@ export function keyBytes(
   key: string,
   { digest, tasks, receipts }: Pick<Remembered, 'digest' | 'tasks' | 'receipts'>,
 ): number {
-  return KEY_BYTES + key.length + digest.length + valueBytes(tasks) + (receipts?.length ?? 0) * RECEIPT_BYTES;
+  const receiptBytes = (receipts?.length ?? 0) * bytesInSnapshot.receipt;
+  return bytesInSnapshot.key + key.length + digest.length + valueBytes(tasks) + receiptBytes;
 }
 
-/** Fixed overhead in a snapshot. */
-const WORKFLOW_BYTES = 40;
 export function workflowBytes(durable: NonNullable<Task['durable']>): number {
   const { savedBytes, sentBytes, otherBytes, wake, note, states, cleanup, predecessor, successor } = durable;
   const lifetime = valueBytes(cleanup) + valueBytes(predecessor) + valueBytes(successor);
   const standing = valueBytes(wake) + valueBytes(note) + valueBytes(states);
-  return WORKFLOW_BYTES + savedBytes + sentBytes + otherBytes + standing + lifetime;
+  return bytesInSnapshot.workflow + savedBytes + sentBytes + otherBytes + standing + lifetime;
 }
 
-/** Upper bound of the size of one of them. */
-export const UNSAVED_TRY_BYTES = 9;
-
-const OUTPUT_RECORD_BYTES = 20;
-
 export function outputBytes(records: NonNullable<Task['output']>): number {
-  return records.reduce(
-    (sum, { agent, log, unsaved = [] }) =>
-      sum + OUTPUT_RECORD_BYTES + agent.length + valueBytes(log) + UNSAVED_TRY_BYTES * unsaved.length,
-    0,
+  const { outputRecord, unsavedTry } = bytesInSnapshot;
+  return sumOf(
+    records,
+    ({ agent, log, unsaved = [] }) =>
+      outputRecord + agent.length + valueBytes(log) + unsavedTry * unsaved.length,
   );
 }

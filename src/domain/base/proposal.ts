@@ -1,5 +1,6 @@
 /** A proposal as the state holds it, and its size. */
 import type { ProposalId, TaskId } from './ids.ts';
+import { bytesInSnapshot } from './sizes.ts';
 import type { decisions, proposalOutcomes, weightings } from './statuses.ts';
 import { valueBytes } from './value-bytes.ts';
 
@@ -65,23 +66,19 @@ export interface Proposal {
   bytes: number;
 }
 
-/** Fixed overhead per record: ids, times, numbers and its place in a retention queue. */
-const PROPOSAL_BYTES = 200;
-const BALLOT_BYTES = 30;
-
 /** Bytes of a proposal, including its ballots. */
 export function proposalBytes({
   spec,
   ballots,
   peopleBallots,
 }: Pick<Proposal, 'spec' | 'ballots' | 'peopleBallots'>): number {
-  let bytes = PROPOSAL_BYTES + valueBytes([spec.type, spec.description, spec.data, spec.proposer]);
-  for (const { id } of spec.electorate) bytes += 6 + id.length;
+  let bytes = bytesInSnapshot.proposal + valueBytes([spec.type, spec.description, spec.data, spec.proposer]);
+  for (const { id } of spec.electorate) bytes += bytesInSnapshot.voter + id.length;
   bytes += valueBytes(spec.outsiders) + valueBytes(spec.people);
   for (const [voter, { reason }] of [...ballots, ...peopleBallots]) bytes += ballotBytes(voter, reason);
   return bytes;
 }
 
 export function ballotBytes(voter: string, reason: string | null): number {
-  return BALLOT_BYTES + valueBytes(voter) + valueBytes(reason);
+  return bytesInSnapshot.ballot + valueBytes(voter) + valueBytes(reason);
 }

@@ -2,6 +2,7 @@
  * The sliding window of a rate limit, in bounded memory. Starts that fall into the same 64th of the period are merged, and dated
  * at the latest of them. So the window never admits too many, and frees a start at most 1.6 % of the period late.
  */
+import { bytesInSnapshot } from '../base/sizes.ts';
 
 /** Pairs of a ledger time and the cost started then, oldest first. Immutable, so snapshots and copies of the state share it. */
 export type Window = readonly number[];
@@ -57,7 +58,7 @@ function firstLive(window: Window, perMs: number, now: number): number {
 
 /** Estimated size in a snapshot. */
 export function windowBytes(scope: string, window: Window): number {
-  return 8 + scope.length + 7 * window.length;
+  return bytesInSnapshot.window + scope.length + bytesInSnapshot.windowNumber * window.length;
 }
 
 export function bytesOfWindows(windows: ReadonlyMap<string, Window>): number {

@@ -4,14 +4,12 @@ import { lastBytes } from '../../lib/cut-text.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { EventOf } from '../base/events.ts';
 import type { TaskId } from '../base/ids.ts';
+import { bytesInEntry } from '../base/sizes.ts';
 import type { FleetState } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import { addGrowth } from '../base/ended-tasks.ts';
 import { LOG_TAIL_BYTES, OUTPUT_RECORDS_MAX, outputOf, type OutputRecord } from './records.ts';
-import { outputBytes, UNSAVED_TRY_BYTES } from '../base/bytes.ts';
-
-/** Upper bound of the size of `attempt.wrote`, without its log and its tries. */
-const OUTPUT_EVENT_BYTES = 200;
+import { outputBytes } from '../base/bytes.ts';
 
 /** The `output` field of a report. */
 export interface ReportedOutput {
@@ -23,7 +21,7 @@ export interface ReportedOutput {
 
 /** Upper bound of what the field adds to an entry. */
 export function reportedOutputBytes({ unsaved = [], log }: ReportedOutput): number {
-  return OUTPUT_EVENT_BYTES + UNSAVED_TRY_BYTES * unsaved.length + valueBytes(log ?? null);
+  return bytesInEntry.output + bytesInEntry.unsavedTry * unsaved.length + valueBytes(log ?? null);
 }
 
 interface OutputReport {

@@ -4,12 +4,11 @@
  */
 import { utf8Length } from '../../lib/utf8-length.ts';
 import type { TaskSpec } from '../base/events.ts';
+import { bytesInMessage } from '../base/sizes.ts';
 import type { Member } from '../base/state.ts';
 
 /** Every agent is assumed to receive this much, also before its first heartbeat has said how much. */
 export const RECEIVABLE_BYTES = 8_192;
-/** The message's headers, and the assignment's fields other than payload and target. */
-const ENVELOPE_BYTES = 1_200;
 /** Sizes are rounded up to this, because tasks of each size wait in a queue of their own. */
 const STEP_BYTES = 4_096;
 /** A UTF-16 unit takes at most three bytes in UTF-8, and six when JSON escapes it. */
@@ -27,7 +26,7 @@ export function maxPayloadFor({
 }: Partial<Pick<TaskSpec, 'payload' | 'target' | 'options'>>): number {
   if (typeof payload !== 'string') return 0;
   const otherBytes =
-    ENVELOPE_BYTES +
+    bytesInMessage.loneAssignment +
     (options?.group?.length ?? 0) +
     ESCAPED_BYTES_MAX *
       ((target?.length ?? 0) + (options?.tracestate?.length ?? 0) + (options?.name?.length ?? 0));

@@ -2,6 +2,7 @@
 import { present } from '../../lib/assert.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
+import { bytesInEntry } from '../base/sizes.ts';
 import { DROP_BATCH_MAX, oldestToDrop, type Kept } from '../settings/retention.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { FleetState } from '../base/state.ts';
@@ -12,8 +13,6 @@ import { bytesWithGate } from '../base/bytes.ts';
 export type RetentionSettings = TaskRetentionSettings &
   Pick<Settings, 'decidedProposalsMax' | 'decidedProposalsBytesMax' | 'decidedProposalsMs'>;
 
-/** Upper bound on the size of an id in an entry. */
-const ID_BYTES = 32;
 /** A client may be about to ask for a result this young. It is not dropped for a request that is refused anyway. */
 const JUST_ENDED_MS = 5_000;
 
@@ -52,7 +51,7 @@ export function decideDropForRoom(context: DecisionContext, tasks: number): void
 function dropTasks(context: DecisionContext, ids: readonly TaskId[]): void {
   if (ids.length === 0) return;
   const gates = context.state.proposals.size === 0 ? [] : ids.flatMap((id) => gateOf(context.state, id));
-  context.mayBreak?.((ids.length + gates.length) * ID_BYTES);
+  context.mayBreak?.((ids.length + gates.length) * bytesInEntry.id);
   context.emit({ type: 'tasks.dropped', ids });
   if (gates.length > 0) context.emit({ type: 'proposals.dropped', ids: gates });
 }
@@ -61,7 +60,7 @@ function dropTasks(context: DecisionContext, ids: readonly TaskId[]): void {
 export function decideProposalsDrop(context: DecisionContext): void {
   const ids = oldestToDrop(keptProposals(context.state, context.settings), context.at);
   if (ids.length === 0) return;
-  context.mayBreak?.(ids.length * ID_BYTES);
+  context.mayBreak?.(ids.length * bytesInEntry.id);
   context.emit({ type: 'proposals.dropped', ids });
 }
 

@@ -1,6 +1,7 @@
 /** Records the NATS server's clock for cron schedules, so that they do not depend on the clock of any leader. */
 import { present } from '../../lib/assert.ts';
 import type { DecisionContext } from '../base/decision.ts';
+import { bytesInEntry } from '../base/sizes.ts';
 import type { FleetState } from '../base/state.ts';
 import { isCron } from '../base/schedule-time.ts';
 
@@ -34,13 +35,10 @@ export function decideClock(context: DecisionContext): void {
   }
   const calendar = present(context.calendar, 'a calendar');
   const from = at + lowMs;
-  context.mayBreak?.(crons.length * MOVE_BYTES);
+  context.mayBreak?.(crons.length * bytesInEntry.move);
   context.emit({ type: 'clock.read', offsetMs: lowMs, wentBackMs });
   for (const { name, timing, nextAt } of crons) {
     if (!isCron(timing)) continue;
     context.emit({ type: 'schedule.moved', id: name, from, nextAt: calendar.next(timing, from) ?? nextAt });
   }
 }
-
-/** Upper bound on the size of a `schedule.moved` event. */
-const MOVE_BYTES = 130;

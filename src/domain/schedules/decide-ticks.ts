@@ -2,6 +2,7 @@
 import { present } from '../../lib/assert.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { TaskId } from '../base/ids.ts';
+import { bytesInEntry } from '../base/sizes.ts';
 import type { FleetState } from '../base/state.ts';
 import { refusalOfTask, submitTick, type TaskRequest } from '../tasks/decide-tasks.ts';
 import { tickAfter, ticksFrom, type Calendar } from './calendar.ts';
@@ -9,10 +10,6 @@ import { isClockCurrent } from './decide-clock.ts';
 import { isBlocked, SCHEDULE_PREFIX, type Schedule, type SkipCause } from './schedule.ts';
 import { isCron, timeFor } from '../base/schedule-time.ts';
 import type { Tick } from '../base/request-fields.ts';
-
-/** Upper bounds on the size of a tick's events without the task's fields, and of a voter in an approval. */
-const TICK_BYTES = 1_200;
-const VOTER_BYTES = 90;
 
 export function isPaused({ pauses }: FleetState, { name }: Schedule): boolean {
   return pauses.has(SCHEDULE_PREFIX + name);
@@ -77,8 +74,8 @@ export function settleTicks(context: DecisionContext, name: string): void {
 /** Starts a new entry if the task and its tick may not fit into the open one. */
 export function submitFor(context: DecisionContext, schedule: Schedule, tick: Tick): TaskId {
   const task = taskOf(schedule);
-  const voterBytes = task.approval === null ? 0 : context.state.members.size * VOTER_BYTES;
-  context.mayBreak?.(TICK_BYTES + schedule.bytes + voterBytes);
+  const voterBytes = task.approval === null ? 0 : context.state.members.size * bytesInEntry.namedVoter;
+  context.mayBreak?.(bytesInEntry.tick + schedule.bytes + voterBytes);
   return submitTick(context, task, tick);
 }
 

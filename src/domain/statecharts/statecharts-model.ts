@@ -1,6 +1,7 @@
 /** The shapes of users' statecharts: one for each task type and version. The domain does not look inside a shape. */
 import { defineModel } from '../base/feature-model.ts';
 import { column, rowOf } from '../base/rows.ts';
+import { bytesInSnapshot } from '../base/sizes.ts';
 import { recordMap } from '../base/state-parts.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 
@@ -84,13 +85,10 @@ export const statechartsModel = defineModel<StatechartEvents, StatechartState>()
   },
 });
 
-/** Fixed overhead of a version in a snapshot, with its digests. */
-const VERSION_BYTES = 100;
-
 export function chartBytes(record: StoredChart | undefined): number {
   if (record === undefined) return 0;
   return record.versions.reduce(
-    (sum, { shape }) => sum + VERSION_BYTES + valueBytes(shape),
+    (sum, { shape }) => sum + bytesInSnapshot.chartVersion + valueBytes(shape),
     record.type.length,
   );
 }

@@ -4,6 +4,7 @@
  */
 import type { TaskError } from '../base/events.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
+import { bytesInSnapshot } from '../base/sizes.ts';
 import type { endStatuses } from '../base/statuses.ts';
 import { valueBytes } from '../base/value-bytes.ts';
 import type { ProposalOutcome } from '../base/proposal.ts';
@@ -128,11 +129,6 @@ export interface WorkflowState extends Totals {
   predecessor?: TaskId;
   successor?: TaskId;
 }
-
-const VALUE_BYTES = 30;
-const JOURNAL_BYTES = 60;
-const MESSAGE_BYTES = 50;
-const CHILD_BYTES = 50;
 
 const none: readonly never[] = [];
 
@@ -265,28 +261,28 @@ type Sign = 1 | -1;
 
 function countValue(totals: Totals, { name, value, journal }: StoredValue, sign: Sign): void {
   totals.savedBytes += sign * valueBytes(value);
-  totals.otherBytes += sign * (VALUE_BYTES + valueBytes(name) + journalBytes(journal));
+  totals.otherBytes += sign * (bytesInSnapshot.savedValue + valueBytes(name) + journalBytes(journal));
   if (journal !== undefined) totals.journaled += sign;
 }
 
 export function journalBytes(journal: JournalEntry | undefined): number {
   if (journal === undefined) return 0;
   const { of, beside, message } = journal;
-  const read = message === undefined ? 0 : MESSAGE_BYTES + valueBytes(message.type);
-  return JOURNAL_BYTES + valueBytes(of) + valueBytes(beside) + read;
+  const read = message === undefined ? 0 : bytesInSnapshot.message + valueBytes(message.type);
+  return bytesInSnapshot.journal + valueBytes(of) + valueBytes(beside) + read;
 }
 
 function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void {
   const isSent = message.kind === 'sent';
   totals[isSent ? 'sentBytes' : 'savedBytes'] += sign * contentBytes(message);
-  totals.otherBytes += sign * (MESSAGE_BYTES + valueBytes(isSent ? message.type : message.key));
+  totals.otherBytes += sign * (bytesInSnapshot.message + valueBytes(isSent ? message.type : message.key));
   if (isSent) totals.sent += sign;
   if (message.kind === 'started') totals.journaled += sign;
   if (isSent && message.version !== undefined) totals.versioned += sign;
 }
 
 function countChild(totals: Totals, { key, type, status }: Child, sign: Sign): void {
-  totals.otherBytes += sign * (CHILD_BYTES + valueBytes(key) + type.length);
+  totals.otherBytes += sign * (bytesInSnapshot.child + valueBytes(key) + type.length);
   if (status === 'open') totals.open += sign;
 }
 

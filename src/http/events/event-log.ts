@@ -4,6 +4,7 @@
  *
  * Whole entries are evicted, oldest first, so the retained events are always contiguous.
  */
+import { bytesInMemory } from '../../domain/base/sizes.ts';
 import { partitionPoint } from '../../lib/partition-point.ts';
 import { valueBytes } from '../../domain/base/bytes.ts';
 import type { Entry } from '../../domain/base/events.ts';
@@ -38,8 +39,6 @@ export interface EventLogOptions {
 
 const EVENTS_KEPT_MAX = 50_000;
 const EVENT_BYTES_KEPT_MAX = 32 * 1024 * 1024;
-/** Estimated size of an event without its item. */
-const ENVELOPE_BYTES = 120;
 /** Number of evicted elements tolerated before the array is compacted. */
 const SLACK_MAX = 4_096;
 
@@ -201,7 +200,7 @@ class KeptEvent implements LoggedEvent {
     this.kind = told.kind;
     this.type = told.type;
     this.agent = told.agent;
-    this.bytes = ENVELOPE_BYTES + valueBytes(told.item);
+    this.bytes = bytesInMemory.event + valueBytes(told.item);
     this.#content = () => committedJson(told, where);
   }
 

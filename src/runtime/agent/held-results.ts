@@ -4,6 +4,7 @@
  */
 import { errorKinds, type Problem } from '../../domain/base/errors.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
+import { bytesInMemory } from '../../domain/base/sizes.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
 import type { Log } from '../messaging/log.ts';
 import { changesBytesOf } from './packed-changes.ts';
@@ -13,8 +14,6 @@ import type { ReportedOutput } from '../../domain/output/record-output.ts';
 
 /** Beyond this, the results that have been held longest are forgotten, and their steps run again. */
 const HELD_BYTES_MAX = 64 * 2 ** 20;
-/** Memory that a commit takes apart from its values. */
-const COMMIT_BYTES = 512;
 /** The first ledger format whose leaders ask for held results. */
 const HOLDING_FORMAT = 4;
 
@@ -63,7 +62,10 @@ export class HeldResults {
     const { id, attempt, error, retryLater } = report;
     if (retryLater === undefined || error.code !== 'LIMIT_REACHED') return report;
     this.forget(id);
-    const bytes = commits.reduce((sum, { changes }) => sum + COMMIT_BYTES + changesBytesOf(changes), 0);
+    const bytes = commits.reduce(
+      (sum, { changes }) => sum + bytesInMemory.commit + changesBytesOf(changes),
+      0,
+    );
     if (bytes > HELD_BYTES_MAX) return report;
     this.#bytes += bytes;
     this.#evict();

@@ -1,4 +1,5 @@
 /** Checks an attempt's changes and converts their values to the stored form, so that bad input fails where it was given. */
+import { bytesInMessage } from '../../domain/base/sizes.ts';
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
 import { journalBytes } from '../../domain/workflows/workflow-state.ts';
 import { ConclaveError, errorOf, invalidField } from '../../domain/base/errors.ts';
@@ -6,7 +7,7 @@ import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { encode } from '../../wire/encoding/codec.ts';
 import { roundTaskDurations, roundVoteTimeout } from '../../wire/messages/durations.ts';
 import { ChangesSchema, WakeSchema, type Changes, type Wake } from '../../wire/messages/workflows.ts';
-import { packed, packedToSend, storedBytes } from '../../wire/encoding/packed.ts';
+import { packed, packedToSend } from '../../wire/encoding/packed.ts';
 import { plain, VALUE_DEPTH_MAX } from '../../wire/encoding/plain.ts';
 import { validatorFor, type Admitted } from '../../wire/validation/validator.ts';
 
@@ -14,8 +15,6 @@ type StoredForm = ReturnType<typeof packed>;
 
 const changesValidator = validatorFor(ChangesSchema);
 const wakeValidator = validatorFor(WakeSchema);
-/** Size of a saved value apart from its name and content. */
-const VALUE_BYTES = 64;
 /** A child's payload is four levels deep in the changes. */
 const DEPTH_MAX = VALUE_DEPTH_MAX + 4;
 
@@ -31,7 +30,7 @@ export function resultToSend(result: unknown, bytesMax: number): ReturnType<type
 }
 
 function limited<Text extends string | Uint8Array>(stored: Text, field: string, bytesMax: number): Text {
-  const bytes = storedBytes(stored);
+  const bytes = Buffer.byteLength(stored);
   if (bytes <= bytesMax) return stored;
   throw new ConclaveError(
     'TOO_LARGE',
@@ -51,7 +50,11 @@ export function packedChanges({ values, ...others }: Changes): Changes {
 export function changesBytesOf({ values = [], ...others }: Changes = {}): number {
   let bytes = Object.keys(others).length === 0 ? 0 : encode(others, 'msgpack').length;
   for (const { name, value, journal } of values)
-    bytes += VALUE_BYTES + 3 * name.length + 2 * journalBytes(journal) + storedBytes(value as StoredForm);
+    bytes +=
+      bytesInMessage.savedValue +
+      3 * name.length +
+      2 * journalBytes(journal) +
+      Buffer.byteLength(value as StoredForm);
   return bytes;
 }
 

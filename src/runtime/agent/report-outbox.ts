@@ -3,6 +3,7 @@
  * dropped if the attempt's outcome is queued too, since the outcome implies the start.
  */
 import { errorKinds, problem as problemWith, type Problem } from '../../domain/base/errors.ts';
+import { bytesInMessage } from '../../domain/base/sizes.ts';
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { attemptKey } from '../../domain/base/state.ts';
 import { RESEND_MS } from '../messaging/inbox-call.ts';
@@ -11,14 +12,12 @@ import { ReportReplySchema, type ReportReply } from '../../wire/messages/answers
 import { contentTypes, encode } from '../../wire/encoding/codec.ts';
 import { validatorFor } from '../../wire/validation/validator.ts';
 import type { ReportMessage } from '../../wire/messages/work.ts';
-import { storedBytes } from '../../wire/encoding/packed.ts';
 import { answered, type Answered } from '../messaging/answered.ts';
 import type { Attempts } from './attempts.ts';
 import { changesBytesOf } from './packed-changes.ts';
 import { explainOlderLeader, failureFor, isOutcome, type AgentReport } from './reports.ts';
 import type { Shortage } from './shortage.ts';
 import type { AgentDependencies } from '../messaging/dependencies.ts';
-import { HEADER_BYTES } from '../messaging/respond.ts';
 import { Timeout } from '../messaging/timeout.ts';
 
 export interface ReportOutboxOptions extends Pick<AgentDependencies, 'clock' | 'bus' | 'rejections' | 'log'> {
@@ -38,8 +37,6 @@ export interface ReportOutboxOptions extends Pick<AgentDependencies, 'clock' | '
 
 /** Maximum reports per message. */
 const BATCH_MAX = 500;
-/** Estimated size of a report without its result or error. */
-const REPORT_BYTES = 80;
 /** Maximum size of a batch. A single report may exceed it. */
 const BATCH_BYTES_MAX = 262_144;
 const noReason = problemWith('INTERNAL', 'the leader gave no reason');
@@ -111,7 +108,7 @@ export class ReportOutbox {
     const { bus, subject, incarnation } = this.#options;
     const data = encode({ incarnation, reports: batch } satisfies ReportMessage, 'columns');
     // The bus would only say that it did not send, and resending for ever would block every later report.
-    if (data.length + HEADER_BYTES > bus.payloadBytesMax && bus.isOnline) {
+    if (data.length + bytesInMessage.headers > bus.payloadBytesMax && bus.isOnline) {
       const what = `the report has ${data.length} bytes, too many for one NATS message; ${LARGE_VALUE_HINT}`;
       this.#notRecorded(batch, problemWith('TOO_LARGE', what));
       return;
@@ -243,9 +240,9 @@ function fitting(reports: readonly AgentReport[], bytesMax: number): number {
   let bytes = 0;
   let count = 0;
   for (const report of reports) {
-    bytes += REPORT_BYTES;
+    bytes += bytesInMessage.report;
     if ('output' in report) bytes += encode(report.output, 'msgpack').length;
-    if (report.kind === 'completed') bytes += storedBytes(report.result as string | Uint8Array);
+    if (report.kind === 'completed') bytes += Buffer.byteLength(report.result as string | Uint8Array);
     if (report.kind === 'failed') bytes += encode([report.error, report.retryLater], 'msgpack').length;
     if ('changes' in report) bytes += changesBytesOf(report.changes);
     if (count > 0 && bytes > bytesMax) break;

@@ -3,6 +3,7 @@
  * flight at a time (ledger rule 3 in docs/internals/design.md). A reply or effect waits until every event applied before it was
  * computed has been acknowledged.
  */
+import { bytesInEntry } from '../../domain/base/sizes.ts';
 import { apply, beginEntry } from '../../domain/fleet/apply.ts';
 import { assert } from '../../lib/assert.ts';
 import { isAllowedIn } from '../../domain/fleet/event-table.ts';
@@ -32,8 +33,6 @@ export interface CommitterOptions extends Pick<LeaderOptions, Shared> {
   readonly onOutcome: (outcome: Exclude<WriteOutcome, 'committed'>) => void;
 }
 
-/** Upper bound of an event's size in an entry, excluding its body. */
-export const EVENT_BYTES = 200;
 /** Queue length at which `isFull` holds. */
 const QUEUED_ENTRIES_MAX = 64;
 
@@ -64,7 +63,7 @@ export class Committer {
   get room(): number {
     const { inputBytes = 0, events = [] } = this.#openEntry() ?? {};
     const { entryBytesMax, entryEventsMax } = this.#options.settings;
-    const eventsMax = Math.min(entryEventsMax, Math.floor((entryBytesMax - inputBytes) / EVENT_BYTES));
+    const eventsMax = Math.min(entryEventsMax, Math.floor((entryBytesMax - inputBytes) / bytesInEntry.event));
     return Math.max(0, eventsMax - events.length);
   }
 
@@ -118,7 +117,7 @@ export class Committer {
     this.#admittedBytes = bytes;
     const entry = this.#openEntry();
     if (entry === undefined || entry.events.length === 0) return;
-    const size = entry.inputBytes + (entry.events.length + events) * EVENT_BYTES + bytes;
+    const size = entry.inputBytes + (entry.events.length + events) * bytesInEntry.event + bytes;
     const { entryBytesMax, entryEventsMax } = this.#options.settings;
     if (size > entryBytesMax || entry.events.length >= entryEventsMax) this.#open();
   }

@@ -17,9 +17,6 @@ import {
 import { answerHeaders } from '../../wire/messages/headers.ts';
 import type { Dependencies } from './dependencies.ts';
 
-/** Space reserved for our headers, which the broker counts towards the message size. */
-export const HEADER_BYTES = 500;
-
 /** The responder's position in the ledger, sent in the reply headers. */
 export interface ReplyPosition {
   readonly term: number;

@@ -1,4 +1,5 @@
 /** The latest pieces of one attempt, as JSON text, and the end of its log. */
+import { bytesInMessage } from '../../domain/base/sizes.ts';
 import { LOG_TAIL_BYTES } from '../../domain/output/records.ts';
 import { detached, lastBytes } from '../../lib/cut-text.ts';
 import type { EncodedPiece } from './encode-piece.ts';
@@ -6,8 +7,6 @@ import { Tries, type Try } from './tries.ts';
 
 /** A small piece counts as this much, which bounds the number of pieces and so their overhead. */
 const PIECE_BYTES_MIN = 16;
-/** Upper bound of the JSON around a piece's data. */
-const ENVELOPE_BYTES = 96;
 
 interface KeptPiece extends EncodedPiece {
   readonly of: Try | null;
@@ -44,7 +43,7 @@ export class AttemptBuffer {
     this.#pieces.push({ members, bytes: counted, of });
     this.count += 1;
     this.bytes += counted;
-    this.unpublishedBytes += counted + ENVELOPE_BYTES;
+    this.unpublishedBytes += counted + bytesInMessage.piece;
     return counted;
   }
 
@@ -83,7 +82,7 @@ export class AttemptBuffer {
     let index = Math.max(this.#start, after - offset);
     for (let bytes = 0; index < this.#pieces.length; index += 1) {
       const piece = this.#pieces[index] as KeptPiece;
-      bytes += piece.bytes + ENVELOPE_BYTES;
+      bytes += piece.bytes + bytesInMessage.piece;
       if (texts.length > 0 && bytes > bytesMax) break;
       texts.push(`{"number":${offset + index + 1},${piece.members}${tryMembers(piece.of)}}`);
     }

@@ -2,6 +2,7 @@
  * The pieces in a reader's memory: those that it has not delivered yet, and the latest delivered ones, which it must repeat if a step
  * withdraws pieces between them.
  */
+import { bytesInMemory } from '../../domain/base/sizes.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { WrittenPiece } from '../../wire/messages/output.ts';
 import type { OutputPosition } from './pieces.ts';
@@ -22,9 +23,6 @@ interface Undelivered {
   readonly entries: Map<number, Entry>;
   highest: number;
 }
-
-/** Memory of a piece besides its text. */
-const PIECE_BYTES = 100;
 
 export class HeldPieces {
   readonly #bytesMax: number;
@@ -50,7 +48,7 @@ export class HeldPieces {
     position: OutputPosition,
   ): void {
     if (source.attempt < position.attempt) return;
-    const bytes = PIECE_BYTES + Math.round(messageBytes / pieces.length);
+    const bytes = bytesInMemory.heldPiece + Math.round(messageBytes / pieces.length);
     const delivered = source.attempt === position.attempt ? position.number : 0;
     for (const piece of pieces) if (piece.number > delivered) this.#put(source, { piece, bytes });
   }

@@ -1,11 +1,10 @@
 /** The output that handlers write outside steps during a replay, until it is known whether readers already have it. */
+import { bytesInMemory } from '../../domain/base/sizes.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { EncodedPiece } from './encode-piece.ts';
 
 const ATTEMPT_BYTES_MAX = 1_048_576;
 const AGENT_BYTES_MAX = 8 * ATTEMPT_BYTES_MAX;
-/** Memory of a piece besides its text. */
-const PIECE_BYTES = 64;
 
 interface Held {
   /** The first pieces. */
@@ -25,7 +24,7 @@ export class Withheld {
 
   add(key: string, piece: EncodedPiece): void {
     const held = getOrMake(this.#byAttempt, key, (): Held => ({ pieces: [], dropped: 0, bytes: 0 }));
-    const bytes = PIECE_BYTES + piece.bytes + (piece.line?.length ?? 0);
+    const bytes = bytesInMemory.withheldPiece + piece.bytes + (piece.line?.length ?? 0);
     if (held.dropped > 0 || held.bytes + bytes > ATTEMPT_BYTES_MAX || this.#bytes + bytes > AGENT_BYTES_MAX) {
       held.dropped += 1;
       return;

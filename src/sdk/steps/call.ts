@@ -2,6 +2,7 @@
  * `call`: submits children, waits for all of them, and keeps their outcomes in the order of the list. A long list is submitted in
  * several commits, and in rounds of as many children as a task may have open.
  */
+import { bytesInEntry } from '../../domain/base/sizes.ts';
 import { OPEN_CHILDREN_MAX, SAVED_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import type { SavedValue } from '../../runtime/agent/workflow-attempt.ts';
@@ -38,8 +39,6 @@ interface Call extends ChildOptions {
   readonly isList: boolean;
 }
 
-/** What the leader adds to each child in the ledger. */
-const CHILD_BYTES = 300;
 /** Beside other calls a round can be very short. Fewer ends than this stay unread, so that parts do not use up the saved values. */
 const ROUND_STORED_MIN = 100;
 /** The smallest outcome that can be saved: an id, a status and a result of one digit. */
@@ -165,7 +164,7 @@ function submit(
     [from, bytes] = [end, 0];
   };
   for (const [i, child] of children.entries()) {
-    const size = CHILD_BYTES + bytesOf(child);
+    const size = bytesInEntry.child + bytesOf(child);
     if (i > from && bytes + size > journal.attempt.changesBytesMax) addUpTo(i);
     journal.mailbox.open.add(child.key);
     bytes += size;

@@ -1,19 +1,17 @@
 /** Further saved values of a step whose answer does not fit into one. */
+import { bytesInMessage } from '../../domain/base/sizes.ts';
 import { SAVED_VALUE_BYTES_MAX } from '../../domain/base/workflow-bounds.ts';
 import { recordKinds } from '../../domain/workflows/step-kinds.ts';
-import { packed, storedBytes } from '../../wire/encoding/packed.ts';
+import { packed } from '../../wire/encoding/packed.ts';
 import type { Value } from './operation.ts';
 
-/** Room for the record around a result or a message. */
-const RECORD_BYTES = 1_024;
-
 export function bytesOf(value: unknown): number {
-  return storedBytes(packed(value));
+  return Buffer.byteLength(packed(value));
 }
 
 /** Whether a value of this size must be stored by itself. */
 export function isLarge(bytes: number): boolean {
-  return bytes > SAVED_VALUE_BYTES_MAX - RECORD_BYTES;
+  return bytes > SAVED_VALUE_BYTES_MAX - bytesInMessage.resultRecord;
 }
 
 export function partName(step: string, number: number): string {

@@ -2,6 +2,7 @@
  * The changes of an attempt that have yet to be stored, in their order. Most go with the next step, the suspension or the result. That
  * saves a write, and keeps a message unread until something has come of it.
  */
+import { bytesInMessage } from '../../domain/base/sizes.ts';
 import type { WorkflowAttempt } from '../../runtime/agent/workflow-attempt.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
 import { RetryLater } from '../../runtime/agent/retry-later.ts';
@@ -21,10 +22,6 @@ export interface PendingChangesOptions {
   /** `step`: the step whose result was among the changes. */
   readonly onRefused: (error: unknown, step: string | undefined) => void;
 }
-
-/** Size of a record apart from its value. */
-const RECORD_BYTES = 300;
-const NUMBER_BYTES = 5;
 
 export class PendingChanges {
   /** Whether it holds something that should not wait for the next write. */
@@ -48,7 +45,8 @@ export class PendingChanges {
   }
 
   add(changes: Changes, urgency: Urgency, valueBytes = 0): void {
-    const bytes = RECORD_BYTES + valueBytes + NUMBER_BYTES * (changes.read?.length ?? 0);
+    const bytes =
+      bytesInMessage.stepRecord + valueBytes + bytesInMessage.number * (changes.read?.length ?? 0);
     // The leader cancels before it submits, so one report cannot take back its own child.
     const takesBack =
       changes.cancel !== undefined &&

@@ -46,7 +46,8 @@ export function storedFrom(received: unknown, format: Encoding): string {
   // Valid JSON grows only in its numbers.
   const value = unpacked(received);
   const isBounded =
-    value !== received && storedBytes(received) + NUMBER_BYTES_MAX * numbersIn(value) < UNREAD_BYTES_MAX;
+    value !== received &&
+    Buffer.byteLength(received) + NUMBER_BYTES_MAX * numbersIn(value) < UNREAD_BYTES_MAX;
   return isBounded ? received : packed(value);
 }
 
@@ -73,9 +74,4 @@ export function encodedFor(format: Encoding, stored: unknown): unknown {
  */
 export function safelyEncodedFor(format: Encoding, stored: unknown): unknown {
   return encodedFor(hasReservedKey(stored) ? 'json' : format, stored);
-}
-
-/** Size of the text in UTF-8. */
-export function storedBytes(stored: string | Uint8Array): number {
-  return Buffer.byteLength(stored);
 }

@@ -3,10 +3,10 @@
  * consumer that must not miss anything reads the ledger or queries the leader. `public-events.ts` defines the content.
  */
 import type { Entry } from '../../../domain/base/events.ts';
+import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import type { Bus, Clock } from '../../../ports.ts';
 import { contentTypes, encode } from '../../../wire/encoding/codec.ts';
-import { HEADER_BYTES } from '../../messaging/respond.ts';
 import type { Subjects } from '../../../wire/subjects.ts';
 import { PublicEvents } from '../../reads/public-events.ts';
 import { hasReservedKey } from '../../../lib/reserved-keys.ts';
@@ -86,7 +86,7 @@ export class Feed {
         continue;
       }
       const data = Buffer.from(json);
-      const isTooLarge = data.length + HEADER_BYTES > this.#bus.payloadBytesMax;
+      const isTooLarge = data.length + bytesInMessage.headers > this.#bus.payloadBytesMax;
       const message = {
         subject: this.#subjects.event(kind),
         data: isTooLarge

@@ -1,10 +1,9 @@
 /** An agent's outbox: chooses the items of one message, and removes them once they are acknowledged. */
 import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
+import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import { RECEIVABLE_BYTES } from '../../../domain/placement/message-size.ts';
 import { attemptKey, type FleetState, type Task } from '../../../domain/base/state.ts';
 import type { VoteRequest, WorkMessage } from '../../../wire/messages/work.ts';
-import { HEADER_BYTES } from '../../messaging/respond.ts';
-import { storedBytes } from '../../../wire/encoding/packed.ts';
 import { featuresFor } from '../../../domain/formats/agent-features.ts';
 import { cancellationOf } from './assignments.ts';
 
@@ -24,8 +23,6 @@ export interface Outbox {
 
 /** Maximum items per message. */
 export const ITEMS_MAX = 256;
-/** An assignment without its payload. */
-const ASSIGNMENT_BYTES = 100;
 
 /** Estimates how many items fit into a message that starts with these tasks, so that large payloads are encoded only once. */
 export function likelyToFit(
@@ -36,7 +33,7 @@ export function likelyToFit(
   let count = 0;
   let bytes = 0;
   for (const id of assigned.keys()) {
-    bytes += ASSIGNMENT_BYTES + (state.tasks.get(id)?.valueBytes ?? 0);
+    bytes += bytesInMessage.assignment + (state.tasks.get(id)?.valueBytes ?? 0);
     if (bytes > bytesMax) return Math.max(1, count);
     count += 1;
     if (count === ITEMS_MAX) break;
@@ -98,7 +95,7 @@ export function receivableVote(
 ): VoteRequest | 'later' | null {
   if (vote === null) return null;
   const json = JSON.stringify(vote);
-  const fits = storedBytes(json) + 2 * HEADER_BYTES <= (maxPayload ?? RECEIVABLE_BYTES);
+  const fits = Buffer.byteLength(json) + 2 * bytesInMessage.headers <= (maxPayload ?? RECEIVABLE_BYTES);
   if (fits && featuresFor(vote.type, json).every((each) => features?.includes(each) === true)) return vote;
   return maxPayload === null ? 'later' : null;
 }

@@ -1,4 +1,5 @@
 /** Composes one work message from an agent's outbox. */
+import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import { agentFeatures, type FeaturesOf } from '../../../domain/formats/agent-features.ts';
 import { FORMAT_LATEST } from '../../../domain/base/format-numbers.ts';
 import type { AgentId, TaskId } from '../../../domain/base/ids.ts';
@@ -13,7 +14,6 @@ import { waitingAloneOn } from '../../../domain/tasks/running-alone.ts';
 import { encode, encodeWithin, type Encoded } from '../../../wire/encoding/codec.ts';
 import type { Assignment, WorkMessage } from '../../../wire/messages/work.ts';
 import type { InboxCaller } from '../../messaging/inbox-call.ts';
-import { HEADER_BYTES } from '../../messaging/respond.ts';
 import { assignmentOf, type Draft } from './assignments.ts';
 import {
   ITEMS_MAX,
@@ -50,7 +50,8 @@ const unlimited: MaxPayloadOf = () => Infinity;
 export function composeWork(options: ComposeOptions, member: Member, box: Outbox): Composed | null {
   const { bus, settings, state, maxPayloadOf = unlimited } = options;
   const format = member.profile.encoding ?? 'json';
-  const bytesMax = Math.min(bus.payloadBytesMax, maxPayloadOf(member) ?? RECEIVABLE_BYTES) - HEADER_BYTES;
+  const bytesMax =
+    Math.min(bus.payloadBytesMax, maxPayloadOf(member) ?? RECEIVABLE_BYTES) - bytesInMessage.headers;
   const now = options.ledgerNow?.() ?? state.at;
   const bytesGoal = Math.min(settings.entryBytesMax, bytesMax);
   const omitsPayloads = format === 'columns' && box.payloadHolder === member.incarnation;

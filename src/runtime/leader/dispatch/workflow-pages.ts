@@ -2,6 +2,7 @@
  * What an attempt is given of its task's workflow state, in pages. Until the attempt reports, nothing that it is shown can change, so
  * a cursor is a position in the three lists taken together.
  */
+import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import {
   contentBytes,
   journalBytes,
@@ -13,9 +14,6 @@ import { valueBytes } from '../../../domain/base/value-bytes.ts';
 import type { Format } from '../../../wire/encoding/codec.ts';
 import { NEWS_CURSOR, type WorkflowPage, type MailboxMessage } from '../../../wire/messages/workflows.ts';
 import { encodedFor } from '../../../wire/encoding/packed.ts';
-
-/** Upper bound of an item's size without its name and value. */
-const ITEM_BYTES = 140;
 
 export interface PageOptions {
   readonly format: Format;
@@ -37,7 +35,7 @@ export function pageOf(
   let [position, bytes] = [0, 0];
   for (const item of itemsOf(durable)) {
     if (position >= (from ?? 0)) {
-      const size = ITEM_BYTES + sizeOf(item);
+      const size = bytesInMessage.inputItem + sizeOf(item);
       if (bytes + size > bytesMax && position !== from)
         return { page: { ...page, next: String(position) }, bytes };
       bytes += size;
@@ -68,7 +66,7 @@ export function newsOf(
     const message = durable?.mailbox.get(number);
     if (message === undefined) continue;
     if (message.kind === 'sent' && (message.version ?? 0) > version) break;
-    bytes += ITEM_BYTES + sizeOf(message);
+    bytes += bytesInMessage.inputItem + sizeOf(message);
     if (bytes > bytesMax && page.messages.length > 0) return { ...page, next: `${NEWS_CURSOR}${number - 1}` };
     page.messages.push(messageFor(format, message));
   }

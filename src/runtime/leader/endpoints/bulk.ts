@@ -1,4 +1,5 @@
 /** The leader's side of a bulk change: counts the matching tasks, or changes the next batch and reports whether more remain. */
+import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { BULK_STEP_MAX, decideBulk, type BulkChange } from '../../../domain/tasks/decide-bulk.ts';
 import { accepted } from '../../../domain/base/decision.ts';
 import { ConclaveError, problemOf } from '../../../domain/base/errors.ts';
@@ -9,9 +10,6 @@ import type { BulkMessage } from '../../../wire/messages/tasks.ts';
 import type { Leader } from '../leader.ts';
 import { wrongSelection, type Selection } from '../../reads/selection.ts';
 import { nameOf } from '../requests/submission.ts';
-
-/** Upper bound of one task's size in an entry: its id twice, plus the event names. */
-const TASK_BYTES = 250;
 
 export function changeMany(leader: Leader, body: BulkMessage, message: Incoming, change: BulkChange): void {
   const { requestQueue, queries, options } = leader;
@@ -40,7 +38,7 @@ export function changeMany(leader: Leader, body: BulkMessage, message: Incoming,
   }
   const name = nameOf(body, message.data, () => options.random.id());
   requestQueue.decide<BulkAnswer>(message, {
-    bytes: BULK_STEP_MAX * TASK_BYTES,
+    bytes: BULK_STEP_MAX * bytesInEntry.bulkTask,
     decide: (context) => {
       const verdict = decideBulk(context, name, { change, find: selected.next });
       return verdict.kind === 'refused'

@@ -1,4 +1,5 @@
 /** Handles what agents send on their report subject: reports on attempts, and requests for the rest of an attempt's input. */
+import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { ranVersion } from '../../../domain/versions/task-versions.ts';
 import type { TaskChanges } from '../../../domain/reports/changes.ts';
 import { accepted, refused, type Refusal, type Verdict } from '../../../domain/base/decision.ts';
@@ -23,13 +24,12 @@ import {
   type FetchReply,
 } from '../../../wire/messages/workflows.ts';
 import type { ReportMessage } from '../../../wire/messages/work.ts';
-import { storedBytes, storedFrom } from '../../../wire/encoding/packed.ts';
+import { storedFrom } from '../../../wire/encoding/packed.ts';
 import { announcedMaxPayload } from '../../heartbeats/max-payload.ts';
 import { answerFormat } from '../../messaging/respond.ts';
 import { newsOf, pageOf } from '../dispatch/workflow-pages.ts';
 import type { Leader } from '../leader.ts';
 import { bytesOfChanges, inheritedBytesOf, readChanges } from '../requests/read-changes.ts';
-import { DEFERRAL_BYTES } from '../requests/request-bytes.ts';
 import { entryBytesMaxOf } from '../requests/request-queue.ts';
 import { needsNotice } from '../dispatch/work-items.ts';
 import { recordOutput, reportedOutputBytes } from '../../../domain/output/record-output.ts';
@@ -105,18 +105,18 @@ function withoutChanges({ options }: Leader, agent: AgentId, sent: WireReport, f
     const result = storedFrom(each.result, format);
     return {
       report: result === each.result ? each : { ...each, result },
-      bytes: storedBytes(result),
+      bytes: Buffer.byteLength(result),
     };
   }
   if (each.kind === 'suspended') return { report: each, bytes: encode(each.wake, 'msgpack').length };
-  if (each.kind === 'late') return { report: each, bytes: storedBytes(each.step) };
+  if (each.kind === 'late') return { report: each, bytes: Buffer.byteLength(each.step) };
   if (each.kind !== 'failed') return { report: each, bytes: 0 };
   const { id, attempt, error } = each;
   options.log.debug({ task: id, attempt, agent, err: error }, 'an attempt failed');
   // A deferral may add a pause, or the reason why it was not granted.
   const bytes =
     encode([error, each.blame ?? null], 'msgpack').length +
-    (each.retryLater === undefined ? 0 : DEFERRAL_BYTES);
+    (each.retryLater === undefined ? 0 : bytesInEntry.deferral);
   return { report: each, bytes };
 }
 

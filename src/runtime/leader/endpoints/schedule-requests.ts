@@ -1,4 +1,5 @@
 /** The leader's handlers for setting, removing and running schedules. */
+import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { askedVersion, FIRST_VERSION } from '../../../domain/versions/versions.ts';
 import { repeatOf, keyLimitOf, rememberedKey } from '../../../domain/keys/request-keys.ts';
 import { accepted, refused, type DecisionContext } from '../../../domain/base/decision.ts';
@@ -22,9 +23,6 @@ import type { Leader } from '../leader.ts';
 import { bytesOfTasks } from '../requests/request-bytes.ts';
 import { digestOfTask, nameOf, readNestedTask } from '../requests/submission.ts';
 
-/** Upper bound on the size of a definition without its task. */
-const DEFINITION_BYTES = 2_000;
-
 export function setSchedule(leader: Leader, body: ScheduleMessage, message: Incoming): void {
   const { name } = body;
   const read = definitionOf(leader, body, message);
@@ -35,7 +33,7 @@ export function setSchedule(leader: Leader, body: ScheduleMessage, message: Inco
   const definition = read.value;
   const request = nameOf(body, message.data, () => leader.options.random.id());
   leader.requestQueue.decide(message, {
-    bytes: DEFINITION_BYTES + (definition === null ? 0 : bytesOfTasks([definition.task], leader.state)),
+    bytes: bytesInEntry.schedule + (definition === null ? 0 : bytesOfTasks([definition.task], leader.state)),
     decide: (context) => {
       const decide = () => decideSchedule(withReason(context, body), name, definition);
       // Every process may declare the schedule at its start, so a repeat writes nothing, not even a request key.

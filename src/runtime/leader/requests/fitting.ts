@@ -1,8 +1,8 @@
 /** Shortens replies to fit into one message. Sizes are measured as JSON, since any reply may be requested in JSON. */
+import { bytesInMessage } from '../../../domain/base/sizes.ts';
 import { truncated } from '../../../lib/cut-text.ts';
 import { valueBytes } from '../../../domain/base/bytes.ts';
 import { encode, type Format } from '../../../wire/encoding/codec.ts';
-import { storedBytes } from '../../../wire/encoding/packed.ts';
 import type { ProposalView, TaskView } from '../../../wire/views/views.ts';
 import type { Cut } from '../../reads/cursor.ts';
 import type { RequestQueue } from './request-queue.ts';
@@ -13,10 +13,6 @@ export type Limit = ReturnType<RequestQueue['limitFor']>;
 const ANSWER_BYTES_MAX = 524_288;
 /** Worst-case ratio of JSON size to `valueBytes`: a control character takes six bytes. */
 const JSON_GROWTH_MAX = 6;
-/** Upper bound of an outcome's JSON size, excluding its result and error. */
-const OUTCOME_BYTES = 200;
-/** Size of a page excluding its items. */
-const PAGE_BYTES = 1_000;
 /** Length of a reason or error in a shortened reply: 100 characters and "…". */
 const SHORT_LENGTH_MAX = 101;
 
@@ -36,11 +32,12 @@ export function fittingOutcomes<Outcome extends { readonly [field: string]: unkn
   const bytesMax = listBytesMax(limit);
   let bytes = 0;
   for (const each of outcomes)
-    bytes += OUTCOME_BYTES + JSON_GROWTH_MAX * (valueBytes(each?.['result']) + valueBytes(each?.['error']));
+    bytes +=
+      bytesInMessage.outcome + JSON_GROWTH_MAX * (valueBytes(each?.['result']) + valueBytes(each?.['error']));
   if (bytes < bytesMax) return outcomes;
   return leading(outcomes, bytesMax, (each) =>
     format === 'columns' && typeof each?.['result'] === 'string'
-      ? OUTCOME_BYTES + storedBytes(each['result'])
+      ? bytesInMessage.outcome + Buffer.byteLength(each['result'])
       : jsonBytes(each),
   );
 }
@@ -80,7 +77,7 @@ export function fittingTask(whole: TaskView, limit: Limit): TaskView {
 }
 
 function fits(view: object, { answerBytesMax }: Limit): boolean {
-  return encode(view, 'json').length + PAGE_BYTES <= answerBytesMax;
+  return encode(view, 'json').length + bytesInMessage.page <= answerBytesMax;
 }
 
 function withShortReasons<T extends Pick<ProposalView, 'ballots'>>(voted: T): T {

@@ -1,4 +1,5 @@
 /** Validates the changes in a report and the messages in a request, and converts their values to the stored form. */
+import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX, SENDS_MAX } from '../../../domain/base/workflow-bounds.ts';
 import type { ChildRequest, ReportedMessage, TaskChanges } from '../../../domain/reports/changes.ts';
 import type { OutgoingMessage } from '../../../domain/tasks/decide-send.ts';
@@ -17,8 +18,7 @@ import { encode, formatOf } from '../../../wire/encoding/codec.ts';
 import type { Changes } from '../../../wire/messages/workflows.ts';
 import type { TaskMessage } from '../../../wire/messages/submit.ts';
 import type { ProposeMessage } from '../../../wire/messages/votes.ts';
-import { packed, storedBytes, storedFrom, unpacked } from '../../../wire/encoding/packed.ts';
-import { EVENT_BYTES } from '../committer.ts';
+import { packed, storedFrom, unpacked } from '../../../wire/encoding/packed.ts';
 import { wrongDeciders } from './deciders.ts';
 import { bytesOfProposals, bytesOfTasks } from './request-bytes.ts';
 import { proposalRequest, readNestedTask } from './submission.ts';
@@ -37,10 +37,6 @@ type Addressed = Pick<WireSend, 'message' | 'orStart' | 'minVersion' | 'machineV
 
 /** The statechart library's own events, such as its timers, have types with this prefix. */
 const RESERVED_PREFIX = 'xstate.';
-/** Upper bound of the fields around a value, or of a child's link to its parent, without the name or key. */
-const ITEM_BYTES = 60;
-/** Upper bound of a field's name and framing. */
-const FIELD_BYTES = 25;
 
 export function readChanges(changes: Changes, id: TaskId, source: Reading): TaskChanges {
   const {
@@ -65,7 +61,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
   const format = formatOf(source.message.data, source.message.headers);
   const stored = values.map((each) => {
     const value = storedFrom(each.value, format);
-    checkSize(`the value ${each.name}`, storedBytes(value), SAVED_VALUE_BYTES_MAX);
+    checkSize(`the value ${each.name}`, Buffer.byteLength(value), SAVED_VALUE_BYTES_MAX);
     return { ...each, value };
   });
   const proposer = `task:${id}`;
@@ -77,7 +73,7 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
     }));
   const payload = successor === undefined ? undefined : storedFrom(successor.payload, format);
   if (payload !== undefined)
-    checkSize("the successor's payload", storedBytes(payload), source.settings.payloadBytesMax);
+    checkSize("the successor's payload", Buffer.byteLength(payload), source.settings.payloadBytesMax);
   return {
     values: stored.length > 1 ? [...new Map(stored.map((each) => [each.name, each])).values()] : stored,
     read,
@@ -102,7 +98,7 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
   const { to, message, orStart, once, minVersion, machineVersion } = sent;
   const versions = given({ minVersion, machineVersion });
   const data = storedFrom(message, formatOf(source.message.data, source.message.headers));
-  checkSize('the message', storedBytes(data), source.settings.payloadBytesMax);
+  checkSize('the message', Buffer.byteLength(data), source.settings.payloadBytesMax);
   const value = unpacked(data);
   const type = isRecord(value) && typeof value['type'] === 'string' ? value['type'] : null;
   if (type?.startsWith(RESERVED_PREFIX) === true)
@@ -124,13 +120,15 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
 export function bytesOfChanges(changes: TaskChanges, state: FleetState): number {
   const { values, read, cancel, votes, sends, note, states, starts = [], successor } = changes;
   const children = [...changes.children, ...starts];
-  let bytes = EVENT_BYTES + valueBytes(read) + valueBytes(note) + valueBytes(states);
+  let bytes = bytesInEntry.event + valueBytes(read) + valueBytes(note) + valueBytes(states);
   for (const { name, value, journal } of values)
-    bytes += ITEM_BYTES + valueBytes(name) + 2 * journalBytes(journal) + storedBytes(value as string);
-  if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * EVENT_BYTES + valueBytes(changes.chart);
-  if (successor !== undefined) bytes += storedBytes(successor.payload as string);
-  for (const key of cancel) bytes += EVENT_BYTES + valueBytes(key);
-  for (const { key } of [...children, ...votes]) bytes += EVENT_BYTES + ITEM_BYTES + valueBytes(key);
+    bytes +=
+      bytesInEntry.item + valueBytes(name) + 2 * journalBytes(journal) + Buffer.byteLength(value as string);
+  if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * bytesInEntry.event + valueBytes(changes.chart);
+  if (successor !== undefined) bytes += Buffer.byteLength(successor.payload as string);
+  for (const key of cancel) bytes += bytesInEntry.event + valueBytes(key);
+  for (const { key } of [...children, ...votes])
+    bytes += bytesInEntry.event + bytesInEntry.item + valueBytes(key);
   // The event of a delayed message has its address.
   for (const send of sends)
     bytes += bytesOfOutgoing(send, state) + ('name' in send.to ? valueBytes(send.to) : 0);
@@ -153,17 +151,25 @@ export function inheritedBytesOf(
   if (task === undefined) return 0;
   const { traceparent, options } = task.spec;
   const texts = [traceparent, options?.tracestate, options?.group].filter((text) => text !== undefined);
-  const versionBytes = task.versions === undefined ? 0 : 2 * FIELD_BYTES;
-  const each = texts.reduce((sum, text) => sum + FIELD_BYTES + storedBytes(text), versionBytes);
+  const versionBytes = task.versions === undefined ? 0 : 2 * bytesInEntry.field;
+  const each = texts.reduce((sum, text) => sum + bytesInEntry.field + Buffer.byteLength(text), versionBytes);
   const started = sends.filter(({ orStart }) => orStart !== undefined).length;
   const bytes = ((children?.length ?? 0) + (starts?.length ?? 0) + started) * each;
   if (successor === undefined) return bytes;
-  return bytes + versionBytes + EVENT_BYTES + encode({ ...task.spec, payload: null }, 'msgpack').length;
+  return (
+    bytes + versionBytes + bytesInEntry.event + encode({ ...task.spec, payload: null }, 'msgpack').length
+  );
 }
 
 export function bytesOfOutgoing({ type, data, start }: OutgoingMessage, state: FleetState): number {
-  const startBytes = start === null ? 0 : EVENT_BYTES + bytesOfTasks([start], state);
-  return EVENT_BYTES + FIELD_BYTES + valueBytes(type) + storedBytes(data as string) + startBytes;
+  const startBytes = start === null ? 0 : bytesInEntry.event + bytesOfTasks([start], state);
+  return (
+    bytesInEntry.event +
+    bytesInEntry.field +
+    valueBytes(type) +
+    Buffer.byteLength(data as string) +
+    startBytes
+  );
 }
 
 function readTask(
@@ -180,7 +186,7 @@ function readTask(
 function readProposal(proposal: ProposeMessage, at: string, { settings }: Reading): ProposalRequest {
   const fields = wrongDeciders(proposal, at);
   if (fields.length > 0) throw invalidFields(fields);
-  checkSize("the vote's data", storedBytes(packed(proposal.data)), settings.payloadBytesMax);
+  checkSize("the vote's data", Buffer.byteLength(packed(proposal.data)), settings.payloadBytesMax);
   return proposalRequest(proposal);
 }
 

@@ -5,11 +5,12 @@
  */
 import type { DecisionContext, Verdict } from '../../../domain/base/decision.ts';
 import { problem, type Problem } from '../../../domain/base/errors.ts';
+import { bytesInEntry, bytesInMessage } from '../../../domain/base/sizes.ts';
 import type { Incoming } from '../../../ports.ts';
 import type { Encoded } from '../../../wire/encoding/codec.ts';
 import { MAX_PAYLOAD_HEADER } from '../../../wire/messages/headers.ts';
-import { EVENT_BYTES, type Committer } from '../committer.ts';
-import { answerTo, HEADER_BYTES, refuse, send, type ReplyPosition } from '../../messaging/respond.ts';
+import type { Committer } from '../committer.ts';
+import { answerTo, refuse, send, type ReplyPosition } from '../../messaging/respond.ts';
 import type { Dependencies } from '../../messaging/dependencies.ts';
 import { isOlderClient, withoutSuspended } from '../../../compat/older-client.ts';
 
@@ -45,8 +46,6 @@ const HELD_MAX = 10_000;
 const WAITING_MAX = 20_000;
 /** Maximum size of the waiting requests and their replies. Requests held during `settle` have the same limit. */
 const WAITING_BYTES_MAX = 67_108_864;
-/** Upper bound of an entry's size without its events, including one request key. */
-const ENTRY_BYTES = 2_000;
 const tooMuchWaits = problem('LIMIT_REACHED', 'too many requests are waiting for the ledger; retry later');
 
 /** The most that the events of one decision may take. */
@@ -54,7 +53,7 @@ export function entryBytesMaxOf(
   settings: { readonly entryBytesMax: number },
   bus: { readonly payloadBytesMax: number },
 ): number {
-  return Math.min(settings.entryBytesMax, bus.payloadBytesMax - ENTRY_BYTES);
+  return Math.min(settings.entryBytesMax, bus.payloadBytesMax - bytesInEntry.entry);
 }
 
 export class RequestQueue {
@@ -78,7 +77,7 @@ export class RequestQueue {
   limitFor({ headers }: Incoming): { readonly answerBytesMax: number } {
     const announced = Number(headers[MAX_PAYLOAD_HEADER]);
     const bytesMax = Math.min(this.#leader.options.bus.payloadBytesMax, announced > 0 ? announced : Infinity);
-    return { answerBytesMax: bytesMax - HEADER_BYTES };
+    return { answerBytesMax: bytesMax - bytesInMessage.headers };
   }
 
   /** Decides a request, and replies once its entry is committed. */
@@ -96,7 +95,8 @@ export class RequestQueue {
     this.#leader.guard('request', () => {
       const { bytes: stored = bytes, events = 0 } = request;
       committer.admit(stored, events);
-      const excessBytes = ENTRY_BYTES + stored + events * EVENT_BYTES - options.bus.payloadBytesMax;
+      const excessBytes =
+        bytesInEntry.entry + stored + events * bytesInEntry.event - options.bus.payloadBytesMax;
       const verdict = request.decide(this.#leader.context(message, excessBytes));
       if (verdict.kind === 'refused') {
         this.refuseLater(message, verdict.problem);

@@ -18,7 +18,7 @@ import { digestOf, digestOfValue } from '../../../wire/encoding/digest.ts';
 import { validatorFor, type Admitted } from '../../../wire/validation/validator.ts';
 import { SubmitManySchema, TaskSchema, type TaskMessage } from '../../../wire/messages/submit.ts';
 import type { ProposeMessage } from '../../../wire/messages/votes.ts';
-import { storedBytes, storedFrom, unpacked } from '../../../wire/encoding/packed.ts';
+import { storedFrom, unpacked } from '../../../wire/encoding/packed.ts';
 import { decidersOf } from './deciders.ts';
 import { identifyingOptions, storedOptionsIn } from '../../../domain/tasks/stored-options.ts';
 import { normalizePerson } from '../../../lib/parse/name.ts';
@@ -104,7 +104,7 @@ export function readNestedTask(
   }));
   if (fields.length > 0) return { kind: 'bad', problem: invalid(fields) };
   const request = taskRequest(task, formatOf(data, headers), proposer);
-  const bytes = storedBytes(request.payload as string);
+  const bytes = Buffer.byteLength(request.payload as string);
   if (bytes <= settings.payloadBytesMax) return { kind: 'ok', value: request };
   return { kind: 'bad', problem: tooLarge('the payload', settings.payloadBytesMax, bytes) };
 }
@@ -129,7 +129,7 @@ export function limitsOf(
   }
   let total = 0;
   for (const [i, task] of tasks.entries()) {
-    const size = storedBytes(task.payload as string);
+    const size = Buffer.byteLength(task.payload as string);
     total += size;
     if (size > payloadBytesMax) return tooLarge(`the payload of task ${i}`, payloadBytesMax, size);
   }
