@@ -85,8 +85,8 @@ test('a message by name starts its task once, and the metrics count the wait', a
 });
 
 test('the metrics count dropped and delayed messages between instances', async () => {
-  const entry = [{ conclave$$to: { id: 'gone' } }, named('inbox', 'late')].map((to: any) =>
-    sendTo(to, { type: 'hello' }),
+  const entry = [{ conclave$$to: { id: 'gone' } }, named('inbox', 'late')].map((to) =>
+    sendTo(to as never, { type: 'hello' }),
   );
   const sender = defineMachine('sender', createMachine({ entry }));
   const { call, agents } = await site({

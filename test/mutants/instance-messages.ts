@@ -23,7 +23,7 @@ export const instanceMessages: readonly Mutant[] = [
     file: routes,
     find: 'const name = spec?.options?.name;',
     replace: 'const name = undefined;',
-    tests: of('machines/messages', 'a full mailbox delays messages'),
+    tests: of('machines/messages', 'a full mailbox delays messages, in order across addresses and elections'),
   },
   {
     rule,
@@ -47,6 +47,6 @@ export const instanceMessages: readonly Mutant[] = [
     file: 'src/domain/messages/messages-feature.ts',
     find: 'if (state.backlogs.size === 0) return null;',
     replace: "if (event.type !== 'task.messageDelayed') return null;",
-    tests: of('machines/messages', 'a full mailbox delays messages'),
+    tests: of('machines/messages', 'a full mailbox delays messages, in order across addresses and elections'),
   },
 ];

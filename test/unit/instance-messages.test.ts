@@ -27,7 +27,10 @@ function stage() {
     /** Decides timers until no backlog moves. */
     settle: (ms = 1) => {
       fleet.pass(ms);
-      for (let before = -1; before !== fleet.events().length; fleet.pass(0)) before = fleet.events().length;
+      for (let before = -1; before !== fleet.events().length;) {
+        before = fleet.events().length;
+        fleet.pass(0);
+      }
     },
   };
 }

@@ -38,9 +38,16 @@ const listener = defineMachine(
   }),
 );
 
+interface Talk {
+  readonly mark: string;
+  /** The round whose messages have `orStart`. */
+  readonly startsIn: number;
+}
+
 const round = (index: number) => ({
-  entry: enqueueActions(({ context, self, enqueue }: any) => {
-    const to = named(listener, context.mark, index === context.startsIn ? { orStart: {} } : {});
+  entry: enqueueActions(({ context, self, enqueue }) => {
+    const { mark, startsIn } = context as Talk;
+    const to = named(listener, mark, index === startsIn ? { orStart: {} } : {});
     for (let i = 0; i < PER_ROUND; i += 1)
       enqueue.sendTo(to, { type: `n${index * PER_ROUND + i}`, from: self });
   }),
@@ -50,7 +57,7 @@ const round = (index: number) => ({
 const talker = defineMachine(
   'talker',
   createMachine({
-    context: ({ input }: any) => input,
+    context: ({ input }) => input as Talk,
     initial: 'round0',
     states: {
       ...Object.fromEntries(Array.from({ length: ROUNDS }, (_, i) => [`round${i}`, round(i)])),
