@@ -1,6 +1,6 @@
 /**
  * Peak memory of a fleet that is as full as its settings allow, for several kinds of payload: of the leader, a standby, an HTTP
- * server, and an agent that starts from a snapshot. The sizing rule in docs/guides/scaling.md rests on it.
+ * server, and an agent that starts from a snapshot. docs/internals/performance.md has the results.
  *
  * `KEPT_MIB` sets `keptBytesMax`. `LIMIT_MIB` gives each process half of that as its heap, as Node does in a container.
  * Arguments name the payloads to measure; default: all.
