@@ -1,6 +1,6 @@
 /**
  * Generates the reference in docs/reference/sdk.md from doc comments and `examples/sdk.test.ts`. A call without a doc comment or an
- * example is an error. To regenerate the page: `node_modules/.bin/vitest run test/unit/sdk-doc.test.ts -u`.
+ * example is an error. `make docs` regenerates the page.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

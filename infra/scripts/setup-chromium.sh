@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Finds a Chromium, or installs the distribution's where apt is and this user may. Succeeds even without one: the
-# tests that need one say that they are skipped.
+# Finds a Chromium, or installs one with apt if this user is allowed to. Succeeds even without one, in which case
+# the browser tests print SKIPPED.
 set -euo pipefail
 
 for name in chromium-headless-shell chromium chromium-browser google-chrome; do
   if command -v "$name" >/dev/null; then exit 0; fi
 done
 if ! command -v apt-get >/dev/null || [ "$(id -u)" != 0 ]; then
-  echo 'chromium: there is none, and only root on Debian or Ubuntu gets one from here' >&2
+  echo 'chromium: not found; installing it needs root on Debian or Ubuntu' >&2
   exit 0
 fi
 export DEBIAN_FRONTEND=noninteractive

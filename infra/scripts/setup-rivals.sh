@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Gets what `make bench` measures Conclave against into .local/rivals: BullMQ, graphile-worker, DBOS, Restate and the JetStream
+# Installs the systems that `make bench` compares Conclave with into .local/rivals: BullMQ, graphile-worker, DBOS, Restate and the JetStream
 # client from npm, and Redis, PostgreSQL and etcd as programs.
-# Says `SKIPPED: reason` for what it cannot get; the benchmark then leaves that rival out.
+# Prints `SKIPPED: reason` for each one that it cannot install; the benchmark then leaves that rival out.
 #
-# They are no dependencies in package.json: nothing of the product or its tests needs them, and everybody who works on it would
-# install two database clients.
+# They are not in package.json, because neither the product nor its tests need them, and every contributor would
+# have to install two database clients.
 set -uo pipefail
 
 packages=(bullmq@6.7.12 ioredis@6.1.0 graphile-worker@0.18.0 @nats-io/jetstream@3.4.0 @nats-io/transport-node@3.4.0 @dbos-inc/dbos-sdk@5.3.0)
@@ -26,7 +26,7 @@ missing() {
 
 get_programs() {
   if command -v micromamba >/dev/null; then
-    # All three, so that none is an old one of the system.
+    # Install all three, so that no outdated system version is used.
     [ -e "$rivals/programs/conda-meta" ] ||
       micromamba create -y -q -p "$rivals/programs" -c conda-forge redis-server postgresql etcd >&2
   elif [ -n "$(missing debian)" ] && command -v apt-get >/dev/null && [ "$(id -u)" = 0 ]; then

@@ -1,6 +1,6 @@
 /**
  * docs/guides/nats-command.md: every command in it is run with the real `nats` command against a real fleet, and does what is
- * recorded there. `vitest run test/integration/nats-command.test.ts --update` records the output anew.
+ * recorded there. `make docs` records the output again.
  */
 import { execa } from 'execa';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * Hundreds of agents that all may lead, on a few cores. `make crowds SEEDS=200` plays more of them, with up to a thousand
+ * Hundreds of agents that all may lead, on a few cores. `make simulate-large SEEDS=200` plays more of them, with up to a thousand
  * agents; by default there is one of three hundred.
  */
 import { expect, test } from 'vitest';

@@ -1,6 +1,6 @@
 /**
  * `make simulate SEEDS=n`: that many ordeals, one thread a core. Says each violation with its seed, and at the end what
- * was simulated and how fast. `COURSE=lone` takes the seeds of that course alone. Every hundredth seed is played twice: its traces must be the same, byte for byte.
+ * was simulated and how fast. `KIND=lone` takes the seeds of that course alone. Every hundredth seed is played twice: its traces must be the same, byte for byte.
  */
 import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
@@ -51,10 +51,10 @@ async function simulate(): Promise<number> {
 }
 
 function seedsFrom(first: number, count: number): number[] {
-  const wanted = process.env['COURSE'] ?? '';
+  const wanted = process.env['KIND'] ?? '';
   const names: readonly string[] = courseNames;
   if (wanted !== '' && !names.includes(wanted))
-    throw new Error(`COURSE must be one of ${names.join(', ')}, not ${wanted}`);
+    throw new Error(`KIND must be one of ${names.join(', ')}, not ${wanted}`);
   const seeds: number[] = [];
   for (let seed = first; seeds.length < count; seed++)
     if (wanted === '' || courseNameOf(seed) === wanted) seeds.push(seed);

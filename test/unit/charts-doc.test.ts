@@ -1,7 +1,4 @@
-/**
- * docs/internals/charts.md draws the charts that run. After a change in actors/, `UPDATE_DOCS=1 npx vitest run
- * test/unit/charts-doc.test.ts` draws them again.
- */
+/** docs/internals/charts.md matches the charts in actors/. `make docs` redraws them. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

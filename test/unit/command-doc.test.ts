@@ -1,4 +1,4 @@
-/** docs/reference/command.md matches the command's definitions. `vitest run test/unit/command-doc.test.ts -u` regenerates it. */
+/** docs/reference/command.md matches the command's definitions. `make docs` regenerates it. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandReference } from '../../infra/command-reference.ts';

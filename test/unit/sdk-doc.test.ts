@@ -1,4 +1,4 @@
-/** docs/reference/sdk.md matches the doc comments and examples. Run this file with `-u` to regenerate its reference. */
+/** docs/reference/sdk.md matches the doc comments and examples. `make docs` regenerates its reference. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sdkReference, sdkStage } from '../../infra/sdk-reference.ts';
