@@ -3,8 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { defineConfig, type Plugin } from 'vite';
-import { charts } from './src/cli/charts/charts.ts';
-import { ownChartOf } from './src/cli/charts/own-chart.ts';
+import { charts, ownChartOf } from './src/cli/charts/own-chart.ts';
 
 const ownShapes = Object.entries(charts).map(([name, machine]) => [name, ownChartOf(machine)]);
 /** Above this size, Brotli's best quality would add seconds to each build. */

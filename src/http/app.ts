@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import { guardOrigin, guardScopes, type Access } from './access/auth.ts';
 import type { Backend } from './backend.ts';
 import { serveConsole } from './console.ts';
-import { REQUEST_ID_HEADER } from './requests/headers.ts';
+import { REQUEST_ID_HEADER, SEQUENCE_HEADER } from './requests/headers.ts';
 import {
   BODY_BYTES_MAX,
   CONNECTIONS_MAX,
@@ -17,14 +17,13 @@ import {
   REQUEST_RECEIVED_MS,
   SLOW_REQUEST_POLL_MS,
   URL_LENGTH_MAX,
+  RATED_CLIENTS_MAX,
 } from './requests/limits.ts';
-import { liveRoutes, type LiveSources } from './live/live-events.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import { entryIn } from './schemas/moment-query.ts';
 import { describeApi } from './schemas/openapi.ts';
 import { documentOf, HttpError, PROBLEM_TYPE, sendProblem } from './requests/problem.ts';
 import { publishBelow, withoutPublicPath } from './access/public-url.ts';
-import { limitRate } from './access/rate.ts';
 import { lineUp, requestIdOf } from './requests/request-line.ts';
 import { addHistoryRoutes } from './routes/history.ts';
 import { addMachineRoutes } from './routes/machines.ts';
@@ -34,10 +33,20 @@ import { addOutputRoute } from './routes/output.ts';
 import { addProbes } from './routes/probes.ts';
 import { addSessionRoutes } from './routes/session.ts';
 import type { Shutdown } from './shutdown.ts';
-import { addSocketRoutes } from './sockets/sockets.ts';
+import { addSocketRoutes, type SocketRoute } from './sockets/sockets.ts';
 import { refuseUnknownRoutes } from './requests/unknown-route.ts';
 import { compileCheck, readJsonOnly } from './schemas/validation.ts';
-import { allowOrigins } from './access/cors.ts';
+import type { JsonSchema } from '../wire/validation/naming.ts';
+import { ConclaveError } from '../domain/base/errors.ts';
+import type { Bus } from '../ports.ts';
+import { ElectionWatch } from '../runtime/reads/index.ts';
+import type { Subjects } from '../wire/subjects.ts';
+import type { EventLog } from './events/event-log.ts';
+import { eventsRoute, type EventsOptions, type SocketCounts } from './events/event-socket.ts';
+import { overviewRoute, type LiveOptions } from './live/overview-socket.ts';
+import { recentRoute } from './live/recent-socket.ts';
+import rateLimit from '@fastify/rate-limit';
+import cors from '@fastify/cors';
 
 /** Security headers for responses that bypass the hooks. */
 const bare = {
@@ -152,4 +161,69 @@ function refuseGarbled(error: Error & { readonly code?: string }, socket: Socket
     'Connection: close',
   ];
   socket.end(`${head.join('\r\n')}\r\n\r\n${body}`);
+}
+
+// CORS for the allowed origins. Methods and request headers are collected from the routes, so none can be forgotten.
+
+/** Allowed on every route. Tracing libraries add their headers to each request of a page. */
+const commonHeaders = ['Authorization', 'Content-Type', REQUEST_ID_HEADER, 'traceparent', 'tracestate'];
+const exposedHeaders = ['Location', 'Retry-After', 'WWW-Authenticate', SEQUENCE_HEADER, REQUEST_ID_HEADER];
+
+/** Call before adding routes. */
+async function allowOrigins(app: FastifyInstance, origins: readonly string[]): Promise<void> {
+  const methods = new Set<string>();
+  const headers = new Set(commonHeaders);
+  app.addHook('onRoute', ({ method, schema }) => {
+    for (const each of [method].flat()) methods.add(each);
+    const declared = (schema?.headers as JsonSchema | undefined)?.properties ?? {};
+    for (const name of Object.keys(declared)) headers.add(name);
+  });
+  await app.register(cors, {
+    delegator: (_request, done) => {
+      done(null, {
+        origin: [...origins],
+        methods: [...methods],
+        allowedHeaders: [...headers],
+        exposedHeaders,
+      });
+    },
+  });
+}
+
+/** Limits requests per second for each client, identified by token name or else by IP address. Call before adding routes. */
+async function limitRate(app: FastifyInstance, perSecond: number): Promise<void> {
+  await app.register(rateLimit, {
+    max: perSecond,
+    timeWindow: 1_000,
+    cache: RATED_CLIENTS_MAX,
+    keyGenerator: ({ identity, ip }) => (identity === null ? `at ${ip}` : `of ${identity.name}`),
+    errorResponseBuilder: () =>
+      new ConclaveError(
+        'LIMIT_REACHED',
+        `rate limit exceeded: at most ${perSecond} requests per second per client`,
+      ),
+  });
+}
+
+/** Assembles the server's WebSocket routes: the overview, recent activity, and events. */
+interface LiveSources extends LiveOptions {
+  readonly bus: Bus;
+  readonly subjects: Subjects;
+  readonly events: EventLog;
+  readonly counts: SocketCounts;
+}
+
+function liveRoutes(sources: LiveSources): SocketRoute[] {
+  const { readReplica, events } = sources;
+  const onNews: EventsOptions['onNews'] = (listen) =>
+    new ElectionWatch({
+      ...sources,
+      rejections: readReplica.rejections,
+      term: () => readReplica.state.term,
+      onNews: (news) => {
+        readReplica.recordElectionNews(news);
+        listen(news);
+      },
+    });
+  return [overviewRoute(sources), recentRoute(sources), eventsRoute({ ...sources, log: events, onNews })];
 }

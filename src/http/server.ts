@@ -1,9 +1,9 @@
 /** Starts and stops one HTTP server: its NATS connection, read replica, client for writes, and the Fastify application. */
 import type { FastifyInstance } from 'fastify';
 import { ConclaveError, invalidField, problem } from '../domain/base/errors.ts';
-import type { Clock } from '../ports.ts';
+import type { Clock, Bus } from '../ports.ts';
 import type { Log } from '../runtime/messaging/log.ts';
-import { LedgerSource, type ReadReplica } from '../runtime/reads/index.ts';
+import { LedgerSource, type ReadReplica, OutputReader } from '../runtime/reads/index.ts';
 import { defaultLog, openObserver, type Observer } from '../sdk/client.ts';
 import { buildApp } from './app.ts';
 import { untilSeen, type Backend } from './backend.ts';
@@ -14,12 +14,12 @@ import {
   CATCH_UP_WAIT_MS,
   REQUESTS_PER_SECOND,
   WRITE_PATIENCE_MS,
+  OUTPUT_HELD_BYTES_MAX,
 } from './requests/limits.ts';
 import { DEFAULT_HTTP_HOST, DEFAULT_HTTP_PORT } from './default-port.ts';
 import { KnownTokens } from './access/known-tokens.ts';
 import { publicUrlRefusal, type ProxyOptions } from './access/local-only.ts';
 import { MachineViews } from './live/machines.ts';
-import { outputSourceOf } from './live/output-source.ts';
 import { createMetrics } from './metrics/metrics.ts';
 import { checkHttp, type HttpOptions, type HttpServer } from './options.ts';
 import { PastThread } from './past/thread.ts';
@@ -27,6 +27,7 @@ import { publicUrlOf } from './access/public-url.ts';
 import { readsOf } from './requests/reads.ts';
 import { Shutdown, SHUTTING_DOWN } from './shutdown.ts';
 import { writesOf } from './requests/writes.ts';
+import type { Subjects } from '../wire/subjects.ts';
 
 export async function serve(options: HttpOptions): Promise<HttpServer> {
   checkHttp(options);
@@ -139,4 +140,29 @@ async function listen(app: FastifyInstance, options: HttpOptions): Promise<strin
 function once(run: () => Promise<void>): () => Promise<void> {
   let running: Promise<void> | undefined;
   return () => (running ??= run());
+}
+
+/** Reads tasks' output with the attempts from this server's replica. */
+function outputSourceOf(parts: {
+  readonly bus: Bus;
+  readonly clock: Clock;
+  readonly subjects: Subjects;
+  readonly readReplica: ReadReplica;
+}): Backend['output'] {
+  const { readReplica } = parts;
+  const { queries, rejections } = readReplica;
+  return (id, options) =>
+    new OutputReader({
+      ...parts,
+      ...options,
+      id,
+      rejections,
+      heldBytesMax: OUTPUT_HELD_BYTES_MAX,
+      look: () => {
+        const facts = queries.task(id, 0);
+        // A dropped task that was continued gives its successor, whose output has another id.
+        if (facts?.id === id) return Promise.resolve(facts);
+        return Promise.reject(new ConclaveError('NOT_FOUND', queries.missingTask(id)));
+      },
+    });
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { AnyStateNode } from 'xstate';
-import { charts } from '../../src/cli/charts/charts.ts';
+import { charts } from '../../src/cli/charts/own-chart.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 import { conclave } from '../support/command.ts';
 

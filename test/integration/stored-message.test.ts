@@ -2,8 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { connect } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
-import { dataOf, objectAt, readOutcome } from '../../src/nats/streams/jetstream-api.ts';
-import { splitStoredMessage } from '../../src/nats/streams/stored-message.ts';
+import { dataOf, objectAt, readOutcome, splitStoredMessage } from '../../src/nats/streams/jetstream-api.ts';
 import { withServer } from '../support/nats-server.ts';
 
 const server = withServer();

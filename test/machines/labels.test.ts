@@ -1,7 +1,6 @@
 /** What drawings need from the charts: a label for everything, and the link from the coordinator to the task chart. */
 import { expect, test } from 'vitest';
-import { charts } from '../../src/cli/charts/charts.ts';
-import { ownChartOf } from '../../src/cli/charts/own-chart.ts';
+import { charts, ownChartOf } from '../../src/cli/charts/own-chart.ts';
 import { statesIn } from '../../src/lib/chart-graph.ts';
 
 test.each(Object.entries(charts))(

@@ -283,7 +283,7 @@ export const writing: readonly Mutant[] = [
     rule: '3.5',
     breaksAlso: [5],
     breaks: 'an answer that proves nothing counts as "not stored"',
-    file: 'src/nats/append-outcome.ts',
+    file: 'src/nats/ledger/ledger-connection.ts',
     find: `: { kind: 'unknown', reason: answer.reason };
     case 'answer'`,
     replace: `: { kind: 'notStored' };

@@ -8,7 +8,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { fileSchema } from '../../src/cli/config/schema.ts';
+import { fileSchema } from '../../src/cli/commands/config.ts';
 import { otherNode } from '../support/other-runtimes.ts';
 
 const root = join(import.meta.dirname, '../..');

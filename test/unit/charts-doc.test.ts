@@ -3,8 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { mermaidOf } from '../../src/cli/charts/mermaid.ts';
-import { ownChartOf } from '../../src/cli/charts/own-chart.ts';
-import { charts } from '../../src/cli/charts/charts.ts';
+import { ownChartOf, charts } from '../../src/cli/charts/own-chart.ts';
 import { blocksByHeading, root, textOf } from '../support/docs.ts';
 
 const path = 'docs/internals/charts.md';

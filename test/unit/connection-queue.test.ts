@@ -1,6 +1,6 @@
 /** Hundreds of agents of one process that connect at the same moment. */
 import { expect, test } from 'vitest';
-import { inTurn } from '../../src/nats/connection/turns.ts';
+import { inTurn } from '../../src/nats/ports.ts';
 
 test('opens eight connections at once and the rest in order, and a failure blocks none', async () => {
   const begun: number[] = [];

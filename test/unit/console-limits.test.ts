@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Limit, Status, Task } from '../../src/console/api/shapes.ts';
 import { healthText } from '../../src/console/parts/health-text.ts';
 import { roomOf } from '../../src/console/views/schedules/limit-text.ts';
-import { heldText } from '../../src/console/views/tasks/held.ts';
+import { heldText } from '../../src/console/views/tasks/standing.ts';
 
 const pausesOf = (...names: string[]): Status['pauses'] =>
   names.map((name) => ({ name, since: 0, by: null, reason: null }));

@@ -1,8 +1,7 @@
 /** What the console says about a statechart, and which parts it highlights for an instance. */
 import { expect, test } from 'vitest';
 import { createMachine, fromPromise, setup } from 'xstate';
-import { charts } from '../../src/cli/charts/charts.ts';
-import { ownChartOf } from '../../src/cli/charts/own-chart.ts';
+import { charts, ownChartOf } from '../../src/cli/charts/own-chart.ts';
 import { childId, diagramOf, type Arrow } from '../../src/console/views/machines/diagram.ts';
 import { acceptedEvents, instanceOf, timersByState } from '../../src/console/views/machines/instance.ts';
 import { arrowsOf, litBy } from '../../src/console/views/machines/lit.ts';

@@ -1,7 +1,7 @@
 /** Which events `conclave events` lets through. */
 import { describe, expect, it } from 'vitest';
 import type { EventKind, EventPattern } from '../../src/wire/views/event-kinds.ts';
-import { isWanted, subjectOf, type EventFilter } from '../../src/cli/events/event-filter.ts';
+import { isWanted, subjectOf, type EventFilter } from '../../src/cli/commands/events.ts';
 
 const all: EventFilter = { kinds: ['>'], types: [], agents: [] };
 

@@ -2,9 +2,8 @@
 import { expect, test } from 'vitest';
 import { rendered } from '../../src/cli/output/styled.ts';
 import { widthOf } from '../../src/cli/output/width.ts';
-import { linesOf } from '../../src/cli/watch/frame.ts';
+import { linesOf, sparkline } from '../../src/cli/watch/frame.ts';
 import { noRates, withRatesOf } from '../../src/cli/watch/rates.ts';
-import { sparkline } from '../../src/cli/watch/sparkline.ts';
 import { pastStateQueries } from '../../src/runtime/reads/past-state-queries.ts';
 import { Harness } from './harness.ts';
 

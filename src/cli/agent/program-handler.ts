@@ -3,7 +3,7 @@
  * program and its children form one process group, which is terminated as a whole.
  */
 import { isUtf8 } from 'node:buffer';
-import { accessSync, constants, statSync } from 'node:fs';
+import { accessSync, constants, statSync, closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { invalidField } from '../../domain/base/errors.ts';
 import type { Handler, HandlerContext } from '../../index.ts';
 import { DoNotRetry, type RunningTask } from '../../runtime/agent/attempts.ts';
@@ -17,8 +17,8 @@ import { codeOf } from '../input/values.ts';
 import { parseJson as checkJson } from '../../lib/parse/json.ts';
 import { fieldOf } from '../../lib/parse/parsed.ts';
 import { OUTPUT_BYTES_MAX, runProcess } from './program-process.ts';
-import { scriptProblem } from './script-problems.ts';
-import { throwIfDeferred } from './retry-later-line.ts';
+import { parseDuration } from '../../lib/parse/duration.ts';
+import { RetryLater } from '../../runtime/agent/retry-later.ts';
 
 /** EX_DATAERR from sysexits.h: the input is invalid, so a retry would fail too. */
 const EXIT_DO_NOT_RETRY = 65;
@@ -150,4 +150,47 @@ function isProgress(line: string, progress: HandlerContext['progress']): boolean
   if (share === undefined) return false;
   progress(Number(share), note);
   return true;
+}
+
+// `RetryLater` for `--run` programs: a line such as `retry-later 30s type:ask` on standard error, then exit code 75.
+
+/** EX_TEMPFAIL from sysexits.h. */
+const EXIT_RETRY_LATER = 75;
+const RETRY_LATER_LINE = /^retry-later +(.+?)(?: +(\S+:\S+))? *$/;
+
+/** Throws `RetryLater` if the program asked for it, or `INVALID` if the line has no valid duration. */
+function throwIfDeferred(exitCode: number, lastLines: readonly string[]): void {
+  if (exitCode !== EXIT_RETRY_LATER) return;
+  const [, after, pause] = lastLines.map((line) => RETRY_LATER_LINE.exec(line)).findLast(Boolean) ?? [];
+  if (after === undefined) return;
+  const afterMs = parsedOrThrow('retry-later', parseDuration(after, { min: -Infinity, isFractional: true }));
+  throw new RetryLater({ afterMs, pause });
+}
+
+/** Finds mistakes in a script's first line that the operating system reports only as "no such file". */
+const FIRST_LINE_BYTES = 256;
+
+/** Why the script cannot run, or null if its first line is sound or cannot be read. */
+function scriptProblem(path: string): string | null {
+  const [line = ''] = startOf(path).split('\n');
+  if (line.startsWith('\ufeff#!'))
+    return `${path}, line 1: a byte order mark precedes #!; save the file without it`;
+  if (!line.startsWith('#!')) return null;
+  if (line.endsWith('\r'))
+    return `${path}, line 1: ends with a carriage return (Windows line endings, CRLF); convert the file to LF`;
+  const [interpreter = ''] = line.slice(2).trim().split(/\s/);
+  return existsSync(interpreter) ? null : `${path}, line 1: the interpreter ${interpreter} does not exist`;
+}
+
+function startOf(path: string): string {
+  const buffer = Buffer.alloc(FIRST_LINE_BYTES);
+  let file: number | undefined;
+  try {
+    file = openSync(path, 'r');
+    return buffer.toString('utf8', 0, readSync(file, buffer));
+  } catch {
+    return '';
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
 }

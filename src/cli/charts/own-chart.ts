@@ -2,6 +2,12 @@
 import type { AnyStateMachine } from 'xstate';
 import { MAIN_REGION, withoutMainRegion } from '../../../actors/regions.ts';
 import { chartOf, type ChartGraph, type ChartState } from '../../lib/chart-graph.ts';
+import { agentMachine } from '../../../actors/agent.ts';
+import { coordinatorMachine } from '../../../actors/coordinator.ts';
+import { electionMachine } from '../../../actors/election.ts';
+import { memberMachine } from '../../../actors/member.ts';
+import { proposalMachine } from '../../../actors/proposal.ts';
+import { taskMachine } from '../../../actors/task.ts';
 
 export interface OwnChart extends ChartGraph {
   /** Regions that run in parallel with `states`. */
@@ -25,3 +31,13 @@ function renamed(state: ChartState): ChartState {
     states: state.states.map(renamed),
   };
 }
+
+/** Every statechart, by name. */
+export const charts = {
+  agent: agentMachine,
+  coordinator: coordinatorMachine,
+  election: electionMachine,
+  member: memberMachine,
+  proposal: proposalMachine,
+  task: taskMachine,
+} satisfies Record<string, AnyStateMachine>;

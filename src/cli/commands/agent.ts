@@ -1,5 +1,4 @@
 /** `conclave agent`: one agent process, whose handlers are a module, programs, or the built-in demo. */
-import { withVersions } from '../agent/handler-versions.ts';
 import { Option, type Command } from 'commander';
 import { given } from '../../domain/base/fields.ts';
 import { invalidField } from '../../domain/base/errors.ts';
@@ -12,13 +11,15 @@ import type { HandlerSet } from '../agent/handler-module.ts';
 import { healthAddress, openHealthPort } from '../agent/health-port.ts';
 import { printItem, remark } from '../output/terminal.ts';
 import { leaveWithParent, tellParent } from '../up/parent-process.ts';
-import type { JoinOptions } from '../../index.ts';
+import type { JoinOptions, Handler, TaskHandler } from '../../index.ts';
 import {
   addKeyOptions,
   configurationFor,
   sharedOptionsOf,
   type SharedOptions,
 } from '../input/shared-options.ts';
+import { FIRST_VERSION } from '../../domain/versions/versions.ts';
+import { integer } from '../input/values.ts';
 
 interface Options {
   readonly demo?: boolean;
@@ -181,4 +182,24 @@ async function handlersOf(
     return (await import('../agent/program-handler.ts')).handlersOfPrograms(run, log);
   }
   return (await import('../up/demo-handlers.ts')).demoHandlers;
+}
+
+/** Gives an agent's handlers the versions from its configuration. */
+type Handlers = Readonly<Record<string, Handler>>;
+
+/** Throws `INVALID` for a version that is no whole number, or whose type has no handler of its own. */
+function withVersions(
+  tasks: Handlers,
+  versions: Readonly<Record<string, string>> | undefined,
+): Handlers | TaskHandler[] {
+  if (versions === undefined) return tasks;
+  const parse = integer('type-version', { min: FIRST_VERSION });
+  const parsed = new Map(Object.entries(versions).map(([type, text]) => [type, parse(text)]));
+  for (const type of parsed.keys())
+    if (!Object.hasOwn(tasks, type))
+      throw invalidField('type-version', `names ${type}, for which this agent has no handler`);
+  return Object.entries(tasks).map(([type, handler]) => {
+    const version = parsed.get(type);
+    return version === undefined ? { type, handler } : { type, handler, version };
+  });
 }

@@ -4,7 +4,6 @@ import { configurationOf, type Configuration } from '../config/configuration.ts'
 import { keyAt, keyPaths, variableOf, type KeyPath } from '../config/keys.ts';
 import { layersOfFile, readLayers } from '../config/layers.ts';
 import { sourceText } from '../config/source.ts';
-import { fileSchema } from '../config/schema.ts';
 import { isRecord } from '../../domain/base/fields.ts';
 import { hideLogins } from '../../lib/hide-login.ts';
 import { looksSecret } from '../../nats/connection/secret-text.ts';
@@ -105,4 +104,42 @@ function cellOf(value: unknown): Cell {
       .map(([key, each]) => `${key}=${String(each)}`)
       .join(',');
   return typeof value === 'string' || typeof value === 'number' ? value : JSON.stringify(value);
+}
+
+/** The JSON Schema of the configuration file, for editors and other validators. */
+interface Group {
+  readonly type: 'object';
+  readonly additionalProperties: false;
+  readonly properties: Record<string, object>;
+}
+
+const withPlaceholder = { type: 'string', pattern: '\\$\\{' };
+
+export function fileSchema(): object {
+  const root = group();
+  root.properties['$schema'] = { type: 'string' };
+  for (const path of keyPaths) {
+    const { shape, fallback, unit, reason } = keyAt(path);
+    const [first = '', second] = path.split('.');
+    const place = second === undefined ? root : groupAt(root, first);
+    place.properties[second ?? first] = {
+      description: unit === '' ? reason : `${reason} (${unit})`,
+      anyOf: [shape.schema, withPlaceholder],
+      ...(fallback === undefined ? {} : { default: fallback }),
+    };
+  }
+  return {
+    $schema: 'https://json-schema.org/draft/2020-12/schema',
+    title: 'Configuration of Conclave',
+    ...root,
+  };
+}
+
+function group(): Group {
+  return { type: 'object', additionalProperties: false, properties: {} };
+}
+
+function groupAt(root: Group, name: string): Group {
+  const made = root.properties[name] as Group | undefined;
+  return made ?? (root.properties[name] = group());
 }

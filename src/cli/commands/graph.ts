@@ -73,8 +73,7 @@ async function shapeOf(chart: string, at: number | undefined, command: Command):
   if (own !== undefined) {
     if (at !== undefined)
       throw invalidField('at', `applies only to your machines; the ${own} chart is part of the code`);
-    const { charts } = await import('../charts/charts.ts');
-    const { ownChartOf } = await import('../charts/own-chart.ts');
+    const { charts, ownChartOf } = await import('../charts/own-chart.ts');
     return ownChartOf(charts[own]);
   }
   const type = name('chart', 'type')(chart.replace(/^type:/, ''));

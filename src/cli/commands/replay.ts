@@ -2,10 +2,9 @@
 import type { Command } from 'commander';
 import { given } from '../../domain/base/fields.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
-import type { Entry, LedgerEvent } from '../../domain/base/events.ts';
+import { type Entry, type LedgerEvent, memberOf, taskOf } from '../../domain/base/events.ts';
 import type { AgentView, Replayed } from '../../index.ts';
 import { lineOf, namesUnknown, sentenceOf } from '../../runtime/reads/event-lines.ts';
-import { isAbout, type Subject } from '../events/event-subject.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { connectOptionsOf } from '../fleet-connection.ts';
 import { factsOf } from '../output/output.ts';
@@ -17,6 +16,7 @@ import { sharedOptionsOf, type SharedOptions } from '../input/shared-options.ts'
 import { integer, name, recordId, timestamp, withDate } from '../input/values.ts';
 import { statusText } from './status.ts';
 import { taskText } from './tasks.ts';
+import { proposalOf } from '../../domain/fleet/event-table.ts';
 
 interface Options {
   readonly at?: number;
@@ -170,4 +170,42 @@ async function showEntries(shared: SharedOptions, span: Span, subject: Subject |
 
 function timeOf(ms: number): string {
   return new Date(ms).toISOString();
+}
+
+// Which of the ledger's events are about one task, agent or proposal.
+
+/** The task, agent or proposal to follow through the ledger. */
+interface Subject {
+  readonly kind: 'task' | 'agent' | 'proposal';
+  readonly id: string;
+}
+
+/** The entry's leader counts only for `term.*` events; otherwise every event would be about the leader. */
+function isAbout(event: LedgerEvent, entry: Entry, { kind, id }: Subject): boolean {
+  switch (kind) {
+    case 'task':
+      return isAboutTask(event, id);
+    case 'proposal':
+      return isAboutProposal(event, id);
+    case 'agent': {
+      if (event.type.startsWith('term.')) return entry.leader === id;
+      if (event.type === 'ballot.cast') return event.voter === id;
+      return memberOf(event) === id || ('agent' in event && event.agent === id);
+    }
+  }
+}
+
+function isAboutTask(event: LedgerEvent, id: string): boolean {
+  if (event.type === 'proposal.opened') return event.proposal.task === id;
+  if (event.type === 'tasks.dropped') return event.ids.some((each) => each === id);
+  return (
+    taskOf(event) === id ||
+    ((event.type === 'attempt.released' || event.type === 'attempt.wrote') && event.id === id)
+  );
+}
+
+function isAboutProposal(event: LedgerEvent, id: string): boolean {
+  if (event.type === 'task.submitted') return event.task.proposal === id;
+  if (event.type === 'proposals.dropped') return event.ids.some((each) => each === id);
+  return proposalOf(event) === id;
 }

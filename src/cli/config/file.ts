@@ -27,8 +27,8 @@ import { nearName, unknownText } from '../../wire/validation/unknown-name.ts';
 import { oneLine } from '../input/values.ts';
 import { expanded } from './folders.ts';
 import { isKeyPath, keyAt, keyPaths, type KeyPath } from './keys.ts';
-import { expandPlaceholders } from './placeholders.ts';
 import type { Given, Layer } from './source.ts';
+import { variable } from '../input/environment.ts';
 
 /** Limit on the keys that an error message lists. */
 const LISTED_MAX = 16;
@@ -200,4 +200,26 @@ function keysBelow(prefix: string): string {
   const all = [...new Set((below.length === 0 ? keyPaths : below).map((path) => path.split('.')[0] ?? ''))];
   const rest = all.length > LISTED_MAX ? ' and more (see conclave config)' : '';
   return `${all.slice(0, LISTED_MAX).join(', ')}${rest}`;
+}
+
+// Expands environment variables in the values of the configuration file.
+
+/** Set for each attempt of a `--run` program, so they are left for that program's shell. */
+const attemptVariables = /^CONCLAVE_(?:TASK_\w+|ATTEMPT(?:_TOKEN)?|FENCING_TOKEN)$/;
+
+/** Replaces `${NAME}` and `${NAME:-default}`; `$${` stands for a literal `${`. Throws `INVALID` if a variable is unset or empty. */
+function expandPlaceholders(field: string, text: string): string {
+  return text.replaceAll(
+    /\$\$\{|\$\{([A-Za-z_]\w*)(?::?-([^{}]*)|:?\?[^{}]*)?\}/g,
+    (whole, name: string | undefined, fallback: string | undefined) => {
+      if (name === undefined) return '${';
+      if (field === 'agent.run' && attemptVariables.test(name)) return whole;
+      const value = variable(name) ?? fallback;
+      if (value !== undefined) return value;
+      throw invalidField(
+        field,
+        `uses the variable ${name}, which is unset or empty; set it, or write $\${ for a literal \${`,
+      );
+    },
+  );
 }

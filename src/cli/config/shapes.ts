@@ -21,7 +21,6 @@ import {
 import { quoted, type Parsed } from '../../lib/parse/parsed.ts';
 import { checkedAddresses, SERVERS_ALLOWED, splitAddresses } from '../../nats/connection/server-urls.ts';
 import { list, name, oneOf, pair, text, withChoices, type Parser } from '../input/values.ts';
-import { splitPairs, splitPrograms } from './pairs.ts';
 import { ID_PATTERN, nameRules, TYPE_PATTERN } from '../../lib/parse/name.ts';
 
 export interface ValueShape<T> {
@@ -214,3 +213,36 @@ export const servers: ValueShape<readonly string[]> = {
   // YAML splits an unquoted password at its comma inside `[ ]`.
   fromList: (field, items) => checkedAddresses(field, splitAddresses(field, items)),
 };
+
+/** Splits the `key=value` pairs of a variable. A comma separates pairs only where a key follows it. */
+const leadingKey = /^\s*[^\s,='"]+=/;
+
+function splitPairs(text: string): readonly string[] {
+  return text.replace(/,\s*$/, '').split(/[,\n](?=\s*[^\s,=]+\s*=)/);
+}
+
+/**
+ * For `type=program arguments`, where an argument such as `a=1,b=2` can look like the next pair. Where both readings are
+ * plausible, the comma starts a type.
+ */
+function splitPrograms(text: string): readonly string[] {
+  const pairs: string[] = [];
+  let start = 0;
+  for (const { 0: token, index } of text.matchAll(/'[^']*'|"(?:\\.|[^"\\])*"|\\.|[,\n]/gs)) {
+    const rest = text.slice(index + 1);
+    if ((token !== ',' && token !== '\n') || !leadingKey.test(rest)) continue;
+    if (token === ',' && isInsideArgument(text.slice(start, index), rest)) continue;
+    pairs.push(text.slice(start, index));
+    start = index + 1;
+  }
+  return [...pairs, text.slice(start)];
+}
+
+function isInsideArgument(before: string, after: string): boolean {
+  const [, ...args] = before.trimStart().split(/\s+/);
+  const [nextKey = ''] = after.split('=', 1);
+  const program = after.slice(nextKey.length + 1);
+  if (args.length === 0 || /^\s/.test(after) || /^["']?\.{0,2}\//.test(program)) return false;
+  // No program is named by a number.
+  return /^-?[\d.]*(?:[\s,]|$)/.test(program);
+}

@@ -2,13 +2,14 @@
 import type { Entry } from '../../domain/base/events.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
-import { usableSnapshots, type LedgerSource } from '../../runtime/reads/index.ts';
+import { usableSnapshots, type LedgerSource, newestBase, unshortened } from '../../runtime/reads/index.ts';
 import { withArchive } from '../../sdk/archive/ledger-archive.ts';
 import type { ConnectOptions } from '../../index.ts';
-import { decodeEntry } from '../../wire/encoding/entry.ts';
-import { requireKnownFormat } from './check-format.ts';
+import { decodeEntry, recordOf } from '../../wire/encoding/entry.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 import type { Diagnostics } from './diagnostics.ts';
+import { charts } from '../../../actors/table.ts';
+import { HistoryChecker } from '../../domain/checks/history.ts';
 
 export async function checkLedger(options: ConnectOptions, diagnostics: Diagnostics): Promise<Finding[]> {
   try {
@@ -113,4 +114,24 @@ async function checkElections(archive: LedgerSource): Promise<Finding> {
 
 function causeOf({ events: [head] }: Entry): string | null {
   return head?.type === 'term.started' && head.cause.startsWith('leader.') ? head.cause : null;
+}
+
+/**
+ * Checks that this release can read the ledger to its end.
+ * Throws `NewerFormat` if a newer release has written to the ledger. Other faults are left to the other checks.
+ */
+function requireKnownFormat(archive: LedgerSource): Promise<void> {
+  return unshortened(async () => {
+    const { first, last } = await archive.ends();
+    const checker = new HistoryChecker(charts);
+    const base = await newestBase(archive, { first, last });
+    if (base !== null) checker.begin(base);
+    const from = checker.state.sequence + 1;
+    if (from < first) return;
+    await archive.read({ from, to: last }, (sequence, data) => {
+      checker.add(recordOf(sequence, data));
+      return checker.newerFormat === null ? 'more' : 'enough';
+    });
+    if (checker.newerFormat !== null) throw checker.newerFormat;
+  });
 }

@@ -12,8 +12,8 @@ import { keyAt, keys, logLevels, type KeyPath, type ValueOf } from '../config/ke
 import { layersOfLine, readLayers, type CommandLine } from '../config/layers.ts';
 import { sourceText, type Given } from '../config/source.ts';
 import { remark } from '../output/terminal.ts';
-import { timeWarningsOf, watchTimes } from './time-warnings.ts';
 import { repeated, text, type Parser } from './values.ts';
+import { lacksOffset, localTimeText, parseLocalTime, systemZone } from '../../lib/parse/local-time.ts';
 
 const HEADING = 'Common options:';
 const LOGIN_HEADING = 'NATS connection options, as in the nats command:';
@@ -242,4 +242,27 @@ function runOptionsOf(command: Command): Readonly<Record<string, unknown>> {
     }
   }
   return found;
+}
+
+/** Warns of a date without an offset. Every command reads it as UTC, while its user may mean the machine's zone. */
+const typed = new WeakMap<Command, (readonly [flag: string, text: string])[]>();
+
+/** Records the text of the command's `<time>` options, which their parsers replace. */
+function watchTimes(command: Command): void {
+  const times: (readonly [string, string])[] = [];
+  typed.set(command, times);
+  for (const option of command.options)
+    if (option.flags.endsWith('<time>'))
+      command.on(`option:${option.name()}`, (text: string) => times.push([option.name(), text.trim()]));
+}
+
+function timeWarningsOf(command: Command): string[] {
+  if (command.getOptionValue('timezone') !== undefined) return [];
+  return (typed.get(command) ?? []).flatMap(([flag, text]) => {
+    if (!lacksOffset(text)) return [];
+    const zone = systemZone();
+    const [local, utc] = [zone, 'UTC'].map((each) => parseLocalTime(text, { now: 0, zone: each }));
+    if (local?.ok !== true || utc?.ok !== true || local.value === utc.value) return [];
+    return [`--${flag} ${text} is read as UTC; for ${zone}, write ${localTimeText(local.value, zone)}`];
+  });
 }

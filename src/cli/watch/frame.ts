@@ -17,7 +17,6 @@ import { withFleetOption } from '../../lib/suggestions.ts';
 import { pauseNote } from '../output/pause-note.ts';
 import { wrapped } from '../output/width.ts';
 import type { Rates } from './rates.ts';
-import { sparkline } from './sparkline.ts';
 
 export interface Frame {
   readonly overview: OverviewView;
@@ -172,4 +171,12 @@ function number(value: number | string): string {
 
 function cell(text: string, width: number): string {
   return rendered(padded(clipped(text, width - 1), width), false);
+}
+
+/** A chart that is one line high: a bar for each value, from 0 to the largest of them. */
+const bars = Array.from('▁▂▃▄▅▆▇█');
+
+export function sparkline(values: readonly number[]): string {
+  const top = Math.max(1, ...values);
+  return values.map((value) => bars[Math.round((Math.max(0, value) / top) * (bars.length - 1))]).join('');
 }

@@ -2,14 +2,13 @@
  * A virtualised table with rows of equal height. `j` and `k` move, `x` selects, and Enter opens. When the data changes, the
  * rows in view keep their position.
  */
-import type { ComponentChildren } from 'preact';
+import { type ComponentChildren, Component, type VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { useKeys } from '../state/keys.ts';
 import { time } from '../state/shown.ts';
 import { Icon } from './icon.tsx';
 import { useAnchor, useSettled, useSight } from './scrolling.ts';
 import type { Settled } from './settled.ts';
-import { steady } from './steady.tsx';
 import { allTicks, isTicked, noTicks, turn, type Ticks } from './ticks.ts';
 import { count } from './wording.ts';
 
@@ -266,3 +265,22 @@ function Drawn<Row>({ of, columns, place, isOpen, isCurrent, isTicked, ...on }: 
 }
 
 const SteadyRow = steady(Drawn);
+
+/**
+ * Memoisation for components with many instances.
+ * Wraps a component so that it re-renders only when a prop, compared shallowly, or a signal that it reads changes.
+ */
+function steady<Draw extends (props: never) => VNode>(draw: Draw): Draw {
+  const Drawing = draw as unknown as (props: object) => VNode;
+  class Steady extends Component<object> {
+    override shouldComponentUpdate(next: object): boolean {
+      const before = new Map(Object.entries(this.props));
+      return Object.entries(next).some(([name, value]) => before.get(name) !== value);
+    }
+
+    override render(): VNode {
+      return <Drawing {...this.props} />;
+    }
+  }
+  return Steady as unknown as Draw;
+}

@@ -8,7 +8,8 @@ import { isFresh, overview, time } from '../state/shown.ts';
 import type { Status } from '../api/shapes.ts';
 import { opened } from './dialogs.ts';
 import { changeTheme } from './theme.ts';
-import { Who } from './who.tsx';
+import { useActing } from '../parts/acting.ts';
+import { logOut, session } from '../state/session.ts';
 
 const names: Readonly<Record<View, string>> = {
   overview: 'Overview',
@@ -124,5 +125,22 @@ function Brief({ status }: { readonly status: Status }) {
         </span>
       </a>
     </>
+  );
+}
+
+/** The logout button. Hidden if no user is logged in. */
+function Who() {
+  const { problem, act } = useActing();
+  const name = session.value?.name ?? null;
+  if (name === null) return null;
+  return (
+    <button
+      class="button plain out"
+      aria-label={`Log out ${name}`}
+      title={problem ?? `Log out ${name}`}
+      onClick={() => act(logOut)}
+    >
+      <Icon of="left" />
+    </button>
   );
 }

@@ -16,11 +16,13 @@ import { Votes } from '../views/votes/votes.tsx';
 import { Bar } from './bar.tsx';
 import { opened } from './dialogs.ts';
 import { Find } from './find.tsx';
-import { KeyList } from './key-list.tsx';
-import { lazyView } from './lazy.tsx';
 import { Login } from './login.tsx';
 import { Notice } from './notice.tsx';
 import { Rail } from './rail.tsx';
+import { Dialog } from './dialog.tsx';
+import { keysShown } from './keys.ts';
+import { signal } from '@preact/signals';
+import { Nothing } from '../parts/nothing.tsx';
 
 const pages: Readonly<Record<View, FunctionComponent>> = {
   overview: OverviewPage,
@@ -68,4 +70,46 @@ export function Page() {
       </p>
     </>
   );
+}
+
+/** The list of keyboard shortcuts, opened with `?`. */
+function KeyList() {
+  return (
+    <Dialog name="Keyboard shortcuts">
+      {keysShown.map(([title, keys]) => (
+        <section key={title} class="region">
+          <h2>{title}</h2>
+          <dl class="key-list">
+            {keys.map(([names, meaning]) => (
+              <div key={names}>
+                <dt>
+                  {names.split(' ').map((name) => (
+                    <kbd key={name}>{name}</kbd>
+                  ))}
+                </dt>
+                <dd>{meaning}</dd>
+              </div>
+            ))}
+          </dl>
+        </section>
+      ))}
+    </Dialog>
+  );
+}
+
+/** Loads a view's code when it is first shown, which keeps it out of the first page load. */
+function lazyView(load: () => Promise<FunctionComponent>): FunctionComponent {
+  const view = signal<FunctionComponent | null>(null);
+  const problem = signal<string | null>(null);
+  return function Lazy() {
+    useEffect(() => {
+      load().then(
+        (loaded) => (view.value = loaded),
+        // The server is unreachable, or has been upgraded and has other files now.
+        () => (problem.value = 'This view could not be loaded. Reload the page.'),
+      );
+    }, []);
+    const View = view.value;
+    return View === null ? <Nothing class="region" isKnown={false} problem={problem.value} /> : <View />;
+  };
 }

@@ -25,7 +25,6 @@ import { reasonOf } from '../errors.ts';
 import { linkOf, type LinkMonitor } from '../connection/link-monitor.ts';
 import { fence, type NatsLog } from '../log.ts';
 import { IncomingMessage } from './message.ts';
-import { OutboundGauge } from './outbound-gauge.ts';
 import { connectionsSubject, listenersOf, PresenceQuestions } from './presence.ts';
 import { publish, RequestMux } from './request-mux.ts';
 import { countStreams, type Census } from '../topology/stream-census.ts';
@@ -268,4 +267,44 @@ async function atMost(ms: number, promise: Promise<void>): Promise<void> {
   // A flush fails when the link goes down, which leaves nothing to wait for.
   await Promise.race([promise.catch(() => undefined), late]);
   clearTimeout(timer);
+}
+
+/**
+ * Tracks bytes written that the broker is not known to have read. The client library and Node buffer without limit, so a busy
+ * process would accumulate everything it publishes until a dead link is detected. A ping is sent every few megabytes, and its
+ * pong confirms the bytes before it.
+ */
+const probeBytes = 4 * 1024 * 1024;
+const unprovenBytesMax = 64 * 1024 * 1024;
+
+class OutboundGauge {
+  readonly #probe: () => Promise<void>;
+  #sentBytes = 0;
+  #provenBytes = 0;
+  #isProbing = false;
+
+  constructor(probe: () => Promise<void>) {
+    this.#probe = probe;
+  }
+
+  get hasRoom(): boolean {
+    return this.#sentBytes - this.#provenBytes < unprovenBytesMax;
+  }
+
+  sent(bytes: number): void {
+    this.#sentBytes += bytes;
+    if (this.#isProbing || this.#sentBytes - this.#provenBytes < probeBytes) return;
+    this.#isProbing = true;
+    const upTo = this.#sentBytes;
+    this.#probe().then(
+      () => this.#proven(upTo),
+      // The link is down: the buffered bytes are lost, and the next connection starts empty.
+      () => this.#proven(this.#sentBytes),
+    );
+  }
+
+  #proven(upTo: number): void {
+    this.#isProbing = false;
+    this.#provenBytes = upTo;
+  }
 }

@@ -21,7 +21,6 @@ import type {
   Snapshots,
 } from '../../ports.ts';
 import { fullnessOf } from '../streams/account.ts';
-import { appendOutcomeOf } from '../append-outcome.ts';
 import type { NatsConnection } from '../connection/client.ts';
 import { watchConnection, type RefusalHandler } from '../connection/connection.ts';
 import type { DuplicateWatch } from '../topology/duplicate-watch.ts';
@@ -39,7 +38,6 @@ import {
   type Json,
   type SendRequest,
 } from '../streams/jetstream-api.ts';
-import { awaitingLargeReplies } from '../bus/large-replies.ts';
 import { fence, type NatsLog } from '../log.ts';
 import { RequestMux } from '../bus/request-mux.ts';
 import { natsSnapshots } from './snapshot-parts.ts';
@@ -346,4 +344,74 @@ export class NatsLedgerConnection implements LedgerConnection {
   #later(run: () => void): void {
     queueMicrotask(() => fence(this.#log, 'ledger', run));
   }
+}
+
+/**
+ * Classifies JetStream's reply to an append.
+ * `isDuplicated`: a second stream captures the subject, and may be the one that answered.
+ */
+function appendOutcomeOf(
+  outcome: RequestOutcome,
+  append: { readonly stream: string; readonly expected: number; readonly isDuplicated: boolean },
+): AppendOutcome {
+  const answer = readOutcome(outcome);
+  switch (answer.kind) {
+    case 'noResponders':
+      return { kind: 'notStored' };
+    case 'noAnswer':
+      return { kind: 'unknown', reason: answer.reason };
+    case 'fault':
+      return answer.fault === 'wrongLastSequence'
+        ? { kind: 'refused' }
+        : { kind: 'unknown', reason: answer.reason };
+    case 'answer': {
+      const sequence = numberAt(answer.body, 'seq');
+      if (sequence !== append.expected || answer.body['stream'] !== append.stream)
+        return {
+          kind: 'unknown',
+          reason: `an acknowledgement with an unexpected sequence: ${JSON.stringify(answer.body)}`,
+        };
+      // Two streams may have the same domain name, or none. `refused` makes the appender read the entry.
+      return append.isDuplicated ? { kind: 'refused' } : { kind: 'stored', sequence };
+    }
+  }
+}
+
+// Waits for a reply that may be large. Its size is not known in advance, and a slow leaf link shows nothing of its
+// progress. So after the timeout a small request is sent the same way: its reply queues behind the large one, and only
+// when it has arrived is the large one known to be lost.
+
+/** Four snapshot chunks at 64 kbit/s. */
+const transferMsMax = 360_000;
+const probePauseMs = 250;
+
+/** Wraps `request`, which sends to JetStream's API, for `STREAM.MSG.GET`. */
+function awaitingLargeReplies(request: SendRequest, isClosed: () => boolean): SendRequest {
+  return (message, done) => {
+    const [, stream] = message.subject.split('.STREAM.MSG.GET.');
+    if (stream === undefined) return request(message, done);
+    const giveUpAt = performance.now() + transferMsMax;
+    let isOver = false;
+    const end = (outcome: RequestOutcome): void => {
+      if (!isOver) done(outcome);
+      isOver = true;
+    };
+    const probe = (): void => {
+      if (isOver || isClosed() || performance.now() > giveUpAt) end({ kind: 'timeout' });
+      else {
+        callApi(request, { verb: `STREAM.INFO.${stream}` }, ({ kind }) => {
+          if (kind === 'noAnswer') setTimeout(probe, probePauseMs);
+          else end({ kind: 'timeout' });
+        });
+      }
+    };
+    const forget = request({ ...message, onLateReply: end }, (outcome) => {
+      if (outcome.kind === 'timeout' && outcome.why === undefined) probe();
+      else end(outcome);
+    });
+    return () => {
+      isOver = true;
+      forget();
+    };
+  };
 }

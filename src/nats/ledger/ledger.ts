@@ -1,5 +1,15 @@
 /** The Ledger port on JetStream. Opens non-reconnecting connections, verifying the stream each time, and followers on the bus. */
-import type { Clock, Ledger, LedgerFollower, OpenOutcome, Random, Subscription } from '../../ports.ts';
+import type {
+  Clock,
+  Ledger,
+  LedgerFollower,
+  OpenOutcome,
+  Random,
+  Subscription,
+  Bus,
+  LedgerTopology,
+  StreamIdentity,
+} from '../../ports.ts';
 import type { Broker, Fsync } from '../../domain/health/durability.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { given } from '../../domain/base/fields.ts';
@@ -15,7 +25,6 @@ import { Follower, type FollowerHost } from './follower.ts';
 import { inDomain, subjectInDomain } from '../streams/jetstream-api.ts';
 import { NatsLedgerConnection } from './ledger-connection.ts';
 import { findLedgerElsewhere } from '../topology/ledger-elsewhere.ts';
-import { NatsLedgerTopology } from '../topology/ledger-topology.ts';
 import { fence, type NatsLog } from '../log.ts';
 import { Outage } from '../connection/outage.ts';
 import { onceDue, Redial, type DialFailure } from '../connection/redial.ts';
@@ -23,6 +32,7 @@ import type { SnapshotSubjects } from './snapshot-subjects.ts';
 import { streamMismatch, type StreamConfig, type DesiredStream } from '../streams/stream-config.ts';
 import { createLedgerStreams } from '../streams/stream-creation.ts';
 import { setUpStream, streamGone, type SetupOutcome } from '../streams/stream-setup.ts';
+import { supersede } from '../topology/superseded.ts';
 
 /** A broker that restarts or fails over may report a stream as missing for a while: NATS's own fail-over takes 4–10 s. */
 const gonePatienceMs = 12_000;
@@ -347,4 +357,36 @@ function refusalOf(stream: string): RefusalWatch {
     },
   };
   return watch;
+}
+
+/** The NATS operations that the runtime uses when it detects a second ledger. */
+interface NatsLedgerTopologyOptions {
+  readonly address: ReadyAddress;
+  readonly bus: Bus;
+  readonly log: NatsLog;
+}
+
+class NatsLedgerTopology implements LedgerTopology {
+  stream: StreamIdentity | null = null;
+  readonly #options: NatsLedgerTopologyOptions;
+  readonly #connections: ReadonlySet<NatsLedgerConnection>;
+
+  constructor(options: NatsLedgerTopologyOptions, connections: ReadonlySet<NatsLedgerConnection>) {
+    this.#options = options;
+    this.#connections = connections;
+  }
+
+  isDuplicated(done: (isDuplicated: boolean) => void): void {
+    const [connection] = this.#connections;
+    void (connection?.isDuplicated() ?? Promise.resolve(false)).then((isDuplicated) =>
+      fence(this.#options.log, 'ledger census', () => done(isDuplicated)),
+    );
+  }
+
+  supersede(done: (failure: string | null) => void): void {
+    const { address, bus, log } = this.#options;
+    void supersede(inDomain(bus.request.bind(bus), address.jetstreamDomain), address.fleet).then((failure) =>
+      fence(log, 'ledger superseded', () => done(failure)),
+    );
+  }
 }

@@ -6,14 +6,16 @@ import { Icon } from '../../parts/icon.tsx';
 import { LongList, type Column } from '../../parts/long-list.tsx';
 import { Nothing } from '../../parts/nothing.tsx';
 import { Heap } from '../../parts/squares.tsx';
-import { clock, clockWithMs, count, plural, span } from '../../parts/wording.ts';
+import { clock, clockWithMs, count, plural, span, duration, zone } from '../../parts/wording.ts';
 import { go, hrefOf, route } from '../../state/route.ts';
 import { shownAt, time } from '../../state/shown.ts';
 import { EventPanel } from './event-panel.tsx';
 import { useHappenings } from './follower.ts';
 import { fits, foldWords, isBefore, sumOf, withRoutine, type Folded, type Row } from './rows.ts';
-import { SearchNote } from './search-note.tsx';
-import { useSearched } from './searched.ts';
+import { useSearched, type Searched } from './searched.ts';
+import { zoneText } from '../../../lib/parse/local-time.ts';
+import { rangeAround } from '../../../wire/views/landmarks.ts';
+import { ledgerNow } from '../../state/live.ts';
 
 const choices = [
   { value: '', name: 'All' },
@@ -213,6 +215,40 @@ function Notice({ pausedAt, unseen, perSecond }: NoticeProps) {
           {count(perSecond)} events per second. Routine events are grouped, with one square per task.
         </span>
       )}
+    </p>
+  );
+}
+
+/** Says which times a search of the events covers, and in which zone. */
+function SearchNote({ of: { time, data, isActive } }: { readonly of: Searched }) {
+  if (time?.ok === false)
+    return (
+      <p class="sampled" role="status">
+        The time {time.message}.
+      </p>
+    );
+  if (!isActive) return null;
+  const now = ledgerNow.peek();
+  const range = time === null ? null : rangeAround(time.value);
+  const completeSince = data?.complete_since ?? 0;
+  const downMs = data?.downtime.total_ms ?? 0;
+  return (
+    <p class="sampled" role="status">
+      {range === null ? (
+        'Times are in '
+      ) : (
+        <b>{`${clock(range.since, now)} to ${clock(range.until, now)}, `}</b>
+      )}
+      {zoneText(range?.since ?? now, zone)}.{' '}
+      <span>
+        {range !== null && downMs > 0 && `The fleet was down for ${duration(downMs)}. `}
+        {range !== null && 'Routine task events are left out. '}
+        {data !== null &&
+          data.total > data.items.length &&
+          `Showing the latest ${count(data.items.length)} of ${count(data.total)}; enter a time for earlier ones. `}
+        {completeSince > (range?.since ?? 0) &&
+          `Before ${clock(completeSince, now)}, only elections, deaths, pauses and outages are known.`}
+      </span>
     </p>
   );
 }

@@ -8,8 +8,13 @@ import { Icon } from '../../parts/icon.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
 import { count, plural } from '../../parts/wording.ts';
 import { hrefOf } from '../../state/route.ts';
-import { LowerVersion } from './lower-version.tsx';
 import { chanceOf } from './standing.ts';
+import { FIRST_VERSION } from '../../../domain/versions/versions.ts';
+import { change } from '../../api/request.ts';
+import { ActButton } from '../../parts/act-button.tsx';
+import { ask } from '../../parts/question.tsx';
+import { forbids } from '../../state/session.ts';
+import { time } from '../../state/shown.ts';
 
 /** Number of agents listed initially. */
 const FIRST = 8;
@@ -91,4 +96,27 @@ export function clausesOf({ text }: Explanation): readonly [string, string] {
 
 function Has({ it }: { readonly it: boolean }) {
   return <Icon of={it ? 'approve' : 'reject'} tone={it ? 'dim' : 'bad'} label={it ? 'yes' : 'no'} />;
+}
+
+/** Offers to lower the version of a type's tasks, for a task that needs a version which no agent has. */
+function LowerVersion({ task, why }: { readonly task: Task; readonly why: Explanation }) {
+  if (why.missing_version === undefined || time.value === 'past') return null;
+  const type = task.task_type;
+  const version = why.missing_version.highest ?? FIRST_VERSION;
+  const name = `Lower to version ${version}`;
+  const question = {
+    title: `Lower all tasks of ${type} to version ${version}?`,
+    detail: `Do this after a rollback. Version ${version} then continues every open or failed task of this type, and reads what the newer code has stored or sent.`,
+    yes: name,
+    no: 'Leave them',
+    command: `conclave lower-version ${type} ${version}`,
+    act: () => change('POST', 'tasks/lower-version', { task_type: type, version }),
+  };
+  return (
+    <div class="restarts">
+      <ActButton why={forbids('admin')} onPress={() => ask(question)}>
+        {name}
+      </ActButton>
+    </div>
+  );
 }

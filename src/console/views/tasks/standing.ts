@@ -1,8 +1,8 @@
 /** Short descriptions of a task's status: its agent, or why it has none. */
 import { errorText } from '../../../domain/base/error-text.ts';
-import type { Limit, Overview, Task } from '../../api/shapes.ts';
-import { clock, count } from '../../parts/wording.ts';
-import { heldText } from './held.ts';
+import type { Limit, Overview, Task, Status } from '../../api/shapes.ts';
+import { clock, count, duration } from '../../parts/wording.ts';
+import { countedScopeOf, scopesOf } from '../../../domain/limits/scopes.ts';
 
 const glyphs = {
   awaiting_approval: 'ballot',
@@ -154,4 +154,32 @@ export function chanceOf(obstacles: Obstacles): Chance {
 /** `up to 3`, `none` */
 export function retriesText(max: number): string {
   return max === 0 ? 'none' : `up to ${count(max)}`;
+}
+
+/** Finds the pause or limit that holds a pending task, so that the list needs no explanation per task. */
+interface Restrictions {
+  readonly pauses: Status['pauses'];
+  readonly limits: readonly Limit[];
+  /** Ledger time. */
+  readonly now: number;
+}
+
+/** Null if nothing is known to hold it. The limit of a kind lists only its busiest groups. */
+export function heldText(task: Task, { pauses, limits, now }: Restrictions): string | null {
+  const { task_type: type, required_capabilities: requiredCapabilities, group } = task;
+  const scoped = { type, requiredCapabilities, options: typeof group === 'string' ? { group } : {} };
+  const scopes = scopesOf(scoped);
+  const pause = pauses.find(({ name }) => scopes.includes(name));
+  if (pause !== undefined) return `${pause.name === '*' ? 'all work' : pause.name} is paused`;
+  const [full] = limits
+    .filter(({ name }) => scopes.includes(name))
+    .flatMap(
+      (limit) =>
+        limit.groups?.top.filter(({ name }) => name === countedScopeOf(limit.name, scoped)) ?? [limit],
+    )
+    .filter((use) => use.is_full)
+    .sort((a, b) => (b.room_at ?? 0) - (a.room_at ?? 0));
+  if (full === undefined) return null;
+  const room = full.room_at === null ? 'when a task ends' : `in ${duration(full.room_at - now, true)}`;
+  return `${full.name === '*' ? 'the fleet' : full.name} is at its limit; room ${room}`;
 }

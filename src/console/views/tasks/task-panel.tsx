@@ -11,7 +11,7 @@ import { Json } from '../../parts/json.tsx';
 import { Panel } from '../../parts/panel.tsx';
 import { ask } from '../../parts/question.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
-import { clock, duration } from '../../parts/wording.ts';
+import { clock, duration, count } from '../../parts/wording.ts';
 import { useFetched } from '../../state/fetched.ts';
 import { hrefOf } from '../../state/route.ts';
 import { whyNot } from '../../state/session.ts';
@@ -19,17 +19,17 @@ import { overview, shownAt } from '../../state/shown.ts';
 import { Attempts } from './attempts.tsx';
 import { impactOf, questionOf } from './bulk.ts';
 import { Chances, clausesOf } from './chances.tsx';
-import { ChartLink } from '../machines/chart-link.tsx';
 import { taskHref } from './children.tsx';
 import { Share } from './columns.tsx';
 import { Failure } from './failure.tsx';
 import { canChange, type Change } from './filter.ts';
-import { Holds } from './holds.tsx';
 import { Output } from './output.tsx';
 import { isStuck, lifetimeText, markOf, retriesText, sentenceOf } from './standing.ts';
 import { WorkflowSections } from './workflow.tsx';
 import { optionFacts } from '../../../domain/tasks/option-fields.ts';
 import { snakeCase } from '../../../lib/snake-case.ts';
+import { routeIdOf } from '../machines/route-id.ts';
+import { scopeText } from '../../parts/pausing.tsx';
 
 export function TaskPanel({ id }: { readonly id: string }) {
   const path = `tasks/${encodeURIComponent(id)}`;
@@ -253,5 +253,47 @@ function Actions({ task }: { readonly task: Task }) {
       )}
       {(advice?.allows ?? 'any') === 'any' && button('retry', 'Retry', retry)}
     </>
+  );
+}
+
+/** The link from a task to its statechart: its machine's if it is an instance, otherwise that of every task. */
+function ChartLink({ task }: { readonly task: Task }) {
+  const states = task.waiting?.states ?? [];
+  const id = states.length === 0 ? 'task' : routeIdOf(task.task_type);
+  return (
+    <a class="accent" href={hrefOf({ view: 'machines', id, filter: { of: task.task_id } })}>
+      {states.length === 0 ? 'task lifecycle' : states.join(', ')}
+    </a>
+  );
+}
+
+/** The limits that hold a task, and when each will have room. */
+function Holds({ limits = [] }: { readonly limits: Explanation['limits'] | undefined }) {
+  if (limits.length === 0) return null;
+  const now = shownAt.value;
+  return (
+    <section class="region">
+      <header>
+        <h2>Held by {limits.length === 1 ? 'a limit' : 'limits'}</h2>
+        <a href={hrefOf({ view: 'schedules' })}>All limits</a>
+      </header>
+      <ol class="list">
+        {limits.map(({ name, scope, kind, used, max, room_at: roomAt }) => (
+          <li key={`${name} ${kind}`}>
+            <Icon of={kind === 'running' ? 'running' : 'scheduled'} />
+            <p>
+              {scopeText(scope)}: {count(used)} of {count(max)}{' '}
+              {kind === 'running' ? 'running' : 'starts used'}
+              <small>
+                {roomAt === null
+                  ? `room when ${used > max ? `${count(used - max + 1)} of them end` : 'one of them ends'}`
+                  : `room at ${clock(roomAt, now)}, in ${duration(roomAt - now)}`}
+                {scope !== name && `; set by ${name}`}
+              </small>
+            </p>
+          </li>
+        ))}
+      </ol>
+    </section>
   );
 }

@@ -1,11 +1,15 @@
 /** Runs the leader's checks that work is progressing, and logs the findings. Driven by heartbeats and status requests. */
 import { firstCharacters } from '../../../lib/cut-text.ts';
 import type { LedgerEvent } from '../../../domain/base/events.ts';
-import { PROBLEM_TEXT_MAX, problemReason, type WorkProblem } from '../../../domain/base/work-problems.ts';
+import {
+  PROBLEM_TEXT_MAX,
+  problemReason,
+  type WorkProblem,
+  commandText,
+} from '../../../domain/base/work-problems.ts';
 import type { Clock } from '../../../ports.ts';
 import type { Roster } from '../../heartbeats/roster.ts';
 import type { Log } from '../../messaging/log.ts';
-import { failingSnapshots } from './failing-snapshots.ts';
 import { FailingTypes } from './failing-types.ts';
 import { HungHandlers } from './hung-handlers.ts';
 import { StarvedTasks, type StarvedTasksOptions } from './starved-tasks.ts';
@@ -19,6 +23,9 @@ import { isCron } from '../../../domain/base/schedule-time.ts';
 import { zoneWarning } from '../../../lib/parse/zone-abbreviations.ts';
 import { cronCalendar } from '../../reads/cron-calendar.ts';
 import { fullFleet, type Capacity } from '../../../domain/capacity/fullness.ts';
+import type { AgentId } from '../../../domain/base/ids.ts';
+import { isPresent, type FleetState } from '../../../domain/base/state.ts';
+import { isOversizedState } from '../../../domain/capacity/ledger-size.ts';
 
 export interface WorkHealthOptions extends StarvedTasksOptions {
   readonly clock: Pick<Clock, 'now' | 'ledgerClock'>;
@@ -109,4 +116,31 @@ export class WorkHealth {
 function withinLimits(problem: WorkProblem): WorkProblem {
   const text = firstCharacters(problem.text, PROBLEM_TEXT_MAX);
   return { ...problem, text, remedy: firstCharacters(problem.remedy, PROBLEM_TEXT_MAX) };
+}
+
+/** Finds agents that cannot save a snapshot that is due. Any standby may take one, so each reports in its heartbeat. */
+function failingSnapshots(
+  fleet: string,
+  { members }: FleetState,
+  roster: Pick<Roster, 'get'>,
+): WorkProblem | null {
+  const failures: { readonly id: AgentId; readonly error: string }[] = [];
+  for (const member of members.values()) {
+    if (!member.profile.electable || !isPresent(member)) continue;
+    const heartbeat = roster.get(member.id);
+    if (heartbeat?.incarnation === member.incarnation && heartbeat.snapshotError !== undefined)
+      failures.push({ id: member.id, error: heartbeat.snapshotError });
+  }
+  const [first] = failures;
+  if (first === undefined) return null;
+  const remedy = isOversizedState(first.error)
+    ? `let open tasks end, or cancel some; ${commandText(fleet, 'types')} counts them`
+    : `give the snapshot stream storage, and the agents permission to write it; ${commandText(fleet, 'doctor')} checks both`;
+  return {
+    cause: 'snapshots_failing',
+    subject: first.id,
+    count: failures.length,
+    text: 'snapshots cannot be saved, so the ledger will fill up',
+    remedy: `${remedy}. Agent \`${first.id}\` reports: ${first.error}`,
+  };
 }

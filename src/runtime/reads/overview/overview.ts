@@ -4,7 +4,7 @@
  */
 import { getOrMake } from '../../../lib/get-or-make.ts';
 import type { Unmet } from '../../../domain/health/health.ts';
-import type { FleetState } from '../../../domain/base/state.ts';
+import type { FleetState, Proposal } from '../../../domain/base/state.ts';
 import { past, present } from '../../../lib/tense.ts';
 import type { WorkProblem } from '../../../domain/base/work-problems.ts';
 import { MEMBERS_SHOWN, type OverviewView } from '../../../wire/views/overview.ts';
@@ -22,8 +22,9 @@ import { reasonsOf } from './reasons.ts';
 import { kindRows, memberRows, type RowContext } from './rows.ts';
 import { surveyOf } from './survey.ts';
 import { troubledRows } from './troubled.ts';
-import { VOTES_SHOWN, voteRow } from './votes.ts';
 import { workRows } from './work.ts';
+import { countPeople } from '../../../domain/votes/people.ts';
+import { tally, tallyInVotes, type Tally } from '../../../domain/votes/quorum.ts';
 
 /** The overview's inputs at one moment. */
 export interface OverviewSources {
@@ -138,4 +139,40 @@ function ledgerTimeOf(
   { at, now }: Pick<OverviewSources, 'at' | 'now'>,
 ): number {
   return getOrMake(heard, heartbeat, () => Math.round(at - (now - heartbeat.heardAt)));
+}
+
+/** The overview's rows for open proposals. */
+type VoteRow = OverviewView['votes'][number];
+
+const VOTES_SHOWN = 3;
+const OUTSIDERS_MAX = 100;
+
+/** Cached until the next ballot, because an electorate may have thousands of voters. */
+const counted = new WeakMap<Proposal, { readonly ballots: number; readonly tally: Tally }>();
+
+function voteRow(proposal: Proposal): VoteRow {
+  const { spec, openedAt, ballots, peopleBallots } = proposal;
+  const people = spec.people === null ? [] : countPeople(spec.people, peopleBallots).awaited;
+  const voters = spec.outsiders.filter((name) => !ballots.has(name));
+  return {
+    id: spec.id,
+    type: spec.type,
+    description: spec.description,
+    proposer: spec.proposer,
+    openedAt,
+    deadlineAt: spec.deadlineAt,
+    task: spec.task,
+    quorum: spec.quorum,
+    tally: tallyOf(proposal),
+    outsiders: [...new Set([...people, ...voters])].slice(0, OUTSIDERS_MAX),
+  };
+}
+
+function tallyOf(proposal: Proposal): Tally {
+  const { spec, ballots } = proposal;
+  const known = counted.get(proposal);
+  if (known?.ballots === ballots.size) return known.tally;
+  const made = tallyInVotes(tally(spec.electorate, ballots, spec.quorum));
+  counted.set(proposal, { ballots: ballots.size, tally: made });
+  return made;
 }

@@ -6,9 +6,9 @@ import type { FailuresQuery } from '../../../wire/views/failures.ts';
 import type { TypesQuery } from '../../../wire/views/task-types.ts';
 import type { StatechartsQuery } from '../../../wire/views/statecharts.ts';
 import type { WorkflowQuery } from '../../../wire/messages/send.ts';
-import { chartMoment } from './chart-moment.ts';
 import type { Queries } from '../queries.ts';
 import type { SchedulesQuery } from '../../../wire/messages/schedules.ts';
+import type { MachineView } from '../../../wire/views/protocol-charts.ts';
 
 /** Arguments and results are plain data. A lookup by id returns null if the item did not exist at that moment. */
 const questions = {
@@ -54,4 +54,25 @@ export function look<L extends QueryName>(
   asked: NamedQueries[L]['asked'],
 ): NamedQueries[L]['answer'] {
   return looks[name](queries, asked);
+}
+
+/** What a state says about one of Conclave's own statecharts. */
+interface ChartMoment {
+  /** Of the last entry. */
+  readonly sequence: number;
+  readonly at: number;
+  readonly leader: { readonly id: string; readonly since: number } | null;
+  /** Of the task, proposal or agent; null if there was none. */
+  readonly status: string | null;
+}
+
+function chartMoment(queries: Queries, { kind, id }: Pick<MachineView, 'kind' | 'id'>): ChartMoment {
+  const { sequence, at, leader } = queries.overview();
+  const status =
+    kind === 'task'
+      ? queries.task(id)?.status
+      : kind === 'proposal'
+        ? queries.proposal(id)?.status
+        : queries.agent(id)?.state;
+  return { sequence, at, leader: leader?.isThere === true ? leader : null, status: status ?? null };
 }

@@ -1,14 +1,13 @@
 /** All queries about a fleet's history, answered from the ledger and its snapshots alone. */
 import type { EntryView, EventHistoryView, HistoryView } from '../../../wire/views/history.ts';
 import type { AsOf } from '../../../wire/views/views.ts';
-import { namesIn, namesUnknown } from '../event-lines.ts';
+import { namesIn, namesUnknown, lineOf, type Names } from '../event-lines.ts';
 import { Chronicle, type HistoryQuery } from './chronicle.ts';
-import { entryView } from './entry-view.ts';
 import { look, type QueryName, type NamedQueries } from './named-queries.ts';
 import { Milestones } from './milestones.ts';
 import type { EventHistoryQuery } from './select-moments.ts';
 import type { PastSource } from './source.ts';
-import { PastStates, type PastStateOutcome } from './past-states.ts';
+import { PastStates, type PastStateOutcome, type EntryAt } from './past-states.ts';
 
 /** A moment: after the entry at a sequence, or after the last entry at or before a time. */
 export type When = { readonly at: number } | { readonly time: number };
@@ -77,4 +76,20 @@ export class Past {
     const entries = await this.#pastStates.entries({ from: after + 1, to: upTo });
     return entries.findLast(({ entry }) => entry.at <= time)?.sequence ?? after;
   }
+}
+
+/** One entry of the ledger, in words. */
+const LINES_MAX = 100;
+
+function entryView(written: EntryAt, names: Names): EntryView {
+  const { entry, sequence } = written;
+  const { at, term, leader, events } = entry;
+  return {
+    sequence,
+    at,
+    term,
+    leader,
+    lines: events.slice(0, LINES_MAX).map((event) => lineOf(event, written, names)),
+    linesLeftOut: Math.max(0, events.length - LINES_MAX),
+  };
 }
