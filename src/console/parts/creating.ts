@@ -7,9 +7,9 @@ import { useActing } from './acting.ts';
 import { useKeyOf } from './request-key.ts';
 
 /** `request` gives the body to post, and what the page itself finds wrong with it. `idField` names the id in the response. */
-export function useCreating<IdField extends string>(
+export function useCreating(
   path: string,
-  idField: IdField,
+  idField: 'task_id' | 'proposal_id',
   request: () => { readonly body: object; readonly problems: Problems },
 ) {
   const [wrong, setWrong] = useState<Problems>({});
@@ -22,7 +22,7 @@ export function useCreating<IdField extends string>(
     if (Object.keys(problems).length > 0) return;
     act(async () => {
       const headers = { 'Idempotency-Key': keyOf(body) };
-      const created = await change<Record<IdField, string>>('POST', path, body, headers);
+      const created = await change<Record<typeof idField, string>>('POST', path, body, headers);
       go({ id: created[idField] });
     });
   };
