@@ -37,6 +37,20 @@ const orderMachine = setup({
 const order = defineMachine('order', orderMachine, { events: z.object({ type: z.literal('paid') }) });
 const shipper = ship.handle(({ payload }) => `parcel of ${payload.item}`);
 
+test('a client asks for the state after its event, and follows the rest', async () => {
+  const { joinFleet, connectFleet, pass } = simulateFleet({ seed: 1 });
+  await joinFleet({ id: 'ada', tasks: [order.handle(), shipper] });
+  const instance = (await connectFleet()).named(order, 'order-17');
+  const values: string[] = [];
+
+  const paid = await instance.request({ type: 'paid' }, { orStart: { item: 'tea' } });
+  const subscription = instance.subscribe((snapshot) => values.push(snapshot.value));
+
+  await pass(1_000);
+  subscription.unsubscribe();
+  expect([paid.matches('shipping'), values.at(-1)]).toEqual([true, 'shipped']);
+});
+
 test('an order that is paid is shipped', async () => {
   const { joinFleet, connectFleet } = simulateFleet({ seed: 1 });
   await joinFleet({ id: 'ada', tasks: [order.handle(), shipper] });

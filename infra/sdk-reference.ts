@@ -28,7 +28,7 @@ const sources = [
   'src/domain/base/request-fields.ts',
   'src/sdk/fleet/statecharts.ts',
   'src/sdk/tasks/task-type.ts',
-  ...['define', 'actors', 'instance', 'chart'].map((name) => `src/machines/${name}.ts`),
+  ...['define', 'actors', 'instance', 'wait-limit', 'chart'].map((name) => `src/machines/${name}.ts`),
   'src/sdk/options/options.ts',
   'src/sdk/fleet/proposal.ts',
   'src/sdk/fleet/bulk.ts',
@@ -76,8 +76,9 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Options of defineTask', '', 'TaskTypeOptions'],
   ['Options of defineMachine', '', 'MachineOptions'],
   ['Argument of migrate', '', 'OldInstance'],
-  ['Snapshot of an instance', '', 'InstanceSnapshot'],
-  ['Options of waitFor', '', 'WaitForOptions'],
+  ['Snapshot of an instance', '', 'InstanceSnapshot', 'MachineInstanceSnapshot'],
+  ['Observer of an instance', '`subscribe` takes this, or only the function `next`.', 'InstanceObserver'],
+  ['Options of waitFor', '`request` takes these, and the options of `send`.', 'WaitForOptions'],
   ['Handler argument: task', '', 'RunningTask'],
   [
     'Handler argument: context',
@@ -174,8 +175,11 @@ export function sdkReference(): string {
   const machines = [
     'From `conclave/machines`; [Statecharts](../guides/statecharts.md) has examples. `instance` is what `fleet.named` returns for a machine.',
     ...machineFunctions.map((name) => `#### ${name}\n\n${wordsOf(named(name), name)}`),
-    ...membersOf(named('MachineInstance'), isMethod).map(
-      ([name, node]) => `#### instance.${name}\n\n${wordsOf(node, name)}`,
+    ...[
+      ...new Map(['MachineInstance', 'InstanceHandle'].flatMap((each) => membersOf(named(each), isMethod))),
+    ].map(([name, node]) => `#### instance.${name}\n\n${wordsOf(node, name)}`),
+    ...membersOf(named('MachineInstanceSnapshot'), isMethod).map(
+      ([name, node]) => `#### snapshot.${name}\n\n${wordsOf(node, name)}`,
     ),
   ];
   const objects = given.map(([heading, about, ...names]) => {

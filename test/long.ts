@@ -23,6 +23,7 @@ export const longFiles: readonly string[] = [
   'test/e2e/accessibility.test.ts',
   'test/package/start-pages.test.ts',
   'test/package/projects.test.ts',
+  'test/http/instances.test.ts',
   'test/package/runtimes.test.ts',
   'test/compat/xstate.test.ts',
   'test/http/scopes.test.ts',

@@ -45,8 +45,11 @@ async function run(): Promise<number> {
       [
         ...['--config-file', resolve('infra/schemathesis.toml'), 'run', `${server.url}/openapi.json`],
         ...['--max-time', String(SECONDS), '--seed', '1', '--continue-on-failure', '--no-color'],
-        // Without agents nobody leads; a WebSocket answers no plain request; and the output of a waiting task never ends.
-        ...['--exclude-operation-id-regex', '^(removeAgent|follow.*|getTaskOutput)$'],
+        // Without agents nobody leads; a WebSocket answers no plain request; and a stream or a request to a waiting task stays open.
+        ...[
+          '--exclude-operation-id-regex',
+          '^(removeAgent|follow.*|getTaskOutput|getSnapshots.*|requestSnapshot.*)$',
+        ],
       ],
       // Schemathesis writes its findings into the working directory.
       { stdio: 'inherit', reject: false, cwd: folder },

@@ -28,6 +28,7 @@ import { addReplay } from './commands/replay.ts';
 import { addSchema } from './commands/schema.ts';
 import { addSend } from './commands/send.ts';
 import { addServe } from './commands/serve.ts';
+import { addSnapshot } from './commands/snapshot.ts';
 import { addStatus } from './commands/status.ts';
 import { addSubmit } from './commands/submit.ts';
 import { addTask, addTasks } from './commands/tasks.ts';
@@ -61,7 +62,7 @@ const operationCommands: Surface<Listing> = {
   retry: ['Tasks:', addRetry],
   outcomes: { omitted: '`submit --wait` uses it' },
   send: ['Tasks:', addSend],
-  workflow: { omitted: '`task` shows it' },
+  workflow: ['Tasks:', addSnapshot],
   schedule: ['Tasks:', addSchedule, addUnschedule],
   schedules: ['Tasks:', addSchedules],
   runSchedule: ['Tasks:', addRunSchedule],

@@ -37,7 +37,9 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   send: [
     'conclave send 01M8343JPDZWZFWX0000000000 --message \'{"type":"closed"}\'',
     'conclave send --type triage --name host-7 --message @alert.json --or-start \'"host-7"\'',
+    'conclave send --type order --name order-17 --message \'{"type":"paid"}\' --wait',
   ],
+  snapshot: ['conclave snapshot --type order --name order-17 --follow'],
   explain: ['conclave explain 01M8343JPDZWZFWX0000000000'],
   cancel: ['conclave cancel 01M8343JPDZWZFWX0000000000', 'conclave cancel --type scan --status pending'],
   retry: ['conclave retry 01M8343JPDZWZFWX0000000000', 'conclave retry --code TIMED_OUT --agent scanner_2'],

@@ -35,9 +35,17 @@ function olderTask(task: object, now: number, cause: unknown): object {
 
 /** A leader before 0.4.0 rejects `from` as an unknown field. Returns any other error unchanged. */
 export function explainOlderRetry(error: unknown): unknown {
+  return rejects(error, 'from') ? needsUpgrade('a retry from a step', error) : error;
+}
+
+/** Likewise for `waitMs` in `send` and `workflow`. */
+export function explainOlderPoll(error: unknown): unknown {
+  return rejects(error, 'waitMs') ? needsUpgrade('waiting for the snapshots of an instance', error) : error;
+}
+
+function rejects(error: unknown, name: string): boolean {
   const fields = error instanceof ConclaveError ? error.fields : [];
-  const isUnknown = fields.some(({ field, message }) => field === 'from' && message.startsWith('is unknown'));
-  return isUnknown ? needsUpgrade('a retry from a step', error) : error;
+  return fields.some(({ field, message }) => field === name && message.startsWith('is unknown'));
 }
 
 function needsUpgrade(feature: string, cause: unknown): ConclaveError {

@@ -32,6 +32,7 @@ import { addOperationRoutes } from './routes/operations.ts';
 import { addOutputRoute } from './routes/output.ts';
 import { addProbes } from './routes/probes.ts';
 import { addSessionRoutes } from './routes/session.ts';
+import { addSnapshotRoutes } from './routes/snapshots.ts';
 import type { Shutdown } from './shutdown.ts';
 import { addSocketRoutes, type SocketRoute } from './sockets/sockets.ts';
 import { refuseUnknownRoutes } from './requests/unknown-route.ts';
@@ -135,6 +136,7 @@ function addRoutes(app: FastifyInstance, { backend, tokens, shutdown }: AppOptio
   addMachineRoutes(app, backend);
   addOperationRoutes(app, backend);
   addOutputRoute(app, backend, shutdown);
+  addSnapshotRoutes(app, backend, shutdown);
   addHistoryRoutes(app, backend);
   addSessionRoutes(app, tokens);
   addMcpRoute(app, backend);

@@ -1,7 +1,14 @@
 /** The dependencies of the routes: a read replica, writes through the leader, and a way to wait for ledger state. */
 import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../ports.ts';
-import type { OutputOptions, OutputPiece, ReadReplica, Queries } from '../runtime/reads/index.ts';
+import type { Polling } from '../sdk/client.ts';
+import type {
+  InstanceLogs,
+  OutputOptions,
+  OutputPiece,
+  ReadReplica,
+  Queries,
+} from '../runtime/reads/index.ts';
 import type { PastThread } from './past/thread.ts';
 import type { MachineViews } from './live/machines.ts';
 import type { Reads } from './requests/reads.ts';
@@ -16,6 +23,10 @@ export interface Backend {
   readonly machines: MachineViews;
   /** Reads a task's output, at no cost to the leader. */
   readonly output: (id: string, options: OutputOptions) => AsyncIterableIterator<OutputPiece>;
+  /** The snapshots of watched instances, from this server's replica. */
+  readonly instances: Pick<InstanceLogs, 'watch'>;
+  readonly polling: Polling;
+  readonly shutdown: Pick<Shutdown, 'onBegin' | 'hasBegun'>;
   /** Whether callers are identified by tokens. */
   readonly hasTokens: boolean;
   /** Returns a random request key. */

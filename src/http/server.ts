@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import { ConclaveError, invalidField, problem } from '../domain/base/errors.ts';
 import type { Clock, Bus } from '../ports.ts';
 import type { Log } from '../runtime/messaging/log.ts';
-import { LedgerSource, type ReadReplica, OutputReader } from '../runtime/reads/index.ts';
+import { InstanceLogs, LedgerSource, type ReadReplica, OutputReader } from '../runtime/reads/index.ts';
 import { defaultLog, openObserver, type Observer } from '../sdk/client.ts';
 import { buildApp } from './app.ts';
 import { untilSeen, type Backend } from './backend.ts';
@@ -82,6 +82,12 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
   const source = new LedgerSource(ledger);
   const past = new PastThread({ source, fleet: subjects.fleet, clock });
   const writes = writesOf({ caller, readReplica });
+  const instances = new InstanceLogs(clock, () => readReplica.state);
+  readReplica.onEntry((entry) => {
+    for (const event of entry.events) instances.observe(event);
+    instances.flush();
+  });
+  readReplica.onGap(() => instances.restart());
   const backend: Backend = {
     queries,
     writes,
@@ -89,6 +95,9 @@ function partsOn(observer: Observer, options: HttpOptions, log: Log) {
     reads: readsOf({ readReplica, writes, past }),
     machines: new MachineViews({ bus, readReplica, subjects }),
     output: outputSourceOf({ bus, clock, subjects, readReplica }),
+    instances,
+    polling: { caller, bus, clock },
+    shutdown,
     hasTokens: options.tokens !== undefined,
     freshKey: () => random.id(),
     until: (request, timeoutMs, look) =>

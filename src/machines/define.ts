@@ -18,7 +18,7 @@ import { chartOf, type Migrate } from './chart.ts';
 import { runInstance } from './driver.ts';
 import { shapeOf, withShape } from './shape.ts';
 import { reportsActions } from './unsupported.ts';
-import { instanceOf, type MachineInstance } from './instance.ts';
+import { instanceOf, type InstanceHandle } from './instance.ts';
 
 export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output> {
   /** Schema of the input, checked on submission and when the machine starts. Default: any value, typed from the machine. */
@@ -47,7 +47,7 @@ export interface MachineType<
 >
   extends
     Omit<TaskType<Input, unknown, unknown, Output>, 'handle'>,
-    NamingType<MachineInstance<Machine, Input, Event, Output>> {
+    NamingType<InstanceHandle<Machine, Input, Event, Output>> {
   readonly machine: Machine;
   readonly version: number;
   /** Schema of the events, or null to accept any. */
@@ -104,7 +104,12 @@ export function defineMachine<
       version: announced,
     }),
     [extendNamed]: (handle: NamedHandle, session: FleetSession) =>
-      instanceOf(chart, handle, session) as unknown as MachineInstance<Machine, Input, Event, Output>,
+      instanceOf(chart, definition as TaskType, handle, session) as unknown as InstanceHandle<
+        Machine,
+        Input,
+        Event,
+        Output
+      >,
   };
   return definition;
 }

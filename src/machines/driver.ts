@@ -14,12 +14,13 @@ import { RetryLater } from '../runtime/agent/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/running-task.ts';
 import { received } from '../sdk/tasks/standard-schema.ts';
 import type { MailboxMessage } from '../wire/messages/workflows.ts';
+import type { DroppedEvent } from '../wire/messages/instances.ts';
 import type { DurableChart } from './chart.ts';
 import { changesOf, type MachineStep } from './effects.ts';
 import { ActorError, checkedEvent, endEvent, unhandled, type ActorEnd } from './events.ts';
 import { Macrostep, type StepSite } from './macrostep.ts';
 import { withoutStarts } from './outside-data.ts';
-import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
+import { forReaders, MACHINE, statePaths, type StoredMachine } from './stored.ts';
 import { afterFiring, earliest } from './timers.ts';
 import { checkKnown, migrated } from './versions.ts';
 
@@ -44,6 +45,9 @@ export interface InstanceAttempt {
 
 /** Few, because every store carries them. */
 const MOVES_KEPT = 5;
+/** A request learns from them that its event was dropped. A batch ends at this many, so that each is stored. */
+const DROPS_KEPT = 10;
+const DROP_REASON_LENGTH_MAX = 200;
 const EVENT_TYPE_LENGTH_MAX = 255;
 /** A batch ends when it has copied this many characters of state, so that a backlog does not block the agent. */
 const BATCH_STATE_MAX = 2_000_000;
@@ -71,6 +75,9 @@ class Batch implements StepSite {
   readonly #attempt: InstanceAttempt;
   readonly #steps: MachineStep[] = [];
   #childCount = 0;
+  /** The latest dropped messages, and how many of them this attempt has dropped. */
+  #dropped: readonly DroppedEvent[] = [];
+  #dropCount = 0;
 
   constructor(chart: DurableChart, attempt: InstanceAttempt) {
     this.#chart = chart;
@@ -90,6 +97,7 @@ class Batch implements StepSite {
     const { durable } = this.#attempt;
     const steps = this.#steps;
     let stored = durable.saved.get(MACHINE)?.value as StoredMachine | undefined;
+    this.#dropped = stored?.dropped ?? [];
     if (stored?.version === this.#chart.version) checkKnown(this.#chart, stored);
     else stored = this.#add(await this.#begin(stored));
     let isCut: boolean;
@@ -113,8 +121,9 @@ class Batch implements StepSite {
   }
 
   #add(step: MachineStep): StoredMachine {
-    this.#steps.push(step);
-    return step.stored;
+    const stored = forReaders(this.#chart, step.stored, this.#dropped);
+    this.#steps.push({ ...step, stored });
+    return stored;
   }
 
   /** Starts the machine, or migrates what another version stored. */
@@ -155,6 +164,7 @@ class Batch implements StepSite {
         stateSize += sizeOf(stored);
         if (previous.effects.length > 0) effectsSize += sizeOf(previous.effects);
         if (stateSize > BATCH_STATE_MAX || effectsSize > BATCH_EFFECTS_MAX) return true;
+        if (this.#dropCount >= DROPS_KEPT) return true;
       }
       this.suspect = due === undefined ? message?.number : undefined;
       if (due !== undefined) {
@@ -178,6 +188,9 @@ class Batch implements StepSite {
       if (!(error instanceof ConclaveError)) throw error;
       // Its sender bypassed the typed `send`. Failing would let one bad message stop the instance.
       this.log(`dropped message ${message.number}: ${error.message}`);
+      const reason = truncated(error.message, DROP_REASON_LENGTH_MAX);
+      this.#dropped = [...this.#dropped.slice(1 - DROPS_KEPT), { number: message.number, reason }];
+      this.#dropCount += 1;
       const event = `invalid: ${message.type ?? 'no type'}`;
       return { stored: withMove(stored, stored, event, message.at), effects: [] };
     }

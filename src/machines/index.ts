@@ -3,4 +3,13 @@ export { fromTask, fromVote, named, type FleetActor, type VoteOutput } from './a
 export type { Migrate, OldInstance } from './chart.ts';
 export { defineMachine, type MachineOptions, type MachineType } from './define.ts';
 export { ActorError } from './events.ts';
-export type { InstanceSnapshot, MachineInstance, StateOf, WaitForOptions } from './instance.ts';
+export type {
+  InstanceHandle,
+  InstanceObserver,
+  InstanceSnapshot,
+  MachineInstance,
+  MachineInstanceSnapshot,
+  RequestOptions,
+  StateOf,
+} from './instance.ts';
+export type { WaitForOptions } from './wait-limit.ts';

@@ -1,25 +1,38 @@
 /** What `fleet.named` returns for a machine. */
-import type {
-  AnyStateMachine,
-  AnyStateNode,
-  ContextFrom,
-  EventFromLogic,
-  SnapshotFrom,
-  StateValue,
+import {
+  matchesState,
+  type AnyEventObject,
+  type AnyStateMachine,
+  type AnyStateNode,
+  type ContextFrom,
+  type EventFromLogic,
+  type OutputFrom,
+  type SnapshotFrom,
+  type StateValue,
+  type TagsFrom,
 } from 'xstate';
-import { invalidField } from '../domain/base/errors.ts';
-import { isRecord } from '../domain/base/fields.ts';
+import { errorText } from '../domain/base/error-text.ts';
+import { ConclaveError, invalidField } from '../domain/base/errors.ts';
+import { given, isRecord } from '../domain/base/fields.ts';
+import { endStatuses, isOneOf } from '../domain/base/statuses.ts';
+import { sendByName, sendChecks } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
+import { followSnapshots, untilTaken, type HeldReceipt } from '../sdk/requests/instances.ts';
 import type { NamedHandle, NamedSendOptions } from '../sdk/tasks/named.ts';
-import { duration } from '../sdk/options/option-values.ts';
+import { atCall } from '../sdk/requests/stack.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
+import type { TaskType } from '../sdk/tasks/task-type.ts';
 import type { Receipt } from '../sdk/tasks/task.ts';
+import { untilAborted } from '../sdk/requests/awaiter.ts';
+import { instanceView, type InstanceRecord } from '../wire/messages/instances.ts';
+import { unpacked } from '../wire/encoding/packed.ts';
 import { checkNames, unknownText } from '../wire/validation/unknown-name.ts';
 import type { TaskView } from '../wire/views/views.ts';
 import type { DurableChart } from './chart.ts';
 import { checkedEvent, checkType } from './events.ts';
 import { storedIn, untilInState } from './state-watch.ts';
 import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
+import { limitWait, waitChecks, type WaitForOptions } from './wait-limit.ts';
 
 type ValueOf<Machine extends AnyStateMachine> =
   SnapshotFrom<Machine> extends { value: infer Value } ? Value : never;
@@ -53,11 +66,34 @@ export interface InstanceSnapshot<Machine extends AnyStateMachine = AnyStateMach
   readonly unread: number;
 }
 
-export interface WaitForOptions {
-  /** How long to wait before throwing `TIMEOUT`. Default: no limit. */
-  readonly timeoutMs?: number | undefined;
-  /** Ends the wait, which then throws the signal's reason. Default none. */
-  readonly signal?: AbortSignal | undefined;
+/** A snapshot with the methods of XState's. They are not enumerable, so it can still be compared, cloned and sent as JSON. */
+export interface MachineInstanceSnapshot<
+  Machine extends AnyStateMachine = AnyStateMachine,
+> extends InstanceSnapshot<Machine> {
+  /** The machine's output, if the status is `completed`. */
+  readonly output?: OutputFrom<Machine>;
+  /** Why it failed, if the status is `failed`. */
+  readonly error?: TaskView['error'];
+  /** Whether it is in this state, or inside it. */
+  matches(state: StateOf<Machine>): boolean;
+  /** Whether an active state has this tag. */
+  hasTag(tag: TagsFrom<Machine>): boolean;
+  /** Whether the event would take a transition, by this client's guards. False if it has ended, or this client's code lacks its state. */
+  can(event: EventFromLogic<Machine>): boolean;
+}
+
+export interface RequestOptions<Input = unknown> extends NamedSendOptions<Input>, WaitForOptions {}
+
+export interface InstanceObserver<Machine extends AnyStateMachine = AnyStateMachine> {
+  /** Gets each snapshot. */
+  readonly next?: ((snapshot: MachineInstanceSnapshot<Machine>) => unknown) | undefined;
+  /**
+   * Gets `ALREADY_ENDED` when the instance fails; the subscription goes on, since a retry may continue the instance. Any other error
+   * has ended the subscription. Default: such an error is logged.
+   */
+  readonly error?: ((error: ConclaveError) => unknown) | undefined;
+  /** Called after the last snapshot of an instance that has completed or was cancelled. */
+  readonly complete?: (() => unknown) | undefined;
 }
 
 /** A handle for the instance with a name. It also has the methods of any named handle, such as `result` and `cancel`. */
@@ -77,16 +113,44 @@ export interface MachineInstance<
   snapshot(): Promise<InstanceSnapshot<Machine>>;
   /**
    * Resolves when the stored state is this one or lies inside it. A state that the machine enters and leaves between two stores is not
-   * seen. Throws `ALREADY_ENDED` if the instance completes, fails or is cancelled in another state, `NOT_FOUND` if there is no
+   * seen, nor is one from before an event that this client has sent. Throws `ALREADY_ENDED` if the instance completes, fails or is cancelled in another state, `NOT_FOUND` if there is no
    * instance, and `INVALID` if the machine has no such state.
    */
   waitFor(state: StateOf<Machine>, options?: WaitForOptions): Promise<void>;
 }
 
+/** What `fleet.named` returns for a machine. */
+export interface InstanceHandle<
+  Machine extends AnyStateMachine = AnyStateMachine,
+  Input = unknown,
+  Event = EventFromLogic<Machine>,
+  Output = unknown,
+> extends MachineInstance<Machine, Input, Event, Output> {
+  /** Returns the stored state. If the instance has none yet, it waits for the first. Throws `NOT_FOUND`, or like `waitFor`. */
+  snapshot(): Promise<MachineInstanceSnapshot<Machine>>;
+  /**
+   * Sends an event, and resolves with the first stored snapshot that includes it. Throws like `send`; `ALREADY_ENDED` if the instance
+   * fails or ends without taking the event; and `INVALID` if its agent drops the event. A timeout or abort does not withdraw the event.
+   */
+  request(event: Event, options?: RequestOptions<Input>): Promise<MachineInstanceSnapshot<Machine>>;
+  /**
+   * Gives the current snapshot, and then each stored one in order, until the instance has completed or was cancelled. If no task has
+   * the name yet, it waits for one. After a reconnect or an election it continues with the latest snapshot.
+   */
+  subscribe(listener: InstanceObserver<Machine> | NonNullable<InstanceObserver<Machine>['next']>): {
+    unsubscribe(): void;
+  };
+}
+
 /** Less than it takes to assign an instance and store its next state. */
 const JUST_SENT_MS = 1;
 
-export function instanceOf(chart: DurableChart, handle: NamedHandle, session: FleetSession): MachineInstance {
+export function instanceOf(
+  chart: DurableChart,
+  definition: TaskType,
+  handle: NamedHandle,
+  session: FleetSession,
+): InstanceHandle {
   const { type, name } = handle;
   const { root } = chart.machine;
   const mayBeDone = (states: readonly string[]): boolean =>
@@ -97,53 +161,162 @@ export function instanceOf(chart: DurableChart, handle: NamedHandle, session: Fl
         node === undefined || (node.type === 'final' && (node.parent === root || root.type === 'parallel'))
       );
     });
-  const read = () => session.caller.call('workflow', { type, name, value: MACHINE });
+  const read = () => session.caller.ask('workflow', { type, name, value: MACHINE });
   let sent: { readonly id: string; readonly at: number } | null = null;
-  const send: NamedHandle['send'] = async (event, options) => {
-    const receipt = await handle.send(event, options);
-    sent = { id: receipt.id, at: session.clock.now() };
-    return receipt;
+  const withChecked = async <Result>(
+    event: unknown,
+    send: (event: unknown) => Promise<Result>,
+  ): Promise<Result> => {
+    checkType(event);
+    if (chart.events === null) return send(event);
+    // A copy, because the caller may change the event while an asynchronous schema checks it.
+    const copy = asSent(event, 'event');
+    await session.wait(checkedEvent(chart, copy));
+    return send(copy);
   };
   return {
     ...handle,
-    send: async (event, options) => {
-      checkType(event);
-      if (chart.events === null) return send(event, options);
-      // A copy, because the caller may change the event while an asynchronous schema checks it.
-      const copy = asSent(event, 'event');
-      await session.wait(checkedEvent(chart, copy));
-      return send(copy, options);
+    send: (event, options) =>
+      withChecked(event, async (checked) => {
+        const receipt = await handle.send(checked, options);
+        sent = { id: receipt.id, at: session.clock.now() };
+        return receipt;
+      }),
+    request: async (event, options = {}) => {
+      checkNames<RequestOptions>(options, { ...sendChecks, ...waitChecks });
+      const { timeoutMs, signal, ...sending } = options;
+      signal?.throwIfAborted();
+      const send = (): Promise<HeldReceipt> =>
+        withChecked(event, (message) =>
+          sendByName(session, definition, { type, name, message }, sending, (each) =>
+            session.sends.held(each),
+          ),
+        );
+      return snapshotOf(chart, await request(session, `${type} ${name}`, send, { timeoutMs, signal }));
     },
+    subscribe: (listener) => subscribe(chart, handle, session, observerOf(listener)),
     snapshot: async () => {
-      let view = await read();
-      let stored: StoredMachine | undefined;
-      while ((stored = storedIn(view)) === undefined) {
+      let answer = await read();
+      while (storedIn(answer.value) === undefined) {
         await untilInState(session, { type, name, paths: [], mayBeDone });
-        view = await read();
+        answer = await read();
       }
-      const { value, context } = stored.snapshot;
-      const timers = stored.timers.map(({ label, at }) => ({ label, at }));
-      return {
-        value,
-        context,
-        id: view.id,
-        status: view.status,
-        version: stored.version,
-        timers,
-        unread: view.totals.messages,
-      };
+      const { value: view, sequence } = answer;
+      const { id, status, totals } = view;
+      const hasOutcome = status === 'completed' || status === 'failed';
+      const [outcome] = hasOutcome ? (await session.caller.call('outcomes', { ids: [id] })).outcomes : [];
+      const end = given({ result: unpacked(outcome?.result), error: outcome?.error });
+      return snapshotOf(chart, {
+        id,
+        status,
+        sequence,
+        unread: totals.messages,
+        state: storedIn(view),
+        ...end,
+      });
     },
     waitFor: async (state, options = {}) => {
-      checkNames<WaitForOptions>(options, {
-        timeoutMs: duration,
-        signal: (value: unknown) => (isRecord(value) && 'aborted' in value ? null : 'must be an AbortSignal'),
-      });
+      checkNames<WaitForOptions>(options, waitChecks);
       const sentTo = sent !== null && session.clock.now() - sent.at < JUST_SENT_MS ? sent.id : undefined;
       sent = null;
       const paths = pathsOf(chart.paths, state);
       await untilInState(session, { ...options, type, name, paths, mayBeDone, sentTo });
     },
   };
+}
+
+async function request(
+  session: FleetSession,
+  title: string,
+  send: () => Promise<HeldReceipt>,
+  options: WaitForOptions,
+): Promise<InstanceRecord> {
+  const isLimited = options.timeoutMs !== undefined || options.signal !== undefined;
+  const stop = isLimited ? new AbortController() : undefined;
+  const text = (timeout: string): string =>
+    `${title} did not take the event within ${timeout}; it is not withdrawn, and may be taken later`;
+  const limit = limitWait(session.clock, options, text, (error) => stop?.abort(error));
+  try {
+    const taken = send().then((receipt) => untilTaken(session.polling, receipt, stop?.signal));
+    return await session.wait(untilAborted(taken, stop?.signal));
+  } catch (error) {
+    throw error === options.signal?.reason ? error : atCall(error);
+  } finally {
+    limit.close();
+  }
+}
+
+function observerOf(listener: unknown): InstanceObserver {
+  if (typeof listener === 'function') return { next: listener as InstanceObserver['next'] };
+  const parts = isRecord(listener) ? [listener['next'], listener['error'], listener['complete']] : [];
+  const present = parts.filter((part) => part !== undefined);
+  if (present.length > 0 && present.every((part) => typeof part === 'function'))
+    return listener as InstanceObserver;
+  throw invalidField(
+    'listener',
+    'must be a function, or an object with the functions next, error or complete',
+  );
+}
+
+function subscribe(
+  chart: DurableChart,
+  { type, name }: NamedHandle,
+  session: FleetSession,
+  observer: InstanceObserver,
+): { unsubscribe(): void } {
+  session.checkOpen();
+  let isSubscribed = true;
+  const logError = (text: string, err: unknown): void => session.log.error({ err, type, name }, text);
+  // An error in a listener must not end the subscription, or the process.
+  const tell = (call: () => unknown): void => {
+    if (!isSubscribed) return;
+    new Promise((resolve) => {
+      resolve(call());
+    }).catch((error: unknown) => logError('a listener of an instance threw', error));
+  };
+  const following = followSnapshots(
+    session.polling,
+    { type, name },
+    {
+      onSnapshot: (stored) => {
+        const { error } = stored;
+        if (instanceView(stored) !== null) tell(() => observer.next?.(snapshotOf(chart, stored)));
+        if (error === undefined) return;
+        const text = `${type} ${name} has failed: ${errorText(error)}`;
+        tell(() => observer.error?.(new ConclaveError('ALREADY_ENDED', text, { cause: error })));
+      },
+      onEnd: (error) => {
+        if (error === undefined) tell(() => observer.complete?.());
+        else if (observer.error !== undefined) tell(() => observer.error?.(error));
+        else if (error.code !== 'CLOSED') logError('the subscription to an instance has ended', error);
+      },
+    },
+  );
+  return {
+    unsubscribe: () => {
+      isSubscribed = false;
+      following.close();
+    },
+  };
+}
+
+/** `stored` must be decoded. */
+function snapshotOf(chart: DurableChart, stored: InstanceRecord): MachineInstanceSnapshot {
+  const view = instanceView(stored);
+  if (view === null) throw new ConclaveError('CONFLICT', `task ${stored.id} is no instance of a statechart`);
+  const { tags, sequence: _, ...fields } = view;
+  const state = stored.state as StoredMachine;
+  const { value, context } = state.snapshot;
+  const isKnown = (): boolean => statePaths(value).every((path) => chart.paths.has(path));
+  const live = () => chart.machine.resolveState({ value, context });
+  const methods: Pick<MachineInstanceSnapshot, 'matches' | 'hasTag' | 'can'> = {
+    matches: (wanted) => matchesState(wanted, value),
+    // Release 0.3.0 stored no tags.
+    hasTag: (tag) => (state.tags === undefined ? isKnown() && live().hasTag(tag) : tags.includes(tag)),
+    can: (event: AnyEventObject) => !isOneOf(endStatuses, view.status) && isKnown() && live().can(event),
+  };
+  for (const [key, method] of Object.entries(methods)) Object.defineProperty(fields, key, { value: method });
+  return fields as MachineInstanceSnapshot;
 }
 
 /** A misspelt state would wait for ever. */

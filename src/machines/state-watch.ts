@@ -1,21 +1,22 @@
 /**
  * Waits until an instance is in a state. It listens to the events of stored states and reads the instance once. Since events can be
- * lost, it also reads it again at growing intervals.
+ * lost, it also reads it again at growing intervals. A state counts only if it includes this client's latest message to the instance.
  */
 import { errorText } from '../domain/base/error-text.ts';
 import { ConclaveError, errorOf } from '../domain/base/errors.ts';
 import { endStatuses, isOneOf } from '../domain/base/statuses.ts';
-import { fullDuration } from '../lib/duration.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
-import type { Clock, Subscription, TimerHandle } from '../ports.ts';
+import type { Subscription, TimerHandle } from '../ports.ts';
 import type { Item } from '../sdk/requests/event-subscription.ts';
+import { readWorkflow } from '../sdk/fleet/named.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
 import { isFinal } from '../sdk/requests/pending-results.ts';
 import { plainAwait } from '../sdk/requests/awaiter.ts';
 import type { WorkflowView } from '../wire/messages/send.ts';
 import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
+import { limitWait, type WaitForOptions } from './wait-limit.ts';
 
-export interface StateWait {
+export interface StateWait extends WaitForOptions {
   readonly type: string;
   readonly name: string;
   /** Dotted paths of the states that must all be active. With none, any stored state will do. */
@@ -24,16 +25,12 @@ export interface StateWait {
   readonly mayBeDone: (states: readonly string[]) => boolean;
   /** The task to which the caller has just sent an event. Its next stored state is on its way, which usually saves the read. */
   readonly sentTo?: string | undefined;
-  readonly timeoutMs?: number | undefined;
-  readonly signal?: AbortSignal | undefined;
 }
 
 /** How long the state that follows a sent event may take before the instance is read. */
 const SENT_PAUSE_MS = 250;
 const FIRST_PAUSE_MS = 1_000;
 const PAUSE_MS_MAX = 15_000;
-/** A longer timer would fire early. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
 /** Reads that nobody awaits directly. */
 const background = { timeoutMs: 120_000, wait: plainAwait };
 
@@ -100,7 +97,11 @@ class Watch {
   #early: Item[] = [];
   #pauseMs = FIRST_PAUSE_MS;
   #pause: TimerHandle | null = null;
-  #deadline: TimerHandle | null = null;
+  #limit: Subscription | null = null;
+  /** Number of the message that a state must include, or 0. */
+  #message = 0;
+  /** The instance has taken that message, so all further events count. */
+  #isTaken = false;
   #isOver = false;
 
   constructor(session: FleetSession, feed: Feed, wanted: StateWait, settlers: Settlers) {
@@ -111,22 +112,33 @@ class Watch {
   }
 
   start(): void {
-    const { timeoutMs, signal, sentTo } = this.#wanted;
+    const { type, name, paths, timeoutMs = Infinity, sentTo } = this.#wanted;
     // A short wait must read at once, or it could expire although the instance is in the state.
-    if (sentTo !== undefined && (timeoutMs ?? Infinity) > 4 * SENT_PAUSE_MS) this.#id = sentTo;
+    if (sentTo !== undefined && timeoutMs > 4 * SENT_PAUSE_MS) {
+      const message = this.#session.sends.latestTo({ id: sentTo, type, name });
+      if (message !== null) [this.#id, this.#message] = [sentTo, message];
+    }
     // Subscribe first, so that no state falls between the read and the events.
     this.#feed.add(this.#id, this);
-    signal?.addEventListener('abort', this.#onAbort);
-    if (timeoutMs !== undefined && timeoutMs !== Infinity) this.#expireIn(timeoutMs);
+    const text = (timeout: string): string =>
+      `${this.#title} did not reach ${paths.join(', ')} within ${timeout}`;
+    this.#limit = limitWait(this.#session.clock, this.#wanted, text, (error) => this.fail(error));
     if (this.#id === null) void this.#read();
     else this.#readIn(SENT_PAUSE_MS);
   }
 
   hear(item: Item): void {
-    const states = item['states'] as readonly string[] | undefined;
-    if (this.#id === null) this.#early.push(item);
-    else if (states !== undefined && this.#matches(states)) this.#succeed();
-    else if (states === undefined || this.#wanted.mayBeDone(states)) void this.#read();
+    if (this.#id === null) {
+      this.#early.push(item);
+      return;
+    }
+    const { states, read = 0, lastRead } = item as { states?: string[]; read?: number; lastRead?: number };
+    // An instance takes its messages in order.
+    this.#isTaken ||= (lastRead ?? 0) >= this.#message;
+    // A leader of release 0.3.0 does not say which messages were read.
+    const isUnsure = !this.#isTaken && read > 0 && lastRead === undefined;
+    if (states !== undefined && this.#isTaken && this.#matches(states)) this.#succeed();
+    else if (states === undefined || isUnsure || this.#wanted.mayBeDone(states)) void this.#read();
   }
 
   fail(error: unknown): void {
@@ -134,31 +146,8 @@ class Watch {
     this.#settlers.reject(error);
   }
 
-  readonly #onAbort = (): void => this.fail(this.#wanted.signal?.reason);
-
-  /** A simulation that skips idle time advances only this one. */
-  get #deadlineClock(): Pick<Clock, 'setTimeout' | 'clearTimeout'> {
-    const { clock } = this.#session;
-    return clock.ledgerClock ?? clock;
-  }
-
   get #title(): string {
     return `${this.#wanted.type} ${this.#wanted.name}`;
-  }
-
-  #expireIn(ms: number): void {
-    const { timeoutMs = ms, paths } = this.#wanted;
-    const expire = (): void => {
-      if (ms > TIMER_MS_MAX) this.#expireIn(ms - TIMER_MS_MAX);
-      else
-        this.fail(
-          new ConclaveError(
-            'TIMEOUT',
-            `${this.#title} did not reach ${paths.join(', ')} within ${fullDuration(timeoutMs)}`,
-          ),
-        );
-    };
-    this.#deadline = this.#deadlineClock.setTimeout(expire, Math.min(ms, TIMER_MS_MAX));
   }
 
   #succeed(): void {
@@ -169,9 +158,8 @@ class Watch {
   #stop(): void {
     this.#isOver = true;
     this.#feed.remove(this.#id, this);
-    this.#wanted.signal?.removeEventListener('abort', this.#onAbort);
+    this.#limit?.close();
     if (this.#pause !== null) this.#session.clock.clearTimeout(this.#pause);
-    if (this.#deadline !== null) this.#deadlineClock.clearTimeout(this.#deadline);
   }
 
   #matches(states: readonly string[]): boolean {
@@ -181,11 +169,10 @@ class Watch {
   }
 
   async #read(): Promise<void> {
-    const { caller } = this.#session;
-    const { type, name } = this.#wanted;
     try {
-      const address = this.#id === null ? { type, name } : { id: this.#id };
-      await this.#judge(await caller.call('workflow', { ...address, value: MACHINE }, background));
+      const first = this.#id === null ? await this.#find() : null;
+      const isEnough = first !== null && (this.#message === 0 || first.totals.messages === 0);
+      if (!this.#isOver) await this.#judge(isEnough ? first : await this.#readById());
     } catch (error) {
       if (isFinal(error)) this.fail(error);
     }
@@ -201,26 +188,57 @@ class Watch {
     }, ms);
   }
 
+  /** The view lists the awaited message if it is unread. */
+  #readById(): Promise<WorkflowView> {
+    const message = this.#message === 0 ? undefined : this.#message;
+    return this.#session.caller.call('workflow', { id: this.#id ?? '', value: MACHINE, message }, background);
+  }
+
+  /** Finds the task that has the name, and the message to await. */
+  async #find(): Promise<WorkflowView> {
+    const { caller, sends } = this.#session;
+    const { type, name, paths } = this.#wanted;
+    const view = await caller.call('workflow', { type, name, value: MACHINE }, background);
+    const { id } = view;
+    const known = paths.length === 0 ? 0 : sends.latestTo({ id, type, name });
+    this.#message = known ?? (view.totals.messages === 0 ? 0 : await this.#lastUnread(id));
+    if (this.#isOver) return view;
+    this.#feed.add(id, this);
+    this.#feed.remove(null, this);
+    this.#id = id;
+    const early = this.#early.splice(0).filter((item) => item['id'] === id);
+    for (const item of known === null ? [] : early) this.hear(item);
+    // A message may have been taken since the first view.
+    return known === null && view.totals.messages > 0 ? this.#readById() : view;
+  }
+
+  /** Any unread message may be this client's. Returns 0 if there is none. */
+  async #lastUnread(id: string): Promise<number> {
+    const { messages } = await readWorkflow(this.#session, { id }, { preview: 0 });
+    return messages.findLast(({ kind }) => kind === 'sent')?.number ?? 0;
+  }
+
   async #judge(view: WorkflowView): Promise<void> {
     if (this.#isOver) return;
-    const { id, status } = view;
-    if (this.#id === null) {
-      this.#feed.add(id, this);
-      this.#feed.remove(null, this);
-      this.#id = id;
-      for (const item of this.#early.splice(0)) if (item['id'] === id) this.hear(item);
-    }
+    const { id, status, messages } = view;
     const stored = storedIn(view);
     const states = stored === undefined ? null : statePaths(stored.snapshot.value);
-    if (states !== null && this.#matches(states)) this.#succeed();
+    const isIn = states !== null && this.#matches(states);
+    // A final state was stored after every message, even one that it leaves unread.
+    const isAfter = messages.length === 0 || status === 'completed';
+    // The message has also left the mailbox if a cancelled instance has passed it on.
+    const isDoubtful = status === 'cancelled' && this.#message > 0 && !this.#isTaken;
+    if (isAfter && !isDoubtful) this.#isTaken = true;
+    if (isIn && isAfter && !isDoubtful) this.#succeed();
     else if (isOneOf(endStatuses, status)) {
       const { outcomes } = await this.#session.caller.call('outcomes', { ids: [id] }, background);
-      const error = outcomes[0]?.error;
+      const { error, unread } = outcomes[0] ?? {};
       const where = states === null ? 'before its first state' : `in state ${states.join(', ')}`;
+      const when = isIn ? ', before it took the latest event' : '';
       const why = error === undefined ? '' : `: ${errorText(error)}`;
-      this.fail(
-        new ConclaveError('ALREADY_ENDED', `${this.#title} is ${status} ${where}${why}`, { cause: error }),
-      );
+      const text = `${this.#title} is ${status} ${where}${when}${why}`;
+      if (isIn && isAfter && unread === undefined) this.#succeed();
+      else this.fail(new ConclaveError('ALREADY_ENDED', text, { cause: error }));
     }
   }
 }

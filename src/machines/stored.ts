@@ -1,8 +1,8 @@
 /** What an instance keeps in the ledger: one saved value, which only the SDK, the command and the console read. */
-import type { AnyEventObject, StateValue } from 'xstate';
+import type { AnyEventObject, AnyStateNode, StateValue } from 'xstate';
+import type { DroppedEvent, ReadableState } from '../wire/messages/instances.ts';
 
-/** Name and kind of the saved value. */
-export const MACHINE = 'machine';
+export { MACHINE } from '../wire/messages/instances.ts';
 
 /** A pending `after` or delayed `raise`. */
 export interface StoredTimer {
@@ -52,7 +52,7 @@ export interface StoredMove {
   readonly to: readonly string[];
 }
 
-export interface StoredMachine {
+export interface StoredMachine extends ReadableState {
   readonly version: number;
   readonly snapshot: PersistedState;
   /** In the order in which they were set. */
@@ -62,6 +62,20 @@ export interface StoredMachine {
   readonly moves: readonly StoredMove[];
   /** XState's own list of the active states, by id, if the machine needs it (`DurableChart.keepsNodes`). */
   readonly nodes?: readonly string[];
+}
+
+/** Adds what clients cannot work out without the machine's code. An instance without tags or drops stores nothing for them. */
+export function forReaders(
+  chart: { readonly paths: ReadonlyMap<string, AnyStateNode> },
+  stored: StoredMachine,
+  dropped: readonly DroppedEvent[],
+): StoredMachine {
+  const tags = new Set<string>();
+  for (const path of statePaths(stored.snapshot.value))
+    for (let node = chart.paths.get(path); node !== undefined; node = node.parent)
+      for (const tag of node.tags) tags.add(tag);
+  if (tags.size + dropped.length === 0) return stored;
+  return { ...stored, ...(tags.size > 0 && { tags: [...tags] }), ...(dropped.length > 0 && { dropped }) };
 }
 
 /** The leaf states of a state value, as dotted paths. */

@@ -26,6 +26,7 @@ import {
 } from './messages/tasks.ts';
 import { ByIdSchema, Count, Id, NothingSchema } from './messages/fields.ts';
 import { AdminSchema, LoweredSchema, LowerSchema, StatusSchema } from './messages/admin.ts';
+import { MessageDeliverySchema, InstancePollSchema, SnapshotBatchSchema } from './messages/instances.ts';
 import { ProposalsSchema, ProposeSchema, VoteSchema, type BallotMessage } from './messages/votes.ts';
 import { SubmitManySchema, TaskSchema } from './messages/submit.ts';
 import { Type, type Static, type TSchema } from './validation/schema.ts';
@@ -134,12 +135,17 @@ export const operations = {
     asks: SendSchema,
     bulkRequest: SendManySchema,
     bulkField: 'messages',
-    answers: Type.Union([ReceiptSchema, Type.Object({ receipts: Type.Array(ReceiptSchema) })]),
+    answers: Type.Union([
+      Type.Object({ ...ReceiptSchema.properties, delivery: Type.Optional(MessageDeliverySchema) }),
+      Type.Object({ receipts: Type.Array(ReceiptSchema) }),
+    ]),
     isNew: true,
   },
   workflow: {
     asks: WorkflowSchema,
-    answers: WorkflowViewSchema,
+    bulkRequest: InstancePollSchema,
+    bulkField: 'waitMs',
+    answers: Type.Union([WorkflowViewSchema, SnapshotBatchSchema, MessageDeliverySchema]),
     isRead: true,
     hasLargeReply: true,
     isNew: true,
@@ -223,7 +229,10 @@ export type Sendable<T> = T extends readonly (infer Item)[]
     ? { readonly [Key in keyof T]: Sendable<T[Key]> | (undefined extends T[Key] ? undefined : never) }
     : T;
 
-export type AnswerTo<V extends OperationName> = Shown<Rows[V]['answers']>;
+/** The replies to the long polls of `workflow` are left out: `src/sdk/requests/instances.ts` alone sends those. */
+export type AnswerTo<V extends OperationName> = Shown<
+  V extends 'workflow' ? typeof WorkflowViewSchema : Rows[V]['answers']
+>;
 
 /** The request validator, or null if the handler validates. */
 export function requestValidator(operation: OperationName): MessageValidator<unknown> | null {

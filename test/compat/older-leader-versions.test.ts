@@ -57,3 +57,31 @@ test.skipIf(release === null)(
     expect(await (await fleet.submit({ type: 'work' })).result()).toBe(1);
   },
 );
+
+test.skipIf(release === null)(
+  'waitFor follows a send, and request and subscribe name the upgrade',
+  async () => {
+    const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
+    const address = { servers: server().url, fleet: 'clients', log: silentLog };
+    const leader = await old.joinFleet({ ...address, id: 'old' });
+    const worker = await current.joinFleet({
+      ...address,
+      id: 'new',
+      electable: false,
+      tasks: [order.handle()],
+    });
+    onTestFinished(async () => {
+      await worker.leave();
+      await leader.leave();
+    });
+    const instance = worker.fleet.named(order, 'one');
+    await instance.send({ type: 'other' }, { orStart: null });
+    await instance.waitFor('open');
+
+    const upgrade = { code: 'CONFLICT', message: expect.stringContaining('upgrade') as string };
+    await expect(instance.request({ type: 'close' })).rejects.toMatchObject(upgrade);
+    expect(await new Promise((error) => instance.subscribe({ error }))).toMatchObject(upgrade);
+    await instance.send({ type: 'close' });
+    await expect(instance.waitFor('open')).rejects.toMatchObject({ code: 'ALREADY_ENDED' });
+  },
+);

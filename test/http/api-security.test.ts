@@ -238,12 +238,14 @@ describe('API4, resources', () => {
 });
 
 describe('API5, function level', () => {
-  const needs: Readonly<Record<string, Scope>> = {
+  const needs: Readonly<Record<string, Scope | 'read and operate'>> = {
     createTask: 'operate',
     cancelTask: 'operate',
     retryTask: 'operate',
     sendMessage: 'operate',
     sendMessageByName: 'operate',
+    requestSnapshot: 'read and operate',
+    requestSnapshotByName: 'read and operate',
     cancelTasks: 'operate',
     retryTasks: 'operate',
     propose: 'operate',

@@ -144,7 +144,7 @@ describe('API9, inventory', () => {
     // Pages for people, the document itself, a protocol with documents of its own, upgrades, a stream, and HEAD beside each GET.
     const others = registered.filter(
       (each) =>
-        !/^HEAD | \/docs| \/(index\.html)?$| \/assets\/| \/openapi\.json$| \/mcp$| \/coordination\/(events|live|recent)$|\/output$/.test(
+        !/^HEAD | \/docs| \/(index\.html)?$| \/assets\/| \/openapi\.json$| \/mcp$| \/coordination\/(events|live|recent)$|\/(output|snapshots)$/.test(
           each,
         ),
     );

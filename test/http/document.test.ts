@@ -83,9 +83,11 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'GET /coordination/statecharts/{task_type}',
     'GET /coordination/status',
     'GET /coordination/tasks',
+    'GET /coordination/tasks/snapshots',
     'GET /coordination/tasks/{task_id}',
     'GET /coordination/tasks/{task_id}/explanation',
     'GET /coordination/tasks/{task_id}/output',
+    'GET /coordination/tasks/{task_id}/snapshots',
     'GET /coordination/tasks/{task_id}/workflow',
     'GET /coordination/types',
     'GET /healthz',
@@ -102,8 +104,10 @@ test('the document is OpenAPI 3.1 and gives every route an id, a tag and a summa
     'POST /coordination/tasks/cancel',
     'POST /coordination/tasks/lower-version',
     'POST /coordination/tasks/messages',
+    'POST /coordination/tasks/requests',
     'POST /coordination/tasks/retry',
     'POST /coordination/tasks/{task_id}/messages',
+    'POST /coordination/tasks/{task_id}/requests',
     'POST /coordination/tasks/{task_id}/retry',
     'PUT /coordination/limits/{name}',
     'PUT /coordination/pauses/{name}',
@@ -268,7 +272,9 @@ test('the example bodies work when posted', async () => {
         posted += 1;
         const [method = '', template = ''] = name.split(' ');
         const { status } = await here.call(await addressFor(here, template), { method, json });
-        expect.soft([200, 201], `${name} ${JSON.stringify(json)}: ${status}`).toContain(status);
+        // No agent takes the event of a request.
+        const wanted = template.endsWith('/requests') ? [202] : [200, 201];
+        expect.soft(wanted, `${name} ${JSON.stringify(json)}: ${status}`).toContain(status);
       }
     }
   }
@@ -289,6 +295,8 @@ async function addressFor(here: Site, template: string): Promise<string> {
     await task?.outcome();
     return template.replace('{task_id}', task?.id ?? '');
   }
+  if (template.endsWith('/requests'))
+    return `${(await addressFor(here, template.replace('requests', 'messages'))).replace('messages', 'requests')}?timeout_ms=1`;
   if (template.endsWith('/messages')) {
     const { body } = await here.call(`${root}/tasks`, { json: { task_type: 'nobody_runs_it' } });
     return template.replace('{task_id}', String(body['task_id']));

@@ -56,6 +56,8 @@ const socketPaths = new Set([
   '/coordination/live',
   '/coordination/recent',
   '/coordination/tasks/{task_id}/output',
+  '/coordination/tasks/{task_id}/snapshots',
+  '/coordination/tasks/snapshots',
 ]);
 const JSON_TYPE = 'application/json';
 

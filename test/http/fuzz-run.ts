@@ -2,6 +2,7 @@
  * Sends a seeded stream of requests, several at a time, and has every answer judged. Elections are rare, since each
  * stops the fleet for a moment; an agent that was drained is resumed.
  */
+import { SNAPSHOT_WAIT_MS_MAX } from '../../src/http/requests/limits.ts';
 import fc from 'fast-check';
 import { clientOf, type FuzzClient } from './fuzz-client.ts';
 import type { ApiDocument, Operation } from './fuzz-document.ts';
@@ -104,9 +105,15 @@ function* streamOf({ document, seed, requests }: FuzzOptions): Generator<FuzzReq
 
 const WAITED_SECONDS = 0.05;
 
-/** A proposal whose decision is waited for ends soon. */
+/** A wait for a snapshot, and a proposal whose decision is waited for, end soon. */
 function patient(request: FuzzRequest): FuzzRequest {
   const { query, body } = request;
+  if (request.operation.id.startsWith('requestSnapshot')) {
+    const timeouts = query.filter(([name]) => name === 'timeout_ms').map(([, value]) => value);
+    const isLong = timeouts.every((ms) => /^\d{3,}$/.test(ms) && Number(ms) <= SNAPSHOT_WAIT_MS_MAX);
+    const others = query.filter(([name]) => name !== 'timeout_ms');
+    return isLong && timeouts.length < 2 ? { ...request, query: [...others, ['timeout_ms', '50']] } : request;
+  }
   const isWaiting = query.some(([name, value]) => name === 'wait' && value === 'true');
   if (!isWaiting || body === null) return request;
   try {

@@ -8,33 +8,10 @@ import { makeToken } from '../../src/http/access/tokens.ts';
 import type { Fleet, Handler, HttpOptions } from '../../src/index.ts';
 import { conclave, startConclave } from '../support/command.ts';
 import { assistantOn } from '../support/mcp-client.ts';
+import { allEvents, eventsOf } from './server-sent-events.ts';
 import { root, withSites } from './site.ts';
 
 const site = withSites();
-
-interface Event {
-  readonly id?: string;
-  readonly event: string;
-  readonly data: Record<string, unknown>;
-}
-
-async function* eventsOf({ body }: Response): AsyncGenerator<Event> {
-  let text = '';
-  for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
-    const blocks = (text + chunk).split('\n\n');
-    text = blocks.pop() ?? '';
-    for (const block of blocks.filter((each) => each !== ':')) {
-      const fields = Object.fromEntries(block.split('\n').map((line) => line.split(/: (.*)/s, 2)));
-      yield { ...fields, data: JSON.parse(fields.data as string) } as Event;
-    }
-  }
-}
-
-async function all(response: Response): Promise<Event[]> {
-  const events: Event[] = [];
-  for await (const event of eventsOf(response)) events.push(event);
-  return events;
-}
 
 const largeValues = ['short ', '€'.repeat(20_000), '\u0001'.repeat(10_000), { rows: 'x'.repeat(40_000) }];
 
@@ -80,14 +57,14 @@ test('a stream that its server ends at shutdown is resumed on another', async ()
     event: 'value',
     data: { value: 'one\n\nline' },
   });
-  expect(await all(await get(id, {}, here.http, '&follow=false'))).toMatchObject([
+  expect(await allEvents(await get(id, {}, here.http, '&follow=false'))).toMatchObject([
     { id: '1-1' },
     { event: 'end' },
   ]);
   await other.http.close();
   expect((await events.next()).done).toBe(true);
   open();
-  expect(await all(await get(id, { headers: { 'Last-Event-ID': '1-1' } }))).toMatchObject([
+  expect(await allEvents(await get(id, { headers: { 'Last-Event-ID': '1-1' } }))).toMatchObject([
     { id: '1-2', data: { value: { camelCase: 2 } } },
     { event: 'end', data: { status: 'completed' } },
   ]);
@@ -108,7 +85,7 @@ test('a stream ends with its token', async () => {
   const response = await get(await submit('nobody'), { headers: { authorization: `Bearer ${token}` } });
   expect(response.status).toBe(200);
   here.http.setTokens([]);
-  expect(await all(response).catch(() => [])).toEqual([]);
+  expect(await allEvents(response).catch(() => [])).toEqual([]);
 });
 
 test('MCP reads output in pages, as untrusted text', async () => {

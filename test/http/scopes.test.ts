@@ -139,7 +139,10 @@ describe.each(['operate', 'admin'] as const)('a token with %s', (scope) => {
           expect.soft(document.faultsOf(operation, { ...answer, contentType }), operation.id).toEqual([]);
           statuses.push(answer.status);
         }
-      expect.soft(Math.min(...statuses), `${operation.id} needs a request that succeeds`).toBeLessThan(300);
+      if (route.config?.showsState === true)
+        expect.soft(new Set(statuses), operation.id).toEqual(new Set([403]));
+      else
+        expect.soft(Math.min(...statuses), `${operation.id} needs a request that succeeds`).toBeLessThan(300);
     }
   });
 

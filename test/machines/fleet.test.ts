@@ -296,11 +296,11 @@ describe('waitFor', () => {
 
   test('right after a send, it needs no read, unless the event of the new state is lost', async () => {
     const { instance, world } = await started();
-    world.broker.mute('client-1', 'conclave.default.api.workflow', 'lost');
+    world.broker.mute('ada', 'conclave.default.api.workflow', 'lost');
     await instance.send({ type: 'go' });
     await instance.waitFor('c', { timeoutMs: 5_000 });
-    world.broker.mute('client-1', 'conclave.default.api.workflow', null);
-    world.broker.mute('ada', 'conclave.default.event.task.saved', 'lost');
+    world.broker.mute('ada', 'conclave.default.api.workflow', null);
+    world.broker.mute('client-1', 'conclave.default.event.task.saved', 'lost');
     await instance.send({ type: 'ignored' });
     await expect(instance.waitFor('c', { timeoutMs: 5_000 })).resolves.toBeUndefined();
   });

@@ -4,12 +4,13 @@ import { NAME_LENGTH_MAX } from '../../domain/base/workflow-bounds.ts';
 import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
 import { withFleet } from '../fleet-connection.ts';
 import { jsonOption, type JsonOption } from '../input/json-input.ts';
-import { name, recordId, text } from '../input/values.ts';
+import { text } from '../input/values.ts';
+import { printAnswer } from '../output/terminal.ts';
+import { addressOf, snapshotLine, withAddress, withInstances, type AddressOptions } from './snapshot.ts';
 
-interface Options {
+interface Options extends AddressOptions {
   readonly message: JsonOption;
-  readonly type?: string;
-  readonly name?: string;
+  readonly wait?: true;
   readonly orStart?: JsonOption;
   readonly once?: true;
   readonly key?: string;
@@ -21,13 +22,8 @@ read. \`conclave task\` shows the unread messages, and which types the task wait
 
 export function addSend(program: Command): void {
   const label = { min: 1, max: NAME_LENGTH_MAX };
-  program
-    .command('send')
-    .description('send a message to a task; returns once it is stored')
-    .argument('[id]', 'task id', recordId('id'))
+  withAddress(program.command('send').description('send a message to a task; returns once it is stored'))
     .requiredOption('--message <json>', 'JSON, @file, or - for standard input', jsonOption('message'))
-    .option('--type <type>', 'with --name, instead of an id: the type of the task', name('type', 'type'))
-    .option('--name <name>', 'with --type: the name of the task', text('name', label))
     .option(
       '--or-start <json>',
       'if no open task has the name, start one with this payload',
@@ -39,43 +35,32 @@ export function addSend(program: Command): void {
       'idempotency key: a repeat stores nothing, until an hour after the task has ended',
       text('key', label),
     )
+    .option('--wait', 'for a statechart: wait for the first snapshot that includes the event, and print it')
     .addHelpText('after', help)
     .action(send);
 }
 
 async function send(id: string | undefined, options: Options, command: Command): Promise<void> {
-  const to = addressOf(id, options);
   const { message, orStart, once, key: idempotencyKey } = options;
+  if (once === true && orStart === undefined) throw invalidField('once', 'needs --or-start');
+  const to = addressOf(id, options);
+  if ('id' in to && orStart !== undefined)
+    throw invalidField('or-start', 'needs --type and --name instead of a task id');
+  const sending = { idempotencyKey, orStart: orStart?.value, once };
+  if (options.wait === true) {
+    await withInstances(command, async (client, isJson) => {
+      const view = await client.request(to, message.value, sending).catch(withFlagName);
+      printAnswer(isJson, view, () => snapshotLine(view));
+    });
+    return;
+  }
   await withFleet(command, async ({ fleet, print }) => {
-    const receipt = await (typeof to === 'string'
-      ? fleet.send(to, message.value, { idempotencyKey })
-      : fleet
-          .named(to.type, to.name)
-          .send(message.value, { idempotencyKey, orStart: orStart?.value, once })
-          .catch(withFlagName));
+    const receipt = await ('id' in to
+      ? fleet.send(to.id, message.value, { idempotencyKey })
+      : fleet.named(to.type, to.name).send(message.value, sending).catch(withFlagName));
     const started = receipt.isStarted ? ', which it started' : '';
     print(receipt, () => `message ${receipt.number} is stored for task ${receipt.id}${started}`);
   });
-}
-
-/** Throws `INVALID`. */
-function addressOf(
-  id: string | undefined,
-  options: Options,
-): string | { readonly type: string; readonly name: string } {
-  const { type, name: taskName, orStart } = options;
-  if (options.once === true && orStart === undefined) throw invalidField('once', 'needs --or-start');
-  if (id !== undefined) {
-    if ((type ?? taskName) !== undefined)
-      throw invalidField('id', 'cannot be combined with --type or --name');
-    if (orStart !== undefined) throw invalidField('or-start', 'needs --type and --name instead of a task id');
-    return id;
-  }
-  if (type === undefined && taskName === undefined)
-    throw invalidField('id', 'is missing: pass a task id, or --type and --name');
-  if (type === undefined) throw invalidField('type', 'is required with --name');
-  if (taskName === undefined) throw invalidField('name', 'is required with --type');
-  return { type, name: taskName };
 }
 
 function withFlagName(error: unknown): never {

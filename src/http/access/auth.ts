@@ -20,6 +20,8 @@ declare module 'fastify' {
   interface FastifyContextConfig {
     /** The required scope. Default: `read` for GET and HEAD, `admin` for other methods. */
     readonly scope?: Scope | 'open';
+    /** A write whose whole response is state, so it also needs the scope `read`. */
+    readonly showsState?: true;
     /** The response may stay open indefinitely, so it must end with its token or session, like a WebSocket. */
     readonly isStream?: true;
   }
@@ -103,6 +105,8 @@ export function guardScopes(app: FastifyInstance, { tokens, publicUrl }: Access)
       done(new HttpError('UNAUTHENTICATED', 'log in, or send a valid token as Authorization: Bearer'));
     } else if (!identity.scopes.includes(scope)) {
       done(new ConclaveError('FORBIDDEN', `the token of ${identity.name} lacks the scope ${scope}`));
+    } else if (request.routeOptions.config.showsState === true && !identity.scopes.includes('read')) {
+      done(new ConclaveError('FORBIDDEN', `the token of ${identity.name} lacks the scope read`));
     } else done();
   });
 }

@@ -28,7 +28,7 @@ export interface Reads {
   /** The replica's estimate of ledger time. */
   ledgerNow(): number;
   /** Waits for the requested freshness. Throws `BEHIND`, `LEDGER_BROKEN`, `INVALID`, or an error from the leader's barrier. */
-  prepare(request: FastifyRequest): Promise<void>;
+  prepare(request: FastifyRequest, minSequence?: number): Promise<void>;
   /**
    * Answers from the current state, or from the state after the entry that the request names. Throws `PURGED` if that entry is
    * no longer retained, `NOT_FOUND` if it does not exist yet, and whatever `bodyOf` throws.
@@ -62,10 +62,10 @@ export function readsOf(parts: {
       return readReplica.asOf;
     },
     ledgerNow: () => readReplica.ledgerNow(),
-    async prepare(request) {
+    async prepare(request, minSequence = 0) {
       checkUsable(readReplica);
-      const least = minSequenceOf(request);
-      if (least !== null) await reach(readReplica, least);
+      const least = Math.max(minSequenceOf(request) ?? 0, minSequence);
+      if (least > 0) await reach(readReplica, least);
       if (isConsistent(request)) await reach(readReplica, await writes.barrier(request));
     },
     async show({ request, reply }, wanted) {

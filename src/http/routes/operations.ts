@@ -13,7 +13,7 @@ import { addStatecharts } from './statecharts.ts';
 import { addStatusRoutes } from './status.ts';
 import { addCancel, addExplanation, addRetry, addSubmit, addTask, addTasks } from './tasks.ts';
 import { addLowerVersion } from './versions.ts';
-import { addSend, addSendByName, addWorkflow } from './workflows.ts';
+import { addRequests, addSend, addWorkflow } from './workflows.ts';
 import { addScheduleChanges, addScheduleRun, addSchedules } from './schedules.ts';
 
 type AddRoutes = (app: FastifyInstance, backend: Backend) => void;
@@ -28,7 +28,7 @@ const routes: Surface<readonly [AddRoutes, ...AddRoutes[]]> = {
   cancel: [addCancel, addBulkCancel],
   retry: [addRetry, addBulkRetry],
   outcomes: { omitted: 'clients read the task or follow the event stream' },
-  send: [addSend, addSendByName],
+  send: [addSend, addRequests],
   workflow: [addWorkflow],
   propose: [addPropose],
   proposals: [addProposals],

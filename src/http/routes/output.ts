@@ -1,11 +1,10 @@
 /** A task's output as server-sent events. */
-import { once } from 'node:events';
-import { PassThrough } from 'node:stream';
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { ConclaveError, problemOf, renamed } from '../../domain/base/errors.ts';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { ConclaveError, renamed } from '../../domain/base/errors.ts';
 import { CURSOR_PATTERN, type OutputPiece } from '../../runtime/reads/index.ts';
 import type { Backend } from '../backend.ts';
-import { NEW_TASK_WAIT_MS, OUTPUT_STREAMS_MAX, STREAM_KEEP_ALIVE_MS } from '../requests/limits.ts';
+import { NEW_TASK_WAIT_MS, OUTPUT_STREAMS_MAX } from '../requests/limits.ts';
+import { eventOf, eventStream, streamerOf } from '../requests/server-sent-events.ts';
 import { readHeaders } from '../schemas/header-schemas.ts';
 import { problems } from '../schemas/openapi.ts';
 import { byId, queries as querySchemas } from '../schemas/pages.ts';
@@ -17,7 +16,6 @@ interface OutputRequest {
   readonly Headers: { readonly 'last-event-id'?: string };
 }
 
-const EVENT_STREAM = 'text/event-stream';
 const cursor = { type: 'string', pattern: CURSOR_PATTERN };
 const schema = {
   operationId: 'getTaskOutput',
@@ -46,14 +44,14 @@ const schema = {
     },
   },
   response: {
-    200: { description: 'the output', content: { [EVENT_STREAM]: { schema: { type: 'string' } } } },
+    200: eventStream('the output'),
     ...problems(404),
   },
 };
 
 export function addOutputRoute(app: FastifyInstance, backend: Backend, shutdown: Shutdown): void {
   const { reads, queries } = backend;
-  let streams = 0;
+  const stream = streamerOf(shutdown, OUTPUT_STREAMS_MAX, 'output streams');
   const preHandler = async (request: FastifyRequest<OutputRequest>): Promise<void> => {
     await reads.prepare(request);
     // A stream is usually opened right after the submit, which this replica may not have yet.
@@ -78,56 +76,16 @@ export function addOutputRoute(app: FastifyInstance, backend: Backend, shutdown:
         throw renamed(error, () => 'Last-Event-ID');
       }
       if (queries.task(id, 0)?.id !== id) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
-      if (streams >= OUTPUT_STREAMS_MAX) {
-        const message = `this server has reached its limit of ${OUTPUT_STREAMS_MAX} output streams`;
-        throw new ConclaveError('LIMIT_REACHED', message);
-      }
-      // `X-Accel-Buffering` keeps nginx from collecting the events.
-      void reply.headers({
-        'Content-Type': EVENT_STREAM,
-        'Cache-Control': 'no-store',
-        'X-Accel-Buffering': 'no',
-      });
-      if (request.method === 'HEAD' || request.raw.socket.destroyed) return reply.send('');
-      streams += 1;
-      const closing = shutdown.onBegin(() => stop.abort());
-      reply.raw.once('close', () => {
-        streams -= 1;
-        closing.close();
-        stop.abort();
-      });
       const statusOf = (): string | null => queries.task(id, 0)?.status ?? null;
-      return stream(reply, pieces, { signal: stop.signal, statusOf });
+      return stream({ request, reply }, eventsOf(pieces, statusOf), stop);
     },
   );
 }
 
-function stream(
-  reply: FastifyReply,
+async function* eventsOf(
   pieces: AsyncIterable<OutputPiece>,
-  { signal, statusOf }: { readonly signal: AbortSignal; readonly statusOf: () => string | null },
-): FastifyReply {
-  const body = new PassThrough();
-  // A comment, which also makes the headers leave before the first piece.
-  const keepAlive = (): void => void body.write(':\n\n');
-  const timer = setInterval(keepAlive, STREAM_KEEP_ALIVE_MS);
-  const send = async (): Promise<void> => {
-    try {
-      for await (const piece of pieces)
-        if (!body.write(`id: ${piece.cursor}\n${eventOf(piece)}`)) await once(body, 'drain', { signal });
-      body.write(eventOf({ kind: 'end', status: statusOf() }));
-    } catch (error) {
-      if (!signal.aborted) body.write(eventOf({ kind: 'problem', ...problemOf(error) }));
-    }
-    clearInterval(timer);
-    body.end();
-  };
-  keepAlive();
-  void send();
-  return reply.send(body);
-}
-
-/** JSON has no raw line ends, so the data is one line. */
-function eventOf(data: OutputPiece | { readonly kind: string; readonly [field: string]: unknown }): string {
-  return `event: ${data.kind}\ndata: ${JSON.stringify(data)}\n\n`;
+  statusOf: () => string | null,
+): AsyncGenerator<string> {
+  for await (const piece of pieces) yield eventOf(piece.kind, piece, piece.cursor);
+  yield eventOf('end', { kind: 'end', status: statusOf() });
 }

@@ -4,7 +4,7 @@
  */
 import swagger from '@fastify/swagger';
 import swaggerUi from '@fastify/swagger-ui';
-import type { FastifyInstance, FastifySchema } from 'fastify';
+import type { FastifyContextConfig, FastifyInstance, FastifySchema } from 'fastify';
 import { given } from '../../domain/base/fields.ts';
 import { VERSION } from '../../sdk/version.ts';
 import type { Scope } from '../access/tokens.ts';
@@ -57,6 +57,7 @@ const components = {
   Agent: dated(shapes.agent.schema),
   Statechart: dated(shapes.statechart.schema),
   Workflow: dated(shapes.workflow.schema),
+  Instance: dated(shapes.instance.schema),
   Schedule: dated(shapes.schedule.schema),
   Status: dated(shapes.status.schema),
   Failures: warned(dated(shapes.failures.schema)),
@@ -117,11 +118,12 @@ export function writing(
   scope: Scope,
   {
     echoes,
+    showsState,
     response,
     ...schema
-  }: FastifySchema & { readonly response: Responses; readonly echoes?: readonly string[] },
+  }: FastifySchema & Pick<FastifyContextConfig, 'echoes' | 'showsState'> & { readonly response: Responses },
 ) {
-  const config = { scope, ...given({ echoes }) };
+  const config = { scope, ...given({ echoes, showsState }) };
   return { config, schema: { ...schema, response: { ...response, ...problems(413, 415) } } };
 }
 

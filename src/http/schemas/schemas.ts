@@ -19,6 +19,7 @@ import { FailureGroupSchema, FailuresViewSchema } from '../../wire/views/failure
 import { TypesViewSchema, TypeViewSchema } from '../../wire/views/task-types.ts';
 import { MachineSchema } from '../../wire/views/protocol-charts.ts';
 import { StatechartViewSchema } from '../../wire/views/statecharts.ts';
+import { InstanceViewSchema } from '../../wire/messages/instances.ts';
 import { ReceiptSchema, SendSchema, WorkflowViewSchema } from '../../wire/messages/send.ts';
 import { OverviewSchema } from '../../wire/views/overview.ts';
 import {
@@ -162,9 +163,11 @@ const differences: Differences = new Map<object, Readonly<Record<string, Differe
       orStart: says('the payload and options of a task to start if no open task has the name'),
       key: hidden,
       idempotencyKey: hidden,
+      waitMs: hidden,
     },
   ],
   [SendSchema.properties.orStart, { payload: says('input for the handler: any JSON') }],
+  [InstanceViewSchema, { id: { name: 'task_id' }, error: says('why it failed; only of a failed instance') }],
   [ReceiptSchema, { id: { name: 'task_id' } }],
   [ExplanationViewSchema, { id: { name: 'task_id' } }],
   [ExplanationViewSchema.properties.agents.items, { id: { name: 'agent_id' } }],
@@ -199,6 +202,7 @@ export const shapes = {
   statechart: shape(StatechartViewSchema),
   workflow: shape(WorkflowViewSchema),
   namedMessage: shape(SendSchema),
+  instance: shape(InstanceViewSchema),
   receipt: shape(ReceiptSchema),
   scheduleInput: shape(ScheduleSchema),
   taskInput: shape(TaskSchema),

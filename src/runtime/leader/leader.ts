@@ -18,6 +18,7 @@ import { Alarm } from './watches/alarm.ts';
 import { Committer } from './committer.ts';
 import { Dispatch } from './dispatch/dispatch.ts';
 import { Feed } from './dispatch/feed.ts';
+import { InstancePolls } from './dispatch/instance-polls.ts';
 import { reachableFormat } from '../../domain/formats/format.ts';
 import { FormatWatch } from './watches/format-watch.ts';
 import { LedgerWatch } from './watches/ledger-watch.ts';
@@ -43,6 +44,7 @@ export class Leader {
   readonly options: LeaderOptions;
   readonly committer: Committer;
   readonly dispatch: Dispatch;
+  readonly instancePolls: InstancePolls;
   readonly liveness: Liveness;
   readonly directives: Directives;
   readonly placement: Placement;
@@ -69,20 +71,19 @@ export class Leader {
     this.committer = new Committer({
       ...options,
       onApplied: (event) => this.#applied(event),
-      onSeal: () => this.#place(),
+      onSeal: () => this.#seal(),
       onCommitted: (entry, sequence) => this.#committed(entry, sequence),
       onOutcome: options.onOver,
     });
     this.requestQueue = new RequestQueue(this);
+    this.instancePolls = new InstancePolls({ ...options, state, requestQueue: this.requestQueue });
     this.room = new LeaderRoom(this);
     this.directives = new Directives({
       ...options,
       state,
       presentMs: options.directedIntervalMs(),
       memberState: (id) => this.liveness.stateOf(id),
-      onOutscored: () => {
-        this.resign('preempt');
-      },
+      onOutscored: () => this.resign('preempt'),
     });
     this.#members = new MemberWatch(this);
     this.liveness = this.#members.liveness;
@@ -247,6 +248,7 @@ export class Leader {
     this.committer.stop();
     this.dispatch.stop();
     this.waits.stop();
+    this.instancePolls.stop();
     this.#members.close();
     this.directives.close();
     this.#ledgerWatch.close();
@@ -283,6 +285,7 @@ export class Leader {
     this.retention.observe(event);
     this.room.queue.observe(event);
     this.workHealth.observe(event);
+    this.instancePolls.logs.observe(event);
     if (event.type === 'task.assigned') this.dispatch.expect(event.id, event.attempt);
     if (eventTable[event.type].about === 'member') this.liveness.observe(event as MemberEvent);
   }
@@ -312,6 +315,11 @@ export class Leader {
     const isRemoval = (event: LedgerEvent): boolean =>
       event.type === 'member.removed' && event.incarnation === author.incarnation;
     if (events.some(isRemoval)) onRemoved();
+  }
+
+  #seal(): void {
+    this.#place();
+    this.instancePolls.logs.flush();
   }
 
   #place(): void {

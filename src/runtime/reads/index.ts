@@ -4,6 +4,7 @@ export { OutputReader } from '../output/output-reader.ts';
 export { CURSOR_PATTERN, type OutputOptions, type OutputPiece } from '../output/pieces.ts';
 export { ElectionWatch, type ElectionNews } from './election-watch.ts';
 export { namesIn } from './event-lines.ts';
+export { InstanceLogs, type InstanceAddress } from './instance-logs.ts';
 export { LedgerMoves } from './ledger-moves.ts';
 export { newestBase, usableSnapshots } from './past/base-states.ts';
 export { STEPS, STEPS_MAX } from './past/chronicle.ts';

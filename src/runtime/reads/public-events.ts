@@ -170,6 +170,7 @@ function withoutValues(event: TaskEvent): object {
     names: values.slice(0, NAMES_LISTED).map(({ name }) => name),
     saved: values.length,
     read: read.length,
+    ...(fields.states !== undefined && read.length > 0 && { lastRead: Math.max(...read) }),
   };
 }
 

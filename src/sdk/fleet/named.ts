@@ -22,6 +22,7 @@ import {
 } from '../tasks/task-type.ts';
 import type { ResultOptions, TaskHandle, TaskInput } from '../tasks/task.ts';
 import { untilAborted } from '../requests/awaiter.ts';
+import type { Outbound } from '../requests/sends.ts';
 import type { FleetSession } from './session.ts';
 import { asSent } from './submit.ts';
 import { sendMessage, signalIn, taskHandle } from './tasks.ts';
@@ -53,34 +54,35 @@ export function namedHandle(session: FleetSession, given: string | TaskType, nam
       yield* (await current()).output(options);
     },
     workflow: (options = {}) => readWorkflow(session, { type, name }, options),
-    send: async (message, options = {}) => {
-      checkNames<NamedSendOptions>(options, {
-        idempotencyKey: true,
-        orStart: true,
-        once: flag,
-        startOptions: true,
-      });
-      const { orStart: payload, startOptions, idempotencyKey } = options;
-      const once = options.once === true && { once: true };
-      if (once && payload === undefined) throw invalidField('once', 'requires orStart');
-      const outgoing = { type, name, message, idempotencyKey, ...versionFieldsOf(definition) };
-      if (payload === undefined) return await sendMessage(session, outgoing, definition);
-      const task: TaskInput = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
-      const checked = hasSchema(task) ? await checkedStart(session, task, definition) : asSent(session, task);
-      return await sendMessage(
-        session,
-        {
-          ...outgoing,
-          minVersion: task.minVersion,
-          orStart: asStart(checked),
-          ...once,
-        },
-        definition,
-      );
-    },
+    send: (message, options = {}) =>
+      sendByName(session, definition, { type, name, message }, options, (outbound) =>
+        sendMessage(session, outbound, definition),
+      ),
   };
   const extend = (definition as Partial<NamingType<unknown>> | null)?.[extendNamed];
   return extend === undefined ? handle : extend.call(definition, handle, session as never);
+}
+
+export const sendChecks = { idempotencyKey: true, orStart: true, once: flag, startOptions: true };
+
+/** Checks the options, and gives the message with them to `send`. */
+export async function sendByName<Sent>(
+  session: FleetSession,
+  definition: TaskType | null,
+  addressed: { readonly type: string; readonly name: string; readonly message: unknown },
+  options: NamedSendOptions,
+  send: (outbound: Outbound) => Promise<Sent>,
+): Promise<Sent> {
+  checkNames<NamedSendOptions>(options, sendChecks);
+  const { type } = addressed;
+  const { orStart: payload, startOptions, idempotencyKey } = options;
+  const once = options.once === true && { once: true };
+  if (once && payload === undefined) throw invalidField('once', 'requires orStart');
+  const outgoing = { ...addressed, idempotencyKey, ...versionFieldsOf(definition) };
+  if (payload === undefined) return await send(outgoing);
+  const task: TaskInput = definition?.task(payload, startOptions) ?? { ...startOptions, type, payload };
+  const checked = hasSchema(task) ? await checkedStart(session, task, definition) : asSent(session, task);
+  return await send({ ...outgoing, minVersion: task.minVersion, orStart: asStart(checked), ...once });
 }
 
 async function checkedStart(

@@ -13,6 +13,7 @@ import type { RequestDefaults } from '../requests/request-defaults.ts';
 import { Submits } from '../requests/submits.ts';
 import type { OpenTelemetryApi } from '../tasks/tracing.ts';
 import { plainAwait, type Awaiter } from '../requests/awaiter.ts';
+import type { Polling } from '../requests/instances.ts';
 import { Sends } from '../requests/sends.ts';
 
 export interface FleetOptions {
@@ -84,6 +85,10 @@ export class FleetSession {
       caller: this.caller,
       onItems: (kind, listen) => this.onItems(kind, listen),
     });
+  }
+
+  get polling(): Polling {
+    return { caller: this.caller, clock: this.clock, bus: this.dependencies.bus };
   }
 
   /** Throws the reason for closing, if the session is closed. */

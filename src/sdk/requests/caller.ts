@@ -61,6 +61,8 @@ export interface AskOptions {
   readonly headers?: Headers;
   /** Give up after `REFUSALS_MAX` tries even on a retryable refusal, unless an earlier try may have succeeded. Default false. */
   readonly isRefusedSoon?: boolean;
+  /** How long the leader may hold the request. Each try waits that much longer. Default 0. */
+  readonly heldMs?: number;
 }
 
 export interface Answer<Value = unknown> {
@@ -99,6 +101,7 @@ interface Call {
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: ConclaveError) => void;
   readonly isRefusedSoon: boolean;
+  readonly heldMs: number;
   /** Number of tries that may have taken effect without a reply, including the one in flight. */
   triesInDoubt: number;
   /** Monotonic time at which the call gives up. */
@@ -186,6 +189,7 @@ export class Caller {
         resolve,
         reject,
         isRefusedSoon: options.isRefusedSoon === true,
+        heldMs: options.heldMs ?? 0,
         triesInDoubt: 0,
         hasSeenLeader: false,
         deadline,
@@ -219,9 +223,11 @@ export class Caller {
     const leftMs = Math.max(1, call.deadline - clock.now());
     const isLargeRead = hasLargeReply(operation);
     // Back off on large reads: each retry makes the leader resend a reply that may still be in transit.
-    const timeoutMs = Math.min(TRY_MS * (isLargeRead ? 2 ** Math.min(call.triesInDoubt, 2) : 1), leftMs);
+    const tryMs = TRY_MS * (isLargeRead ? 2 ** Math.min(call.triesInDoubt, 2) : 1);
+    const timeoutMs = call.heldMs + Math.min(tryMs, leftMs);
     // The bus extends the timeout of a large request. Leave time to retry a lost one; if it was only slow, its late reply counts.
-    const timeoutMsMax = call.triesInDoubt === 0 && !isLargeRead ? Math.max(timeoutMs, leftMs / 2) : leftMs;
+    const timeoutMsMax =
+      call.triesInDoubt === 0 && !isLargeRead ? Math.max(timeoutMs, leftMs / 2) : leftMs + call.heldMs;
     const onLateReply = (heard: RequestOutcome): void => {
       const outcome = this.#read(operation, heard);
       if (outcome.kind === 'answer' && this.#calls.delete(call)) call.resolve(outcome.value);

@@ -4,19 +4,27 @@ import type { Sendable } from '../../wire/operations.ts';
 import type { SendMessage } from '../../wire/messages/send.ts';
 import { Batcher } from './batcher.ts';
 import type { AskOptions } from './caller.ts';
+import { sendAndHold, type HeldReceipt } from './instances.ts';
 import type { SubmitsOptions } from './submits.ts';
 import type { Receipt } from '../tasks/task.ts';
 import { plainAwait } from './awaiter.ts';
 
-export type Outbound = Sendable<Omit<SendMessage, 'key'>>;
+export type Outbound = Sendable<Omit<SendMessage, 'key' | 'waitMs'>>;
+
+/** A client remembers its latest message to at least this many addresses. */
+const REMEMBERED = 10_000;
 
 export class Sends {
   readonly #options: SubmitsOptions;
   readonly #batcher: Batcher<Outbound, Receipt>;
+  /** By task id and by `recipientOf`: the number of the latest stored message. The first map replaces the second when it is full. */
+  #numbers = new Map<string, number>();
+  #olderNumbers = new Map<string, number>();
+  #hasForgotten = false;
 
   constructor(options: SubmitsOptions) {
     this.#options = options;
-    this.#batcher = new Batcher(
+    this.#batcher = new Batcher<Outbound, Receipt>(
       options.clock,
       (messages, asking) => this.#send(messages, asking),
       recipientOf,
@@ -31,6 +39,25 @@ export class Sends {
     return (await this.#send([outbound], { wait: plainAwait }))[0] as Receipt;
   }
 
+  /** Like `one`, but the reply may also tell what came of the message. It is not batched, since it would wait for the slowest. */
+  async held(outbound: Outbound): Promise<HeldReceipt> {
+    const { caller, random } = this.#options;
+    this.#batcher.flush();
+    const receipt = await sendAndHold(caller, { ...outbound, key: random.id() }, { wait: plainAwait });
+    this.#remember(outbound, receipt);
+    return receipt;
+  }
+
+  /**
+   * The number of this client's latest message to the task, or 0 if it has sent none. Null if that is unknown: it may be forgotten,
+   * or have been passed on by an earlier task of the name.
+   */
+  latestTo(task: { readonly id: string; readonly type: string; readonly name: string }): number | null {
+    const { id, ...named } = task;
+    const isUnknown = this.#hasForgotten || this.#numberOf(recipientOf(named)) !== undefined;
+    return this.#numberOf(id) ?? (isUnknown ? null : 0);
+  }
+
   close(why: Problem): void {
     this.#batcher.close(why);
   }
@@ -40,14 +67,29 @@ export class Sends {
     const body = messages.length === 1 ? (messages[0] as Outbound) : { messages };
     const answer = await caller.call('send', { ...body, key: random.id() }, options);
     const receipts = 'receipts' in answer ? answer.receipts : [answer];
-    if (receipts.length === messages.length) return receipts;
-    throw new ConclaveError(
-      'INTERNAL',
-      `the leader returned ${receipts.length} receipts for ${messages.length} messages`,
-    );
+    if (receipts.length !== messages.length)
+      throw new ConclaveError(
+        'INTERNAL',
+        `the leader returned ${receipts.length} receipts for ${messages.length} messages`,
+      );
+    messages.forEach((each, i) => this.#remember(each, receipts[i] as Receipt));
+    return receipts;
+  }
+
+  #numberOf(address: string): number | undefined {
+    return this.#numbers.get(address) ?? this.#olderNumbers.get(address);
+  }
+
+  #remember(outbound: Outbound, { id, number }: Receipt): void {
+    if (this.#numbers.size >= REMEMBERED) {
+      this.#hasForgotten ||= this.#olderNumbers.size > 0;
+      [this.#numbers, this.#olderNumbers] = [new Map<string, number>(), this.#numbers];
+    }
+    const latest = Math.max(number, this.#numberOf(id) ?? 0);
+    this.#numbers.set(id, latest).set(recipientOf(outbound), latest);
   }
 }
 
-function recipientOf({ id, type, name }: Outbound): string {
+function recipientOf({ id, type, name }: Pick<Outbound, 'id' | 'type' | 'name'>): string {
   return id ?? `${type ?? ''} ${name ?? ''}`;
 }

@@ -80,7 +80,10 @@ const handlers: { readonly [V in Exclude<OperationName, AdminCommandName>]: Hand
   cancel,
   retry,
   send,
-  workflow: list(({ queries }, query, limit) => queries.workflow(query, fitting(limit))),
+  workflow: (leader, query, message) => {
+    if ('waitMs' in query) leader.instancePolls.add(message, query);
+    else list(({ queries }, _, limit) => queries.workflow(query, fitting(limit)))(leader, query, message);
+  },
   propose,
   proposal: one(({ queries }, id, limit) => {
     const whole = queries.proposal(id);

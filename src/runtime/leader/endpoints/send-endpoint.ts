@@ -16,6 +16,7 @@ import { nameOf } from '../requests/submission.ts';
 import { firstIdOf } from '../../../domain/workflows/chains.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
 import { holderOf } from '../../../domain/workflows/names.ts';
+import type { MessageReceipt } from '../../../domain/base/request-fields.ts';
 
 export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming): void {
   const { settings, bus, random } = leader.options;
@@ -44,10 +45,14 @@ export function send(leader: Leader, body: RequestOf<'send'>, message: Incoming)
       : nameOf(body, message.data, () => random.id());
   const starts = letters.filter(({ start }) => start !== null && holderOf(leader.state, start) === undefined);
   if (starts.length > 0) leader.retention.makeRoom(starts.length);
-  leader.requestQueue.decide(message, {
+  const waitMs = 'messages' in body ? undefined : body.waitMs;
+  leader.requestQueue.decide<readonly MessageReceipt[]>(message, {
     bytes,
     decide: (context) => decideSend(context, request, letters),
     view: (receipts) => ('messages' in body ? { receipts } : receipts[0]),
+    ...(waitMs !== undefined && {
+      hold: ([receipt]) => leader.instancePolls.holdReceipt(message, receipt as MessageReceipt, waitMs),
+    }),
   });
 }
 

@@ -1,0 +1,63 @@
+/** Responses that stream server-sent events. */
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
+import type { FastifyReply } from 'fastify';
+import { ConclaveError, problemOf } from '../../domain/base/errors.ts';
+import type { Shutdown } from '../shutdown.ts';
+import { STREAM_KEEP_ALIVE_MS } from './limits.ts';
+import type { Exchange } from './writes.ts';
+
+const EVENT_STREAM = 'text/event-stream';
+
+/** The schema of such a response. */
+export function eventStream(description: string): object {
+  return { description, content: { [EVENT_STREAM]: { schema: { type: 'string' } } } };
+}
+
+/** Sends the texts of `eventOf` as fast as the client takes them. It aborts `stop` when the response closes or the server shuts down. */
+type Streamer = (exchange: Exchange, events: AsyncIterable<string>, stop: AbortController) => FastifyReply;
+
+/** The streamer throws `LIMIT_REACHED` while `max` of its responses are open. `what` names them. */
+export function streamerOf(shutdown: Shutdown, max: number, what: string): Streamer {
+  let streams = 0;
+  return ({ request, reply }, events, stop) => {
+    if (streams >= max)
+      throw new ConclaveError('LIMIT_REACHED', `this server has reached its limit of ${max} ${what}`);
+    // `X-Accel-Buffering` keeps nginx from collecting the events.
+    void reply.headers({
+      'Content-Type': EVENT_STREAM,
+      'Cache-Control': 'no-store',
+      'X-Accel-Buffering': 'no',
+    });
+    if (request.method === 'HEAD' || request.raw.socket.destroyed) return reply.send('');
+    streams += 1;
+    const closing = shutdown.onBegin(() => stop.abort());
+    reply.raw.once('close', () => {
+      streams -= 1;
+      closing.close();
+      stop.abort();
+    });
+    const body = new PassThrough();
+    void send(body, events, stop.signal);
+    return reply.send(body);
+  };
+}
+
+async function send(body: PassThrough, events: AsyncIterable<string>, signal: AbortSignal): Promise<void> {
+  // A comment, which also makes the headers leave before the first event.
+  const keepAlive = (): void => void body.write(':\n\n');
+  const timer = setInterval(keepAlive, STREAM_KEEP_ALIVE_MS);
+  keepAlive();
+  try {
+    for await (const text of events) if (!body.write(text)) await once(body, 'drain', { signal });
+  } catch (error) {
+    if (!signal.aborted) body.write(eventOf('problem', { kind: 'problem', ...problemOf(error) }));
+  }
+  clearInterval(timer);
+  body.end();
+}
+
+/** JSON has no raw line ends, so the data is one line. */
+export function eventOf(name: string, data: object, id?: string | number): string {
+  return `${id === undefined ? '' : `id: ${id}\n`}event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
+}

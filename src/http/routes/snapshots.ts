@@ -1,0 +1,128 @@
+/** A statechart's snapshots as server-sent events, from this server's replica and so at no cost to the leader. */
+import { EventEmitter, once } from 'node:events';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { ConclaveError, invalidField } from '../../domain/base/errors.ts';
+import type { InstanceAddress } from '../../runtime/reads/index.ts';
+import { decoded, InstancePollSchema, instanceView, isLast } from '../../wire/messages/instances.ts';
+import type { JsonSchema } from '../../wire/validation/naming.ts';
+import type { Backend } from '../backend.ts';
+import { NEW_TASK_WAIT_MS, SNAPSHOT_STREAMS_MAX } from '../requests/limits.ts';
+import { eventOf, eventStream, streamerOf } from '../requests/server-sent-events.ts';
+import { readHeaders } from '../schemas/header-schemas.ts';
+import { problems } from '../schemas/openapi.ts';
+import { byId, queries as querySchemas } from '../schemas/pages.ts';
+import { shapes, someOf } from '../schemas/schemas.ts';
+import type { Shutdown } from '../shutdown.ts';
+
+interface SnapshotsRequest {
+  readonly Params: { readonly task_id: string };
+  readonly Querystring: { readonly task_type: string; readonly name: string };
+  readonly Headers: { readonly 'last-event-id'?: string };
+}
+
+const { type, name } = InstancePollSchema.properties as object as Record<'type' | 'name', JsonSchema>;
+const consistent = querySchemas.one.properties?.['consistent'] as JsonSchema;
+const common = {
+  tags: ['tasks'],
+  description:
+    'Server-sent events named `snapshot`, each with an Instance as JSON: the current one, and then every stored one. The last event is `end`, once the instance has completed or was cancelled, or `problem`. A stream that closes without either can be opened again on any server.',
+  headers: {
+    ...readHeaders,
+    properties: {
+      ...readHeaders.properties,
+      'Last-Event-ID': {
+        type: 'string',
+        pattern: '^[0-9]{1,15}$',
+        description: 'id of the last event that was read; the first snapshot is then no older',
+      },
+    },
+  },
+  response: { 200: eventStream('the snapshots'), ...problems(404) },
+};
+
+export function addSnapshotRoutes(app: FastifyInstance, backend: Backend, shutdown: Shutdown): void {
+  const { reads, queries } = backend;
+  const stream = streamerOf(shutdown, SNAPSHOT_STREAMS_MAX, 'streams of snapshots');
+  const follow = (request: FastifyRequest, reply: FastifyReply, address: InstanceAddress): FastifyReply => {
+    const stop = new AbortController();
+    return stream({ request, reply }, snapshotEvents(backend, address, stop.signal), stop);
+  };
+  const prepare = async (request: FastifyRequest<SnapshotsRequest>): Promise<void> => {
+    const seen = request.headers['last-event-id'] ?? '0';
+    if (!/^\d{1,15}$/.test(seen)) throw invalidField('Last-Event-ID', 'must be the id of a snapshot');
+    await reads.prepare(request, Number(seen));
+  };
+  const config = { isStream: true } as const;
+  const ofId = {
+    ...common,
+    operationId: 'getSnapshots',
+    summary: 'Stream the snapshots of an instance of a statechart',
+    params: byId('task_id'),
+    querystring: someOf({ consistent }),
+  };
+  const preHandler = async (request: FastifyRequest<SnapshotsRequest>): Promise<void> => {
+    await prepare(request);
+    // A stream is usually opened right after the submit, which this replica may not have yet.
+    await backend.until(
+      request,
+      NEW_TASK_WAIT_MS,
+      () => queries.task(request.params.task_id, 0) ?? undefined,
+    );
+  };
+  app.get<SnapshotsRequest>(
+    '/coordination/tasks/:task_id/snapshots',
+    { config, schema: ofId, preHandler },
+    (request, reply) => {
+      const { task_id: id } = request.params;
+      if (queries.task(id, 0)?.id !== id) throw new ConclaveError('NOT_FOUND', queries.missingTask(id));
+      return follow(request, reply, { id });
+    },
+  );
+  const ofName = {
+    ...common,
+    operationId: 'getSnapshotsByName',
+    summary: 'Stream the snapshots of the instance that has a name, or will get it',
+    querystring: {
+      ...someOf({
+        task_type: { ...type, description: 'type of the task', examples: ['order'] },
+        name: { ...name, description: 'name of the task', examples: ['order-17'] },
+        consistent,
+      }),
+      required: ['task_type', 'name'],
+    },
+  };
+  app.get<SnapshotsRequest>(
+    '/coordination/tasks/snapshots',
+    { config, schema: ofName, preHandler: prepare },
+    (request, reply) => follow(request, reply, { type: request.query.task_type, name: request.query.name }),
+  );
+}
+
+/** Takes one snapshot at a time from the shared log, so a slow client holds no memory. */
+async function* snapshotEvents(
+  { instances }: Backend,
+  address: InstanceAddress,
+  signal: AbortSignal,
+): AsyncGenerator<string> {
+  const changes = new EventEmitter();
+  const watch = instances.watch(address, () => changes.emit('change'));
+  try {
+    for (let position: number | null = null; ;) {
+      signal.throwIfAborted();
+      const unseen = watch.after(position, 0);
+      const [snapshot] = unseen.snapshots;
+      position = unseen.position;
+      if (snapshot === undefined) {
+        await once(changes, 'change', { signal });
+        continue;
+      }
+      const view = instanceView(decoded(snapshot));
+      if (view !== null) yield eventOf('snapshot', shapes.instance.outward(view), view.sequence);
+      if (!isLast(snapshot)) continue;
+      yield eventOf('end', { kind: 'end', status: snapshot.status });
+      return;
+    }
+  } finally {
+    watch.close();
+  }
+}

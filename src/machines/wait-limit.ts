@@ -1,0 +1,49 @@
+/** The timeout and the signal of a client's wait for an instance. */
+import { ConclaveError } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
+import { fullDuration } from '../lib/duration.ts';
+import type { Clock, Subscription, TimerHandle } from '../ports.ts';
+import { duration } from '../sdk/options/option-values.ts';
+
+export interface WaitForOptions {
+  /** How long to wait before throwing `TIMEOUT`. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
+  /** Ends the wait, which then throws the signal's reason. Default none. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export const waitChecks = {
+  timeoutMs: duration,
+  signal: (value: unknown) => (isRecord(value) && 'aborted' in value ? null : 'must be an AbortSignal'),
+};
+
+/** A longer timer would fire early. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
+
+/** Calls `fail` at the timeout or the abort, unless it is closed first. `timeoutText` gets the timeout, as in `5 s`. */
+export function limitWait(
+  clock: Clock,
+  { timeoutMs = Infinity, signal }: WaitForOptions,
+  timeoutText: (timeout: string) => string,
+  fail: (error: unknown) => void,
+): Subscription {
+  // A simulation that skips idle time advances only the ledger's clock.
+  const timers = clock.ledgerClock ?? clock;
+  let timer: TimerHandle | null = null;
+  const expireIn = (ms: number): void => {
+    const expire = (): void => {
+      if (ms > TIMER_MS_MAX) expireIn(ms - TIMER_MS_MAX);
+      else fail(new ConclaveError('TIMEOUT', timeoutText(fullDuration(timeoutMs))));
+    };
+    timer = timers.setTimeout(expire, Math.min(ms, TIMER_MS_MAX));
+  };
+  const onAbort = (): void => fail(signal?.reason);
+  signal?.addEventListener('abort', onAbort);
+  if (timeoutMs !== Infinity) expireIn(timeoutMs);
+  return {
+    close: () => {
+      signal?.removeEventListener('abort', onAbort);
+      if (timer !== null) timers.clearTimeout(timer);
+    },
+  };
+}

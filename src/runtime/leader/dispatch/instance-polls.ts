@@ -1,0 +1,192 @@
+/**
+ * Long polls for the snapshots of instances: a subscriber's for the next ones, and a sender's for the first that includes its message.
+ * The logs follow the speculative state. Replies are made when an entry is sealed, and leave with its commit.
+ */
+import {
+  ConclaveError,
+  invalidField,
+  invalidFields,
+  problem,
+  problemOf,
+} from '../../../domain/base/errors.ts';
+import type { MessageReceipt } from '../../../domain/base/request-fields.ts';
+import type { FleetState } from '../../../domain/base/state.ts';
+import { getOrMake } from '../../../lib/get-or-make.ts';
+import type { Clock, Incoming } from '../../../ports.ts';
+import type {
+  MessageDelivery,
+  InstancePoll,
+  SnapshotBatch,
+  InstanceRecord,
+} from '../../../wire/messages/instances.ts';
+import { encodedFor } from '../../../wire/encoding/packed.ts';
+import { answerFormat } from '../../messaging/respond.ts';
+import { Timeout } from '../../messaging/timeout.ts';
+import { InstanceLogs, type InstanceAddress, type InstanceWatch } from '../../reads/instance-logs.ts';
+import { wrongAddress } from '../../reads/workflow-views.ts';
+import type { RequestQueue } from '../requests/request-queue.ts';
+
+export interface InstancePollsOptions {
+  readonly clock: Clock;
+  readonly state: FleetState;
+  readonly author: { readonly term: number };
+  readonly requestQueue: Pick<RequestQueue, 'answer' | 'limitFor' | 'read' | 'refuse' | 'refuseLater'>;
+}
+
+interface Question {
+  readonly address: InstanceAddress;
+  /** Returns the reply, or null to go on waiting. After the wait (`isLast`), there must be a reply. */
+  readonly look: (watch: InstanceWatch, isLast: boolean) => Reply | null;
+  readonly onRefusal: (error: ConclaveError) => void;
+}
+
+interface Reply {
+  readonly body: object;
+  /** The client will ask again, and must miss nothing until then. */
+  readonly continues: boolean;
+}
+
+/** Held requests and kept logs together. */
+const WATCHES_MAX = 100_000;
+/** How long a log waits for its client's next request. */
+const LEASE_MS = 10_000;
+/** Share of a message that a list of snapshots may fill, since encoding can lengthen their values. */
+const REPLY_SHARE = 1 / 6;
+const tooMany = problem('LIMIT_REACHED', 'too many clients are waiting for instances; retry later');
+
+export class InstancePolls {
+  readonly logs: InstanceLogs;
+  readonly #options: InstancePollsOptions;
+  readonly #held = new Set<Timeout>();
+  /** By the key of their log. */
+  readonly #leases = new Map<object, { readonly timeout: Timeout; readonly watch: InstanceWatch }>();
+
+  constructor(options: InstancePollsOptions) {
+    this.#options = options;
+    this.logs = new InstanceLogs(options.clock, () => options.state);
+  }
+
+  add(message: Incoming, poll: InstancePoll): void {
+    const { requestQueue } = this.#options;
+    const { id, type = '', name = '', message: number, waitMs } = poll;
+    const onRefusal = (error: ConclaveError): void => {
+      if (error.code === 'NOT_FOUND') requestQueue.refuseLater(message, problemOf(error));
+      else requestQueue.refuse(message, problemOf(error));
+    };
+    const wrong = wrongAddress(poll);
+    if (wrong.length > 0) onRefusal(invalidFields(wrong));
+    else if (this.#isFull) requestQueue.refuse(message, tooMany);
+    else if (number === undefined) {
+      const address = id === undefined ? { type, name } : { id };
+      this.#hold(message, waitMs, { address, look: this.#snapshotsFor(message, poll), onRefusal });
+    } else if (id === undefined) onRefusal(invalidField('message', 'needs an id'));
+    else this.#holdDelivery(message, { id, number }, waitMs, { bodyOf: (delivery) => delivery, onRefusal });
+  }
+
+  /** Holds the reply to a message that has been committed. Whatever happens, the client gets the receipt. */
+  holdReceipt(message: Incoming, receipt: MessageReceipt, waitMs: number): void {
+    const onRefusal = (): void => this.#options.requestQueue.answer(message, receipt);
+    const bodyOf = (delivery: MessageDelivery): object => ({ ...receipt, delivery });
+    if (this.#isFull) onRefusal();
+    else this.#holdDelivery(message, receipt, waitMs, { bodyOf, onRefusal });
+  }
+
+  /** The clients ask the next leader. */
+  stop(): void {
+    for (const timeout of this.#held) timeout.clear();
+    for (const { timeout } of this.#leases.values()) timeout.clear();
+  }
+
+  get #isFull(): boolean {
+    return this.#held.size + this.#leases.size >= WATCHES_MAX;
+  }
+
+  #snapshotsFor(message: Incoming, { after = '' }: InstancePoll): Question['look'] {
+    const { author, requestQueue } = this.#options;
+    const [term, text] = after.split('.');
+    let position = term === String(author.term) && /^\d+$/.test(text ?? '') ? Number(text) : null;
+    const bytesMax = requestQueue.limitFor(message).answerBytesMax * REPLY_SHARE;
+    return (watch, isLast) => {
+      const { snapshots, isCurrent, position: next } = watch.after(position, bytesMax);
+      position = next;
+      if (snapshots.length === 0 && !isLast) return null;
+      const encoded = snapshots.map((each) => encodedIn(message, each));
+      const body: SnapshotBatch = { snapshots: encoded, isCurrent, cursor: `${author.term}.${next}` };
+      return { body, continues: true };
+    };
+  }
+
+  #holdDelivery(
+    message: Incoming,
+    { id, number }: Pick<MessageDelivery, 'id' | 'number'>,
+    waitMs: number,
+    reply: Pick<Question, 'onRefusal'> & { readonly bodyOf: (delivery: MessageDelivery) => object },
+  ): void {
+    const look: Question['look'] = (watch, isLast) => {
+      const { snapshot, ...delivery } = watch.deliveryOf(number);
+      if (delivery.id !== id) {
+        this.#holdDelivery(message, delivery, waitMs, reply);
+        return passedOn;
+      }
+      const continues = delivery.status === 'waiting';
+      if (continues && !isLast) return null;
+      const whole =
+        snapshot === undefined ? delivery : { ...delivery, snapshot: encodedIn(message, snapshot) };
+      return { body: reply.bodyOf(whole), continues };
+    };
+    this.#hold(message, waitMs, { address: { id }, look, onRefusal: reply.onRefusal });
+  }
+
+  #hold(message: Incoming, waitMs: number, { address, look, onRefusal }: Question): void {
+    const { clock, requestQueue } = this.#options;
+    const timeout = new Timeout(clock);
+    let watch: InstanceWatch | undefined;
+    const release = (): void => {
+      timeout.clear();
+      this.#held.delete(timeout);
+      watch?.close();
+    };
+    const check = (isLast: boolean): void => {
+      try {
+        watch ??= this.logs.watch(address, () => check(false));
+        const reply = look(watch, isLast);
+        if (reply === null) return;
+        if (reply.continues) this.#lease(watch);
+        release();
+        if (reply !== passedOn) requestQueue.read(message, () => reply.body, false);
+      } catch (error) {
+        if (!(error instanceof ConclaveError)) throw error;
+        release();
+        onRefusal(error);
+      }
+    };
+    this.#held.add(timeout);
+    timeout.set(waitMs, () => check(true));
+    check(waitMs === 0);
+  }
+
+  #lease(watch: InstanceWatch): void {
+    const { key } = watch;
+    const lease = getOrMake(this.#leases, key, () => ({
+      timeout: new Timeout(this.#options.clock),
+      watch: watch.copy(),
+    }));
+    lease.timeout.set(LEASE_MS, () => {
+      this.#leases.delete(key);
+      lease.watch.close();
+    });
+  }
+}
+
+/** No reply: the request now waits for another task. */
+const passedOn: Reply = { body: {}, continues: false };
+
+function encodedIn(message: Incoming, snapshot: InstanceRecord): InstanceRecord {
+  const format = answerFormat(message);
+  const { state, result } = snapshot;
+  return {
+    ...snapshot,
+    ...(state !== undefined && { state: encodedFor(format, state) }),
+    ...(result !== undefined && { result: encodedFor(format, result) }),
+  };
+}
