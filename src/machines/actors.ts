@@ -1,4 +1,4 @@
-/** The actors that a durable machine may run. They only describe work: the driver submits it and delivers its end as an event. */
+/** Actors that are tasks and votes of the fleet. They only describe work: the driver submits it and delivers its end as an event. */
 import type { VersionFields } from '../domain/versions/versions.ts';
 import type {
   ActorLogic,
@@ -99,7 +99,10 @@ export function workOf(logic: unknown): ActorWork | null {
 
 /** A target of `sendTo` outside the machine. It is plain data, so it can be kept in context and passed in inputs and events. */
 export interface TaskAddress {
-  readonly conclave$$to: { readonly id: string } | { readonly type: string; readonly name: string };
+  /** `actor` is the key of an actor inside that instance. */
+  readonly conclave$$to:
+    | { readonly id: string; readonly actor?: string }
+    | { readonly type: string; readonly name: string };
   readonly orStart?: { readonly payload: unknown };
 }
 
@@ -146,4 +149,33 @@ function taskTypeOf(type: unknown): TaskType {
     );
   if (!isTypeName(type)) throw invalidField('type', nameProblem('type'));
   return defineTask(type);
+}
+
+/** `event.error` in `onError` when a task or vote has ended without a result. Its `cause` has the `name` of what the task threw. */
+export class ActorError extends Error {
+  override readonly name = 'ActorError';
+  /** Id of the task or proposal. */
+  readonly id: string;
+  /** `failed` or `cancelled` for a task; `rejected`, `expired` or `withdrawn` for a vote. */
+  readonly status: string;
+  /** The `code` of the task's error, or `NOT_APPROVED` for a vote. */
+  readonly code: string | undefined;
+
+  /** @internal */
+  constructor(
+    end: { readonly id: string; readonly status: string },
+    message: string,
+    code?: string,
+    cause?: Error,
+  ) {
+    super(message, cause && { cause });
+    this.id = end.id;
+    this.status = end.status;
+    this.code = code;
+  }
+
+  toJSON(): object {
+    const { name, message, id, status, code } = this;
+    return { name, message, id, status, code };
+  }
 }

@@ -1,11 +1,12 @@
 /** A machine with the lookup tables that the driver needs, built once by `defineMachine`. */
-import type { AnyEventObject, AnyStateMachine, AnyStateNode } from 'xstate';
+import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import { invalidFields, PROBLEMS_MAX } from '../domain/base/errors.ts';
-import { fullDuration } from '../lib/duration.ts';
-import { getOrMake } from '../lib/get-or-make.ts';
 import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import type { StoredActor, PersistedState, StoredTimer } from './stored.ts';
-import { unsupportedActors } from './unsupported.ts';
+import type { ErrorClass } from '../sdk/steps/steps.ts';
+import type { TaskOptions } from '../sdk/tasks/task.ts';
+import { ActorError } from './actors.ts';
+import { Sources, tablesOf, type MachineTables } from './sources.ts';
 
 /** An instance as an earlier version stored it. */
 export interface OldInstance {
@@ -17,7 +18,7 @@ export interface OldInstance {
   readonly historyValue: NonNullable<PersistedState['historyValue']>;
   /** The pending timers. Keep a deadline by changing the timer's `id`; remove the timer to start its `after` again. */
   readonly timers: readonly StoredTimer[];
-  /** The actors. Keep one running by changing its `id` or `src`; remove it to cancel it and start its `invoke` again. */
+  /** The actors of the whole tree, each child machine with its `state`. Keep one running by changing its `id` or `src`; remove it to cancel it and start its `invoke` again. */
   readonly actors: readonly StoredActor[];
 }
 
@@ -34,72 +35,47 @@ export interface ChartSettings {
   readonly input: StandardSchema | null;
   readonly events: StandardSchema<unknown, AnyEventObject> | null;
   readonly output: StandardSchema | null;
+  /** The task type of its promises, callbacks and observables. */
+  readonly actorType: string;
+  readonly actors: Readonly<Record<string, ActorOptions>>;
+  readonly errors: readonly ErrorClass[];
 }
 
-export interface DurableChart extends ChartSettings {
-  readonly machine: AnyStateMachine;
-  /** Every state by id. */
-  readonly nodes: ReadonlyMap<string, AnyStateNode>;
-  /** Every state that can be active, by its dotted path. */
-  readonly paths: ReadonlyMap<string, AnyStateNode>;
-  /** Every `after` by the id of its timer. */
-  readonly delays: ReadonlyMap<string, { readonly node: AnyStateNode; readonly label: string }>;
-  /** For the id of each `invoke`, the names of its actors. Several states may use one id. */
-  readonly invokes: ReadonlyMap<string, ReadonlySet<string>>;
-  readonly hasHistory: boolean;
-  /**
-   * Whether the state value says less than XState's list of active states. The order of that list decides between the `always` of
-   * parallel regions, and a transition to a history state from inside its parent can leave states out of it, or too many in it.
-   */
-  readonly keepsNodes: boolean;
-  /** How many microsteps one event may take. */
+/** The options of the task in which a promise, callback or observable runs. */
+export type ActorOptions = Pick<TaskOptions, (typeof actorOptionNames)[number]>;
+
+export const actorOptionNames = [
+  'maxRetries',
+  'backoff',
+  'runTimeoutMs',
+  'requiredCapabilities',
+  'agent',
+  'priority',
+  'group',
+  'cost',
+] as const;
+
+export interface CompiledChart extends ChartSettings, MachineTables {
+  readonly sources: Sources;
+  /** How many microsteps one event may take in one actor. */
   readonly microstepsMax: number;
-  /** Whether any state has a transition for events of this type. */
-  handles(type: string): boolean;
 }
 
 /** About a tenth of a second, for which the agent does nothing else. XState's own default is no limit. */
 const MICROSTEPS_MAX = 10_000;
 
-/** Throws `INVALID` for actors that cannot run in a fleet. */
-export function chartOf(machine: AnyStateMachine, settings: ChartSettings): DurableChart {
-  const all = descendants(machine.root);
-  const problems = unsupportedActors(machine, all);
+/** Throws `INVALID` for actors that the machine names and does not have. */
+export function chartOf(machine: AnyStateMachine, settings: ChartSettings): CompiledChart {
+  const sources = new Sources(machine);
+  const problems = sources.problems(Object.keys(settings.actors));
   if (problems.length > 0) throw invalidFields(problems.slice(0, PROBLEMS_MAX));
-  const invokes = new Map<string, Set<string>>();
-  for (const { id, src } of all.flatMap((node) => node.invoke))
-    getOrMake(invokes, id, () => new Set()).add(src as string);
-  const descriptors = new Set(all.flatMap((node) => [...node.transitions.keys()]));
-  const families = [...descriptors].filter((each) => each.endsWith('*')).map((each) => each.slice(0, -1));
   const { maxIterations = Infinity } =
     (machine.config as { options?: { maxIterations?: number } }).options ?? {};
-  const hasHistory = all.some(({ type }) => type === 'history');
   return {
     ...settings,
-    machine,
-    nodes: new Map(all.map((node) => [node.id, node])),
-    paths: new Map(
-      all.slice(1).flatMap((node) => (node.type === 'history' ? [] : [[node.path.join('.'), node]])),
-    ),
-    delays: new Map(
-      all.flatMap((node) =>
-        node.after.map(({ eventType, delay }) => [eventType, { node, label: labelOf(delay) }]),
-      ),
-    ),
-    invokes,
-    hasHistory,
-    keepsNodes:
-      hasHistory ||
-      (all.some(({ type }) => type === 'parallel') && all.some(({ always }) => always !== undefined)),
+    ...tablesOf(machine),
+    errors: [...settings.errors, ActorError as ErrorClass],
+    sources,
     microstepsMax: Number.isFinite(maxIterations) ? maxIterations + 1 : MICROSTEPS_MAX,
-    handles: (type) => descriptors.has(type) || families.some((prefix) => `${type}.`.startsWith(prefix)),
   };
-}
-
-function descendants(node: AnyStateNode): AnyStateNode[] {
-  return [node, ...Object.values(node.states).flatMap(descendants)];
-}
-
-function labelOf(delay: unknown): string {
-  return `after ${typeof delay === 'number' ? fullDuration(delay) : String(delay)}`;
 }

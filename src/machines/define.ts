@@ -1,7 +1,7 @@
 /** Makes a task type of an XState machine. */
 import { taskType as taskTypeKey } from '../sdk/tasks/task-type-key.ts';
 import { FIRST_VERSION } from '../domain/versions/versions.ts';
-import { withMachineCode } from '../sdk/tasks/handler-version.ts';
+import { withCode, withMachineCode } from '../sdk/tasks/handler-version.ts';
 import type { AnyStateMachine, EventFromLogic, InputFrom, OutputFrom } from 'xstate';
 import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
@@ -14,10 +14,13 @@ import { isStandardSchema, type StandardSchema } from '../sdk/tasks/standard-sch
 import { defineTask, versionFieldsOf, type TaskHandler, type TaskType } from '../sdk/tasks/task-type.ts';
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
-import { chartOf, type Migrate } from './chart.ts';
+import { actorOptionNames, chartOf, type ActorOptions, type Migrate } from './chart.ts';
 import { runInstance } from './driver.ts';
 import { shapeOf, withShape } from './shape.ts';
-import { reportsActions } from './unsupported.ts';
+import { reportsActions } from './xstate-internals.ts';
+import { runActorTask } from './actor-task.ts';
+import type { ErrorClass } from '../sdk/steps/steps.ts';
+import { createHash } from 'node:crypto';
 import { instanceOf, type InstanceHandle } from './instance.ts';
 
 export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, Output> {
@@ -36,6 +39,13 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
   readonly version?: number | undefined;
   /** Converts an instance that a lower version stored, before it takes its next event. Returns the fields that change. Default none. */
   readonly migrate?: Migrate | undefined;
+  /**
+   * Options for the tasks of promises, callbacks and observables, by the actor's name in `setup` or the `id` of its `invoke`, in any
+   * machine of the tree. Default: no retry and no time limit.
+   */
+  readonly actors?: Readonly<Record<string, ActorOptions>> | undefined;
+  /** Classes of errors that `instanceof` must still find after they have been stored. Default: only the built-in ones. */
+  readonly errors?: readonly ErrorClass[] | undefined;
 }
 
 /** A task type whose tasks are instances of a machine, as returned by `defineMachine`. */
@@ -59,7 +69,7 @@ export interface MachineType<
 /**
  * Defines a task type that runs an XState 5 machine. A task's payload is the machine's input, its messages are the events, and its
  * result is the output. The state is stored after each batch of events, so any agent with the handler can take the next. Throws
- * `INVALID`, naming the place, for actors that come from neither `fromTask` nor `fromVote`.
+ * `INVALID`, naming the place, for an actor that the machine names and does not have.
  */
 export function defineMachine<
   Machine extends AnyStateMachine,
@@ -79,7 +89,9 @@ export function defineMachine<
     type,
     given({ payload: options.input, result: options.output, defaults }),
   );
-  const chart = chartOf(machine, { version, migrate, input, events, output });
+  const { actors = {}, errors = [] } = options;
+  const actorType = actorTypeOf(type);
+  const chart = chartOf(machine, { version, migrate, input, events, output, actorType, actors, errors });
   const shape = shapeOf(machine, version);
   const handler: Handler = (task, context) =>
     runInstance(chart, {
@@ -88,6 +100,9 @@ export function defineMachine<
       write: context.write,
       log: context.log,
     });
+  const code = { version: announced, digest: shape.digest };
+  const actorHandler: Handler = (task, context) => runActorTask(chart, task, context);
+  const companions = chart.sources.hasActorTasks ? { [actorType]: withCode(actorHandler, code) } : {};
   const definition: MachineType<Machine, Input, Event, Output> = {
     ...taskType,
     task: (sent, more) => ({
@@ -100,7 +115,7 @@ export function defineMachine<
     events,
     handle: () => ({
       type,
-      handler: withMachineCode(type, handler, { version: announced, digest: shape.digest }),
+      handler: withMachineCode(type, handler, { ...code, companions }),
       version: announced,
     }),
     [extendNamed]: (handle: NamedHandle, session: FleetSession) =>
@@ -112,6 +127,17 @@ export function defineMachine<
       >,
   };
   return definition;
+}
+
+const ACTOR_SUFFIX = ':actor';
+const TYPE_LENGTH_MAX = 63;
+
+/** A long name is cut, and a digest keeps it distinct. */
+function actorTypeOf(type: string): string {
+  const room = TYPE_LENGTH_MAX - ACTOR_SUFFIX.length;
+  if (type.length <= room) return type + ACTOR_SUFFIX;
+  const digest = createHash('sha256').update(type).digest('hex').slice(0, 8);
+  return type.slice(0, room - digest.length) + digest + ACTOR_SUFFIX;
 }
 
 function checkDefinition(machine: unknown, options: unknown): void {
@@ -131,5 +157,13 @@ function checkDefinition(machine: unknown, options: unknown): void {
     defaults: true,
     version: wholeNumber,
     migrate: callback,
+    actors: (value: unknown) => (isRecord(value) ? null : 'must be an object of options by actor'),
+    errors: (value: unknown) =>
+      Array.isArray(value) && value.every((each) => typeof each === 'function')
+        ? null
+        : 'must be a list of classes',
   });
+  const known = Object.fromEntries(actorOptionNames.map((name) => [name, true]));
+  for (const [name, each] of Object.entries((options as { actors?: object }).actors ?? {}))
+    checkNames(each, known, `actors.${name}`);
 }

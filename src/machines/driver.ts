@@ -2,6 +2,7 @@
  * One attempt of an instance: takes its timers and messages in the order of their ledger times, and stores what came of them with one
  * suspension. It has no I/O of its own, and no clock.
  */
+import type { DroppedEvent } from '../wire/messages/instances.ts';
 import type { AnyEventObject } from 'xstate';
 import { assert } from '../lib/assert.ts';
 import { ConclaveError } from '../domain/base/errors.ts';
@@ -14,18 +15,23 @@ import { RetryLater } from '../runtime/agent/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/running-task.ts';
 import { received } from '../sdk/tasks/standard-schema.ts';
 import type { MailboxMessage } from '../wire/messages/workflows.ts';
-import type { DroppedEvent } from '../wire/messages/instances.ts';
-import type { DurableChart } from './chart.ts';
-import { changesOf, type MachineStep } from './effects.ts';
-import { ActorError, checkedEvent, endEvent, unhandled, type ActorEnd } from './events.ts';
-import { Macrostep, type StepSite } from './macrostep.ts';
+import type { CompiledChart } from './chart.ts';
+import { ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
+import { changesOf, type ActorMessage, type MachineTransition } from './effects.ts';
+import { checkedEvent } from './events.ts';
+import { checkKnown } from './known.ts';
+import { takeEnd, takeEvent, takeMessage, takeTimer, type Input } from './inputs.ts';
 import { withoutStarts } from './outside-data.ts';
+import { restore } from './restore.ts';
+import { save } from './save.ts';
 import { forReaders, MACHINE, statePaths, type StoredMachine } from './stored.ts';
-import { afterFiring, earliest } from './timers.ts';
-import { checkKnown, migrated } from './versions.ts';
+import { earliest } from './timers.ts';
+import type { StepSite } from './tree-model.ts';
+import { ActorTree } from './tree.ts';
+import { migrated } from './versions.ts';
 
 export interface InstanceAttempt {
-  readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name'>;
+  readonly task: Pick<RunningTask, 'id' | 'attempt' | 'payload' | 'name' | 'parent'>;
   readonly durable: Pick<
     WorkflowAttempt,
     | 'at'
@@ -34,6 +40,8 @@ export interface InstanceAttempt {
     | 'messages'
     | 'open'
     | 'isLowered'
+    | 'reachableFormat'
+    | 'cancellation'
     | 'commit'
     | 'suspend'
     | 'completeWith'
@@ -43,6 +51,8 @@ export interface InstanceAttempt {
   readonly log: StepSite['log'];
 }
 
+/** The ledger format that stores child machines, rich values and the tasks of actors. */
+const TREE_FORMAT = 4;
 /** Few, because every store carries them. */
 const MOVES_KEPT = 5;
 /** A request learns from them that its event was dropped. A batch ends at this many, so that each is stored. */
@@ -57,7 +67,7 @@ const BATCH_EFFECTS_MAX = 32_000;
 const SAFE_STATE_MAX = 32_000;
 
 /** Resolves with the machine's output if it is done. Otherwise it suspends the attempt, or rejects. */
-export function runInstance(chart: DurableChart, attempt: InstanceAttempt): Promise<unknown> {
+export function runInstance(chart: CompiledChart, attempt: InstanceAttempt): Promise<unknown> {
   const batch = new Batch(chart, attempt);
   return batch.run().catch((error: unknown) => {
     attempt.durable.blame(given({ message: batch.suspect }));
@@ -68,22 +78,26 @@ export function runInstance(chart: DurableChart, attempt: InstanceAttempt): Prom
 class Batch implements StepSite {
   readonly taskId: string;
   readonly name: string | null;
+  readonly parent: string | undefined;
+  readonly hasTreeFormat: boolean;
   readonly log: StepSite['log'];
   /** Number of the message that is being taken or stored. Undefined for the start, a migration or a timer. */
   suspect: number | undefined;
-  readonly #chart: DurableChart;
+  readonly #chart: CompiledChart;
   readonly #attempt: InstanceAttempt;
-  readonly #steps: MachineStep[] = [];
+  readonly #steps: MachineTransition[] = [];
   #childCount = 0;
   /** The latest dropped messages, and how many of them this attempt has dropped. */
   #dropped: readonly DroppedEvent[] = [];
   #dropCount = 0;
 
-  constructor(chart: DurableChart, attempt: InstanceAttempt) {
+  constructor(chart: CompiledChart, attempt: InstanceAttempt) {
     this.#chart = chart;
     this.#attempt = attempt;
     this.taskId = attempt.task.id;
     this.name = attempt.task.name ?? null;
+    this.parent = attempt.task.parent;
+    this.hasTreeFormat = attempt.durable.reachableFormat >= TREE_FORMAT;
     this.log = attempt.log;
   }
 
@@ -115,19 +129,24 @@ class Batch implements StepSite {
       durable.completeWith(changesOf(steps));
       return last.output;
     }
+    // Its parent has stopped it, and it has taken its last messages.
+    if (durable.cancellation !== null && !isCut) {
+      durable.completeWith(changesOf(steps));
+      return null;
+    }
     // Messages that this attempt was shown do not wake the task.
     const at = isCut ? durable.at : earliest((last?.stored ?? stored).timers)?.at;
     return durable.suspend(changesOf(steps), at === undefined ? {} : { at });
   }
 
-  #add(step: MachineStep): StoredMachine {
+  #add(step: MachineTransition): StoredMachine {
     const stored = forReaders(this.#chart, step.stored, this.#dropped);
     this.#steps.push({ ...step, stored });
     return stored;
   }
 
   /** Starts the machine, or migrates what another version stored. */
-  async #begin(stored: StoredMachine | undefined): Promise<MachineStep> {
+  async #begin(stored: StoredMachine | undefined): Promise<MachineTransition> {
     const chart = this.#chart;
     if (stored !== undefined && stored.version < chart.version) return migrated(chart, this, stored);
     if (stored !== undefined && this.#attempt.durable.isLowered)
@@ -141,9 +160,9 @@ class Batch implements StepSite {
       });
     const { task, durable } = this.#attempt;
     const input = await received(chart.input, task.payload, 'input');
-    const macrostep = new Macrostep(chart, this, { timers: [], actors: [] });
-    macrostep.start(withoutStarts(input) ?? undefined);
-    const step = await macrostep.finish([]);
+    const tree = new ActorTree(chart, this);
+    await tree.step(() => tree.start(withoutStarts(input) ?? undefined));
+    const step = await save(tree, []);
     // A retry with `fresh` leaves the children of the earlier run open.
     const orphans = [...durable.open].map((key) => ({ kind: 'cancel', key }) as const);
     return { ...step, effects: [...orphans, ...step.effects] };
@@ -151,7 +170,8 @@ class Batch implements StepSite {
 
   /** Returns whether the batch ended before its last message or due timer. */
   async #takeAll(first: StoredMachine): Promise<boolean> {
-    const { messages, at } = this.#attempt.durable;
+    const { messages, cancellation } = this.#attempt.durable;
+    const at = Math.min(this.#attempt.durable.at, cancellation?.at ?? Infinity);
     let [stateSize, effectsSize, next] = [0, 0, 0];
     for (let stored = first; stored.snapshot.status === 'active';) {
       const message = messages[next];
@@ -168,8 +188,7 @@ class Batch implements StepSite {
       }
       this.suspect = due === undefined ? message?.number : undefined;
       if (due !== undefined) {
-        const before = { ...stored, timers: afterFiring(stored.timers, due) };
-        stored = this.#add(await this.#take(before, due.event ?? { type: due.id }, due.at));
+        stored = this.#add(await this.#take(stored, takeTimer(due), due.at));
       } else if (message !== undefined) {
         stored = this.#add({ ...(await this.#read(stored, message)), read: message.number });
         next += 1;
@@ -178,9 +197,12 @@ class Batch implements StepSite {
     return false;
   }
 
-  async #read(stored: StoredMachine, message: MailboxMessage): Promise<MachineStep> {
+  async #read(stored: StoredMachine, message: MailboxMessage): Promise<MachineTransition> {
     assert(message.kind !== 'started', 'a machine has started a task without a parent');
-    if (message.kind !== 'sent') return this.#takeEnd(stored, message);
+    if (message.kind !== 'sent')
+      return this.#take(stored, await takeEnd(this.#chart, stored, message), message.at);
+    if (message.type === ACTOR_MESSAGE)
+      return this.#take(stored, takeMessage(stored, message.data as ActorMessage), message.at);
     let event: AnyEventObject;
     try {
       event = await checkedEvent(this.#chart, message.data);
@@ -194,36 +216,20 @@ class Batch implements StepSite {
       const event = `invalid: ${message.type ?? 'no type'}`;
       return { stored: withMove(stored, stored, event, message.at), effects: [] };
     }
-    return this.#take(stored, withoutStarts(event), message.at);
+    return this.#take(stored, takeEvent(withoutStarts(event)), message.at);
   }
 
-  async #takeEnd(stored: StoredMachine, end: ActorEnd): Promise<MachineStep> {
-    const actor = stored.actors.find(({ key }) => key === end.key);
-    // The actor of an earlier visit to its state.
-    if (actor === undefined) return { stored, effects: [] };
-    const event = await endEvent(this.#chart, actor, end);
-    const error: unknown = event['error'];
-    const ended = { ...actor, end: error === undefined ? 'done' : 'error' } as const;
-    const actors = stored.actors.flatMap((each) =>
-      each !== actor ? each : actor.isReplaced === true ? [] : ended,
-    );
-    try {
-      return await this.#take({ ...stored, actors }, withoutStarts(event), end.at);
-    } catch (thrown) {
-      throw thrown === error && error instanceof ActorError ? unhandled(actor, error) : thrown;
-    }
-  }
-
-  async #take(stored: StoredMachine, event: AnyEventObject, at: number): Promise<MachineStep> {
-    const macrostep = new Macrostep(this.#chart, this, stored);
-    macrostep.restore(stored);
-    macrostep.take(event);
-    const step = await macrostep.finish(stored.moves);
-    return { ...step, stored: withMove(stored, step.stored, event.type, at) };
+  /** Every step starts from the stored form, so the result cannot depend on how events were batched. */
+  async #take(stored: StoredMachine, input: Input | null, at: number): Promise<MachineTransition> {
+    if (input === null) return { stored, effects: [] };
+    const tree = restore(this.#chart, this, stored);
+    await input.run(tree);
+    const step = await save(tree, stored.moves);
+    return { ...step, stored: withMove(stored, step.stored, input.type, at) };
   }
 
   /** If the leader refuses the steps, this stores those before the one that it refuses, and throws. */
-  async #commit(steps: readonly MachineStep[]): Promise<void> {
+  async #commit(steps: readonly MachineTransition[]): Promise<void> {
     if (steps.length === 0) return;
     const { durable } = this.#attempt;
     this.#emit(steps);
@@ -241,7 +247,7 @@ class Batch implements StepSite {
   }
 
   /** Called just before the steps are stored, so that a `restart` withdraws exactly the output of steps that run again. */
-  #emit(steps: readonly MachineStep[]): void {
+  #emit(steps: readonly MachineTransition[]): void {
     for (const { effects } of steps)
       for (const effect of effects) if (effect.kind === 'emit') this.#attempt.write(effect.event);
   }
@@ -253,7 +259,7 @@ function withMove(before: StoredMachine, after: StoredMachine, type: string, at:
   return { ...after, moves: [...before.moves.slice(1 - MOVES_KEPT), move] };
 }
 
-function mayBeRefused(steps: readonly MachineStep[]): boolean {
+function mayBeRefused(steps: readonly MachineTransition[]): boolean {
   return (
     steps.some(({ effects }) => effects.some(({ kind }) => kind !== 'cancel' && kind !== 'emit')) ||
     steps.some((step) => sizeOf(step) > SAFE_STATE_MAX)

@@ -1,9 +1,10 @@
 /** What steps ask of the fleet, and how several steps become one set of changes. */
+import { ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
 import type { AnyEventObject } from 'xstate';
 import { NAME_LENGTH_MAX, NOTE_LENGTH_MAX, STATES_MAX } from '../domain/base/workflow-bounds.ts';
 import { truncated } from '../lib/cut-text.ts';
 import type { Changes } from '../wire/messages/workflows.ts';
-import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
+import { MACHINE, needsTreeFormat, statePaths, type Packed, type StoredMachine } from './stored.ts';
 
 type ItemOf<Field extends keyof Changes> =
   NonNullable<Changes[Field]> extends readonly (infer Item)[] ? Item : never;
@@ -12,11 +13,32 @@ export type StepEffect =
   | { readonly kind: 'task'; readonly child: ItemOf<'children'> }
   | { readonly kind: 'vote'; readonly child: ItemOf<'votes'> }
   | { readonly kind: 'send'; readonly send: ItemOf<'sends'> }
-  | { readonly kind: 'cancel'; readonly key: string }
+  /** `isGraceful`: the leader can let the child start and take its messages first. */
+  | { readonly kind: 'cancel'; readonly key: string; readonly isGraceful?: boolean }
   | { readonly kind: 'emit'; readonly event: AnyEventObject };
 
+/** A message between an instance and an actor elsewhere. */
+export interface ActorMessage {
+  readonly type: typeof ACTOR_MESSAGE;
+  /** Key of the promise or listener that sends it. */
+  readonly from?: string;
+  /** The recipient: a key in an address from another instance, or any target that a task has. Default: the sender's parent. */
+  readonly actor?: string;
+  readonly to?: Packed;
+  readonly event?: Packed;
+  /** Instead of an event, the sender's new snapshot. */
+  readonly snapshot?: Packed;
+}
+
+export function actorMessage(fields: Omit<ActorMessage, 'type'>): {
+  message: ActorMessage;
+  isActorMessage: true;
+} {
+  return { message: { type: ACTOR_MESSAGE, ...fields }, isActorMessage: true };
+}
+
 /** What came of one message or timer, or of starting or migrating the instance. */
-export interface MachineStep {
+export interface MachineTransition {
   readonly stored: StoredMachine;
   readonly effects: readonly StepEffect[];
   /** Number of the message that it read. */
@@ -25,8 +47,8 @@ export interface MachineStep {
   readonly output?: unknown;
 }
 
-/** The changes of consecutive steps. A child that one of them starts and another stops is never submitted. */
-export function changesOf(steps: readonly MachineStep[]): Changes {
+/** The changes of consecutive steps. */
+export function changesOf(steps: readonly MachineTransition[]): Changes {
   const last = steps.at(-1);
   if (last === undefined) return {};
   const states = statePaths(last.stored.snapshot.value)
@@ -39,7 +61,15 @@ export function changesOf(steps: readonly MachineStep[]): Changes {
     for (const effect of step.effects) effects.push(effect);
   }
   return {
-    values: [{ name: MACHINE, value: last.stored, kind: MACHINE }],
+    // A journal entry keeps the task from agents of release 0.3.0.
+    values: [
+      {
+        name: MACHINE,
+        value: last.stored,
+        kind: MACHINE,
+        ...(needsTreeFormat(last.stored) && { journal: { after: 0 } }),
+      },
+    ],
     states,
     note:
       states.length === 0
@@ -50,18 +80,28 @@ export function changesOf(steps: readonly MachineStep[]): Changes {
   };
 }
 
+/** A task or vote that is started and stopped here is never submitted, unless it is a promise or listener, or has a message to take. */
 function requestsOf(effects: readonly StepEffect[]): Changes {
-  const stopped = new Set(effects.flatMap((each) => (each.kind === 'cancel' ? [each.key] : [])));
-  const cancel = new Set(stopped);
+  const owed = new Set(effects.flatMap(childOwed));
+  const [cancel, stop] = [new Set<string>(), new Set<string>()];
+  for (const effect of effects)
+    if (effect.kind === 'cancel')
+      (effect.isGraceful === true && owed.has(effect.key) ? stop : cancel).add(effect.key);
+  const cancelled = new Set(cancel);
   const children: ItemOf<'children'>[] = [];
   const votes: ItemOf<'votes'>[] = [];
   const sends: ItemOf<'sends'>[] = [];
   for (const effect of effects) {
     if (effect.kind === 'task' && !cancel.delete(effect.child.key)) children.push(effect.child);
     else if (effect.kind === 'vote' && !cancel.delete(effect.child.key)) votes.push(effect.child);
-    else if (effect.kind === 'send' && !('child' in effect.send.to && stopped.has(effect.send.to.child)))
+    else if (effect.kind === 'send' && !('child' in effect.send.to && cancelled.has(effect.send.to.child)))
       sends.push(effect.send);
   }
-  const lists = Object.entries({ cancel: [...cancel], children, votes, sends });
+  const lists = Object.entries({ cancel: [...cancel], children, votes, sends, stop: [...stop] });
   return Object.fromEntries(lists.filter(([, list]) => list.length > 0));
+}
+
+function childOwed(effect: StepEffect): string[] {
+  if (effect.kind === 'send') return 'child' in effect.send.to ? [effect.send.to.child] : [];
+  return effect.kind === 'task' && (effect.child.actor ?? 'machine') !== 'machine' ? [effect.child.key] : [];
 }

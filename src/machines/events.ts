@@ -1,20 +1,27 @@
 /** Turns an instance's messages into XState events. */
+import { isXStateType, ROUTE_EVENT } from '../domain/base/actor-tasks.ts';
 import type { AnyEventObject } from 'xstate';
 import { ConclaveError, invalidField } from '../domain/base/errors.ts';
-import { isRecord } from '../domain/base/fields.ts';
+import { given, isRecord } from '../domain/base/fields.ts';
 import { received } from '../sdk/tasks/standard-schema.ts';
 import type { MailboxMessage } from '../wire/messages/workflows.ts';
-import { workOf } from './actors.ts';
-import type { DurableChart } from './chart.ts';
-import type { StoredActor } from './stored.ts';
+import { ActorError, type ActorWork } from './actors.ts';
+import type { ErrorCause } from '../domain/base/events.ts';
+import { taskErrorOf } from '../runtime/agent/task-error.ts';
+import type { CompiledChart } from './chart.ts';
+import { withoutStarts } from './outside-data.ts';
 
 /** Validates an event from outside, and returns the output of the `events` schema. Throws `INVALID`. */
-export async function checkedEvent({ events }: DurableChart, value: unknown): Promise<AnyEventObject> {
+export async function checkedEvent({ events }: CompiledChart, value: unknown): Promise<AnyEventObject> {
   checkType(value);
   if (events === null) return value;
   const event = await received(events, value, 'event');
   checkType(event);
   return event;
+}
+
+export function isReserved(type: string): boolean {
+  return isXStateType(type) && type !== ROUTE_EVENT;
 }
 
 /** Throws `INVALID` unless it is an event that may come from outside. */
@@ -23,75 +30,58 @@ export function checkType(event: unknown): asserts event is AnyEventObject {
   const { type } = event;
   if (typeof type !== 'string' || type === '' || type === '*')
     throw invalidField('event.type', 'must be the name of an event');
-  if (type.startsWith('xstate.'))
+  if (isReserved(type))
     throw invalidField(
       'event.type',
-      'must not start with xstate.: such events come only from the machine itself',
+      `must not start with xstate., unless it is ${ROUTE_EVENT}: such events come only from the machine itself`,
     );
-}
-
-/** `event.error` in `onError`. Kept in context, it becomes a plain object with the same fields. */
-export class ActorError extends Error {
-  override readonly name = 'ActorError';
-  /** Id of the task or proposal. */
-  readonly id: string;
-  /** `failed` or `cancelled` for a task; `rejected`, `expired` or `withdrawn` for a vote. */
-  readonly status: string;
-  /** The `code` of the task's error, or `NOT_APPROVED` for a vote. */
-  readonly code: string | undefined;
-
-  /** @internal */
-  constructor(end: { readonly id: string; readonly status: string }, message: string, code?: string) {
-    super(message);
-    this.id = end.id;
-    this.status = end.status;
-    this.code = code;
-  }
-
-  toJSON(): object {
-    const { name, message, id, status, code } = this;
-    return { name, message, id, status, code };
-  }
 }
 
 export type ActorEnd = Extract<MailboxMessage, { readonly kind: 'child' | 'vote' }>;
 
-/** The event that XState itself would send when this actor ends. */
-export async function endEvent(
-  chart: DurableChart,
-  actor: StoredActor,
-  end: ActorEnd,
-): Promise<AnyEventObject> {
-  const { id: actorId } = actor;
-  const done = (output: unknown): AnyEventObject => ({
-    type: `xstate.done.actor.${actorId}`,
-    output,
-    actorId,
-  });
-  const failed = (message: string, code?: string): AnyEventObject => ({
-    type: `xstate.error.actor.${actorId}`,
-    error: new ActorError(end, message, code),
-    actorId,
+export type ActorOutcome =
+  | { readonly status: 'done'; readonly output: unknown }
+  | { readonly status: 'error'; readonly error: unknown };
+
+/** How a task or vote has ended, for the actor that stands for it. `work` is null for the task of a promise or callback. */
+export async function outcomeOf(work: ActorWork | null, end: ActorEnd): Promise<ActorOutcome> {
+  const failed = (message: string, code?: string, cause?: Error): ActorOutcome => ({
+    status: 'error',
+    error: new ActorError(end, message, code, cause),
   });
   if (end.kind === 'vote')
     return end.approved
-      ? done({ id: end.id, status: end.status, approved: true })
+      ? { status: 'done', output: { id: end.id, status: end.status, approved: true } }
       : failed(`the vote is ${end.status}`, 'NOT_APPROVED');
-  if (end.status !== 'completed')
-    return failed(end.error?.message ?? `the task is ${end.status}`, end.error?.code);
-  const work = workOf(chart.machine.implementations.actors[actor.src]);
+  if (end.status !== 'completed') {
+    if (end.error === undefined) return failed(`the task is ${end.status}`);
+    return failed(end.error.message, end.error.code, errorOf([end.error, ...(end.error.causes ?? [])]));
+  }
   try {
-    return done(
-      await received(work?.kind === 'task' ? work.type.result : null, end.result ?? null, 'result'),
+    const output = await received(
+      work?.kind === 'task' ? work.type.result : null,
+      end.result ?? null,
+      'result',
     );
+    return { status: 'done', output: withoutStarts(output) };
   } catch (error) {
     if (!(error instanceof ConclaveError)) throw error;
     return failed(error.message, error.code);
   }
 }
 
+/** The first error, with each later one as the cause of the one before. */
+function errorOf([first, ...causes]: readonly ErrorCause[]): Error | undefined {
+  if (first === undefined) return undefined;
+  const cause = errorOf(causes);
+  const error = new Error(first.message, cause && { cause });
+  // The frames of this process say nothing about the task.
+  return Object.assign(error, { stack: '' }, given({ name: first.name, code: first.code }));
+}
+
 /** The error of the attempt when no transition takes an actor's error. */
-export function unhandled({ src }: StoredActor, error: ActorError): Error {
-  const message = `the actor ${src} ended with an error, and no onError takes it: ${error.message}`;
-  return Object.assign(new Error(message, { cause: error }), { code: error.code });
+export function unhandled(src: string, error: unknown): Error {
+  const { message, code } = taskErrorOf(error);
+  const text = `the actor ${src} ended with an error, and no onError takes it: ${message}`;
+  return Object.assign(new Error(text, { cause: error }), { code });
 }

@@ -1,8 +1,7 @@
 /** The entry point `conclave/machines`: XState machines that run as tasks, and survive their agents. */
-export { fromTask, fromVote, named, type FleetActor, type VoteOutput } from './actors.ts';
-export type { Migrate, OldInstance } from './chart.ts';
+export { ActorError, fromTask, fromVote, named, type FleetActor, type VoteOutput } from './actors.ts';
+export type { ActorOptions, Migrate, OldInstance } from './chart.ts';
 export { defineMachine, type MachineOptions, type MachineType } from './define.ts';
-export { ActorError } from './events.ts';
 export type {
   InstanceHandle,
   InstanceObserver,

@@ -28,7 +28,9 @@ import { instanceView, type InstanceRecord } from '../wire/messages/instances.ts
 import { unpacked } from '../wire/encoding/packed.ts';
 import { checkNames, unknownText } from '../wire/validation/unknown-name.ts';
 import type { TaskView } from '../wire/views/views.ts';
-import type { DurableChart } from './chart.ts';
+import type { CompiledChart } from './chart.ts';
+import { firstUnknown } from './known.ts';
+import { snapshotOf } from './restore.ts';
 import { checkedEvent, checkType } from './events.ts';
 import { storedIn, untilInState } from './state-watch.ts';
 import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
@@ -146,7 +148,7 @@ export interface InstanceHandle<
 const JUST_SENT_MS = 1;
 
 export function instanceOf(
-  chart: DurableChart,
+  chart: CompiledChart,
   definition: TaskType,
   handle: NamedHandle,
   session: FleetSession,
@@ -259,7 +261,7 @@ function observerOf(listener: unknown): InstanceObserver {
 }
 
 function subscribe(
-  chart: DurableChart,
+  chart: CompiledChart,
   { type, name }: NamedHandle,
   session: FleetSession,
   observer: InstanceObserver,
@@ -301,7 +303,7 @@ function subscribe(
 }
 
 /** `stored` must be decoded. */
-function snapshotOf(chart: DurableChart, stored: InstanceRecord): MachineInstanceSnapshot {
+function snapshotOf(chart: CompiledChart, stored: InstanceRecord): MachineInstanceSnapshot {
   const view = instanceView(stored);
   if (view === null) throw new ConclaveError('CONFLICT', `task ${stored.id} is no instance of a statechart`);
   const { tags, sequence: _, ...fields } = view;
@@ -313,7 +315,10 @@ function snapshotOf(chart: DurableChart, stored: InstanceRecord): MachineInstanc
     matches: (wanted) => matchesState(wanted, value),
     // Release 0.3.0 stored no tags.
     hasTag: (tag) => (state.tags === undefined ? isKnown() && live().hasTag(tag) : tags.includes(tag)),
-    can: (event: AnyEventObject) => !isOneOf(endStatuses, view.status) && isKnown() && live().can(event),
+    can: (event: AnyEventObject) =>
+      !isOneOf(endStatuses, view.status) &&
+      firstUnknown(chart, state) === null &&
+      snapshotOf(chart, state, stored.id).can(event),
   };
   for (const [key, method] of Object.entries(methods)) Object.defineProperty(fields, key, { value: method });
   return fields as MachineInstanceSnapshot;

@@ -1,109 +1,190 @@
-/**
- * Stand-ins for XState's actor references. Their state is private, so XState takes them for plain data when it persists a snapshot, and
- * `toJSON` decides what is stored.
- */
-import type { AnyEventObject } from 'xstate';
-import { reservedKeys } from '../lib/reserved-keys.ts';
-import type { TaskAddress } from './actors.ts';
-import type { StoredActor } from './stored.ts';
+/** References to actors in the values of an instance: how they are stored, and what they become when they leave it. */
+import { lostClassOf } from '../sdk/steps/stored-error.ts';
+import { withoutStarts } from './outside-data.ts';
+import type { AnyActor, AnyEventObject } from 'xstate';
+import { ConclaveError } from '../domain/base/errors.ts';
+import { isRecord } from '../domain/base/fields.ts';
+import { asSent } from '../sdk/tasks/standard-schema.ts';
+import { VALUE_DEPTH_MAX } from '../wire/encoding/plain.ts';
+import { isAddress, type TaskAddress } from './actors.ts';
+import { ROOT, type Packed } from './stored.ts';
+import type { TreeNode, TreeView } from './tree-model.ts';
+import { advice, unsupported } from './unsupported.ts';
+import { pack, unpack, withoutMembers, type Packer, type Unpacker } from './values.ts';
+import { isRunning } from './xstate-internals.ts';
 
-/** The step that a reference belongs to. */
-export interface Router {
-  readonly system: object;
-  deliver(target: unknown, event: AnyEventObject): void;
-  currentSnapshot(): unknown;
-}
+/** The key of an actor that the instance no longer has. */
+const GONE = '#';
+const ignore = (): void => undefined;
 
-/** The machine's `self`. Stored or sent, it is the address of the instance's task. */
-export class SelfReference {
-  readonly #router: Router;
-  readonly #taskId: string;
-  readonly #id: string;
+/** A stopped actor of which only the id is left. */
+class GoneActor {
+  readonly id: string;
+  readonly send = ignore;
 
-  constructor(router: Router, taskId: string, name: string | null) {
-    this.#router = router;
-    this.#taskId = taskId;
-    this.#id = name ?? taskId;
+  constructor(id: string) {
+    this.id = id;
   }
 
-  /** The instance's name, or else its task's id. */
-  get id(): string {
-    return this.#id;
+  getSnapshot(): object {
+    return { status: 'stopped' };
   }
 
-  get sessionId(): string {
-    return this.#taskId;
-  }
-
-  get system(): object {
-    return this.#router.system;
-  }
-
-  get send(): (event: AnyEventObject) => void {
-    return (event) => this.#router.deliver(this, event);
-  }
-
-  getSnapshot(): unknown {
-    return this.#router.currentSnapshot();
-  }
-
-  toJSON(): TaskAddress {
-    return { conclave$$to: { id: this.#taskId } };
-  }
-}
-
-/** A child that an earlier step started. `actor` is null if it has been stopped. */
-export class ChildReference {
-  readonly #router: Router;
-  readonly #id: string;
-  readonly #actor: StoredActor | null;
-
-  constructor(router: Router, id: string, actor: StoredActor | null) {
-    this.#router = router;
-    this.#id = id;
-    this.#actor = actor;
-  }
-
-  get id(): string {
-    return this.#id;
-  }
-
-  get key(): string | null {
-    return this.#actor?.key ?? null;
-  }
-
-  send(event: AnyEventObject): void {
-    this.#router.deliver(this, event);
-  }
-
-  getSnapshot(): { readonly status: string } {
-    return { status: this.#actor === null ? 'stopped' : (this.#actor.end ?? 'active') };
-  }
-
-  /** The same as for XState's own references. */
   toJSON(): object {
-    return { xstate$$type: 1, id: this.#id };
+    return { xstate$$type: 1, id: this.id };
   }
 }
 
-/** Copies stored context, with references in place of their stored form. The machine may mutate the copy. */
-export function revived(value: unknown, referenceTo: (id: string) => unknown): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map((each) => revived(each, referenceTo));
-  const fields = value as Readonly<Record<string, unknown>>;
-  if (fields['xstate$$type'] === 1 && typeof fields['id'] === 'string') return referenceTo(fields['id']);
-  const copy: Record<string, unknown> = {};
-  for (const key of Object.keys(fields)) {
-    const field = revived(fields[key], referenceTo);
-    // Assigning to `__proto__` would change the copy's prototype.
-    if (reservedKeys.has(key))
-      Object.defineProperty(copy, key, {
-        value: field,
-        enumerable: true,
-        configurable: true,
-        writable: true,
-      });
-    else copy[key] = field;
+function isStopped({ actor }: TreeNode): boolean {
+  return !isRunning(actor) && !['done', 'error'].includes((actor.getSnapshot() as { status: string }).status);
+}
+
+/** What a separate task does not show of its snapshot. */
+export function taskSnapshot<T extends object>(tree: TreeView, id: string, known: T): T {
+  const members = ['status', 'value', 'context', 'output', 'error', 'tags', 'matches', 'hasTag', 'can'];
+  return withoutMembers(known, members, (member) =>
+    tree.refuse(
+      unsupported(
+        `the snapshot of ${id} has no ${member} here, because it is a separate task: ` +
+          'let it send events, use onDone and onError, or invoke its machine without fromTask',
+      ),
+    ),
+  );
+}
+
+export class References implements Packer, Unpacker {
+  /** The actors that the packed values refer to. */
+  readonly referred = new Set<TreeNode>();
+  /** The children of the instance's machine, while it is restored. */
+  rootChildren: Readonly<Record<string, AnyActor | undefined>> | null = null;
+  readonly #tree: TreeView;
+
+  constructor(tree: TreeView) {
+    this.#tree = tree;
   }
-  return copy;
+
+  get errors(): Unpacker['errors'] {
+    return this.#tree.chart.errors;
+  }
+
+  /** `isInContext`: the value is stored at once as the context of the instance's machine, where an id can be enough to find an actor. */
+  pack(value: unknown, field: string, isInContext = false): Packed {
+    const packer = isInContext ? this.#contextPacker() : this;
+    const packed = pack(value, field, packer, this.errors);
+    if (packed.marks === undefined || this.#tree.site.hasTreeFormat) return packed;
+    // Release 0.3.0 may have to continue, and stores the JSON alone.
+    const [path, kind] = packed.marks.find((mark) => mark[1] !== 'undefined' && mark[1] !== 'same') ?? [];
+    if (path !== undefined && kind !== 'actor')
+      this.#tree.site.log(
+        `${[field, ...path].join('.')} is stored as JSON until the fleet has ledger format 4`,
+      );
+    return {
+      value: asSent(value, field, VALUE_DEPTH_MAX, (each) => this.referenceIn(each, () => field)?.json),
+    };
+  }
+
+  unpack(packed: Packed, field: string): unknown {
+    return unpack(packed, field, this);
+  }
+
+  /** Unpacks what the task of a promise or listener has sent, which may hold data from outside. */
+  received({ value, marks }: Packed, field: string): unknown {
+    for (const [path, kind, data] of marks ?? []) {
+      const lost =
+        kind === 'Error'
+          ? lostClassOf(data, this.errors)
+          : kind === 'instance'
+            ? (data as string[])[0]
+            : null;
+      if (typeof lost === 'string') this.losesClass(lost, [field, ...path].join('.'));
+    }
+    return this.unpack({ value: withoutStarts(value), ...(marks && { marks }) }, field);
+  }
+
+  /** The value as another task gets it: plain data, with an address for each reference. */
+  sent(value: unknown, field: string): unknown {
+    return asSent(value, field, VALUE_DEPTH_MAX, (each) => {
+      const node = this.#tree.nodeOf(each);
+      if (node === undefined) return undefined;
+      const { taskId: id, hasTreeFormat } = this.#tree.site;
+      if (node.key === ROOT) return { conclave$$to: { id } };
+      if (!hasTreeFormat) return undefined;
+      return { conclave$$to: { id, actor: node.key } };
+    });
+  }
+
+  referenceIn(value: object, field: () => string): { json: unknown; key?: string } | undefined {
+    if (value instanceof GoneActor) return { json: value.toJSON(), key: GONE };
+    const node = this.#tree.nodeOf(value);
+    if (node === undefined) {
+      if ('sessionId' in value && 'send' in value) throw unsupported(`${field()} ${advice.foreignActor}`);
+      return undefined;
+    }
+    this.referred.add(node);
+    const json =
+      node.key === ROOT
+        ? { conclave$$to: { id: this.#tree.site.taskId } }
+        : { xstate$$type: 1, id: node.actor.id };
+    return { json, key: node.key };
+  }
+
+  losesClass(name: string, field: string): void {
+    const { chart, site } = this.#tree;
+    const remedy = 'list a class of errors in the option errors, and keep anything else as plain data';
+    if (chart.sources.testsClass(name))
+      throw new ConclaveError(
+        'INVALID',
+        `${field} is a ${name}, and instanceof would not find that class once it is stored: ${remedy}`,
+      );
+    site.log(`${field} is stored without its class ${name}: ${remedy}`);
+  }
+
+  referenceTo(json: unknown, key: string | undefined): unknown {
+    const id = String(isRecord(json) ? json['id'] : '');
+    const found = key === undefined ? this.#childById(id) : this.#tree.nodes.get(key)?.actor;
+    return found ?? new GoneActor(id);
+  }
+
+  /** Gives an address the methods of a reference. They are not enumerable, so it remains plain data. */
+  revived(address: object): object {
+    const send = (event: AnyEventObject): void => this.#tree.relay(undefined, address, event);
+    const getSnapshot = (): object => taskSnapshot(this.#tree, 'an address', {});
+    return Object.defineProperties(address, { send: { value: send }, getSnapshot: { value: getSnapshot } });
+  }
+
+  addressOf(to: TaskAddress['conclave$$to']): object {
+    return this.revived({ conclave$$to: to });
+  }
+
+  /** The actor of this instance that has the address. */
+  nodeAt(address: unknown): TreeNode | undefined {
+    const to = isAddress(address) ? address.conclave$$to : undefined;
+    if (to === undefined || !('id' in to) || to.id !== this.#tree.site.taskId) return undefined;
+    return this.#tree.nodes.get(to.actor ?? ROOT);
+  }
+
+  isGone(value: unknown): boolean {
+    return value instanceof GoneActor;
+  }
+
+  #childById(id: string): AnyActor | undefined {
+    const children = this.rootChildren ?? (this.#tree.snapshot.children as Record<string, AnyActor>);
+    return Object.hasOwn(children, id) ? children[id] : undefined;
+  }
+
+  /** Leaves out the marks that release 0.3.0 did without, so that its agents can still continue such an instance. */
+  #contextPacker(): Packer {
+    return {
+      losesClass: (name, field) => this.losesClass(name, field),
+      referenceIn: (value, field) => {
+        const node = this.#tree.nodeOf(value);
+        const isStoppedTask = node?.kind === 'task' && node.parent?.key === ROOT && isStopped(node);
+        const { id = '' } = value as { readonly id?: string };
+        if ((isStoppedTask || value instanceof GoneActor) && this.#childById(id) === undefined)
+          return { json: { xstate$$type: 1, id } };
+        const reference = this.referenceIn(value, field);
+        return node?.kind === 'task' && this.#childById(id) === value ? { json: reference?.json } : reference;
+      },
+    };
+  }
 }

@@ -4,7 +4,27 @@ import type { DroppedEvent, ReadableState } from '../wire/messages/instances.ts'
 
 export { MACHINE } from '../wire/messages/instances.ts';
 
-/** A pending `after` or delayed `raise`. */
+/** The key of the instance's own machine among its actors. */
+export const ROOT = '';
+
+export type Path = readonly (string | number)[];
+
+/** Says what the JSON at a path stands for. See `values.ts`. */
+export type Mark = readonly [
+  path: Path,
+  kind:
+    | ('undefined' | 'number' | 'bigint' | 'actor' | 'same' | 'instance')
+    | ('Date' | 'Map' | 'Set' | 'Error' | 'RegExp' | 'URL' | 'Buffer' | 'Uint8Array'),
+  data?: unknown,
+];
+
+/** A value as JSON, with marks where it is more than that. */
+export interface Packed {
+  readonly value: unknown;
+  readonly marks?: readonly Mark[];
+}
+
+/** A pending `after`, or a delayed `raise` or `sendTo`. */
 export interface StoredTimer {
   /** `xstate.after.DELAY.STATE_ID`, or the id given to `raise`; empty if it was given none. */
   readonly id: string;
@@ -14,32 +34,57 @@ export interface StoredTimer {
   readonly label: string;
   /** The event of a `raise`. The event of an `after` has the timer's id as its type. */
   readonly event?: AnyEventObject;
+  readonly marks?: readonly Mark[];
+  /** Key of the child that set it. Absent for the instance's own machine. */
+  readonly owner?: string;
+  /** The target of a `sendTo`, unless that is the owner. */
+  readonly to?: Packed;
   /** No state handled the event when it was raised, so this is no sign of changed code. */
   readonly isUnhandled?: true;
   /** Another timer took over the id. As in XState, this one still fires, and `cancel` does not reach it. */
   readonly isReplaced?: true;
 }
 
-/** An invoked or spawned actor that has not been stopped. */
+/** An invoked or spawned actor that runs, or to which the instance still refers. */
 export interface StoredActor {
   /** XState's id of the actor. */
   readonly id: string;
-  /** Its name in `setup({ actors })`. */
+  /** Its name in `setup({ actors })`, or XState's name for an inline actor. */
   readonly src: string;
-  /** Key of its child task or vote. Each visit to a state has a new one. */
+  /** Unique in the instance, and the key of its child task or vote. Each visit to a state has a new one. */
   readonly key: string;
   readonly isInvoked?: true;
-  /** Another actor took over the id. As in XState, this one runs on and its end is still an event. */
+  /** It is not among its parent's `children`. As in XState, one whose id was taken over runs on, and its end is still an event. */
   readonly isReplaced?: true;
   /** Absent while it runs. */
-  readonly end?: 'done' | 'error';
+  readonly end?: 'done' | 'error' | 'stopped';
+  /** Absent for `fromTask` and `fromVote`. `logic` runs in the instance, like `fromTransition`; a `listener` is a callback or an observable. */
+  readonly kind?: 'machine' | 'logic' | 'promise' | 'listener';
+  /** Key of its parent. Absent for the instance's own machine. */
+  readonly parent?: string;
+  /** The names that lead from the instance's machine to its logic, if its parent's machine does not have it. */
+  readonly path?: readonly string[];
+  /** Its name among its parent's `children`, if that is not its id. */
+  readonly listedAs?: string;
+  readonly systemId?: string;
+  /** Its parent gets its snapshots as events. */
+  readonly syncs?: true;
+  /** The state of a child machine. */
+  readonly state?: PersistedState;
+  readonly nodes?: readonly string[];
+  /** The snapshot of any other logic, and the output and error of a child machine. */
+  readonly snapshot?: Packed;
+  /** The fields that were too large to keep in `snapshot`. */
+  readonly omitted?: readonly string[];
 }
 
 /** XState's persisted snapshot, without its children. */
 export interface PersistedState {
   readonly status: 'active' | 'done';
   readonly value: StateValue;
+  /** As JSON. */
   readonly context: unknown;
+  readonly marks?: readonly Mark[];
   /** For each history state by id, the states that it restores. */
   readonly historyValue?: Readonly<Record<string, readonly { readonly id: string }[]>>;
 }
@@ -60,7 +105,7 @@ export interface StoredMachine extends ReadableState {
   readonly actors: readonly StoredActor[];
   /** The latest events, oldest first, for display. */
   readonly moves: readonly StoredMove[];
-  /** XState's own list of the active states, by id, if the machine needs it (`DurableChart.keepsNodes`). */
+  /** XState's own list of the active states, by id, if the machine needs it (`CompiledChart.keepsNodes`). */
   readonly nodes?: readonly string[];
 }
 
@@ -76,6 +121,26 @@ export function forReaders(
       for (const tag of node.tags) tags.add(tag);
   if (tags.size + dropped.length === 0) return stored;
   return { ...stored, ...(tags.size > 0 && { tags: [...tags] }), ...(dropped.length > 0 && { dropped }) };
+}
+
+const earlierActorFields: ReadonlySet<string> = new Set([
+  'id',
+  'src',
+  'key',
+  'isInvoked',
+  'isReplaced',
+  'end',
+]);
+
+/** Whether an agent of release 0.3.0 would misread it. */
+export function needsTreeFormat({ snapshot, timers, actors }: StoredMachine): boolean {
+  return (
+    snapshot.marks !== undefined ||
+    timers.some(({ marks, owner, to }) => (marks ?? owner ?? to) !== undefined) ||
+    actors.some(
+      (actor) => actor.end === 'stopped' || Object.keys(actor).some((name) => !earlierActorFields.has(name)),
+    )
+  );
 }
 
 /** The leaf states of a state value, as dotted paths. */

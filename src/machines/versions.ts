@@ -1,127 +1,125 @@
-/** Compares a stored instance with the current code, and migrates one that an earlier version stored. */
-import { MACHINE_CHANGED } from '../domain/versions/task-versions.ts';
-import type { AnyStateNode, StateValue } from 'xstate';
+/** Migrates an instance that an earlier version stored. */
+import type { AnyActor, AnyStateNode } from 'xstate';
 import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
+import { present } from '../lib/assert.ts';
 import { asSent } from '../sdk/tasks/standard-schema.ts';
-import type { DurableChart, OldInstance } from './chart.ts';
-import type { MachineStep } from './effects.ts';
-import { Macrostep, type StepSite } from './macrostep.ts';
-import type { StoredMachine } from './stored.ts';
-import { withTimer } from './timers.ts';
-
-class MachineChanged extends Error {
-  override readonly name = MACHINE_CHANGED.name;
-  readonly code = MACHINE_CHANGED.code;
-}
-
-/** Throws `MACHINE_CHANGED` if the code does not know a stored state, timer or actor. XState would drop some of them silently. */
-export function checkKnown(chart: DurableChart, stored: StoredMachine): void {
-  const unknown = firstUnknown(chart, stored);
-  if (unknown === null) return;
-  const remedy =
-    stored.version < chart.version
-      ? `convert it in migrate, from version ${stored.version}`
-      : stored.version > chart.version
-        ? `deploy version ${stored.version} again`
-        : 'go back to the earlier code, or raise version and convert it in migrate';
-  throw new MachineChanged(
-    `the machine no longer has ${unknown}. The stored state is unchanged: ${remedy}, then retry the task`,
-  );
-}
-
-function firstUnknown(chart: DurableChart, { snapshot, timers, actors }: StoredMachine): string | null {
-  const state = unknownState(chart, chart.machine.root, snapshot.value);
-  if (state !== null) return state;
-  for (const [history, states] of Object.entries(snapshot.historyValue ?? {})) {
-    const gone = chart.nodes.has(history) ? states.find(({ id }) => !chart.nodes.has(id)) : undefined;
-    if (gone !== undefined) return `the state ${gone.id}, which ${history} remembers`;
-  }
-  for (const { id, event, isUnhandled } of timers) {
-    if (event === undefined && !chart.delays.has(id))
-      return `the timer ${id} (a timer is named after its delay and its state; a named delay can change freely)`;
-    if (event !== undefined && isUnhandled !== true && !chart.handles(event.type))
-      return `a transition for ${event.type}, which a timer will raise`;
-  }
-  for (const { id, src, isInvoked, end } of actors) {
-    if (end !== undefined) continue;
-    if (!Object.hasOwn(chart.machine.implementations.actors, src))
-      return `the actor ${src}, which is running`;
-    if (isInvoked === true && chart.invokes.get(id)?.has(src) !== true)
-      return `the invoke ${id} of the actor ${src}, which is running`;
-  }
-  return null;
-}
-
-function unknownState(chart: DurableChart, node: AnyStateNode, value: StateValue): string | null {
-  const entries = typeof value === 'string' ? ([[value, {}]] as const) : Object.entries(value);
-  // With history states, XState itself can make two children of a compound state active.
-  if (entries.length > 1 && node.type !== 'parallel' && !chart.hasHistory)
-    return `parallel regions in ${node.path.join('.') || 'its root'}`;
-  for (const [key, inner = {}] of entries) {
-    const child = Object.hasOwn(node.states, key) ? node.states[key] : undefined;
-    const path = (): string => [...node.path, key].join('.');
-    if (child === undefined || child.type === 'history') return `the state ${path()}`;
-    // No event would ever leave it.
-    if (child.type === 'final' && node.parent === undefined && node.type === 'compound')
-      return `the state ${path()} as one that is not final`;
-    const unknown = unknownState(chart, child, inner);
-    if (unknown !== null) return unknown;
-  }
-  return null;
-}
+import type { CompiledChart, OldInstance } from './chart.ts';
+import type { MachineTransition } from './effects.ts';
+import { checkKnown } from './known.ts';
+import { restore } from './restore.ts';
+import { save } from './save.ts';
+import { cancelOf } from './stand-ins.ts';
+import { ROOT, type StoredActor, type StoredMachine } from './stored.ts';
+import { ownerOf } from './timers.ts';
+import type { StepSite } from './tree-model.ts';
+import type { ActorTree } from './tree.ts';
+import { pack, unpack, type Packer, type Unpacker } from './values.ts';
+import { activeNodes, newActor } from './xstate-internals.ts';
 
 /**
- * Runs `migrate`, and then gives the instance the timers and invoked actors of the states that it is in: those of other states stop,
- * and missing ones start. No entry or exit action runs.
+ * Runs `migrate`, and then gives the instance's machine the timers and invoked actors of the states that it is in: those of other
+ * states stop, and missing ones start. No entry or exit action of that machine runs.
  */
 export async function migrated(
-  chart: DurableChart,
+  chart: CompiledChart,
   site: StepSite,
   old: StoredMachine,
-): Promise<MachineStep> {
-  const converted = await convert(chart, old);
+): Promise<MachineTransition> {
+  const converted = withoutOrphans(await convert(chart, site, old));
   checkKnown(chart, converted);
-  const kept = new Set(converted.actors.map(({ key }) => key));
-  const removed = old.actors.filter(({ key }) => !kept.has(key));
-  const step = new Macrostep(chart, site, { ...converted, actors: [...converted.actors, ...removed] });
-  const snapshot = step.restore(converted);
-  const active = snapshot._nodes as readonly AnyStateNode[];
+  const active = activeNodes(restore(chart, site, converted).snapshot);
   const invokes = active.flatMap((node) => node.invoke);
+  const isLeft = ({ id, src, isInvoked, parent }: StoredActor): boolean =>
+    isInvoked === true && parent === undefined && !invokes.some((each) => each.id === id && each.src === src);
+  const stored = withoutOrphans({ ...converted, actors: converted.actors.filter((actor) => !isLeft(actor)) });
+  const tree = restore(chart, site, stored);
+  await tree.step(() => {
+    for (const { key, end, kind } of old.actors)
+      if (end === undefined && kind !== 'machine' && kind !== 'logic' && !tree.nodes.has(key))
+        tree.effects.push(cancelOf(tree, key));
+    complete(tree, active);
+  });
+  return save(tree, old.moves);
+}
+
+/** Removes the actors and timers of actors that have been removed. */
+function withoutOrphans(stored: StoredMachine): StoredMachine {
+  const keys = new Set([ROOT]);
+  const actors = stored.actors.filter(({ key, parent = ROOT }) => keys.has(parent) && keys.add(key));
+  return { ...stored, actors, timers: stored.timers.filter((timer) => keys.has(ownerOf(timer))) };
+}
+
+function complete(tree: ActorTree, active: readonly AnyStateNode[]): void {
+  const { chart, snapshot } = tree;
+  const self = tree.root.actor;
   const afters = active.flatMap(
     (node): { readonly eventType: string; readonly delay: unknown }[] => node.after,
   );
-  step.children.stopWhere(
-    ({ key, id, src, isInvoked }) =>
-      !kept.has(key) || (isInvoked === true && !invokes.some((each) => each.id === id && each.src === src)),
+  tree.timers = tree.timers.filter(
+    ({ id, event, owner }) => (event ?? owner) !== undefined || afters.some((each) => each.eventType === id),
   );
-  step.timers = step.timers.filter(
-    ({ id, event }) => event !== undefined || afters.some((each) => each.eventType === id),
-  );
-  const scope = { context: snapshot.context as unknown, event: { type: 'xstate.init' }, self: step.self };
+  const scope = { context: snapshot.context as unknown, event: { type: 'xstate.init' }, self };
   const resolved = (value: unknown): unknown =>
     typeof value === 'function' ? (value as (argument: unknown) => unknown)(scope) : value;
   for (const { eventType: id, delay } of afters) {
-    if (step.timers.some((timer) => timer.id === id)) continue;
+    if (tree.timers.some((timer) => timer.id === id && timer.owner === undefined)) continue;
     const ms = resolved(typeof delay === 'string' ? chart.machine.implementations.delays[delay] : delay);
-    step.timers = withTimer(chart, step.timers, { id, event: { type: id }, delay: Number(ms) }, site.now());
+    tree.schedule({ source: self, target: self, event: { type: id }, delay: Number(ms), id });
   }
-  for (const { id, src, input } of invokes)
-    if (!step.children.stored.some((actor) => actor.id === id))
-      step.children.start(id, src as string, resolved(input));
-  return step.finish(old.moves);
+  const children = snapshot.children as Record<string, AnyActor>;
+  const missing = active.flatMap((node) => node.invoke).filter(({ id }) => !Object.hasOwn(children, id));
+  const started = missing.map(({ id, src, input, systemId, onSnapshot }) => {
+    const logic = present(chart.logics.get(src as string), 'logic of ', id);
+    const settings = {
+      id,
+      src: src as string,
+      systemId,
+      parent: self,
+      syncSnapshot: onSnapshot !== undefined,
+    };
+    return (children[id] = newActor(logic, { ...settings, input: resolved(input) }));
+  });
+  for (const actor of started) actor.start();
 }
 
-async function convert({ migrate }: DurableChart, old: StoredMachine): Promise<StoredMachine> {
+/** To `migrate`, a reference to an actor is an object that it can move, and nothing else. */
+function opaqueReferences({ errors }: CompiledChart, { log }: StepSite): Packer & Unpacker {
+  const references = new Map<object, { json: unknown; key: string }>();
+  class Reference {}
+  return {
+    errors,
+    revived: (address) => address,
+    referenceIn: (value) => references.get(value),
+    losesClass: (name, field) => log(`${field} is stored without its class ${name}`),
+    referenceTo: (json, key) => {
+      if (key === undefined) return structuredClone(json);
+      const reference = Object.assign(new Reference(), json);
+      references.set(reference, { json, key });
+      return reference;
+    },
+  };
+}
+
+async function convert(chart: CompiledChart, site: StepSite, old: StoredMachine): Promise<StoredMachine> {
+  const { migrate } = chart;
   if (migrate === null) return old;
   const { snapshot, timers, actors, nodes: _, ...rest } = old;
-  const { value, context, historyValue = {} } = snapshot;
-  const before = { value, context, historyValue, timers, actors };
+  const { value, marks, historyValue = {} } = snapshot;
+  const references = opaqueReferences(chart, site);
+  const context = (): unknown =>
+    unpack({ value: snapshot.context, ...given({ marks }) }, 'context', references);
+  const before = { value, historyValue, timers, actors };
   // A copy, since `migrate` may change its argument.
-  const returned: unknown = await migrate(structuredClone(before) as OldInstance, old.version);
+  const returned: unknown = await migrate(
+    { ...structuredClone(before), context: context() } as OldInstance,
+    old.version,
+  );
   if (!isRecord(returned))
     throw invalidField('migrate', 'must return the fields that change, such as { value, context }');
-  const after = { ...before, ...(asSent(given(returned), 'migrate') as Partial<OldInstance>) };
+  const { context: newContext = context(), ...others } = given(returned);
+  const packed = pack(newContext, 'migrate.context', references, chart.errors);
+  const after = { ...before, ...(asSent(others, 'migrate') as Partial<OldInstance>), context: packed.value };
   checkShape(after);
   return {
     ...rest,
@@ -129,6 +127,7 @@ async function convert({ migrate }: DurableChart, old: StoredMachine): Promise<S
       status: 'active',
       value: after.value,
       context: after.context,
+      ...given({ marks: packed.marks }),
       historyValue: after.historyValue,
     },
     timers: after.timers,

@@ -5,7 +5,6 @@ import {
   createActor,
   createMachine,
   emit,
-  fromCallback,
   fromPromise,
   log,
   raise,
@@ -261,30 +260,32 @@ describe('features that cannot be persisted', () => {
   const nested = (state: object) => ({ initial: 'a', states: { a: { initial: 'b', states: { b: state } } } });
 
   test.each([
+    [{ invoke: { src: 'x' } }, {}, /b\.invoke names the unknown actor x/],
     [
       { invoke: { src: 'x' } },
-      { x: promise },
-      /states\.a\.states\.b\.invoke names the actor x, .*fromTask\(type\)/,
+      { x: createMachine({ entry: spawnChild('y') }) },
+      /machine\.actors\.x\.entry names the unknown actor y/,
     ],
-    [{}, { x: fromCallback(() => undefined) }, /machine\.actors\.x .*fromTask\(type\)/],
-    [{ invoke: { src: 'x' } }, { x: createMachine({}) }, /fromTask\(defineMachine\(/],
-    [{ invoke: { src: promise } }, {}, /b\.invoke is an inline actor.*setup\(\{ actors \}\)/],
-    [{ invoke: { src: 'x' } }, {}, /b\.invoke names the unknown actor x/],
-    [{ on: { go: { actions: spawnChild(promise) } } }, {}, /b\.on\.go is an inline actor/],
     [{ invoke: { src: 'job', onSnapshot: {} } }, { job }, /b\.invoke\.onSnapshot would never run/],
   ])('are refused in the definition: %#', (state, actors, message) => {
     expect(() => chartFor(machineOf(nested(state), { actors }))).toThrow(message);
   });
 
   test.each([
-    [sendParent({ type: 'x' }), /sendParent .*pass `self`/],
-    [sendTo(({ system }) => system.get('x'), { type: 'x' }), /system\.get .*named\(type, name\)/],
-    [sendTo('k', { type: 'x' }, { delay: 5 }), /sendTo cannot have a delay: use a delayed raise/],
+    [sendParent({ type: 'x' }), /sendParent has no target/],
+    [({ system }: any) => system.inspect(() => 1), /system\.inspect is not available/],
+    [
+      ({ self }: any) => self.getSnapshot().children.k.subscribe(() => 1),
+      /k has a subscriber.* use onSnapshot/,
+    ],
+    [assign({ ref: () => createActor(promise) }), /context\.ref is an actor of this process/],
+    [
+      assign({ ref: ({ spawn }) => spawn(createMachine({}), { id: 'p' }) }),
+      /p, which the machine m spawns, has logic that no other/,
+    ],
     [sendTo(createActor(createMachine({})), { type: 'x' }), /not an actor of this process/],
-    [sendTo('k', { type: 'xstate.stop' }), /xstate\. are reserved/],
-    [spawnChild('job'), /job is spawned without an id/],
-    [assign({ ref: ({ spawn }) => spawn('job') }), /job is spawned without an id/],
-    [assign({ ref: ({ spawn }) => spawn(promise, { id: 'p' }) }), /p is an inline actor/],
+    [sendTo('k', { type: 'xstate.init' }), /xstate\. are reserved/],
+    [assign({ ref: ({ spawn }) => spawn(promise, { id: 'p' }) }), /p has logic .* machine\.provide/],
     [
       raise({ type: 'spin' }),
       /more than 50 transitions, the last to loop: an always or a raise loops endlessly/,
@@ -321,7 +322,7 @@ describe('actions and context', () => {
     expect([task.output, task.logs]).toEqual([[{ type: 'hello' }], ['now started']]);
   });
 
-  test('the next event sees context as it is stored, also in the same batch', async () => {
+  test('the next event sees the values of context, and readers get JSON', async () => {
     const task = await start({
       on: {
         set: { actions: assign({ when: () => new Date(0), map: () => new Map([['a', 1]]) }) },
@@ -329,7 +330,7 @@ describe('actions and context', () => {
       },
     });
     await task.send({ type: 'set' }).send({ type: 'look' }).settle();
-    expect(contextOf(task)).toEqual({ when: '1970-01-01T00:00:00.000Z', map: { a: 1 }, kind: 'string' });
+    expect(contextOf(task)).toEqual({ when: '1970-01-01T00:00:00.000Z', map: { a: 1 }, kind: 'object' });
   });
 });
 

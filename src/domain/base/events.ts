@@ -4,6 +4,7 @@
  * I1  An event records an outcome, never inputs to be evaluated again: replay needs no clock, randomness or settings.
  * I2  All events of one decision are in one entry.
  */
+import type { ActorRole } from './actor-tasks.ts';
 import type { FeatureEventFields } from '../fleet/models.ts';
 import type { IdRuns } from './id-runs.ts';
 import type { AgentId, Incarnation, ProposalId, TaskId } from './ids.ts';
@@ -87,6 +88,8 @@ export interface Parent {
   readonly level: number;
   /** It is not cancelled when its parent begins to clean up. Format 4. */
   readonly cancellable?: false;
+  /** It is an actor of a statechart. Format 4. */
+  readonly actor?: ActorRole;
 }
 
 /** How a new task gets its name. Format 3. */

@@ -5,6 +5,7 @@
  * I4  A task is in `held` of the member that its current attempt is assigned to, and of no other.
  * I5  `counts` equals a recount of the records, and its lifetime counters never decrease.
  */
+import { slotlessOf } from './actor-tasks.ts';
 import type { TaskVersions } from '../versions/versions.ts';
 import type {
   AttemptEnd,
@@ -55,6 +56,9 @@ export interface Member {
   completed: number;
   /** The last ledger time at which it ran more than one handler, or 0 if it never did. */
   sharedUntil: number;
+  /** How many tasks in `held` run promises and listeners of statecharts. Absent if none. Format 4. */
+  promises?: number;
+  listeners?: number;
 }
 
 export interface Attempt {
@@ -241,7 +245,7 @@ export interface FleetState extends FeatureState {
 }
 
 export function usedSlots(member: Member): number {
-  return member.held.size + member.lingering.size;
+  return member.held.size + member.lingering.size - slotlessOf(member);
 }
 
 /** Call after a slot is freed. If another is still in use, records that the member ran several handlers until now. */

@@ -1,4 +1,5 @@
 /** How ledger events change tasks, and the slots that their attempts take. */
+import { runningRoleOf } from '../base/actor-tasks.ts';
 import { noteAssigned, noteDeclined, noteFresh, noteNeeded } from '../versions/apply-versions.ts';
 import { isUnknownState } from '../versions/task-versions.ts';
 import { assertNever, InvariantBroken, present } from '../../lib/assert.ts';
@@ -17,6 +18,7 @@ import {
   usedSlots,
   type Attempt,
   type FleetState,
+  type Member,
   type Task,
   type EndStatus,
   type TaskStatus,
@@ -33,6 +35,8 @@ import { takeOver } from './apply-successor.ts';
 /** The events of a task's lifecycle. Saves and messages leave its status as it is. */
 export type TaskEvent = Exclude<EventAbout<'task'>, StatusKeepingEvent>;
 
+/** A listener that has run this long is not what made its agent die. */
+const STABLE_MS = 60_000;
 /** Attempts retained per task. The oldest are dropped. */
 const ATTEMPTS_KEPT_MAX = 100;
 /** Shared by all tasks that were never assigned, of which there may be a million. */
@@ -258,6 +262,7 @@ function assign(state: FleetState, task: Task, event: EventOf<'task.assigned'>):
   task.attempts =
     task.attempts.length === 0 ? [attempt] : [...task.attempts.slice(1 - ATTEMPTS_KEPT_MAX), attempt];
   member.held.add(task.spec.id);
+  countActor(member, task, 1);
   if (task.durable !== undefined) {
     task.durable.shown = task.durable.numbered;
     task.durable.commit = 0;
@@ -279,6 +284,16 @@ function resume(state: FleetState, task: Task, attempt: Attempt): void {
   member.lingering.delete(key);
   if (mustRunAlone(task) && usedSlots(member) === 0) member.apart = id;
   member.held.add(id);
+  countActor(member, task, 1);
+}
+
+function countActor(member: Member, { spec }: Task, change: 1 | -1): void {
+  const role = runningRoleOf(spec);
+  if (role === undefined) return;
+  const count = (member[`${role}s`] ?? 0) + change;
+  if (count > 0) member[`${role}s`] = count;
+  else if (role === 'promise') delete member.promises;
+  else delete member.listeners;
 }
 
 function isCurrent(task: Task, attempt: number): Attempt {
@@ -306,6 +321,10 @@ function endAttempt(state: FleetState, task: Task, ending: Ending): void {
   if (isUnknownState(attempt.error)) noteDeclined(task);
   const member = present(state.members.get(attempt.agent), 'member ', attempt.agent);
   member.held.delete(task.spec.id);
+  countActor(member, task, -1);
+  // A listener may outlive any number of agents, as long as it does not crash them one after another.
+  if (task.spec.parent?.actor === 'listener' && state.at - attempt.assignedAt >= STABLE_MS)
+    task.interruptions = 0;
   if (member.apart === task.spec.id) member.apart = null;
   if (ending.lingers) member.lingering.add(attemptKey(task.spec.id, attempt.attempt));
   else noteCompany(member, state.at);

@@ -201,12 +201,15 @@ export function memberRow(member: Member): Row {
   const { id, incarnation, profile, status, since, joinedAt, apart, completed, sharedUntil } = member;
   const [held, lingering, lost] = [[...member.held], [...member.lingering], [...member.lost]];
   const work = [held, lingering, apart, lost, completed, sharedUntil];
-  return [id, incarnation, profile, status, since, joinedAt, ...work];
+  const { promises = 0, listeners = 0 } = member;
+  const actors = promises + listeners === 0 ? [] : [promises, listeners];
+  return [id, incarnation, profile, status, since, joinedAt, ...work, ...actors];
 }
 
 export function memberIn(row: unknown): Member {
-  const fields = Fields.row(row, MEMBER_FIELDS, 'a member');
-  return {
+  const hasActors = Array.isArray(row) && row.length > MEMBER_FIELDS;
+  const fields = Fields.row(row, MEMBER_FIELDS + (hasActors ? 2 : 0), 'a member');
+  const member: Member = {
     id: fields.text() as AgentId,
     incarnation: fields.text() as Incarnation,
     profile: profileIn(fields.any()),
@@ -220,6 +223,11 @@ export function memberIn(row: unknown): Member {
     completed: fields.count(),
     sharedUntil: fields.number(),
   };
+  for (const name of hasActors ? (['promises', 'listeners'] as const) : []) {
+    const count = fields.count();
+    if (count > 0) member[name] = count;
+  }
+  return member;
 }
 
 function profileIn(value: unknown): Profile {

@@ -48,7 +48,7 @@ export class RunningCounts {
   }
 
   #recountTask(task: Task | undefined): void {
-    if (task === undefined) return;
+    if (task === undefined || task.spec.parent?.actor === 'listener') return;
     const isHeld = currentAttempt(task)?.end === null;
     if (isHeld === this.#held.has(task)) return;
     if (isHeld) this.#held.add(task);

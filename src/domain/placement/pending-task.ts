@@ -1,4 +1,5 @@
 /** What a pending task requires of an agent, and the order of pending tasks. `queues.ts` indexes them. */
+import { runningRoleOf } from '../base/actor-tasks.ts';
 import { declinersOf, neededVersion, ranVersion, type Versioned } from '../versions/task-versions.ts';
 import { FIRST_VERSION } from '../versions/versions.ts';
 import type { WorkflowState } from '../workflows/workflow-state.ts';
@@ -12,7 +13,8 @@ import { hasReservedKey } from '../../lib/reserved-keys.ts';
 type Kept = Pick<WorkflowState, 'journaled' | 'cleanupMs'> & Versioned['durable'];
 
 /** The feature that an agent needs to continue from this state, if any. */
-function workflowFeatureOf(durable: Kept | undefined): 'durable' | 'journal' | null {
+function workflowFeatureOf({ spec, durable }: Changing): 'durable' | 'journal' | null {
+  if (runningRoleOf(spec) !== undefined) return 'journal';
   if (durable === undefined) return null;
   return durable.journaled > 0 || durable.cleanupMs !== undefined ? 'journal' : 'durable';
 }
@@ -43,7 +45,7 @@ export interface Requirement {
 }
 
 /** The parts of a task from which its requirement can change. */
-type Changing = Versioned & { readonly durable?: Kept };
+type Changing = Versioned & { readonly spec: Partial<Pick<TaskSpec, 'parent'>>; readonly durable?: Kept };
 
 /** Whether `a` is to be placed before `b`, leaving aside the turns of groups. */
 export function goesFirst(a: PendingTask, b: PendingTask): boolean {
@@ -52,10 +54,10 @@ export function goesFirst(a: PendingTask, b: PendingTask): boolean {
 
 /** What a task asks of the agent that runs it. */
 export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requirement {
-  const { spec, durable } = task;
+  const { spec } = task;
   const [version, decliners] = [neededVersion(task), declinersOf(task)];
   const features = featuresFor(spec.type, spec.payload);
-  const feature = workflowFeatureOf(durable);
+  const feature = workflowFeatureOf(task);
   if (feature !== null) features.push(feature);
   const requirement = {
     type: spec.type,
@@ -73,8 +75,8 @@ export function requirementOf(task: Changing & Pick<PendingTask, 'spec'>): Requi
 /** The part of the signature that can change while the task is pending. Empty for a plain task. */
 export function variantOf(task: Changing): string {
   const { spec, durable, versions } = task;
-  if ((durable ?? versions ?? spec.options) === undefined) return '';
-  const [feature, version, decliners] = [workflowFeatureOf(durable), neededVersion(task), declinersOf(task)];
+  if ((durable ?? versions ?? spec.options ?? spec.parent) === undefined) return '';
+  const [feature, version, decliners] = [workflowFeatureOf(task), neededVersion(task), declinersOf(task)];
   const featured = feature === null ? '' : `>${feature}`;
   const announced = ranVersion(task) > FIRST_VERSION ? '!' : '';
   const versioned = version === FIRST_VERSION ? featured : `${featured}>v${version}${announced}`;

@@ -13,6 +13,7 @@
  * This is the leader's index over the state, rebuilt when a term starts. `placement-reference.ts` in the tests is the slow reference
  * implementation.
  */
+import { isXStateType } from '../base/actor-tasks.ts';
 import {
   abilityOf,
   canTake,
@@ -422,9 +423,13 @@ function isAhead(a: Head, b: Head): boolean {
   return a.turn === b.turn ? a.ordinal < b.ordinal : a.turn < b.turn;
 }
 
-/** A task needs the feature `durable` from its first message on, and any message may raise its version. */
-function changesRequirement(task: Task, { number, version }: EventOf<'task.messaged'>): boolean {
-  return number === 1 || (version !== undefined && version > neededVersion(task, number));
+/** A task needs the feature `durable` from its first message on, and any message may need more, or raise its version. */
+function changesRequirement(task: Task, { number, version, messageType }: EventOf<'task.messaged'>): boolean {
+  return (
+    number === 1 ||
+    isXStateType(messageType) ||
+    (version !== undefined && version > neededVersion(task, number))
+  );
 }
 
 /** Whether the event can take a task out of `pending` without placement having chosen it. */

@@ -1,4 +1,5 @@
 /** The changes that an attempt reports, and the checks that they must pass before any of them is applied. */
+import { isXStateType, type ActorRole } from '../base/actor-tasks.ts';
 import { refusalOfVersions } from '../versions/decide-versions.ts';
 import { requireFormat } from '../formats/format.ts';
 import { liveKey } from '../keys/key-lifetimes.ts';
@@ -47,6 +48,7 @@ export interface ChildRequest {
   readonly task: TaskRequest;
   /** No priority was given. */
   readonly inheritsPriority: boolean;
+  readonly actor?: ActorRole;
   readonly cancellable?: false;
 }
 
@@ -60,6 +62,8 @@ export interface TaskChanges {
   readonly read: readonly number[];
   readonly cancel: readonly string[];
   readonly children: readonly ChildRequest[];
+  /** Children to cancel after the others have started and the messages are stored. */
+  readonly stop?: readonly string[];
   readonly votes: readonly {
     readonly key: string;
     readonly proposal: ProposalRequest;
@@ -124,10 +128,14 @@ export function refusalOfChanges(context: DecisionContext, task: Task, changes: 
 
 function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusal | null {
   const { values, shown, children, votes, sends } = changes;
-  const field = (['starts', 'successor', 'cleanupMs'] as const).find((each) => changes[each] !== undefined);
+  const field = (['starts', 'successor', 'cleanupMs', 'stop'] as const).find(
+    (each) => changes[each] !== undefined,
+  );
   if (field !== undefined) return requireFormat(context, 4, `a report with ${field}`);
   if ([...children, ...votes].some(({ cancellable }) => cancellable === false))
     return requireFormat(context, 4, 'a child or vote that is not cancellable');
+  if (children.some(({ actor }) => actor !== undefined) || sends.some(({ type }) => isXStateType(type)))
+    return requireFormat(context, 4, "a statechart's actor or route");
   const refusal = refusalOfVersions(context, [
     ...children.map(({ task }) => task.options),
     ...versionFieldsOf(sends),
@@ -141,12 +149,14 @@ function requireFormatOf(context: DecisionContext, changes: TaskChanges): Refusa
 /** The part of the changes that goes with a result. No limit refuses a result, so values that do not fit are left out. */
 export function finalChangesOf(task: Task, changes: TaskChanges): TaskChanges {
   const fits = refusalOfValues(task, changes, removalsOf(task, changes)) === null;
-  return { ...changes, values: fits ? changes.values : [], children: [], votes: [] };
+  const children = changes.children.filter(({ key }) => changes.stop?.includes(key) === true);
+  return { ...changes, values: fits ? changes.values : [], children, votes: [] };
 }
 
 /** Like `refusalOfChanges`, for what `finalChangesOf` returned. */
 export function refusalOfFinal(context: DecisionContext, task: Task, changes: TaskChanges): Refusal | null {
   return (
+    refusalOfChildren(context, task, changes, removalsOf(task, changes)) ??
     refusalOfStarts(context, task, changes, false) ??
     refusalOfSends(context, task, changes, false) ??
     requireFormatOf(context, changes)

@@ -11,6 +11,7 @@ import { openProposal } from '../votes/decide-proposals.ts';
 import {
   isOfInstance,
   messagesOf,
+  noChanges,
   removalsOf,
   withTraceOf,
   type ChildRequest,
@@ -62,6 +63,7 @@ export function emitChanges(
     if (isOfInstance(changes)) sendFromInstance(context, task, outgoing);
     else store(context, outgoing, { from: id });
   }
+  if (changes.stop !== undefined) emitChanges(context, task, { ...noChanges, cancel: changes.stop });
 }
 
 /** Undefined unless the attempt has fetched further messages. */
@@ -76,17 +78,18 @@ function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
 
 function childRequestOf(parent: Task, child: ChildRequest): TaskRequest {
   const { id, parent: above } = parent.spec;
-  const { key, cancellable } = child;
+  const { key, cancellable, actor } = child;
   const level = (above?.level ?? 0) + 1;
-  return { ...requestOf(parent, child), parent: { id, key, level, ...given({ cancellable }) } };
+  return { ...requestOf(parent, child), parent: { id, key, level, ...given({ cancellable, actor }) } };
 }
 
 /** A task inherits the priority, group and trace of the one that starts it, unless it has its own. */
-function requestOf(starter: Task, { task, inheritsPriority }: ChildRequest): TaskRequest {
+function requestOf(starter: Task, { task, inheritsPriority, actor }: ChildRequest): TaskRequest {
   const { spec } = starter;
   const version = inheritedVersion(starter, task.type);
   const options = {
-    ...given({ group: spec.options?.group }),
+    // A listener runs for as long as its state lasts, so it would use up a limit of the group.
+    ...(actor !== 'listener' && given({ group: spec.options?.group })),
     ...(version > FIRST_VERSION && { minVersion: version }),
     ...task.options,
   };

@@ -1,4 +1,5 @@
 /** How an attempt starts, and how it ends without a result: failed, lost or taken back. */
+import { runningRoleOf } from '../base/actor-tasks.ts';
 import { backoffMs } from '../../lib/backoff.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { Blame, Loss, TaskError, TaskSpec } from '../base/events.ts';
@@ -71,9 +72,12 @@ function backoffOf(context: DecisionContext, { options }: TaskSpec, failures: nu
 export function lose(
   context: DecisionContext,
   task: Task,
-  { reason, loss }: { readonly reason: string; readonly loss: Loss },
+  lost: { readonly reason: string; readonly loss: Loss },
 ): void {
   const { id } = task.spec;
+  const { reason } = lost;
+  // An actor has no retries by default, and is still bounded by its interruptions.
+  const loss = runningRoleOf(task.spec) === undefined ? lost.loss : 'excused';
   if (task.status === 'cancelling') {
     endCancelled(context, task);
     return;

@@ -1,4 +1,6 @@
 /** Decides what earlier events have left to do: cancelling orphans and waking tasks. The state lists both, so a new leader continues. */
+import { beginCleanup } from './cleanup.ts';
+import { runningRoleOf } from '../base/actor-tasks.ts';
 import { present } from '../../lib/assert.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
@@ -29,7 +31,18 @@ export function decideFollowUps(context: DecisionContext, room: () => number): v
 export function cancelOrphan(context: DecisionContext, id: TaskId | ProposalId): void {
   const task = context.state.tasks.get(id as TaskId);
   if (task === undefined) withdrawProposal(context, id as ProposalId);
-  else cancelOpen(context, task, { reason: 'its parent no longer waits for it' });
+  else if (hasLastWork(context.state, task)) beginCleanup(context, task, orphaned);
+  else cancelOpen(context, task, orphaned);
+}
+
+const orphaned = { reason: 'its parent no longer waits for it' };
+
+/** Whether the task is an actor that, as in XState, must still start or take its messages. A cleanup gives it the time. */
+function hasLastWork({ format }: FleetState, { spec, durable, status }: Task): boolean {
+  if (format < 4 || durable?.cleanup !== undefined || status === 'cancelling') return false;
+  if (runningRoleOf(spec) !== undefined) return true;
+  const isMachine = spec.parent?.actor === 'machine' || durable?.saved.get('machine')?.kind === 'machine';
+  return isMachine && (durable?.sent ?? 0) > 0;
 }
 
 /** Wakes a suspended task whose time has come, unless it still waits for its name. */

@@ -1,4 +1,5 @@
 /** Decisions about messages to tasks, from clients and from other tasks. */
+import { isXStateType, ROUTE_EVENT } from '../base/actor-tasks.ts';
 import { inheritedVersion, refusalOfVersions } from '../versions/decide-versions.ts';
 import { askedVersion, FIRST_VERSION, VERSIONS_FORMAT, type VersionFields } from '../versions/versions.ts';
 import { requireFormat } from '../formats/format.ts';
@@ -74,7 +75,10 @@ export function decideSend(
     (starts === 0 ? null : tasksLimitOf(context, starts));
   if (limit !== null) return refused('LIMIT_REACHED', limit);
   const refusal =
-    refusalOfVersions(context, versionFieldsOf(messages)) ?? requireFormat(context, 3, 'a message to a task');
+    refusalOfVersions(context, versionFieldsOf(messages)) ??
+    (messages.some(({ type }) => isXStateType(type))
+      ? requireFormat(context, 4, ROUTE_EVENT)
+      : requireFormat(context, 3, 'a message to a task'));
   if (refusal !== null) return refusal;
   // Below format 4 the key still holds for its window, so a refusal is no reason to reject the message.
   if (request.isIdempotency === true) requireFormat(context, 4, 'the key of a message');

@@ -51,9 +51,12 @@ export function countsAsFailure({ loss, startedAt }: Lost): boolean {
  * may have caused the death.
  */
 export function lossAtDeathOf({ tasks }: Pick<FleetState, 'tasks'>, member: Member): Loss {
-  if (usedSlots(member) + member.lost.size > 1) return 'beside';
-  const [id] = member.held;
-  const task = id === undefined ? undefined : tasks.get(id);
+  // Listeners do not count: they are always there, so no task could ever be found to be the cause.
+  const others = [...member.held]
+    .map((id) => tasks.get(id))
+    .filter((each) => each?.spec.parent?.actor !== 'listener');
+  if (others.length + member.lingering.size + member.lost.size > 1) return 'beside';
+  const [task] = others;
   const startedAt = task === undefined ? null : (currentAttempt(task)?.startedAt ?? null);
   return startedAt !== null && startedAt < member.sharedUntil ? 'beside' : 'alone';
 }

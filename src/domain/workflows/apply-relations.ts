@@ -3,6 +3,7 @@
  * effects of `apply`, so that no decision that ends a task can forget them, and a child's result is written to the ledger only once.
  * What needs an event of its own is left in `waking` and `orphans` for `decide-follow-ups.ts`.
  */
+import { ACTOR_ERROR, runningRoleOf } from '../base/actor-tasks.ts';
 import { assert, present } from '../../lib/assert.ts';
 import { truncated } from '../../lib/cut-text.ts';
 import type { EventOf, TaskError, TaskSpec } from '../base/events.ts';
@@ -133,13 +134,18 @@ function tellOwner(
 }
 
 function endOfChild(
-  { spec: { id }, status, result, error }: Task,
+  { spec, status, result, error, durable }: Task,
   { savedBytes }: WorkflowState,
 ): End<ChildMessage> {
+  const { id } = spec;
   const end = { kind: 'child', id, status: status as EndStatus } as const;
   // A task that is full can still learn of results as small as `null`.
   const room = Math.max(SHORT_ERROR_LENGTH, SAVED_BYTES_MAX - savedBytes);
-  if (error !== null) return { ...end, error: errorWithin(error, room) };
+  if (error !== null) {
+    const thrown = runningRoleOf(spec) === undefined ? undefined : durable?.saved.get(ACTOR_ERROR)?.value;
+    const fits = thrown !== undefined && valueBytes(thrown) + valueBytes(error) <= room;
+    return { ...end, error: errorWithin(error, room), ...(fits && { result: thrown }) };
+  }
   if (status !== 'completed') return end;
   if (valueBytes(result) <= room) return { ...end, result };
   const message = `the result of task ${id} would take its parent past ${SAVED_BYTES_MAX} bytes; ${LARGE_VALUE_HINT}`;

@@ -1,4 +1,5 @@
 /** How the events of a task's cleanup and of its descendants are applied, and the invariants of cleanups and chains. */
+import { STOPPED_ACTOR_MS } from '../base/actor-tasks.ts';
 import { assert, present } from '../../lib/assert.ts';
 import { changeWorkflow } from './apply-workflow.ts';
 import type { Feature, InvariantCheck } from '../base/feature.ts';
@@ -31,6 +32,7 @@ function applyCleanupStarted(state: FleetState, event: EventOf<'task.cleanupStar
   const task = present(state.tasks.get(id), 'task ', id);
   assert(!isEnded(task) && task.durable?.cleanup === undefined, 'only an open task cleans up, and only once');
   changeWorkflow(state, task, (durable) => {
+    durable.cleanupMs ??= STOPPED_ACTOR_MS;
     durable.cleanup = { ...cause, at: state.at, sequence: state.sequence, attempt: task.attempt };
   });
   task.changed = state.sequence;

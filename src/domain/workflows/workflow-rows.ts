@@ -17,6 +17,7 @@ export const parentRow = rowOf<Parent>('a parent', {
   key: column.text(),
   level: column.count,
   cancellable: column.added(),
+  actor: column.added(),
 });
 
 const valueRow = rowOf<StoredValue>('a saved value', {

@@ -2,6 +2,7 @@
  * What a task that waits keeps between its attempts: saved values, a mailbox and children. The functions here are the only ones that
  * change the three collections. Each keeps the totals up to date in constant time.
  */
+import { isXStateType } from '../base/actor-tasks.ts';
 import type { TaskError } from '../base/events.ts';
 import type { ProposalId, TaskId } from '../base/ids.ts';
 import { bytesInSnapshot } from '../base/sizes.ts';
@@ -88,7 +89,7 @@ export interface Totals {
   sentBytes: number;
   /** Open children and votes. */
   open: number;
-  /** Saved values that have a `journal`, and `started` messages. */
+  /** Saved values that have a `journal`, `started` messages, and messages with a type of XState's own. */
   journaled: number;
   /** Unread messages that have a `version`. */
   versioned: number;
@@ -277,7 +278,7 @@ function countMessage(totals: Totals, message: StoredMessage, sign: Sign): void 
   totals[isSent ? 'sentBytes' : 'savedBytes'] += sign * contentBytes(message);
   totals.otherBytes += sign * (bytesInSnapshot.message + valueBytes(isSent ? message.type : message.key));
   if (isSent) totals.sent += sign;
-  if (message.kind === 'started') totals.journaled += sign;
+  if (message.kind === 'started' || (isSent && isXStateType(message.type))) totals.journaled += sign;
   if (isSent && message.version !== undefined) totals.versioned += sign;
 }
 

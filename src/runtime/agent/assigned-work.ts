@@ -116,6 +116,7 @@ export class AssignedWork {
     for (const { id, attempt, reason } of abort) this.#abort(id as TaskId, attempt, reason);
     for (const { id, attempt, at: since, isExpiry } of cleanup ?? [])
       this.attempts.cancelled(id, attempt, { at: since, isExpiry });
+    for (const { id, attempt } of message.mail ?? []) this.attempts.actors.mailed(id, attempt);
     this.#takeForHeld(message);
     for (const request of vote) this.#options.ballots.ask(request);
   }
@@ -134,6 +135,7 @@ export class AssignedWork {
   drained(): void {
     this.#drainedAt = Math.min(this.#drainedAt, this.#options.clock.now());
     for (const assignment of this.#tooLate.splice(0)) this.attempts.turnAway(assignment);
+    this.attempts.actors.release();
   }
 
   /** Stops starting handlers and sending reports. */

@@ -1,4 +1,5 @@
 /** Implements `WorkflowAttempt` for one running attempt, and holds back its last report until its commits are answered. */
+import { setListener } from './actor-attempts.ts';
 import { FIRST_VERSION, versionIn, type TypeVersions } from '../../domain/versions/versions.ts';
 import { ConclaveError, type Problem } from '../../domain/base/errors.ts';
 import { isStepKind, recordKinds } from '../../domain/workflows/step-kinds.ts';
@@ -15,9 +16,9 @@ import { NEWS_CURSOR } from '../../wire/messages/workflows.ts';
 import { unpacked } from '../../wire/encoding/packed.ts';
 import type { AgentOutput, TryEnd } from '../output/agent-output.ts';
 import { CommitQueue } from './commit-queue.ts';
-import type { WorkflowAttempt, Interruption, SavedValue, Supervisor } from './workflow-attempt.ts';
+import type { WorkflowAttempt, Interruption, Listener, SavedValue, Supervisor } from './workflow-attempt.ts';
 import type { HeldResults } from './held-results.ts';
-import { checkedWake, packedChanges } from './packed-changes.ts';
+import { checkedWake, packedChanges, unpackedMessage } from './packed-changes.ts';
 import { fetchPages, type PageFetcherOptions } from './page-fetcher.ts';
 import type { AgentReport } from './reports.ts';
 import type { JournalControl, RunningAttempt } from './running-attempt.ts';
@@ -154,6 +155,10 @@ export class AttemptJournal implements WorkflowAttempt, JournalControl {
         onError: (error) => void this.fail(error),
       });
     });
+  }
+
+  listen(listener: Listener): void {
+    setListener(this.#running, listener, this.#host.drainedMs() >= 0);
   }
 
   reportLate(step: string): void {
@@ -342,11 +347,4 @@ const suspended = Object.assign(new Error('the task has suspended, and continues
 /** A new promise each time: a shared one would keep every suspended handler in memory. */
 function forever(): Promise<never> {
   return new Promise(() => undefined);
-}
-
-function unpackedMessage(message: MailboxMessage): MailboxMessage {
-  if (message.kind === 'sent') return { ...message, data: unpacked(message.data) };
-  return message.kind === 'child' && message.status === 'completed'
-    ? { ...message, result: unpacked(message.result ?? null) }
-    : message;
 }

@@ -2,10 +2,10 @@
  * Runs an agent's handlers, one call per attempt, each with an AbortSignal. The return value or exception becomes a report. An
  * attempt that is running, or has ended here, is not started again.
  */
+import { ActorAttempts } from './actor-attempts.ts';
 import { versionNeededBy } from './versions.ts';
 import { shareOf } from '../../domain/base/share.ts';
 import type { Problem } from '../../domain/base/errors.ts';
-import { attemptKey } from '../../domain/base/state.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import { NOT_ASSIGNED, type Assignment } from '../../wire/messages/work.ts';
 import type { Log } from '../messaging/log.ts';
@@ -17,7 +17,7 @@ import { resultToSend } from './packed-changes.ts';
 import type { AgentReport } from './reports.ts';
 import { contextOf, type AttemptHandler, type ContextHost } from './handler-context.ts';
 import type { WorkflowAttempt } from './workflow-attempt.ts';
-import type { JournalControl, Formats, RunningAttempt } from './running-attempt.ts';
+import { keyOf, stop, type JournalControl, type Formats, type RunningAttempt } from './running-attempt.ts';
 import { RecentKeys } from './recent-keys.ts';
 import { assignedTaskOf, type RunningTask } from './running-task.ts';
 import { taskErrorOf } from './task-error.ts';
@@ -51,6 +51,7 @@ export interface AttemptsOptions extends Omit<JournalHost, 'end' | 'failure'> {
 }
 
 export class Attempts {
+  readonly actors = new ActorAttempts();
   readonly #options: AttemptsOptions;
   readonly #running = new Map<string, RunningAttempt>();
   readonly #ended = new RecentKeys(ENDED_KEPT);
@@ -81,6 +82,11 @@ export class Attempts {
 
   get count(): number {
     return this.#running.size;
+  }
+
+  /** As the leader counts them. */
+  get usedSlots(): number {
+    return this.count - this.actors.slotless;
   }
 
   has(id: TaskId, attempt: number): boolean {
@@ -123,6 +129,7 @@ export class Attempts {
         batch: null,
       };
       this.#running.set(key, running);
+      this.actors.started(key, running);
       accepted.push(running);
       if (isStartReported) report({ kind: 'started', id, attempt });
     }
@@ -261,6 +268,7 @@ export class Attempts {
 
   #end(report: AgentReport): void {
     const key = keyOf(report.id, report.attempt);
+    this.actors.ended(key);
     this.#running.delete(key);
     this.#ended.add(key);
     this.#options.report(report);
@@ -320,17 +328,6 @@ export class Attempts {
       return this.#failed(running, error, true);
     }
   }
-}
-
-/** Nearly all attempts are first attempts, so their key is the task id, which saves a string allocation. */
-function keyOf(id: string, attempt: number): string {
-  return attempt === 1 ? id : attemptKey(id, attempt);
-}
-
-function stop(running: RunningAttempt, why: string, isVisible: boolean): void {
-  const { reason } = (running.interruption ??= { reason: new Error(why), isVisible });
-  (running.abort ??= new AbortController()).abort(reason);
-  running.durable?.supervisor?.aborted(reason);
 }
 
 /** `instanceof` can throw, for example on a revoked proxy. */

@@ -6,8 +6,14 @@ import { ConclaveError, errorOf, invalidField } from '../../domain/base/errors.t
 import { LARGE_VALUE_HINT } from '../../domain/base/value-bytes.ts';
 import { encode } from '../../wire/encoding/codec.ts';
 import { roundTaskDurations, roundVoteTimeout } from '../../wire/messages/durations.ts';
-import { ChangesSchema, WakeSchema, type Changes, type Wake } from '../../wire/messages/workflows.ts';
-import { packed, packedToSend } from '../../wire/encoding/packed.ts';
+import {
+  ChangesSchema,
+  WakeSchema,
+  type Changes,
+  type MailboxMessage,
+  type Wake,
+} from '../../wire/messages/workflows.ts';
+import { packed, packedToSend, unpacked } from '../../wire/encoding/packed.ts';
 import { plain, VALUE_DEPTH_MAX } from '../../wire/encoding/plain.ts';
 import { validatorFor, type Admitted } from '../../wire/validation/validator.ts';
 
@@ -91,4 +97,11 @@ function packTask(task: { payload?: unknown }): void {
 function admitted<T>(result: Admitted<T>): T {
   if (result.kind === 'bad') throw errorOf(result.problem);
   return result.value;
+}
+
+export function unpackedMessage(message: MailboxMessage): MailboxMessage {
+  if (message.kind === 'sent') return { ...message, data: unpacked(message.data) };
+  return message.kind === 'child' && (message.status === 'completed' || message.result !== undefined)
+    ? { ...message, result: unpacked(message.result ?? null) }
+    : message;
 }

@@ -1,14 +1,18 @@
 /** The state of an attempt that this agent has accepted and not yet ended. */
+import { attemptKey } from '../../domain/base/state.ts';
 import type { Problem } from '../../domain/base/errors.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import type { Cancellation, WorkflowPage } from '../../wire/messages/workflows.ts';
 import type { Assignment, WorkMessage } from '../../wire/messages/work.ts';
 import type { Progress } from '../heartbeats/progress.ts';
 import type { TimerHandle } from '../../ports.ts';
-import type { WorkflowAttempt, Interruption } from './workflow-attempt.ts';
+import type { WorkflowAttempt, Interruption, Listener } from './workflow-attempt.ts';
 import type { AgentReport } from './reports.ts';
 
 export interface RunningAttempt {
+  listener?: Listener;
+  /** The leader has told of a message before there was a `listener`. */
+  hasMail?: true;
   readonly id: TaskId;
   readonly attempt: number;
   readonly assignment: Assignment;
@@ -56,4 +60,15 @@ interface Batch {
   waiting: number;
   /** Calls the remaining handlers. */
   readonly timer: TimerHandle;
+}
+
+/** Nearly all attempts are first attempts, so their key is the task id, which saves a string allocation. */
+export function keyOf(id: string, attempt: number): string {
+  return attempt === 1 ? id : attemptKey(id, attempt);
+}
+
+export function stop(running: RunningAttempt, why: string, isVisible: boolean): void {
+  const { reason } = (running.interruption ??= { reason: new Error(why), isVisible });
+  (running.abort ??= new AbortController()).abort(reason);
+  running.durable?.supervisor?.aborted(reason);
 }

@@ -129,7 +129,9 @@ export class Worker {
   }
 
   get load(): number {
-    return this.#options.condition.load ?? Math.min(1, this.attempts.count / this.#options.profile().slots);
+    return (
+      this.#options.condition.load ?? Math.min(1, this.attempts.usedSlots / this.#options.profile().slots)
+    );
   }
 
   start(): void {
@@ -307,11 +309,11 @@ export class Worker {
     return new Occupancy({
       clock: this.#options.clock,
       load: () => {
-        const awaited =
+        const running =
           this.#chart.leaving === 'draining'
-            ? this.#work.unanswered + Number(this.#options.hasLeaderWork())
-            : 0;
-        return { running: this.attempts.count + awaited, slots: this.#options.profile().slots };
+            ? this.attempts.count + this.#work.unanswered + Number(this.#options.hasLeaderWork())
+            : this.attempts.usedSlots;
+        return { running, slots: this.#options.profile().slots };
       },
       chart: this.#chart,
     });

@@ -37,6 +37,14 @@ export interface Interruption {
   readonly isVisible: boolean;
 }
 
+/** A handler that runs for as long as its parent wants. */
+export interface Listener {
+  /** There may be later messages to fetch. */
+  onMessage(): void;
+  /** Its agent is leaving, and waits for it to hand the task back. */
+  onLeave(): void;
+}
+
 /** `saved`, `messages` and `open` describe the task at the assignment. The attempt's own commits do not change them. */
 export interface WorkflowAttempt {
   /** Ledger time of the assignment. Every message stored before it is in `messages`. */
@@ -108,6 +116,8 @@ export interface WorkflowAttempt {
   readonly cancellation: Cancellation | null;
   /** Called when `cancellation` is set during the attempt. The runtime does not abort the handler's signal for it. */
   onCancellation: (() => void) | null;
+  /** For the task of a statechart's callback or observable, which the leader tells of new messages. */
+  listen(listener: Listener): void;
   /** True while saved steps remain to be replayed. Output from outside a step is withheld then. */
   isReplaying: boolean;
   /** Publishes the withheld output if it `isNew`, and otherwise discards it because readers have it from an earlier attempt. */

@@ -1,5 +1,5 @@
 /** Options of `connectFleet` and `joinFleet`, and their validation. An error names every invalid field and its allowed values. */
-import { listedHandler } from '../tasks/handler-version.ts';
+import { listedHandler, withCompanions } from '../tasks/handler-version.ts';
 import { inheritedMembers, warnOfInheritedHandlers } from '../../compat/handler-objects.ts';
 import {
   effectiveSettings,
@@ -254,7 +254,7 @@ function handlersIn(
     if (Object.keys(tasks).length === 0)
       for (const type of inheritedMembers(tasks))
         fields.push({ field: `tasks.${type}`, message: 'is inherited: give the handlers in a plain object' });
-    return tasks;
+    return withCompanions(tasks);
   }
   const handlers = new Map<string, WorkflowHandler>();
   for (const [i, each] of (tasks as readonly unknown[]).entries()) {
@@ -265,7 +265,7 @@ function handlersIn(
     else if (handlers.has(each.type)) fields.push({ field, message: `is a second handler for ${each.type}` });
     else handlers.set(each.type, listedHandler(each));
   }
-  return Object.fromEntries(handlers);
+  return withCompanions(Object.fromEntries(handlers));
 }
 
 function isTaskHandler(given: unknown): given is TaskHandler {

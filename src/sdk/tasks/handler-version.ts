@@ -3,7 +3,10 @@ import { FIRST_VERSION, type TypeVersion, type TypeVersions } from '../../domain
 import type { WorkflowHandler } from './handler.ts';
 import { processWide } from './process-wide.ts';
 
-type Code = Omit<TypeVersion, 'type'>;
+interface Code extends Omit<TypeVersion, 'type'> {
+  /** The handlers, by type, that an agent with this one needs too. */
+  readonly companions?: Readonly<Record<string, WorkflowHandler>>;
+}
 
 /** The same symbol in every copy of this package. */
 const codeKey: unique symbol = Symbol.for('conclave.version');
@@ -49,11 +52,25 @@ export function listedHandler({
     : withCode(handler, { ...code, version });
 }
 
+/** Adds the handlers that run the promises and callbacks of machines. */
+export function withCompanions(
+  handlers: Readonly<Record<string, WorkflowHandler>>,
+): Readonly<Record<string, WorkflowHandler>> {
+  const companions = Object.entries(handlers).flatMap(([type, handler]) =>
+    typeof handler === 'function'
+      ? Object.entries((codeOf(handler) ?? machines.get(type))?.companions ?? {})
+      : [],
+  );
+  return companions.length === 0 ? handlers : { ...Object.fromEntries(companions), ...handlers };
+}
+
 /** What an agent with these handlers announces. */
 export function versionsOfHandlers(handlers: Readonly<Record<string, WorkflowHandler>>): TypeVersions {
   return Object.entries(handlers).flatMap(([type, handler]) => {
     const code = codeOf(handler) ?? machines.get(type);
     const isDefault = code === undefined || (code.version === FIRST_VERSION && code.digest === undefined);
-    return isDefault ? [] : { type, ...code };
+    return isDefault
+      ? []
+      : { type, version: code.version, ...(code.digest !== undefined && { digest: code.digest }) };
   });
 }

@@ -3,7 +3,7 @@
  * interface is declared here from the specification to avoid a dependency.
  */
 import { invalidFields, PROBLEMS_MAX, type FieldProblem } from '../../domain/base/errors.ts';
-import { plain, VALUE_DEPTH_MAX } from '../../wire/encoding/plain.ts';
+import { plain, VALUE_DEPTH_MAX, type PlainOptions } from '../../wire/encoding/plain.ts';
 
 /** `Input` and `Output` differ only if the schema converts values or fills in defaults. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -48,8 +48,13 @@ export async function received<Output>(
 }
 
 /** Returns the value as the receiver will see it, for schema validation. Throws `INVALID` or `TOO_LARGE` if it cannot be sent. */
-export function asSent(value: unknown, field: string, depthMax = VALUE_DEPTH_MAX): unknown {
-  return plain(value ?? null, { field, depthMax, bytesMax: BYTES_MAX });
+export function asSent(
+  value: unknown,
+  field: string,
+  depthMax = VALUE_DEPTH_MAX,
+  convert?: PlainOptions['convert'],
+): unknown {
+  return plain(value ?? null, { field, depthMax, bytesMax: BYTES_MAX, ...(convert && { convert }) });
 }
 
 function problemIn({ message, path = [] }: SchemaIssue, field: string): FieldProblem {

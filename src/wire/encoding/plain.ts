@@ -232,13 +232,13 @@ function speaksForItself(given: object): given is { toJSON(key: string): unknown
 }
 
 /** Also true for a plain object from another realm, such as a sandbox. */
-function isPlainObject(given: object): boolean {
+export function isPlainObject(given: object): boolean {
   const prototype = Object.getPrototypeOf(given) as object | null;
   if (prototype === null || prototype === Object.prototype) return true;
   return Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, 'isPrototypeOf');
 }
 
-function hasSymbols(given: object): boolean {
+export function hasSymbols(given: object): boolean {
   const symbols = Object.getOwnPropertySymbols(given);
   return symbols.some((key) => Object.prototype.propertyIsEnumerable.call(given, key));
 }

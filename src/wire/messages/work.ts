@@ -126,6 +126,8 @@ export const InboxSchema = Type.Union([
         isLowered: Type.Optional(Type.Boolean()),
         /** Id of the task that submitted this one as its child. */
         parent: Type.Optional(Id),
+        /** It runs such an actor of a statechart, and may use no slot. */
+        actor: Type.Optional(Type.Enum(['promise', 'listener'])),
         /** Only for a task that has saved, suspended or been sent a message, and only to an agent with the feature `durable`. */
         durable: Type.Optional(WorkflowInputSchema),
         /** Digests of the stored statecharts of this type, if it has any. */
@@ -136,6 +138,8 @@ export const InboxSchema = Type.Union([
     abort: Type.Array(Type.Object({ ...ofAttempt, reason: Text(255) })),
     /** Attempts whose task has begun to clean up. Their handlers go on. Only for tasks that have stored `cleanupMs`. */
     cleanup: Type.Optional(Type.Array(Type.Object({ ...ofAttempt, ...CancellationSchema.properties }))),
+    /** Listeners of statecharts that have new messages to fetch. */
+    mail: Type.Optional(Type.Array(Type.Object(ofAttempt))),
     /** Ended attempts whose held commits the leader has room for. Report them as `saved`, and then `returned`. */
     offer: Type.Optional(Type.Array(Type.Object(ofAttempt))),
     vote: Type.Array(

@@ -2,6 +2,7 @@
  * Schemas of tasks that wait: what an attempt changes, when a suspended task wakes, and what its next attempt is given. Every
  * `value`, `message`, `data`, `payload` and `result` here is encoded like a payload (`src/wire/encoding/packed.ts`), except a vote's `data`.
  */
+import { actorRoles } from '../../domain/base/actor-tasks.ts';
 import {
   KIND_LENGTH_MAX,
   NAME_LENGTH_MAX,
@@ -41,6 +42,8 @@ export const versionFields = {
 
 /** `false` exempts a child or vote from the cancellation with which its owner's cleanup begins. Format 4. */
 const cancellable = Type.Optional(Type.Literal(false));
+/** The child is an actor of a statechart: see `ActorRole`. Format 4. */
+const actor = Type.Optional(Type.Enum([...actorRoles]));
 /** A value's place in the history of its workflow: see `JournalEntry`. A task that has one goes only to agents with the feature `journal`. */
 const journalFields = {
   after: Count,
@@ -78,7 +81,9 @@ export const ChangesSchema = Closed({
   /** Keys of children to cancel and votes to withdraw, before `children` start. No message reports these ends, and an unread one is removed. */
   cancel: Type.Optional(Type.Array(Label)),
   /** A key is unique among the task's open children and votes. */
-  children: Type.Optional(Type.Array(Closed({ key: Label, task: TaskSchema, cancellable }))),
+  children: Type.Optional(Type.Array(Closed({ key: Label, task: TaskSchema, cancellable, actor }))),
+  /** Like `cancel`, but after `children` have started and `sends` are stored. Format 4. */
+  stop: Type.Optional(Type.Array(Label)),
   votes: Type.Optional(Type.Array(Closed({ key: Label, proposal: ProposeSchema, cancellable }))),
   /** Tasks without a parent. For each, the task gets a `started` message with the same key. Format 4. */
   starts: Type.Optional(Type.Array(Closed({ key: Label, task: TaskSchema }))),
@@ -96,6 +101,8 @@ export const ChangesSchema = Closed({
         ...versionFields,
         /** With `orStart`: a name whose task has ended and is still kept gives `ALREADY_ENDED`. */
         once: Type.Optional(Type.Literal(true)),
+        /** It is between a statechart and an actor, and so may have the reserved type `xstate.actor`. */
+        isActorMessage: Type.Optional(Type.Literal(true)),
       }),
     ),
   ),

@@ -1,23 +1,27 @@
 /** One task that waits, without a fleet: the smallest model of the ledger on which the driver can run. */
 import type { AnyStateMachine } from 'xstate';
-import { chartOf, type ChartSettings, type DurableChart } from '../../../src/machines/chart.ts';
+import { chartOf, type ChartSettings, type CompiledChart } from '../../../src/machines/chart.ts';
 import { runInstance } from '../../../src/machines/driver.ts';
 import type { StoredMachine } from '../../../src/machines/stored.ts';
 import type { Changes, MailboxMessage } from '../../../src/wire/messages/workflows.ts';
 
-export function chartFor(machine: AnyStateMachine, settings: Partial<ChartSettings> = {}): DurableChart {
+export function chartFor(machine: AnyStateMachine, settings: Partial<ChartSettings> = {}): CompiledChart {
   return chartOf(machine, {
     version: 1,
     migrate: null,
     input: null,
     events: null,
     output: null,
+    actorType: 'thing:actor',
+    actors: {},
+    errors: [],
     ...settings,
   });
 }
 
 export class ModelTask {
   now = 0;
+  format = 4;
   /** How much later than its assignment an attempt runs. */
   clockAhead = 0;
   text: string | null = null;
@@ -32,13 +36,13 @@ export class ModelTask {
   result: { value: unknown } | null = null;
   /** Throws to refuse changes. */
   check: (changes: Changes) => void = () => undefined;
-  chart: DurableChart;
+  chart: CompiledChart;
   readonly #payload: unknown;
   #shown = 0;
   #numbers = 0;
   #attempts = 0;
 
-  constructor(chart: DurableChart, payload: unknown = null) {
+  constructor(chart: CompiledChart, payload: unknown = null) {
     this.chart = chart;
     this.#payload = payload;
   }
@@ -89,6 +93,8 @@ export class ModelTask {
         messages: structuredClone(this.messages),
         open: new Set(this.children.keys()),
         isLowered: false,
+        reachableFormat: this.format,
+        cancellation: null,
         commit: async (changes: Changes) => (store(changes) && !dies() ? undefined : stop()),
         suspend: async (changes: Changes, wake: { at?: number }) => {
           if (store(changes)) [this.wakeAt, this.#shown] = [wake.at ?? null, shown];
@@ -131,5 +137,6 @@ export class ModelTask {
     for (const send of sends)
       if ('child' in send.to) this.children.get(send.to.child)?.received.push(send.message);
       else this.sends.push(send);
+    for (const key of changes.stop ?? []) this.children.delete(key);
   }
 }

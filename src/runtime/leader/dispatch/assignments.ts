@@ -1,4 +1,5 @@
 /** Builds the assignment of an attempt from its task. */
+import { runningRoleOf } from '../../../domain/base/actor-tasks.ts';
 import { emptyWorkflow } from '../../../domain/workflows/workflow-state.ts';
 import { given } from '../../../domain/base/fields.ts';
 import type { Attempt, FleetState, Task } from '../../../domain/base/state.ts';
@@ -50,7 +51,8 @@ export function assignmentOf(task: Task, attempt: Attempt, draft: Draft): Assign
     Object.assign(assignment, given({ traceparent, tracestate: options?.tracestate }));
   if (options?.name !== undefined) assignment.name = options.name;
   if (options?.group !== undefined) assignment.group = options.group;
-  if (spec.parent !== undefined) assignment.parent = spec.parent.id;
+  if (spec.parent !== undefined)
+    Object.assign(assignment, given({ parent: spec.parent.id, actor: runningRoleOf(spec) }));
   if (versions !== undefined) {
     assignment.version = versions.ran;
     if (versions.start !== null) assignment.startVersion = versions.start;

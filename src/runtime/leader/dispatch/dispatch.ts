@@ -3,6 +3,7 @@
  * resent until acknowledged, so a new leader only has to derive it again. Duplicates are harmless, because every item names its
  * attempt and every message its target incarnation.
  */
+import { ACTOR_MESSAGE } from '../../../domain/base/actor-tasks.ts';
 import type { AttemptEnd, LedgerEvent } from '../../../domain/base/events.ts';
 import { isElector } from '../../../domain/votes/decide-proposals.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../domain/base/ids.ts';
@@ -59,6 +60,9 @@ export class Dispatch {
         break;
       case 'task.cancelling':
         this.#abortCurrent(event.id, 'cancelled');
+        break;
+      case 'task.messaged':
+        if (event.messageType === ACTOR_MESSAGE) this.#tellMail(event.id);
         break;
       case 'task.cleanupStarted':
         this.#tellCleanup(event.id);
@@ -149,6 +153,7 @@ export class Dispatch {
       if (task?.status === 'assigned') this.#box(member.id).assign.set(id, task.attempt);
       if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');
       this.#tellCleanup(id);
+      if ((task?.durable?.sent ?? 0) > 0) this.#tellMail(id);
     }
     for (const key of member.lingering) this.#box(member.id).abort.set(key, 'its attempt is over');
   }
@@ -158,6 +163,13 @@ export class Dispatch {
     const task = this.#options.state.tasks.get(id);
     const attempt = task === undefined ? undefined : currentAttempt(task);
     if (attempt?.end === null && needsNotice(task)) this.#box(attempt.agent).cleanup.set(id, attempt.attempt);
+  }
+
+  #tellMail(id: TaskId): void {
+    const task = this.#options.state.tasks.get(id);
+    const attempt = task?.spec.parent?.actor === 'listener' ? currentAttempt(task) : undefined;
+    if (attempt?.end === null)
+      this.#box(attempt.agent).mail.set(id, { attempt: attempt.attempt, isSent: false });
   }
 
   /** Aborts the handlers still running on a member that was declared dead and has rejoined. */
@@ -215,7 +227,14 @@ export class Dispatch {
     this.#ready.add(id);
     let box = this.#boxes.get(id);
     if (box === undefined) {
-      box = { assign: new Map(), abort: new Map(), cleanup: new Map(), vote: new Map(), isBusy: false };
+      box = {
+        assign: new Map(),
+        abort: new Map(),
+        cleanup: new Map(),
+        mail: new Map(),
+        vote: new Map(),
+        isBusy: false,
+      };
       this.#boxes.set(id, box);
     }
     return box;
@@ -233,6 +252,8 @@ export class Dispatch {
     box.isBusy = true;
     const { clock } = this.#options;
     const { message, data, format } = composed;
+    for (const each of message.mail ?? [])
+      box.mail.set(each.id as TaskId, { attempt: each.attempt, isSent: true });
     const sentAt = clock.now();
     const onLateReply = (reply: InboxReply): void => {
       if (this.#boxes.get(id) === box) this.#settled(id, box, message, { kind: 'reply', reply });

@@ -15,6 +15,8 @@ export interface Outbox {
   readonly abort: Map<string, string>;
   /** The attempt to tell, by task, of a cleanup whose start is committed. */
   readonly cleanup: Map<TaskId, number>;
+  /** The attempt to tell, by task, of a committed message. A later message resets `isSent`, so the acknowledgement leaves the item. */
+  readonly mail: Map<TaskId, { attempt: number; isSent: boolean }>;
   readonly vote: Map<ProposalId, null>;
   isBusy: boolean;
   /** The incarnation that last replied `hasPayloads: true`. */
@@ -57,7 +59,11 @@ export function take<K, V, T>(
   return items;
 }
 
-export function acknowledge(box: Outbox, { assign, abort, vote, cleanup = [] }: WorkMessage): void {
+export function acknowledge(
+  box: Outbox,
+  { assign, abort, vote, cleanup = [], mail = [] }: WorkMessage,
+): void {
+  for (const { id } of mail) if (box.mail.get(id as TaskId)?.isSent === true) box.mail.delete(id as TaskId);
   for (const { id, attempt } of cleanup)
     if (box.cleanup.get(id as TaskId) === attempt) box.cleanup.delete(id as TaskId);
   for (const { id, attempt } of assign)
@@ -85,6 +91,17 @@ export function takeNotices(
     const isEarly = box.assign.has(id) && !assign.some((each) => each.id === id);
     return isEarly ? 'later' : { id, attempt, ...cancellation };
   });
+}
+
+/** Like `takeNotices`, for listeners that have new messages. */
+export function takeMail(
+  box: Outbox,
+  assign: WorkMessage['assign'],
+  itemsMax: number,
+): NonNullable<WorkMessage['mail']> {
+  return take(box.mail, itemsMax, ([id, item]) =>
+    box.assign.has(id) && !assign.some((each) => each.id === id) ? 'later' : { id, attempt: item.attempt },
+  );
 }
 
 /** An agent is not asked for a vote that it cannot receive. `maxPayload` and `features` are null until its first heartbeat. */

@@ -21,6 +21,7 @@ import {
   needsNotice,
   receivableVote,
   take,
+  takeMail,
   takeNotices,
   voteRequest,
   type Outbox,
@@ -91,7 +92,8 @@ function compose(
   });
   const abort = [...box.abort].slice(0, itemsMax).map(([key, reason]) => ({ ...partsOfKey(key), reason }));
   const cleanup = takeNotices(state, box, assign, itemsMax);
-  if (assign.length + abort.length + vote.length + cleanup.length === 0) return null;
+  const mail = takeMail(box, assign, itemsMax);
+  if (assign.length + abort.length + vote.length + cleanup.length + mail.length === 0) return null;
   const message: WorkMessage = {
     kind: 'work',
     term,
@@ -102,6 +104,7 @@ function compose(
     isUnknown: false,
   };
   if (cleanup.length > 0) message.cleanup = cleanup;
+  if (mail.length > 0) message.mail = mail;
   if (assign.length === 0) return message;
   message.at = draft.now;
   message.format = state.format;

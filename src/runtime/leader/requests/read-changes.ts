@@ -1,4 +1,5 @@
 /** Validates the changes in a report and the messages in a request, and converts their values to the stored form. */
+import { ACTOR_MESSAGE, isXStateType, ROUTE_EVENT } from '../../../domain/base/actor-tasks.ts';
 import { bytesInEntry } from '../../../domain/base/sizes.ts';
 import { NAME_LENGTH_MAX, SAVED_VALUE_BYTES_MAX, SENDS_MAX } from '../../../domain/base/workflow-bounds.ts';
 import type { ChildRequest, ReportedMessage, TaskChanges } from '../../../domain/reports/changes.ts';
@@ -30,13 +31,13 @@ interface Reading {
 }
 
 type WireSend = NonNullable<Changes['sends']>[number];
-type Addressed = Pick<WireSend, 'message' | 'orStart' | 'minVersion' | 'machineVersion'> & {
+type Addressed = Pick<
+  WireSend,
+  'message' | 'orStart' | 'minVersion' | 'machineVersion' | 'isActorMessage'
+> & {
   readonly to: object;
   readonly once?: boolean;
 };
-
-/** The statechart library's own events, such as its timers, have types with this prefix. */
-const RESERVED_PREFIX = 'xstate.';
 
 export function readChanges(changes: Changes, id: TaskId, source: Reading): TaskChanges {
   const {
@@ -89,7 +90,15 @@ export function readChanges(changes: Changes, id: TaskId, source: Reading): Task
     })),
     ...(starts.length > 0 && { starts: tasksOf(starts, 'starts') }),
     ...(payload !== undefined && { successor: { payload } }),
-    ...given({ cleanupMs, isCancelSeen, note, states, chart: changes.chart, shown: changes.shown }),
+    ...given({
+      cleanupMs,
+      isCancelSeen,
+      note,
+      states,
+      chart: changes.chart,
+      shown: changes.shown,
+      stop: changes.stop,
+    }),
   };
 }
 
@@ -101,10 +110,10 @@ export function readOutgoing(sent: Addressed, at: string, source: Reading): Outg
   checkSize('the message', Buffer.byteLength(data), source.settings.payloadBytesMax);
   const value = unpacked(data);
   const type = isRecord(value) && typeof value['type'] === 'string' ? value['type'] : null;
-  if (type?.startsWith(RESERVED_PREFIX) === true)
+  if (isXStateType(type) && type !== (sent.isActorMessage === true ? ACTOR_MESSAGE : ROUTE_EVENT))
     throw invalidField(
       `${at}message.type`,
-      `must not start with ${RESERVED_PREFIX}, which is reserved for a statechart's own events`,
+      `must not start with xstate., which is reserved for a statechart's own events; only ${ROUTE_EVENT} may be sent`,
     );
   if ((type?.length ?? 0) > NAME_LENGTH_MAX)
     throw invalidField(`${at}message.type`, `must have at most ${NAME_LENGTH_MAX} characters`);
@@ -126,6 +135,7 @@ export function bytesOfChanges(changes: TaskChanges, state: FleetState): number 
       bytesInEntry.item + valueBytes(name) + 2 * journalBytes(journal) + Buffer.byteLength(value as string);
   if (changes.chart !== undefined) bytes += CHART_EVENTS_MAX * bytesInEntry.event + valueBytes(changes.chart);
   if (successor !== undefined) bytes += Buffer.byteLength(successor.payload as string);
+  for (const key of changes.stop ?? []) bytes += 2 * bytesInEntry.event + valueBytes(key);
   for (const key of cancel) bytes += bytesInEntry.event + valueBytes(key);
   for (const { key } of [...children, ...votes])
     bytes += bytesInEntry.event + bytesInEntry.item + valueBytes(key);

@@ -1,0 +1,106 @@
+/** What can begin a step of an instance: an event, a timer, a message from one of its actors, or the end of a task or vote. */
+import type { AnyEventObject } from 'xstate';
+import { isRecord } from '../domain/base/fields.ts';
+import type { ActorFailure } from './actor-task.ts';
+import { workOf } from './actors.ts';
+import type { CompiledChart } from './chart.ts';
+import type { ActorMessage } from './effects.ts';
+import { isReserved, outcomeOf, unhandled, type ActorEnd, type ActorOutcome } from './events.ts';
+import { locate } from './known.ts';
+import { nameOf, update } from './stand-ins.ts';
+import type { Packed, StoredActor, StoredMachine, StoredTimer } from './stored.ts';
+import type { ActorTree } from './tree.ts';
+import { unsupported } from './unsupported.ts';
+import { present } from '../lib/assert.ts';
+
+export interface Input {
+  /** The type of its event, for display. */
+  readonly type: string;
+  run(tree: ActorTree): Promise<void>;
+}
+
+export function takeEvent(event: AnyEventObject): Input {
+  return { type: event.type, run: (tree) => tree.step(() => tree.relay(undefined, tree.root.actor, event)) };
+}
+
+export function takeTimer(timer: StoredTimer): Input {
+  return { type: timer.event?.type ?? timer.id, run: (tree) => tree.step(() => tree.fire(timer)) };
+}
+
+function running({ actors }: StoredMachine, key: string | undefined): StoredActor | undefined {
+  return actors.find((actor) => actor.key === key && actor.end === undefined);
+}
+
+/** Null if the actor that it concerns has stopped. */
+export function takeMessage(
+  stored: StoredMachine,
+  { from, actor, to, event, snapshot }: ActorMessage,
+): Input | null {
+  const concerned = running(stored, actor ?? from);
+  if (concerned === undefined && to === undefined) return null;
+  const field = concerned?.id ?? 'actor';
+  if (snapshot !== undefined)
+    return {
+      type: `xstate.snapshot.${field}`,
+      run: (tree) =>
+        tree.step(() => {
+          const node = present(tree.nodes.get(from ?? ''), 'sender of a snapshot');
+          update(node, tree.references.received(snapshot, `${field}.snapshot`) as object);
+        }),
+    };
+  const type = isRecord(event?.value) ? event.value['type'] : undefined;
+  if (event === undefined || typeof type !== 'string') {
+    if (from === undefined) return null;
+    throw unsupported(`the actor ${field} has sent a value that is not an event: send an object with a type`);
+  }
+  if (from === undefined && isReserved(type)) return null;
+  return {
+    type,
+    run: (tree) =>
+      tree.step(() => {
+        const { references, nodes } = tree;
+        const local = actor === undefined ? nodes.get(from ?? '')?.parent : nodes.get(actor);
+        const target = to === undefined ? local?.actor : references.unpack(to, 'target');
+        tree.relay(undefined, target, references.received(event, `${field}.event`) as AnyEventObject);
+      }),
+  };
+}
+
+/** Null for the actor of an earlier visit to its state. */
+export async function takeEnd(
+  chart: CompiledChart,
+  stored: StoredMachine,
+  end: ActorEnd,
+): Promise<Input | null> {
+  const actor = running(stored, end.key);
+  if (actor === undefined) return null;
+  const logic = locate(chart, stored.actors).find((each) => each.actor === actor)?.logic;
+  const plain = await outcomeOf(workOf(logic), end);
+  return {
+    type: `xstate.${plain.status}.actor.${actor.id}`,
+    run: async (tree) => {
+      const node = present(tree.nodes.get(actor.key), 'actor ', actor.key);
+      const outcome = actor.kind === undefined ? plain : (actorOutcome(tree, actor, end) ?? plain);
+      try {
+        await tree.step(() =>
+          update(node, actor.kind === undefined ? outcome : { ...outcome, input: undefined }),
+        );
+      } catch (thrown) {
+        throw outcome.status === 'error' && thrown === outcome.error
+          ? unhandled(nameOf(node), thrown)
+          : thrown;
+      }
+    },
+  };
+}
+
+/** What a promise or listener has returned or thrown. Null if its task ended in another way, such as by a time limit. */
+function actorOutcome({ references }: ActorTree, { id }: StoredActor, end: ActorEnd): ActorOutcome | null {
+  if (end.kind !== 'child') return null;
+  if (end.status === 'completed')
+    return { status: 'done', output: references.received(end.result as Packed, `${id}.output`) };
+  const failure = end.result as ActorFailure | null | undefined;
+  if (failure?.message === undefined || failure.message !== end.error?.message) return null;
+  if (failure.thrown === undefined) throw unsupported(failure.message);
+  return { status: 'error', error: references.received(failure.thrown, `${id}.error`) };
+}

@@ -1,0 +1,47 @@
+/** The parts of a tree of actors, as the code below `tree.ts` sees them. */
+import type { AnyActor, AnyActorLogic, AnyEventObject, AnyMachineSnapshot } from 'xstate';
+import type { CompiledChart } from './chart.ts';
+import type { ActorKind } from './sources.ts';
+import type { StoredActor } from './stored.ts';
+
+/** The attempt in which steps run. */
+export interface StepSite {
+  readonly taskId: string;
+  readonly name: string | null;
+  /** Id of the task whose child the instance is. */
+  readonly parent?: string | undefined;
+  /** Whether the fleet can store what release 0.3.0 cannot read. */
+  readonly hasTreeFormat: boolean;
+  /** Ledger time. */
+  now(): number;
+  /** Returns a text that no other child of this task has in its key. */
+  readonly nextSuffix: () => string;
+  readonly log: (text: string, fields?: Record<string, unknown>) => void;
+}
+
+export interface TreeNode {
+  readonly actor: AnyActor;
+  readonly key: string;
+  readonly parent: TreeNode | null;
+  readonly kind: ActorKind;
+  /** The user's logic. Undefined for an actor that has ended and that the code no longer has. */
+  readonly logic: AnyActorLogic | undefined;
+  /** See `Sources`. Undefined for logic that was made at run time. */
+  readonly path: readonly string[] | undefined;
+  /** What was stored of it, or null if it is new. */
+  readonly stored: StoredActor | null;
+  readonly isInvoked: boolean;
+}
+
+export interface TreeView {
+  readonly chart: CompiledChart;
+  readonly site: StepSite;
+  /** By key, each after its parent. */
+  readonly nodes: ReadonlyMap<string, TreeNode>;
+  /** That of the instance's own machine. */
+  readonly snapshot: AnyMachineSnapshot;
+  nodeOf(actor: unknown): TreeNode | undefined;
+  relay(source: AnyActor | undefined, target: unknown, event: AnyEventObject): void;
+  /** Fails the step, whatever the machine does with the error. */
+  refuse(error: unknown): never;
+}

@@ -1,0 +1,44 @@
+/** The attempts on this agent that run promises and listeners of statecharts. */
+import { slotlessOf } from '../../domain/base/actor-tasks.ts';
+import { keyOf, type RunningAttempt } from './running-attempt.ts';
+import type { Listener } from './workflow-attempt.ts';
+
+export class ActorAttempts {
+  readonly #listeners = new Map<string, RunningAttempt>();
+  readonly #promises = new Set<string>();
+
+  /** How many of them use no slot, as the leader counts. */
+  get slotless(): number {
+    return slotlessOf({ promises: this.#promises.size, listeners: this.#listeners.size });
+  }
+
+  started(key: string, running: RunningAttempt): void {
+    if (running.assignment.actor === 'listener') this.#listeners.set(key, running);
+    else if (running.assignment.actor === 'promise') this.#promises.add(key);
+  }
+
+  ended(key: string): void {
+    if (this.#listeners.size + this.#promises.size === 0) return;
+    this.#listeners.delete(key);
+    this.#promises.delete(key);
+  }
+
+  /** The attempt's task has a new message. */
+  mailed(id: string, attempt: number): void {
+    const running = this.#listeners.get(keyOf(id, attempt));
+    if (running?.listener !== undefined) running.listener.onMessage();
+    else if (running !== undefined) running.hasMail = true;
+  }
+
+  /** Listeners never finish by themselves, so a leaving agent does not wait for them. */
+  release(): void {
+    for (const { listener } of this.#listeners.values()) listener?.onLeave();
+  }
+}
+
+/** Also tells the listener what has happened since the assignment. */
+export function setListener(running: RunningAttempt, listener: Listener, isLeaving: boolean): void {
+  running.listener = listener;
+  if (isLeaving) listener.onLeave();
+  else if (running.hasMail === true) listener.onMessage();
+}
