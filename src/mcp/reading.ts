@@ -7,8 +7,7 @@ import { ByIdSchema, NothingSchema } from '../wire/messages/fields.ts';
 import { ProposalsSchema } from '../wire/messages/votes.ts';
 import { TasksSchema } from '../wire/messages/tasks.ts';
 import { unpacked } from '../wire/encoding/packed.ts';
-import { Type } from '../wire/validation/schema.ts';
-import { closed, type OutcomeView } from '../wire/views/views.ts';
+import { Closed, type OutcomeView } from '../wire/views/views.ts';
 import { pick, toolOf, type Ask, type ToolContext } from './tool.ts';
 import { shapes } from './views.ts';
 import { unmatchedNames, warningsField, type NamedChoice } from '../wire/validation/unmatched-names.ts';
@@ -42,10 +41,7 @@ export const listAgents = toolOf({
   name: 'list_agents',
   description: 'Lists agents with their task types, capabilities and slots in use.',
   hints,
-  takes: Type.Object(
-    { ...pick(AgentsSchema.properties, 'state', 'capability', 'text'), cursor, limit },
-    closed,
-  ),
+  takes: Closed({ ...pick(AgentsSchema.properties, 'state', 'capability', 'text'), cursor, limit }),
   says: {
     state: 'membership state',
     capability: 'only agents with this capability',
@@ -65,7 +61,7 @@ export const findTasks = toolOf({
   name: 'find_tasks',
   description: 'Lists matching tasks, newest first. Use explain_task for payloads and results.',
   hints,
-  takes: Type.Object({ status, ...pick(TasksSchema.properties, ...taskFilterNames), cursor, limit }, closed),
+  takes: Closed({ status, ...pick(TasksSchema.properties, ...taskFilterNames), cursor, limit }),
   says: {
     status: '`open`: all that have not ended',
     ...mapTaskFilters(({ help }) => help),
@@ -113,7 +109,7 @@ export const listProposals = toolOf({
   description:
     'Lists proposals with their ballots, newest first. If `task` is set, `data` holds the type, target and payload of the task to approve, and `proposer` is its submitter.',
   hints,
-  takes: Type.Object({ status: ProposalsSchema.properties.status, cursor, limit }, closed),
+  takes: Closed({ status: ProposalsSchema.properties.status, cursor, limit }),
   says: { status: '`open`: still accepting ballots', ...page },
   gives: shapes.proposals,
   run: ({ ask }, { limit: most = PAGE_ITEMS, ...filter }) =>

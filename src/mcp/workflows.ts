@@ -9,7 +9,7 @@ import {
 import { ConclaveError } from '../domain/base/errors.ts';
 import { shapeOf } from '../wire/validation/naming.ts';
 import { Type } from '../wire/validation/schema.ts';
-import { closed, type TaskView } from '../wire/views/views.ts';
+import { Closed, type TaskView } from '../wire/views/views.ts';
 import { ReceiptSchema, SendSchema, type WorkflowView } from '../wire/messages/send.ts';
 import type { Grants } from './grants.ts';
 import { checkRecipient, checkReplyAddresses } from './recipients.ts';
@@ -52,13 +52,10 @@ export function sendTool(types: Grants['send']): Tool {
     name: 'send_message',
     description: `Sends a message to an open task, or an event to a statechart. explain_task says which types it waits for.${only}`,
     hints: { readOnlyHint: false, destructiveHint: true, idempotentHint: true, openWorldHint: true },
-    takes: Type.Object(
-      {
-        key: Type.String({ minLength: 1, maxLength: 255 }),
-        ...pick(SendSchema.properties, 'id', 'type', 'name', 'message'),
-      },
-      closed,
-    ),
+    takes: Closed({
+      key: Type.String({ minLength: 1, maxLength: 255 }),
+      ...pick(SendSchema.properties, 'id', 'type', 'name', 'message'),
+    }),
     says: {
       key: 'idempotency key that you choose; reuse it when you retry',
       id: 'task id; or give type and name',

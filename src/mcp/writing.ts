@@ -6,7 +6,7 @@ import { ByIdSchema } from '../wire/messages/fields.ts';
 import { ProposeSchema, VoteSchema } from '../wire/messages/votes.ts';
 import { SubmitManySchema, TaskSchema } from '../wire/messages/submit.ts';
 import { Type } from '../wire/validation/schema.ts';
-import { closed, TaskViewSchema, type ProposalView } from '../wire/views/views.ts';
+import { Closed, TaskViewSchema, type ProposalView } from '../wire/views/views.ts';
 import { shapeOf } from '../wire/validation/naming.ts';
 import type { Grants } from './grants.ts';
 import { checkReplyAddresses } from './recipients.ts';
@@ -20,12 +20,9 @@ import { latestTask } from './workflows.ts';
 const { id: Id } = ByIdSchema.properties;
 const Key = Type.String({ minLength: 1, maxLength: 255 });
 /** `ids` is the answer with `toEach`. */
-const submitted = shapeOf(
-  Type.Object({ id: Type.Optional(Id), ids: Type.Optional(Type.Array(Id)) }, closed),
-  new Map(),
-);
+const submitted = shapeOf(Closed({ id: Type.Optional(Id), ids: Type.Optional(Type.Array(Id)) }), new Map());
 const changed = shapeOf(
-  Type.Object({ id: Id, status: Type.Optional(TaskViewSchema.properties.status) }, closed),
+  Closed({ id: Id, status: Type.Optional(TaskViewSchema.properties.status) }),
   new Map(),
 );
 /** Longest untrusted text that a confirmation prompt quotes. */
@@ -39,16 +36,13 @@ export function submitTool({ submit: types, hasApproval, send }: Grants): Tool {
     name: 'submit_task',
     description: `Submits a task. Repeating a \`key\` never creates a second task.${votes}`,
     hints: { readOnlyHint: false, destructiveHint: true, idempotentHint: true, openWorldHint: true },
-    takes: Type.Object(
-      {
-        key: Key,
-        type: types === '*' ? TaskSchema.properties.type : Type.Enum([...types]),
-        ...pick(TaskSchema.properties, 'payload', ...optionNamesFor('mcp')),
-        toEach: SubmitManySchema.properties.toEach,
-        needsApproval: Type.Optional(Type.Boolean()),
-      },
-      closed,
-    ),
+    takes: Closed({
+      key: Key,
+      type: types === '*' ? TaskSchema.properties.type : Type.Enum([...types]),
+      ...pick(TaskSchema.properties, 'payload', ...optionNamesFor('mcp')),
+      toEach: SubmitManySchema.properties.toEach,
+      needsApproval: Type.Optional(Type.Boolean()),
+    }),
     says: {
       key: 'idempotency key that you choose; reuse it when you retry',
       type: 'task type; `handles` in list_agents shows the available types',
@@ -72,10 +66,10 @@ export const proposeTool = toolOf({
   name: 'propose',
   description: 'Opens a proposal for the fleet or named people. Repeating a `key` never opens a second one.',
   hints: { readOnlyHint: false, destructiveHint: false, idempotentHint: true },
-  takes: Type.Object(
-    { key: Key, ...pick(ProposeSchema.properties, 'type', 'description', 'data', 'timeoutMs', 'people') },
-    closed,
-  ),
+  takes: Closed({
+    key: Key,
+    ...pick(ProposeSchema.properties, 'type', 'description', 'data', 'timeoutMs', 'people'),
+  }),
   says: {
     key: 'idempotency key that you choose; reuse it when you retry',
     type: 'proposal type; agents use it to decide',
@@ -91,12 +85,12 @@ export const proposeTool = toolOf({
 
 export function voteTool(voter: string): Tool {
   const { proposal, decision, reason } = VoteSchema.properties;
-  const cast = shapeOf(Type.Object({ proposal, decision }, closed), new Map());
+  const cast = shapeOf(Closed({ proposal, decision }), new Map());
   return toolOf({
     name: 'vote',
     description: `Casts the ballot of ${voter} on a proposal that names them. If people decide it, ${voter} must confirm first.`,
     hints: { readOnlyHint: false, destructiveHint: false, idempotentHint: true },
-    takes: Type.Object({ proposal, decision, reason }, closed),
+    takes: Closed({ proposal, decision, reason }),
     says: {
       proposal: 'proposal id',
       decision: 'abstain counts only toward the quorum',
@@ -124,7 +118,7 @@ export const cancelTool = toolOf({
   name: 'cancel_task',
   description: 'Cancels a task after a person confirms.',
   hints: { readOnlyHint: false, destructiveHint: true, idempotentHint: true },
-  takes: Type.Object(pick(CancelSchema.properties, 'id', 'force'), closed),
+  takes: Closed(pick(CancelSchema.properties, 'id', 'force')),
   says: { id: 'task id', force: 'skip its cleanup' },
   gives: changed,
   question: async ({ ask }, { id, force = false }) => {

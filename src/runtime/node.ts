@@ -99,9 +99,7 @@ export class FleetNode {
       // The node unsubscribes before its own connection is closed, so this close is unexpected.
       if (status === 'closed') this.#lose();
     });
-    this.#impairment = ports.bus.onImpaired((problem) => {
-      this.#giveUp(problem);
-    });
+    this.#impairment = ports.bus.onImpaired((problem) => this.#giveUp(problem));
   }
 
   get score(): number {
@@ -217,16 +215,10 @@ export class FleetNode {
         this.worker.heartbeatTimer.now();
         this.#end(problemOf(error));
       },
-      onStandby: () => {
-        this.worker.standbyChanged();
-      },
-      onLeading: () => {
-        this.worker.led();
-      },
+      onStandby: () => this.worker.standbyChanged(),
+      onLeading: () => this.worker.led(),
       onLeadershipChanged: () => this.#leaderWork?.update(),
-      onRemoved: () => {
-        this.worker.expel(problemWith('REMOVED', removalOf(this.id)));
-      },
+      onRemoved: () => this.worker.expel(problemWith('REMOVED', removalOf(this.id))),
     });
   }
 
@@ -269,9 +261,7 @@ export class FleetNode {
         onJoined?.();
         this.#leaderWork?.update();
       },
-      onLeft: (problem) => {
-        this.#resignAndEnd(problem);
-      },
+      onLeft: (problem) => this.#resignAndEnd(problem),
     });
   }
 
@@ -304,15 +294,11 @@ export class FleetNode {
     }
     // Without NATS the handover cannot finish, so limit the wait.
     this.#endWithin(goodbyeMs(this.#options.settings), problem);
-    this.elector.withdraw(() => {
-      this.#end(problem);
-    });
+    this.elector.withdraw(() => this.#end(problem));
   }
 
   #endWithin(ms: number, problem: Problem | null): void {
-    const end = (): void => {
-      this.#end(problem);
-    };
+    const end = (): void => this.#end(problem);
     this.#deadlines.push(this.#options.ports.clock.setTimeout(end, ms));
   }
 

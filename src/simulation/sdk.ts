@@ -127,10 +127,7 @@ export function simulateFleet(given: SimulationOptions): Simulation {
     hostOf: (id) => hosts.of(id),
     agentOf: (id) => hosts.agentOf(id),
     pass: (ms) => world.advance(ms),
-    sleep: (ms) =>
-      new Promise((resolve) => {
-        world.after(ms, resolve);
-      }),
+    sleep: (ms) => new Promise((resolve) => world.after(ms, resolve)),
     settled: wait,
     trouble: (troubling) => trouble({ world, hosts, wait, join }, troubling),
     report: (fleet = DEFAULT_FLEET) => historyOf(fleet).report,

@@ -48,9 +48,7 @@ export function trackedWhileLeading(
 }
 
 function track<T>(world: SimulatedWorld, run: () => T | Promise<T>): Promise<T> {
-  const result = new Promise<T>((resolve) => {
-    resolve(run());
-  });
+  const result = new Promise<T>((resolve) => resolve(run()));
   world.track(result);
   return result;
 }

@@ -381,8 +381,8 @@ export const reading: readonly Mutant[] = [
     rule: '3, soft state',
     breaks: 'who sleeps does not wake when nobody orders anything any more',
     file: 'src/runtime/election/dormancy.ts',
-    find: 'this.#alarm.set(directives.patienceMs + spread, () => {',
-    replace: 'this.#alarm.set(1e9 + spread, () => {',
+    find: 'this.#alarm.set(directives.patienceMs + spread,',
+    replace: 'this.#alarm.set(1e9 + spread,',
     tests: fleet('a sleeping agent leads after the leader and all standbys die'),
   },
   {
@@ -397,10 +397,8 @@ export const reading: readonly Mutant[] = [
     rule: '3, soft state',
     breaks: 'a wish for an election is not heard by those who sleep, though nobody else is there',
     file: 'src/runtime/election/dormancy.ts',
-    find: `bus.subscribe(subjects.api('trigger'), () => {
-        this.nobodyLeads();`,
-    replace: `bus.subscribe(subjects.api('trigger'), () => {
-        void this;`,
+    find: "bus.subscribe(subjects.api('trigger'), () => this.nobodyLeads())",
+    replace: "bus.subscribe(subjects.api('trigger'), () => undefined)",
     tests: fleet('sleeping agents accept an election request if no other agent can'),
   },
   {

@@ -327,8 +327,8 @@ export const writing: readonly Mutant[] = [
     breaksAlso: [16],
     breaks: 'a leader that cannot resolve a slot goes on for ever',
     file: 'src/runtime/ledger/appender.ts',
-    find: "this.#finish('unresolved');",
-    replace: '',
+    find: "this.#finish('unresolved'), this.patienceMs);",
+    replace: 'undefined, this.patienceMs);',
     tests: of('simulation/appender', 'an append whose outcome stays unknown past the deadline is unresolved'),
   },
   {

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { invalidField } from '../../domain/base/errors.ts';
 import type { Handler, VoteHandler, WhileLeading } from '../../index.ts';
+import { errorMessage } from '../../lib/error-message.ts';
 import { oneLine } from '../input/values.ts';
 import { isTypeName, nameRules } from '../../lib/parse/name.ts';
 
@@ -47,7 +48,7 @@ async function load(path: string): Promise<Exports> {
   try {
     return (await import(pathToFileURL(resolve(path)).href)) as Exports;
   } catch (error) {
-    const reason = oneLine(error instanceof Error ? error.message : String(error));
+    const reason = oneLine(errorMessage(error));
     throw invalidField('module', `must be a JavaScript module that can be loaded: ${reason}`, error);
   }
 }

@@ -11,7 +11,5 @@ export function addCompletion(program: Command): void {
     .command('completion')
     .description('print a shell completion script')
     .addArgument(shell)
-    .action((chosen: Shell) => {
-      printExact(scripts[chosen](commandWords(program)));
-    });
+    .action((chosen: Shell) => printExact(scripts[chosen](commandWords(program))));
 }

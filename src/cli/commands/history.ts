@@ -4,6 +4,7 @@ import { given } from '../../domain/base/fields.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
 import { duration } from '../../lib/duration.ts';
 import { lacksOffset, localTimeText, parseZone, systemZone, zoneText } from '../../lib/parse/local-time.ts';
+import { sumOf } from '../../lib/sum.ts';
 import { eventPatternOf, type EventPattern } from '../../wire/views/event-kinds.ts';
 import type { DowntimeView, EventHistoryView } from '../../wire/views/history.ts';
 import { EVENTS, EVENTS_MAX, rangeOf, SEARCH_MAX, type TypedRange } from '../../wire/views/history-query.ts';
@@ -112,7 +113,7 @@ function periodsText({ periods }: DowntimeView, time: TimeText): Printable {
 
 function totalText({ totalMs, periods }: DowntimeView): string {
   if (periods.length === 0) return 'downtime: none';
-  const outageMs = periods.reduce((sum, each) => sum + each.outageMs, 0);
+  const outageMs = sumOf(periods, (each) => each.outageMs);
   const cause = outageMs === 0 ? 'without a leader' : `in all; NATS was down for ${duration(outageMs)}`;
   return `downtime: ${duration(totalMs)} ${cause}`;
 }

@@ -4,7 +4,7 @@ import { limitsOf, type AccountLimits } from '../../nats/streams/account.ts';
 import { SUBSCRIPTIONS_NEEDED, SUBSCRIPTIONS_REMEDY } from '../../nats/connection/connection-limits.ts';
 import { readyAddress } from '../../nats/connection/connection.ts';
 import { ACCOUNT_FULL_REMEDY, reasonOf } from '../../nats/errors.ts';
-import { numberAt, objectAt, type Json } from '../../nats/streams/jetstream-api.ts';
+import { isFault, numberAt, objectAt, type Json } from '../../nats/streams/jetstream-api.ts';
 import { realRandom } from '../../nats/random.ts';
 import { planStreams } from '../../nats/streams/stream-plan.ts';
 import { creationRemedy } from '../../nats/streams/stream-setup.ts';
@@ -12,7 +12,6 @@ import { countSubscriptions } from '../../nats/connection/subscription-count.ts'
 import { silentLog } from '../../runtime/messaging/log.ts';
 import { addressOf } from '../../sdk/connect.ts';
 import type { ConnectOptions } from '../../index.ts';
-import { isMissing } from './check-jetstream.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
 
@@ -25,7 +24,7 @@ export function checkAccount(diagnostics: Diagnostics): Finding {
   if (account.kind !== 'answer')
     return unknown(check, 'not told', 'see `JetStream`; `nats account info` shows them');
   if (ledgerStream.kind === 'answer') return forLedger(account.body, ledgerStream.body);
-  if (isMissing(ledgerStream)) return forNewFleet(account.body, diagnostics);
+  if (isFault(ledgerStream, 'streamMissing')) return forNewFleet(account.body, diagnostics);
   return unknown(check, 'they depend on the ledger, which could not be read', 'see `ledger stream`');
 }
 

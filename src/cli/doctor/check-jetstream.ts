@@ -2,7 +2,14 @@
 import { JETSTREAM_SILENT } from '../../domain/health/health.ts';
 import { LEDGER_BYTES_DEFAULT, LEDGER_BYTES_MIN, mebibytes } from '../../domain/capacity/ledger-size.ts';
 import { limitsOf } from '../../nats/streams/account.ts';
-import { numberAt, objectAt, whyNot, type ApiOutcome, type Json } from '../../nats/streams/jetstream-api.ts';
+import {
+  isFault,
+  numberAt,
+  objectAt,
+  whyNot,
+  type ApiOutcome,
+  type Json,
+} from '../../nats/streams/jetstream-api.ts';
 import { snapshotSubjectsOf } from '../../nats/ledger/snapshot-subjects.ts';
 import { mismatchRemedy, streamMismatch, type DesiredStream } from '../../nats/streams/stream-config.ts';
 import { error, ok, unknown, warning, type Finding } from './finding.ts';
@@ -47,7 +54,7 @@ export function checkStreams(diagnostics: Diagnostics): Finding[] {
   const { ledgerStream, status, desired } = diagnostics;
   const hasLed = 'value' in status && status.value.term > 0;
   const ledger =
-    isMissing(ledgerStream) && hasLed
+    isFault(ledgerStream, 'streamMissing') && hasLed
       ? gone(desired.stream)
       : checkStream('ledger stream', ledgerStream, desired, diagnostics);
   return [ledger, checkSnapshotStream(diagnostics)];
@@ -61,7 +68,7 @@ function checkSnapshotStream(diagnostics: Diagnostics): Finding {
     return checkStream(check, snapshotStream, { stream, subject }, diagnostics);
   const ledger = objectAt(ledgerStream.body, 'config');
   const replicas = numberAt(ledger, 'num_replicas') ?? 1;
-  if (isMissing(snapshotStream)) return notCreatedYet(stream, replicas, diagnostics);
+  if (isFault(snapshotStream, 'streamMissing')) return notCreatedYet(stream, replicas, diagnostics);
   const finding = checkStream(check, snapshotStream, { stream, subject, replicas }, diagnostics);
   if (finding.verdict !== 'ok' || snapshotStream.kind !== 'answer') return finding;
   const bytesMax = numberAt(objectAt(snapshotStream.body, 'config'), 'max_bytes') ?? 0;
@@ -108,7 +115,7 @@ function checkStream(
   desired: DesiredStream,
   { jetstreamDomain }: Diagnostics,
 ): Finding {
-  if (isMissing(outcome))
+  if (isFault(outcome, 'streamMissing'))
     return unknown(
       check,
       `${desired.stream} does not exist: this fleet has never had a leader`,
@@ -161,8 +168,4 @@ export function checkSpace({ ledgerStream, settings }: Diagnostics): Finding[] {
   if (share >= settings.ledgerFullShare)
     return [error('ledger space', `${found}: submits and proposals are refused`, advice)];
   return [share >= CROWDED_SHARE ? warning('ledger space', found, advice) : ok('ledger space', found)];
-}
-
-export function isMissing(outcome: ApiOutcome): boolean {
-  return outcome.kind === 'fault' && outcome.fault === 'streamMissing';
 }

@@ -2,6 +2,7 @@
 import type { Entry } from '../../domain/base/events.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
 import { NewerFormat } from '../../domain/formats/format.ts';
+import { errorMessage } from '../../lib/error-message.ts';
 import { usableSnapshots, type LedgerSource, newestBase, unshortened } from '../../runtime/reads/index.ts';
 import { withArchive } from '../../sdk/archive/ledger-archive.ts';
 import type { ConnectOptions } from '../../index.ts';
@@ -29,7 +30,7 @@ export async function checkLedger(options: ConnectOptions, diagnostics: Diagnost
       ];
     // A misconfigured stream has its own finding.
     if (failure instanceof ConclaveError && failure.code === 'LEDGER_MISCONFIGURED') return [];
-    const reason = failure instanceof Error ? failure.message : String(failure);
+    const reason = errorMessage(failure);
     return [
       unknown('snapshots', `the ledger was not read: ${reason}`, 'see the result for the ledger stream'),
     ];

@@ -1,6 +1,7 @@
 /** Parsers for command-line values, built on `src/lib/parse`. Each throws `INVALID`, naming the field and the allowed values. */
 import { invalidField } from '../../domain/base/errors.ts';
 import { parsedOrThrow } from '../../domain/base/parsed.ts';
+import { errorMessage } from '../../lib/error-message.ts';
 import { parseDuration } from '../../lib/parse/duration.ts';
 import { parseFraction } from '../../lib/parse/fraction.ts';
 import { normalizeId } from '../../lib/parse/id.ts';
@@ -111,7 +112,7 @@ export function pair(field: string, text: string): readonly [key: string, value:
 
 export function codeOf(error: unknown): string {
   if (error instanceof Error && 'code' in error && typeof error.code === 'string') return error.code;
-  return oneLine(error instanceof Error ? error.message : String(error));
+  return oneLine(errorMessage(error));
 }
 
 export function oneLine(message: string): string {

@@ -79,9 +79,7 @@ export class AgentProcesses {
     const children = [...this.#running];
     const ends = children.map((child) => once(child, 'exit'));
     for (const child of children) child.kill('SIGTERM');
-    const force = setTimeout(() => {
-      this.kill();
-    }, this.#options.leaveGraceMs + GOODBYE_MS);
+    const force = setTimeout(() => this.kill(), this.#options.leaveGraceMs + GOODBYE_MS);
     await Promise.all(ends);
     clearTimeout(force);
   }

@@ -42,13 +42,9 @@ export async function runLocalFleet(options: LocalFleetOptions): Promise<void> {
   const address = { ...shared, servers: [server.url], sync };
   const agents = new AgentProcesses({
     leaveGraceMs,
-    onEnd: (end) => {
-      tellOfEnd(end, addressWords(configuration, server.url), shared.isJson);
-    },
+    onEnd: (end) => tellOfEnd(end, addressWords(configuration, server.url), shared.isJson),
   });
-  interrupt.onSecond(() => {
-    agents.kill();
-  });
+  interrupt.onSecond(() => agents.kill());
   let fleet: Fleet | undefined;
   let http: HttpServer | undefined;
   try {

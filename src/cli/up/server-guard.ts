@@ -4,6 +4,7 @@
  */
 import { backoffMs } from '../../lib/backoff.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
+import { errorMessage } from '../../lib/error-message.ts';
 import type { PrivateServer, ServerDeath } from '../../nats/server/private-server.ts';
 import { realRandom } from '../../nats/random.ts';
 import { printItem } from '../output/terminal.ts';
@@ -32,9 +33,7 @@ export class ServerGuard {
     this.#lost = new Promise((_, reject) => (this.#giveUp = reject));
     // Avoid an unhandled rejection while nothing awaits the promise.
     this.#lost.catch(() => undefined);
-    server.onDeath((death) => {
-      this.#died(death);
-    });
+    server.onDeath((death) => this.#died(death));
   }
 
   /** The work's result. Throws `NATS_SERVER_FAILED` if the guard gives up first. */
@@ -80,7 +79,7 @@ export class ServerGuard {
     try {
       await this.#server.restart();
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       if (this.#isClosed) return;
       if (this.#count() > DEATHS_MAX) this.#fail(reason);
       else this.#startLater();

@@ -18,9 +18,7 @@ export async function lookOn(shared: SharedOptions): Promise<FleetWatcher> {
     subjects,
     rejections: readReplica.rejections,
     term: () => readReplica.state.term,
-    onNews: (news) => {
-      readReplica.recordElectionNews(news);
-    },
+    onNews: (news) => readReplica.recordElectionNews(news),
   });
   readReplica.start();
   return {

@@ -1,5 +1,6 @@
 /** The state of a user's action: whether it is in progress, and its error. */
 import { useState } from 'preact/hooks';
+import { errorMessage } from '../../lib/error-message.ts';
 import { Refusal } from '../api/request.ts';
 
 export interface Acting {
@@ -22,7 +23,7 @@ export function useActing(): Acting {
     try {
       await what();
     } catch (error) {
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = errorMessage(error);
       setRefused({ problem, fields: error instanceof Refusal ? error.fields : {} });
     }
     setBusy(false);

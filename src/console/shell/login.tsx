@@ -1,5 +1,6 @@
 /** The login form. The server exchanges the token for an HttpOnly session cookie. */
 import { useState } from 'preact/hooks';
+import { errorMessage } from '../../lib/error-message.ts';
 import { change, mustLogIn } from '../api/request.ts';
 import type { Session } from '../api/shapes.ts';
 import { Command } from '../parts/command.tsx';
@@ -17,7 +18,7 @@ export function Login() {
       if (mustLogIn.value) setProblem('This token lacks the read scope, which the console requires');
       else reconnect();
     } catch (error) {
-      setProblem(error instanceof Error ? error.message : String(error));
+      setProblem(errorMessage(error));
     }
   };
   return (

@@ -4,6 +4,7 @@
  */
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
+import { errorMessage } from '../../lib/error-message.ts';
 import { read, Silence, type Query } from '../api/request.ts';
 import { live } from './live.ts';
 import { at } from './route.ts';
@@ -56,16 +57,14 @@ export function useFetched<Answer>(
       return true;
     };
     void repeat(ask, { isOnce: isConstant || entry !== null, ended: ended.signal });
-    return () => {
-      ended.abort();
-    };
+    return () => ended.abort();
   }, [question]);
   return known();
 }
 
 /** The error's message. `isFinal`: the server answered with an error, so a retry is not expected to help. */
 export function failureOf(error: unknown): { readonly problem: string; readonly isFinal: boolean } {
-  const problem = error instanceof Error ? error.message : String(error);
+  const problem = errorMessage(error);
   return { problem, isFinal: !(error instanceof Silence) };
 }
 

@@ -68,8 +68,6 @@ export function followAddress(): void {
       return true;
     };
     void repeat(ask, { isOnce: true, ended: ended.signal });
-    return () => {
-      ended.abort();
-    };
+    return () => ended.abort();
   });
 }

@@ -3,6 +3,7 @@
  * append or a lost election, are data and are not listed here. `docs/reference/errors.md` explains each code to users; HTTP, NATS
  * and the command each map the codes in one table.
  */
+import { errorMessage } from '../../lib/error-message.ts';
 
 export interface ErrorKind {
   /** HTTP-like number, also sent in `Nats-Service-Error-Code`. */
@@ -129,7 +130,7 @@ export function errorOf(what: Problem): ConclaveError {
 
 export function problemOf(error: unknown): Problem {
   if (error instanceof ConclaveError) return problem(error.code, error.message, error.fields);
-  return problem('INTERNAL', error instanceof Error ? error.message : String(error));
+  return problem('INTERNAL', errorMessage(error));
 }
 
 /** Suffix for error messages about a write that certainly had no effect. */

@@ -2,6 +2,7 @@
  * Checks a recorded ledger: one leader per term, an unbroken hash chain, only transitions that the charts allow, one outcome per
  * task, and the rules of each feature. It collects problems and continues as long as entries can be applied.
  */
+import { errorMessage } from '../../lib/error-message.ts';
 import { apply, beginEntry, leaderOf } from '../fleet/apply.ts';
 import type { ElectionCause, Entry, LedgerEvent } from '../base/events.ts';
 import { NewerFormat } from '../formats/format.ts';
@@ -116,7 +117,7 @@ export class HistoryChecker {
       for (const event of entry.events) this.#apply(event, entry, sequence);
     } catch (error) {
       if (error instanceof NewerFormat) this.#newerFormat = error;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       this.#lose(this.#newerFormat?.message ?? `entry ${sequence}: ${reason}`);
     }
   }

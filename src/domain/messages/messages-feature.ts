@@ -1,6 +1,7 @@
 /** How delayed messages are applied, when a backlog moves, and the checks that messages are neither lost nor reordered. */
 import { present } from '../../lib/assert.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
+import { sumOf } from '../../lib/sum.ts';
 import { taskAt } from '../tasks/decide-send.ts';
 import type { Feature, InvariantCheck, TimerSource } from '../base/feature.ts';
 import type { Entry, EventOf } from '../base/events.ts';
@@ -80,7 +81,7 @@ function grow(state: FleetState, backlog: Backlog, bytes: number): void {
 
 function checkBacklog(state: FleetState, { key, messages, bytes }: Backlog, check: InvariantCheck): void {
   const what = `backlog ${key}`;
-  const total = messages.reduce((sum, message) => sum + delayedBytes(message), 0);
+  const total = sumOf(messages, delayedBytes);
   check(messages.length > 0, `${what}: is empty`);
   check(total === bytes, `${what}: has ${total} bytes, but records ${bytes}`);
   check(

@@ -209,9 +209,6 @@ export class Limiter {
   #countIfNeeded(): void {
     const isNeeded = [...this.#state.limits.values()].some(({ running }) => running !== null);
     if (!isNeeded) this.#running = null;
-    else
-      this.#running ??= new RunningCounts(this.#state, (group) => {
-        this.#queues.wake(group);
-      });
+    else this.#running ??= new RunningCounts(this.#state, (group) => this.#queues.wake(group));
   }
 }

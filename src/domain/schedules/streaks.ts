@@ -1,4 +1,5 @@
 /** Finds a schedule that does not get its work done: its runs keep failing, or its ticks keep being skipped. */
+import { sumOf } from '../../lib/sum.ts';
 import { holdsOf } from '../pauses/holds.ts';
 import type { FleetState, Task } from '../base/state.ts';
 import { pauseOfTask } from '../pauses/pauses.ts';
@@ -27,7 +28,7 @@ export function failedInARow({ runs }: Schedule): number {
 /** The recorded skips since the last tick that got a task. */
 export function skippedInARow({ runs, skips }: Schedule): number {
   const tickAt = runs.findLast(({ isManual }) => !isManual)?.tickAt ?? 0;
-  return skips.reduce((sum, { firstAt, count }) => sum + (firstAt > tickAt ? count : 0), 0);
+  return sumOf(skips, ({ firstAt, count }) => (firstAt > tickAt ? count : 0));
 }
 
 /** `at` is the current ledger time. A pause or a limit is deliberate, so the ticks that it costs are not trouble. */

@@ -1,4 +1,5 @@
 /** Which shapes of statecharts are stored. A shape is only for display, so none is ever a reason to refuse a report. */
+import { sumOf } from '../../lib/sum.ts';
 import type { DecisionContext } from '../base/decision.ts';
 import type { FleetState } from '../base/state.ts';
 import { valueBytes } from '../base/value-bytes.ts';
@@ -42,7 +43,7 @@ export function decideChart(context: DecisionContext, type: string, chart: Repor
   const own = chartBytes(withVersion(type, state.statecharts.get(type), chart, at));
   const budget = Math.min(SHAPES_BYTES_MAX, KEPT_BYTES_SHARE * settings.keptBytesMax);
   let excess = others.reduce((sum, record) => sum + chartBytes(record), own) - budget;
-  const spare = unused.reduce((sum, record) => sum + chartBytes(record), 0);
+  const spare = sumOf(unused, chartBytes);
   const fits = shape !== undefined && valueBytes(shape) <= SHAPE_BYTES_MAX && excess <= spare;
   for (const record of fits ? unused : []) {
     if (excess <= 0) break;

@@ -70,12 +70,8 @@ export class EventLog {
     const { sequence } = readReplica.state;
     this.#dropped = { sequence, index: sequence === 0 ? -1 : Infinity };
     this.#subscriptions = [
-      readReplica.onEntry((entry, sequence) => {
-        this.#add(entry, sequence);
-      }),
-      readReplica.onGap(() => {
-        this.#restart();
-      }),
+      readReplica.onEntry((entry, sequence) => this.#add(entry, sequence)),
+      readReplica.onGap(() => this.#restart()),
     ];
   }
 

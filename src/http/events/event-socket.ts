@@ -100,9 +100,7 @@ class EventSockets {
       options.log.onGrown(() => {
         for (const stream of this.#streams) stream.read();
       }),
-      options.onNews((news) => {
-        this.#tell(news);
-      }),
+      options.onNews((news) => this.#tell(news)),
     ];
     this.#schedulePing();
   }

@@ -45,9 +45,7 @@ export class EventStream {
     const { socket, clock } = options;
     this.#timer = new Timeout(clock);
     this.#peer = new Peer(socket, clock);
-    socket.on('close', () => {
-      this.#end();
-    });
+    socket.on('close', () => this.#end());
   }
 
   /** Sends `hello` and starts streaming. Call once the replica has caught up. */

@@ -35,12 +35,8 @@ export class MachineViews {
   constructor(options: MachinesOptions) {
     this.#options = options;
     const { readReplica } = options;
-    readReplica.onEntry((entry, sequence) => {
-      this.#moves.add(entry, sequence);
-    });
-    readReplica.onGap(() => {
-      this.#moves.clear();
-    });
+    readReplica.onEntry((entry, sequence) => this.#moves.add(entry, sequence));
+    readReplica.onGap(() => this.#moves.clear());
   }
 
   /** Throws `NOT_FOUND`, or `TIMEOUT` if the agent does not answer a query for its own charts. */

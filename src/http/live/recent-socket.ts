@@ -76,9 +76,7 @@ class Watch {
         else lines.add(entry, sequence);
       }),
       // The entries in the gap were never seen, so start again after it.
-      readReplica.onGap(() => {
-        this.rest();
-      }),
+      readReplica.onGap(() => this.rest()),
     ];
     return lines;
   }

@@ -30,9 +30,7 @@ export class PortCalls<Remote> {
   constructor(port: Port, local: object) {
     this.#port = port;
     this.#local = local;
-    port.on('message', (message: Message) => {
-      this.#heard(message);
-    });
+    port.on('message', (message: Message) => this.#heard(message));
   }
 
   /** Number of pending calls. */
@@ -61,12 +59,8 @@ export class PortCalls<Remote> {
     if (message.kind === 'question') {
       const method = Reflect.get(this.#local, message.method) as Method;
       void method.apply(this.#local, message.args).then(
-        (answer) => {
-          this.#port.postMessage({ kind: 'answer', id, answer });
-        },
-        (error: unknown) => {
-          this.#port.postMessage({ kind: 'problem', id, problem: problemOf(error) });
-        },
+        (answer) => this.#port.postMessage({ kind: 'answer', id, answer }),
+        (error: unknown) => this.#port.postMessage({ kind: 'problem', id, problem: problemOf(error) }),
       );
       return;
     }

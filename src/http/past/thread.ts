@@ -105,9 +105,7 @@ export class PastThread {
     worker.on('error', (cause) => {
       end(new ConclaveError('INTERNAL', `cannot rebuild the historical state: ${cause.message}`, { cause }));
     });
-    worker.on('exit', () => {
-      end(new ConclaveError('CLOSED', 'the server is closing'));
-    });
+    worker.on('exit', () => end(new ConclaveError('CLOSED', 'the server is closing')));
     return { worker, calls };
   }
 }

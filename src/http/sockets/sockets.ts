@@ -56,9 +56,7 @@ export async function addSocketRoutes(
   await app.register(websocket, {
     options: { maxPayload: INBOUND_BYTES_MAX, perMessageDeflate: false },
     // A client's protocol error has already closed its socket; this covers all other errors.
-    errorHandler: (_error, socket) => {
-      socket.close(closeCodes.internal);
-    },
+    errorHandler: (_error, socket) => socket.close(closeCodes.internal),
     preClose: (done) => {
       upgrades.close();
       for (const { sockets } of routes) sockets.close();
@@ -119,11 +117,7 @@ export class Peer {
   close(code: number, reason: string): void {
     const socket = this.#socket;
     socket.close(code, reason);
-    const timer = this.#clock.setTimeout(() => {
-      socket.terminate();
-    }, CLOSE_PATIENCE_MS);
-    socket.once('close', () => {
-      this.#clock.clearTimeout(timer);
-    });
+    const timer = this.#clock.setTimeout(() => socket.terminate(), CLOSE_PATIENCE_MS);
+    socket.once('close', () => this.#clock.clearTimeout(timer));
   }
 }

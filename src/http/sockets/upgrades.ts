@@ -16,9 +16,7 @@ export class Upgrades {
 
   constructor({ server }: Pick<FastifyInstance, 'server'>, clock: Clock) {
     this.#clock = clock;
-    server.on('upgrade', (_request, socket: Duplex) => {
-      this.#hear(socket);
-    });
+    server.on('upgrade', (_request, socket: Duplex) => this.#hear(socket));
   }
 
   /** Stops tracking a connection that a WebSocket route now owns. */
@@ -37,8 +35,6 @@ export class Upgrades {
       socket.destroy();
     }, UPGRADE_PATIENCE_MS);
     this.#waiting.set(socket, timer);
-    socket.once('close', () => {
-      this.accept(socket);
-    });
+    socket.once('close', () => this.accept(socket));
   }
 }

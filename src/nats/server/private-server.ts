@@ -17,6 +17,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { FsyncPolicy } from '../../domain/health/durability.ts';
 import { ConclaveError } from '../../domain/base/errors.ts';
+import { errorMessage } from '../../lib/error-message.ts';
 import { checkNames, type NamesOf } from '../../wire/validation/unknown-name.ts';
 import { makeFolder } from './make-folder.ts';
 import { findNatsServer } from './server-binary.ts';
@@ -209,7 +210,7 @@ async function run(options: RunOptions): Promise<RunningServer> {
     return { child, pid: child.pid ?? 0, port, version: greeting.version, lines };
   } catch (error) {
     await end(child);
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     throw failed(
       `nats-server did not start: ${reason}. Its last output:\n${lines.join('\n') || '(none)'}`,
       error,
@@ -276,17 +277,13 @@ function isAlive(pid: number): boolean {
  */
 function untilReady(child: ChildProcess, lines: string[], timeoutMs: number): Promise<number> {
   return new Promise((ready, fail) => {
-    const timer = setTimeout(() => {
-      fail(new Error(`not ready within ${timeoutMs} ms`));
-    }, timeoutMs);
+    const timer = setTimeout(() => fail(new Error(`not ready within ${timeoutMs} ms`)), timeoutMs);
     const settle = (done: () => void): void => {
       clearTimeout(timer);
       done();
     };
     let port = 0;
-    child.once('error', (error) => {
-      settle(() => fail(error));
-    });
+    child.once('error', (error) => settle(() => fail(error)));
     child.once('exit', (code, signal) => {
       settle(() => fail(new Error(`it ended with ${signal ?? `code ${String(code)}`}`)));
     });

@@ -5,6 +5,7 @@
 import { errorKinds, type Problem } from '../../domain/base/errors.ts';
 import type { TaskId } from '../../domain/base/ids.ts';
 import { bytesInMemory } from '../../domain/base/sizes.ts';
+import { sumOf } from '../../lib/sum.ts';
 import type { Changes } from '../../wire/messages/workflows.ts';
 import type { Log } from '../messaging/log.ts';
 import { changesBytesOf } from './packed-changes.ts';
@@ -62,10 +63,7 @@ export class HeldResults {
     const { id, attempt, error, retryLater } = report;
     if (retryLater === undefined || error.code !== 'LIMIT_REACHED') return report;
     this.forget(id);
-    const bytes = commits.reduce(
-      (sum, { changes }) => sum + bytesInMemory.commit + changesBytesOf(changes),
-      0,
-    );
+    const bytes = sumOf(commits, ({ changes }) => bytesInMemory.commit + changesBytesOf(changes));
     if (bytes > HELD_BYTES_MAX) return report;
     this.#bytes += bytes;
     this.#evict();

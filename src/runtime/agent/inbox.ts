@@ -47,9 +47,7 @@ export class Inbox {
   /** Subscribes, but answers nothing until `open` is called. */
   listen(): void {
     const { bus, subjects, id } = this.#options;
-    this.#subscription ??= bus.subscribe(subjects.inbox(id), (message) => {
-      this.#receive(message);
-    });
+    this.#subscription ??= bus.subscribe(subjects.inbox(id), (message) => this.#receive(message));
   }
 
   /** Unsubscribes, unless the inbox is open. */

@@ -117,9 +117,7 @@ export class LeaderWork {
     const { signal } = tenure.controller;
     const startedAt = clock.now();
     this.#isRunning = true;
-    void new Promise((resolve) => {
-      resolve(run({ signal, fencingToken, term }));
-    })
+    void new Promise((resolve) => resolve(run({ signal, fencingToken, term })))
       .catch((error: unknown) => {
         if (!signal.aborted) this.#retry(tenure, error, clock.now() - startedAt);
         else if (!isAbort(error, signal))

@@ -86,9 +86,7 @@ export class Campaign {
     return machines.election.provide({
       guards: { canLead, isKnownBest: () => candidacy.isKnownBest() },
       actions: {
-        announceCandidacy: () => {
-          this.messages.say({ kind: 'candidacy', ...standing() });
-        },
+        announceCandidacy: () => this.messages.say({ kind: 'candidacy', ...standing() }),
         answer: ({ event }) => {
           if (event.type === 'candidacy')
             this.messages.say({ kind: 'answer', ...standing(), to: event.from });

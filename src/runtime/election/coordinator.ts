@@ -145,9 +145,7 @@ export class Coordinator {
   measure(done: (last: number) => void): void {
     const { clock, settings } = this.#options;
     const again = (): void => {
-      clock.setTimeout(() => {
-        this.measure(done);
-      }, settings.probeIntervalMs);
+      clock.setTimeout(() => this.measure(done), settings.probeIntervalMs);
     };
     this.#appender.withConnection((connection) => {
       this.#truncationCheck.look(connection, (isClear) => {
@@ -175,9 +173,7 @@ export class Coordinator {
   #logic() {
     return this.#options.machines.coordinator.provide({
       actions: {
-        catchUp: () => {
-          this.#catchUp();
-        },
+        catchUp: () => this.#catchUp(),
         appendTermStart: (_, { claim }) => {
           if (claim !== null) this.#appendTermStart(claim);
         },
@@ -188,9 +184,7 @@ export class Coordinator {
         // The leader reads its phase from the chart. An action sees the previous state, and an emitted event sees the new one.
         beginTerm: emit({ type: 'term.begun' }),
         appendHandover: emit((_, { reason }) => ({ type: 'term.resigned', reason })),
-        endTerm: () => {
-          this.#endTerm();
-        },
+        endTerm: () => this.#endTerm(),
       },
     });
   }
@@ -198,9 +192,7 @@ export class Coordinator {
   /** Reads the missing entries from the stream leader (ledger rule 1 in docs/internals/design.md). */
   #catchUp(): void {
     const { term } = this.#options.replica.state;
-    const fail = (): void => {
-      this.#actor.send({ type: 'catchUp.failed' });
-    };
+    const fail = (): void => this.#actor.send({ type: 'catchUp.failed' });
     this.#appender.withConnection((connection) => {
       const readOn = (last: number): void => {
         const { state } = this.#options.replica;
@@ -302,12 +294,8 @@ export class Coordinator {
         return typeof value === 'string' ? 'over' : value.term;
       },
       ledgerNow: () => ledgerTime.now(),
-      onOver: (outcome) => {
-        this.#actor.send({ type: `append.${outcome}` });
-      },
-      onResign: (reason) => {
-        this.resign(reason);
-      },
+      onOver: (outcome) => this.#actor.send({ type: `append.${outcome}` }),
+      onResign: (reason) => this.resign(reason),
     });
     this.#leader = leader;
     this.#service = openService(leader);

@@ -64,13 +64,9 @@ export class Dormancy {
   begin(): void {
     const { bus, subjects } = this.#options;
     this.#ears = [
-      hear(this.#options, 'awake', validator, ({ score }, id) => {
-        this.#otherWoke({ id, score });
-      }),
+      hear(this.#options, 'awake', validator, ({ score }, id) => this.#otherWoke({ id, score })),
       // An election request must wake sleepers too, in case no standby is left to act on it.
-      bus.subscribe(subjects.api('trigger'), () => {
-        this.nobodyLeads();
-      }),
+      bus.subscribe(subjects.api('trigger'), () => this.nobodyLeads()),
       // Restart the timeout: silence during a disconnect says nothing about the leader.
       bus.onStatus((status) => {
         if (status === 'online') this.ordered();
@@ -118,9 +114,7 @@ export class Dormancy {
     const { random, directives } = this.#options;
     this.#isHurried = false;
     const spread = staggeredMs({ longestMs: directives.patienceMs, randomness: random.next() });
-    this.#alarm.set(directives.patienceMs + spread, () => {
-      this.#wakeSoon();
-    });
+    this.#alarm.set(directives.patienceMs + spread, () => this.#wakeSoon());
   }
 
   #wakeSoon(withinMs = SOON_MS): void {

@@ -66,9 +66,7 @@ export class Elector {
       ...options,
       directives: directiveWatch,
       yieldsTo: (other) => this.#candidacy.yieldsTo(other),
-      onDoubt: () => {
-        this.#campaign.tell({ type: 'called' });
-      },
+      onDoubt: () => this.#campaign.tell({ type: 'called' }),
       isInVain: () => this.#coordinator.leader === null && this.fault !== null,
     });
     this.#appender = new Appender(options);
@@ -179,24 +177,14 @@ export class Elector {
   #createFollowing(): Following {
     return new Following({
       ...this.#options,
-      measure: (done) => {
-        this.#coordinator.measure(done);
-      },
-      onMeasured: () => {
-        this.#watch.look();
-      },
+      measure: (done) => this.#coordinator.measure(done),
+      onMeasured: () => this.#watch.look(),
       onCaughtUp: this.#options.onStandby,
       onGrown: () => this.snapshotter.grown(),
       onWritten: () => this.#appender.looked(null),
-      onTermStarted: (term, isOwn) => {
-        this.#termStarted(term, isOwn);
-      },
-      onProgress: () => {
-        this.#watch.entered();
-      },
-      onHandover: (reason) => {
-        this.#vacancy(causeOf(reason));
-      },
+      onTermStarted: (term, isOwn) => this.#termStarted(term, isOwn),
+      onProgress: () => this.#watch.entered(),
+      onHandover: (reason) => this.#vacancy(causeOf(reason)),
     });
   }
 
@@ -206,19 +194,13 @@ export class Elector {
       appender: this.#appender,
       replica: this.replica,
       ledgerTime: this.ledgerTime,
-      onFull: () => {
-        this.snapshotter.urge();
-      },
+      onFull: () => this.snapshotter.urge(),
       onClaimWon: () => {
         this.#options.onLeading();
         this.#campaign.tell({ type: 'claim.won' });
       },
-      onClaimLost: () => {
-        this.#campaign.tell({ type: 'claim.lost' });
-      },
-      onTermOver: (isSettled) => {
-        this.#termOver(isSettled);
-      },
+      onClaimLost: () => this.#campaign.tell({ type: 'claim.lost' }),
+      onTermOver: (isSettled) => this.#termOver(isSettled),
     });
   }
 
@@ -230,12 +212,8 @@ export class Elector {
       watch: this.#watch,
       replica: this.replica,
       canLead: () => this.#couldLead(),
-      onSleep: () => {
-        this.#sleep();
-      },
-      onWake: () => {
-        this.#wake();
-      },
+      onSleep: () => this.#sleep(),
+      onWake: () => this.#wake(),
     });
   }
 
@@ -248,12 +226,8 @@ export class Elector {
       lastEntryAt: () => this.replica.lastEntryAt,
       isWatching: () => this.#coordinator.leader === null && !this.#isWithdrawn && !this.#campaign.isDormant,
       isSelf: (other) => other === incarnation,
-      onVacancy: (cause) => {
-        this.#vacancy(cause);
-      },
-      onAlive: () => {
-        this.#campaign.leaderIsAlive();
-      },
+      onVacancy: (cause) => this.#vacancy(cause),
+      onAlive: () => this.#campaign.leaderIsAlive(),
       onBehind: () => {
         // During a claim, nothing may be applied past the claimed sequence.
         if (this.#coordinator.isClaiming || this.#coordinator.leader !== null) return;

@@ -69,9 +69,7 @@ export class LeaderWatch {
     this.#lookedAt = now;
     this.look();
     this.#timer = clock.setTimeout(
-      () => {
-        this.start();
-      },
+      () => this.start(),
       settings.probeIntervalMs / (this.isNamed ? ASKED_TIMES : 1),
     );
   }

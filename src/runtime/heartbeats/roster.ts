@@ -74,9 +74,7 @@ export class Roster {
     if (this.#subscription !== null) return;
     this.#startedAt = this.#options.clock.now();
     const options = { ...this.#options, rateLimiter: this.#rateLimiter };
-    this.#subscription = hear(options, 'heartbeat', validator, (received, id) => {
-      this.#heard(received, id);
-    });
+    this.#subscription = hear(options, 'heartbeat', validator, (received, id) => this.#heard(received, id));
   }
 
   /** Unsubscribes until `listen`, which is also the initial state. Received heartbeats are kept and keep ageing. */

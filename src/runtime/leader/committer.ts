@@ -199,9 +199,7 @@ export class Committer {
     this.#sequence += 1;
     replica.advance(data, sequence);
     this.#send();
-    this.#safely(() => {
-      onCommitted(entry, sequence);
-    });
+    this.#safely(() => onCommitted(entry, sequence));
     for (const run of done.waiters) {
       if (this.#isStopped) return;
       this.#safely(run);

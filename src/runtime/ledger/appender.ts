@@ -111,9 +111,7 @@ export class Appender {
   write(data: Uint8Array, sequence: number, done: (outcome: WriteOutcome) => void): void {
     assert(this.#write === null, 'one append in flight');
     const { clock } = this.#options;
-    const giveUp = clock.setTimeout(() => {
-      this.#finish('unresolved');
-    }, this.patienceMs);
+    const giveUp = clock.setTimeout(() => this.#finish('unresolved'), this.patienceMs);
     this.#write = { data, sequence, startedAt: clock.now(), giveUp, extraMs: 0, done };
     this.#patience.nextEntry();
     this.#send();
@@ -168,9 +166,7 @@ export class Appender {
           break;
         case 'unavailable':
           this.#connectFault = outcome.reason;
-          this.#options.clock.setTimeout(() => {
-            this.#connect();
-          }, RETRY_MS);
+          this.#options.clock.setTimeout(() => this.#connect(), RETRY_MS);
           break;
         case 'broken':
           this.#options.onBroken(outcome.error);
@@ -191,9 +187,7 @@ export class Appender {
     this.#replicas = connection.replicas;
     this.#disconnectedSince = null;
     if (this.#write === null) this.onAvailability(true);
-    connection.onClosed(() => {
-      this.#lost(connection);
-    });
+    connection.onClosed(() => this.#lost(connection));
     const readers = this.#readers;
     this.#readers = [];
     for (const run of readers) run(connection);
@@ -305,9 +299,7 @@ export class Appender {
     this.#disconnectedSince = this.#options.clock.now();
     this.onAvailability(false);
     connection.close();
-    this.#options.clock.setTimeout(() => {
-      this.#connect();
-    }, this.#pauseMs);
+    this.#options.clock.setTimeout(() => this.#connect(), this.#pauseMs);
     this.#pauseMs = Math.min(REOPEN_MS_MAX, this.#pauseMs * 2);
   }
 

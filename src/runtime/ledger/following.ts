@@ -52,12 +52,8 @@ export class Following {
     this.replica = new Replica({
       ...ports,
       ...options,
-      onEntry: (entry, sequence) => {
-        this.#entered(entry, sequence);
-      },
-      onAdopted: () => {
-        this.#adopted();
-      },
+      onEntry: (entry, sequence) => this.#entered(entry, sequence),
+      onAdopted: () => this.#adopted(),
       mayLag: true,
       lossPatienceMs: settings.appendResignReplicatedMs,
       snapshotEntries: settings.snapshotEntries,

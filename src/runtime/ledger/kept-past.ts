@@ -2,6 +2,7 @@
  * Retention for historical reads: how far back the ledger reaches, and which snapshots are kept besides the newest two. The
  * ledger's safety depends only on those two, and on nothing in this file.
  */
+import { sumOf } from '../../lib/sum.ts';
 import type { BoundsOutcome, LedgerConnection, StoredSnapshot } from '../../ports.ts';
 import { answerTo, type Coroutine } from '../../coroutine.ts';
 import { decodeEntry } from '../../wire/encoding/entry.ts';
@@ -53,7 +54,7 @@ export function* unneeded(
 }
 
 function bytesOf(snapshots: readonly StoredSnapshot[]): number {
-  return snapshots.reduce((sum, { bytes }) => sum + bytes, 0);
+  return sumOf(snapshots, ({ bytes }) => bytes);
 }
 
 /** The snapshot whose removal leaves the smallest gap. The oldest and the newest are removed last. */

@@ -71,9 +71,7 @@ export class Snapshotter {
   }
 
   start(): void {
-    this.#timer = this.#options.clock.setTimeout(() => {
-      this.start();
-    }, this.#options.settings.snapshotLookMs);
+    this.#timer = this.#options.clock.setTimeout(() => this.start(), this.#options.settings.snapshotLookMs);
     this.look();
   }
 

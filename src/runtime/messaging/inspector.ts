@@ -62,12 +62,8 @@ export class Inspector {
     this.#end = new Timeout(options.clock);
     const { bus, subjects, id } = options;
     this.#subscriptions = [
-      bus.subscribe(subjects.watch, (message) => {
-        this.#asked(message);
-      }),
-      bus.subscribe(subjects.charts(id), (message) => {
-        this.#answer(message);
-      }),
+      bus.subscribe(subjects.watch, (message) => this.#asked(message)),
+      bus.subscribe(subjects.charts(id), (message) => this.#answer(message)),
     ];
   }
 

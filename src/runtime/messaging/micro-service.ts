@@ -57,9 +57,7 @@ export function openMicroService(host: Dependencies, service: MicroService): Sub
   return asOne([
     ...['$SRV.*', ...named.map((each) => `$SRV.*.${each}`)].map((subject) => bus.subscribe(subject, found)),
     ...endpoints.map((endpoint) =>
-      bus.subscribe(endpoint.place.subject, (message) => {
-        endpoint.handle(message);
-      }),
+      bus.subscribe(endpoint.place.subject, (message) => endpoint.handle(message)),
     ),
   ]);
 }

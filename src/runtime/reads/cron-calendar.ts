@@ -6,6 +6,7 @@
  * - Otherwise a skipped local time ticks once, at the jump, and a repeated one ticks the first time.
  */
 import { Cron as Croner, CronPattern } from 'croner';
+import { errorMessage } from '../../lib/error-message.ts';
 import { offsetsOf } from '../../lib/parse/local-time.ts';
 import { getOrMake } from '../../lib/get-or-make.ts';
 import type { FieldProblem } from '../../domain/base/errors.ts';
@@ -127,7 +128,7 @@ const expressionOf = cached((cron): Expression | FieldProblem => {
       followsClock: fields.slice(0, 2).some((field) => field.startsWith('*')),
     };
   } catch (error) {
-    const reason = (error instanceof Error ? error.message : String(error)).replace(/^CronPattern: /, '');
+    const reason = errorMessage(error).replace(/^CronPattern: /, '');
     return { field: 'cron', message: `is not a valid cron expression: ${reason}` };
   }
 });

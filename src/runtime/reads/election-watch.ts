@@ -60,9 +60,7 @@ export class ElectionWatch {
     const { clock, onNews } = this.#options;
     this.#forgetBegun();
     if (term <= this.#options.term() || this.#told.has(term) || this.#told.size >= ELECTIONS_MAX) return;
-    const timer = clock.setTimeout(() => {
-      this.#giveUp(term);
-    }, ELECTION_PATIENCE_MS);
+    const timer = clock.setTimeout(() => this.#giveUp(term), ELECTION_PATIENCE_MS);
     this.#told.set(term, timer);
     onNews({ kind: 'election.started', term, agent, score });
   }

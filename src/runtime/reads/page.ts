@@ -3,6 +3,7 @@
  * Without a search, the cost of a page does not depend on the length of the list.
  */
 import { countOf, select, type Bitmap } from '../../lib/bitmap.ts';
+import { sumOf } from '../../lib/sum.ts';
 
 export interface Slice {
   /** Number of leading items to omit. */
@@ -58,7 +59,7 @@ export function search<T>(
 ): Found<T> {
   if (countOf(source.sets) > SEARCHED_MAX) return searchOn(source, fits, slice, costOf);
   const all = select(source.sets, { skip: 0, take: SEARCHED_MAX, order: directions[slice.order] });
-  const cost = all.reduce((sum, position) => sum + costOf(position), 0);
+  const cost = sumOf(all, costOf);
   return cost > SEARCHED_CHARACTERS_MAX
     ? searchOn(source, fits, slice, costOf)
     : pageOfAll(source, all.filter(fits), slice);

@@ -88,12 +88,8 @@ export class ReadReplica {
       log,
       lossPatienceMs: options.settings.appendResignReplicatedMs,
       snapshotEntries: options.settings.snapshotEntries,
-      onEntry: (entry, sequence) => {
-        this.#entered(entry, sequence);
-      },
-      onAdopted: () => {
-        this.#adopted();
-      },
+      onEntry: (entry, sequence) => this.#entered(entry, sequence),
+      onAdopted: () => this.#adopted(),
       onBroken: (error) => {
         this.#brokenBy = error;
         log.error({ err: error }, 'the ledger cannot be followed any more');

@@ -23,9 +23,7 @@ export class SequenceWaiters {
   wait(sequence: number, timeoutMs: number): Promise<boolean> {
     if (this.#waiters.size >= WAITERS_MAX || this.#isClosed) return Promise.resolve(false);
     return new Promise((done) => {
-      const timer = this.#clock.setTimeout(() => {
-        this.#end(waiter, false);
-      }, timeoutMs);
+      const timer = this.#clock.setTimeout(() => this.#end(waiter, false), timeoutMs);
       const waiter: Waiter = { sequence, timer, done };
       this.#waiters.add(waiter);
     });

@@ -225,7 +225,7 @@ export class DurationHistogram {
   /** The nearest-rank quantile for `share` above 0, or null if there are no values. */
   quantile(share: number): number | null {
     const bins = [...this.#counts].sort(([a], [b]) => a - b);
-    let left = Math.ceil(share * bins.reduce((sum, [, count]) => sum + count, 0));
+    let left = Math.ceil(share * sumOf(bins, ([, count]) => count));
     if (left === 0) return null;
     return bins.find(([, count]) => (left -= count) <= 0)?.[0] ?? null;
   }

@@ -114,9 +114,7 @@ export class Batcher<Item, Result> {
     const items = singles.map(({ item }) => item);
     try {
       const results = await this.#request(items, { wait: plainAwait, isRefusedSoon: singles.length > 1 });
-      singles.forEach(({ resolve }, i) => {
-        resolve(results[i] as Result);
-      });
+      singles.forEach(({ resolve }, i) => resolve(results[i] as Result));
       return null;
     } catch (error) {
       return problemOf(error);

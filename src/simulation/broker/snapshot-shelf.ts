@@ -5,6 +5,7 @@
  * Invariants: a part is stored at most once; a snapshot is complete when its manifest and all chunks are present; the total
  * size stays within the limit.
  */
+import { sumOf } from '../../lib/sum.ts';
 import type { StoredSnapshot, Unavailable } from '../../ports.ts';
 import { chunkCount, decodeManifest } from '../../snapshots/manifest.ts';
 import type { PartsFound, SnapshotPart, StoredPart } from '../../snapshots/parts.ts';
@@ -50,7 +51,7 @@ export class SnapshotShelf {
 
   /** Number of stored chunks and manifests. */
   get parts(): number {
-    return [...this.#held.values()].reduce((count, { size }) => count + size, 0);
+    return sumOf(this.#held.values(), ({ size }) => size);
   }
 
   /** The complete snapshots, sorted by sequence, then name. */

@@ -4,6 +4,7 @@
  * Invariants: sequences are contiguous from `first` to `last`; an append is accepted only if it expects the last sequence,
  * counting appends in flight; accepted appends are stored in order, and when one is lost, so are all after it.
  */
+import { sumOf } from '../../lib/sum.ts';
 import type { AppendOutcome, BoundsOutcome, EntryOutcome } from '../../ports.ts';
 import type { Laws } from '../engine/laws.ts';
 import type { SeededRandom } from '../engine/random.ts';
@@ -90,7 +91,7 @@ export class Stream {
     if (this.isSilent) return;
     const last = this.#proposals.at(-1)?.sequence ?? this.last;
     if (append.expectedLast !== last) return append.answer(this.#refusal(append));
-    const inFlight = this.#proposals.reduce((sum, { append: { data } }) => sum + data.length, 0);
+    const inFlight = sumOf(this.#proposals, ({ append: { data } }) => data.length);
     if (this.#bytes + inFlight + append.data.length > this.#bytesMax) {
       return append.answer({ kind: 'unknown', reason: 'maximum bytes exceeded' });
     }

@@ -2,6 +2,7 @@
  * One simulated process, from start to death. Every message, timer and reply is dispatched through `run`. Callbacks are
  * dropped after death, and queued in order while the process is paused.
  */
+import { errorMessage } from '../../lib/error-message.ts';
 import { SimulationFailed, type Laws } from './laws.ts';
 import type { Processor } from './processor.ts';
 
@@ -73,7 +74,7 @@ export class SimulatedProcess {
 function failed(process: SimulatedProcess, cause: unknown): SimulationFailed {
   if (cause instanceof SimulationFailed) return cause;
   const { seed, scheduler } = process.laws;
-  const message = cause instanceof Error ? cause.message : String(cause);
+  const message = errorMessage(cause);
   const where = `seed ${seed}, ${scheduler.elapsed.toFixed(3)} ms, ${process.hostId}`;
   return new SimulationFailed(`${message} (${where})`, { cause });
 }

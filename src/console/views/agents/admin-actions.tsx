@@ -1,4 +1,5 @@
 /** The drain, resume and remove actions, with their confirmations. */
+import { errorMessage } from '../../../lib/error-message.ts';
 import { change, read, type Query } from '../../api/request.ts';
 import type { Agent, Page } from '../../api/shapes.ts';
 import { ActButton } from '../../parts/act-button.tsx';
@@ -98,7 +99,7 @@ async function give(order: Order, ids: readonly string[]): Promise<void> {
       try {
         await (order === 'remove' ? change('DELETE', path) : change('POST', `${path}/${order}`));
       } catch (error) {
-        refused.push(error instanceof Error ? error.message : String(error));
+        refused.push(errorMessage(error));
       }
     }
   };

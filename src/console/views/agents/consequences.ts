@@ -1,4 +1,5 @@
 /** The consequences listed when confirming a drain, resume or removal of agents. */
+import { sumOf } from '../../../lib/sum.ts';
 import type { Agent } from '../../api/shapes.ts';
 import { plural } from '../../parts/wording.ts';
 import { isGone } from './wording.ts';
@@ -17,7 +18,7 @@ export function consequencesOf(
   order: Order,
   { agents, number }: { readonly agents: readonly Agent[]; readonly number: number },
 ): readonly Consequence[] {
-  const running = agents.reduce((sum, { running: each }) => sum + each, 0);
+  const running = sumOf(agents, ({ running: each }) => each);
   const tasks = plural(running, 'task');
   const isOne = number === 1;
   switch (order) {

@@ -55,9 +55,7 @@ class Follower {
     const stop = effect(() => {
       if (isCutOff.value) return undefined;
       const socket = this.#open();
-      return () => {
-        socket.close();
-      };
+      return () => socket.close();
     });
     this.#ended.signal.addEventListener('abort', stop);
   }

@@ -1,5 +1,6 @@
 /** Five metrics with sparklines. A vertical line marks a change of leader. */
 import type { ComponentChildren } from 'preact';
+import { sumOf } from '../../../lib/sum.ts';
 import type { History, Overview } from '../../api/shapes.ts';
 import { count, duration, minute } from '../../parts/wording.ts';
 import { frame, history, spanMs, spans } from '../../state/history.ts';
@@ -66,7 +67,7 @@ function Retries() {
   const end = time.value === 'past' ? stand.value.at : null;
   const retries = shown === null ? [] : until(shown.figures.retries, shown, end);
   const lately = Math.max(1, Math.round(MINUTE_MS / (shown?.step_ms ?? MINUTE_MS)));
-  const now = retries.slice(-lately).reduce<number>((all, each) => all + (each ?? 0), 0);
+  const now = sumOf(retries.slice(-lately), (each) => each ?? 0);
   const last = retries.findLastIndex((each) => each !== null && each > 0);
   const note =
     now > 0 || last < 0 || shown === null

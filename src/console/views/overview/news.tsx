@@ -1,4 +1,5 @@
 /** Recent notable events, newest first. Each time links to the fleet at that moment. */
+import { sumOf } from '../../../lib/sum.ts';
 import type { Line, Overview } from '../../api/shapes.ts';
 import { colourOf, glyphOf, hrefOfSubject } from '../../parts/event-glyph.ts';
 import { Icon } from '../../parts/icon.tsx';
@@ -76,7 +77,7 @@ function StoryText({ story, losses }: { readonly story: Story; readonly losses: 
 
 /** `1 task still waiting: detonate` */
 function missedText(missed: Overview['losses']): string {
-  const tasks = missed.reduce((sum, { attempts }) => sum + attempts, 0);
+  const tasks = sumOf(missed, ({ attempts }) => attempts);
   const types = new Set(missed.map(({ type }) => type ?? 'others'));
   return `${plural(tasks, 'task')} still waiting: ${[...types].join(', ')}`;
 }

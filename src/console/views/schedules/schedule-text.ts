@@ -1,4 +1,5 @@
 /** Descriptions of a schedule, and the time range in which its ticks are drawn. */
+import { sumOf } from '../../../lib/sum.ts';
 import type { Schedule } from '../../api/shapes.ts';
 import { count, duration } from '../../parts/wording.ts';
 
@@ -46,7 +47,7 @@ export function summaryOf(
   if (paused !== null)
     return { text: paused.by === null ? 'paused' : `paused by ${paused.by}`, tone: 'strong' };
   if (last?.status === 'failed') return { text: 'last run failed', tone: 'bad' };
-  const skipped = skips.reduce((sum, skip) => sum + (skip.last_at >= since ? skip.count : 0), 0);
+  const skipped = sumOf(skips, (skip) => (skip.last_at >= since ? skip.count : 0));
   if (skipped > 0) return { text: `skipped ${count(skipped)}`, tone: 'strong' };
   if (last === undefined) return { text: 'no runs yet', tone: '' };
   const { status, ended_at: endedAt, submitted_at: submittedAt } = last;

@@ -1,4 +1,5 @@
 /** Actions on the selected tasks. A dry run counts them for the confirmation, then one request changes them all. */
+import { sumOf } from '../../../lib/sum.ts';
 import { change } from '../../api/request.ts';
 import type { Task } from '../../api/shapes.ts';
 import { useActing } from '../../parts/acting.ts';
@@ -89,6 +90,6 @@ async function impactOfAll(
   const counts = await Promise.all(
     held.map((each) => change<Found>('POST', 'tasks/cancel', { ...narrow, status: each, dry_run: true })),
   );
-  const running = counts.reduce((sum, { count }) => sum + count, 0);
+  const running = sumOf(counts, ({ count }) => count);
   return { total: found.count, running: Math.min(running, found.count), lostMs: null };
 }

@@ -1,5 +1,6 @@
 /** The confirmation for cancelling or retrying many tasks: how many are affected, and the consequences. */
 import { shellQuoted } from '../../../lib/suggestions.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
 import { count, duration, plural } from '../../parts/wording.ts';
 import type { Change } from './filter.ts';
@@ -106,7 +107,7 @@ function losses({ total, running, lostMs }: Impact): readonly Point[] {
 export function impactOf(tasks: readonly Task[], now: number): Omit<Impact, 'total'> {
   const running = tasks.filter(({ status }) => status === 'running' || status === 'assigned');
   const since = running.map(({ attempts }) => attempts.at(-1)?.started_at ?? now);
-  return { running: running.length, lostMs: since.reduce((sum, at) => sum + now - at, 0) };
+  return { running: running.length, lostMs: sumOf(since, (at) => now - at) };
 }
 
 const flags: Readonly<Record<string, string>> = { task_type: 'type' };

@@ -2,6 +2,7 @@
 import { endStatuses } from '../../../domain/base/statuses.ts';
 import { renameKeys, snakeCase } from '../../../lib/snake-case.ts';
 import { mapTaskFilters, taskFilterNames } from '../../../domain/tasks/filters.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { Task } from '../../api/shapes.ts';
 import { taskStatuses } from '../../../domain/base/statuses.ts';
 
@@ -80,8 +81,7 @@ export function chipsOf(
   { byStatus, total }: { readonly byStatus: Readonly<Record<string, number>>; readonly total: number | null },
 ): readonly Chip[] {
   const chosen = statusOf(filter);
-  const sum = (statuses: readonly Status[]): number =>
-    statuses.reduce((all, status) => all + (byStatus[status] ?? 0), 0);
+  const sum = (statuses: readonly Status[]): number => sumOf(statuses, (status) => byStatus[status] ?? 0);
   const counts: readonly (readonly [string, string, number])[] = [
     ['open', 'Open', sum(taskStatuses.filter((status) => !ended.includes(status)))],
     ['all', 'All', sum(taskStatuses)],

@@ -1,4 +1,5 @@
 /** The part of a task's output that the panel keeps, and its text. */
+import { sumOf } from '../../../lib/sum.ts';
 
 /** The data of an event of the output stream. */
 export type StreamedPiece = { readonly attempt: number; readonly cursor: string } & (
@@ -56,7 +57,7 @@ class Tail {
     this.#items = this.#items.filter(
       (each) => each.attempt < attempt || (each.attempt === attempt && each.number <= kept),
     );
-    this.#length = this.#items.reduce((sum, each) => sum + lengthOf(each), 0);
+    this.#length = sumOf(this.#items, lengthOf);
     return this.#items.length < length;
   }
 

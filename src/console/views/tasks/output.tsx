@@ -1,5 +1,6 @@
 /** A task's live output and log, and the stored logs of its failed attempts. The ledger has no output, so the past shows only those. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { sumOf } from '../../../lib/sum.ts';
 import { addressOf } from '../../api/request.ts';
 import type { Task } from '../../api/shapes.ts';
 import { at } from '../../state/route.ts';
@@ -45,7 +46,7 @@ function Live({ task }: { readonly task: Task }) {
 }
 
 function Past({ task }: { readonly task: Task }) {
-  const pieces = (task.output ?? []).reduce((sum, each) => sum + (each.pieces ?? each.kept), 0);
+  const pieces = sumOf(task.output ?? [], (each) => each.pieces ?? each.kept);
   const isRunning = task.attempts.at(-1)?.ended_at === null;
   const written =
     pieces === 0

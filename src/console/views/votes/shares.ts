@@ -1,5 +1,6 @@
 /** A vote's tally as bar segments: one bar for the electorate, and one for the named people. */
 import { decisions } from '../../../domain/base/statuses.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { Proposal } from '../../api/shapes.ts';
 import { count } from '../../parts/wording.ts';
 
@@ -62,7 +63,7 @@ function segmentsOf(
 
 /** Whether every segment is wide enough for its label. */
 export function hasRoom({ segments }: Bar): boolean {
-  const all = segments.reduce((sum, { weight }) => sum + weight, 0);
+  const all = sumOf(segments, ({ weight }) => weight);
   return segments.slice(0, -1).every(({ weight }) => weight / all >= ROOM);
 }
 

@@ -23,9 +23,7 @@ export class FormatWatch {
   }
 
   start(): void {
-    this.#leader.whileLeading('raising the format', () => {
-      this.#check();
-    });
+    this.#leader.whileLeading('raising the format', () => this.#check());
   }
 
   close(): void {

@@ -64,12 +64,8 @@ export class Liveness {
     // Shared by all members: `provide` costs a hundred times as much as creating an actor.
     const machine = options.machine.provide({
       actions: {
-        probe: ({ self }) => {
-          options.probe(self.id as AgentId);
-        },
-        declareDead: ({ self }) => {
-          this.#declareDead(self.id as AgentId);
-        },
+        probe: ({ self }) => options.probe(self.id as AgentId),
+        declareDead: ({ self }) => this.#declareDead(self.id as AgentId),
       },
     });
     this.#charts = { ...options, machine };

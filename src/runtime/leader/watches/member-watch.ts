@@ -51,9 +51,7 @@ export class MemberWatch {
     this.liveness = this.#watch();
     this.#subscriptions = [
       roster.onHeartbeat((heartbeat) => {
-        leader.whileLeading('reconcile', () => {
-          this.#heard(heartbeat);
-        });
+        leader.whileLeading('reconcile', () => this.#heard(heartbeat));
       }),
       bus.onStatus((status) => {
         if (status === 'online') this.liveness.reconnected();
@@ -97,9 +95,7 @@ export class MemberWatch {
         this.#checkConnection();
         return bus.isOnline && !bus.isCongested && appender.disconnectedMs() === 0;
       },
-      probe: (id) => {
-        this.#probe(id);
-      },
+      probe: (id) => this.#probe(id),
       onDead: (member, reason) => {
         leader.whileLeading('death', () => {
           leader.committer.admit(0, 1);
@@ -107,17 +103,13 @@ export class MemberWatch {
         });
       },
       onUnresponsive: (member) => {
-        leader.whileLeading('taking back', () => {
-          takeBackUndelivered(leader, member);
-        });
+        leader.whileLeading('taking back', () => takeBackUndelivered(leader, member));
       },
       onChanged: (id) => {
         leader.placement.touch(id);
         leader.committer.poke();
       },
-      onCutOff: () => {
-        leader.resign('cutOff');
-      },
+      onCutOff: () => leader.resign('cutOff'),
     });
   }
 
@@ -166,9 +158,7 @@ export class MemberWatch {
   #ask(ids: readonly AgentId[]): void {
     if (this.#leader.phase === 'over' || ids.length === 0) return;
     for (const id of ids.slice(0, ASKED_AT_ONCE)) this.#probe(id);
-    this.#leader.options.clock.setTimeout(() => {
-      this.#ask(ids.slice(ASKED_AT_ONCE));
-    }, ASK_PAUSE_MS);
+    this.#leader.options.clock.setTimeout(() => this.#ask(ids.slice(ASKED_AT_ONCE)), ASK_PAUSE_MS);
   }
 
   #probe(id: AgentId): void {

@@ -1,6 +1,7 @@
 /** The periods in which a fleet could decide nothing: NATS was down, or there was no leader. */
 import { endOfOutage } from '../../../domain/incidents/incidents-model.ts';
 import type { FleetState } from '../../../domain/base/state.ts';
+import { sumOf } from '../../../lib/sum.ts';
 import type { DowntimeView } from '../../../wire/views/history.ts';
 
 type Period = DowntimeView['periods'][number];
@@ -35,7 +36,7 @@ export function downtimeOf(
       })),
   ].sort((a, b) => a.from - b.from);
   const periods = merged(parts).filter(({ from, to }) => to >= since && from <= until);
-  const totalMs = periods.reduce((sum, { from, to }) => sum + Math.min(to, until) - Math.max(from, since), 0);
+  const totalMs = sumOf(periods, ({ from, to }) => Math.min(to, until) - Math.max(from, since));
   return { totalMs: Math.max(0, Math.round(totalMs)), periods };
 }
 
