@@ -30,7 +30,7 @@ import { checkNames, unknownText } from '../wire/validation/unknown-name.ts';
 import type { TaskView } from '../wire/views/views.ts';
 import type { CompiledChart } from './chart.ts';
 import { firstUnknown } from './known.ts';
-import { snapshotOf } from './restore.ts';
+import { restoredSnapshot } from './restore.ts';
 import { checkedEvent, checkType } from './events.ts';
 import { storedIn, untilInState } from './state-watch.ts';
 import { MACHINE, statePaths, type StoredMachine } from './stored.ts';
@@ -318,7 +318,7 @@ function snapshotOf(chart: CompiledChart, stored: InstanceRecord): MachineInstan
     can: (event: AnyEventObject) =>
       !isOneOf(endStatuses, view.status) &&
       firstUnknown(chart, state) === null &&
-      snapshotOf(chart, state, stored.id).can(event),
+      restoredSnapshot(chart, state, stored.id).can(event),
   };
   for (const [key, method] of Object.entries(methods)) Object.defineProperty(fields, key, { value: method });
   return fields as MachineInstanceSnapshot;

@@ -64,7 +64,11 @@ export function restore(chart: CompiledChart, site: StepSite, stored: StoredMach
 }
 
 /** XState's snapshot of a stored instance, for reading only. */
-export function snapshotOf(chart: CompiledChart, stored: StoredMachine, taskId = ''): AnyMachineSnapshot {
+export function restoredSnapshot(
+  chart: CompiledChart,
+  stored: StoredMachine,
+  taskId = '',
+): AnyMachineSnapshot {
   const none = (): string => '';
   const site = {
     taskId,

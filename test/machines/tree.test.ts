@@ -17,7 +17,7 @@ import {
 } from 'xstate';
 import { boom, contextOf, count, machineOf, onlyChild, start, valueOf } from './support/driven.ts';
 import { chartFor, ModelTask } from './support/model-task.ts';
-import { snapshotOf } from '../../src/machines/restore.ts';
+import { restoredSnapshot } from '../../src/machines/restore.ts';
 
 const machine = (config: any, actors: any = {}) => createMachine({ context: {}, ...config }, { actors });
 const note = (pick: (args: any) => unknown) =>
@@ -38,7 +38,7 @@ async function compared(root: any, inputs: (number | string | object)[]) {
       task.now += input;
     } else for (const each of [live, task]) each.send(typeof input === 'string' ? { type: input } : input);
     await task.settle();
-    expect(view(snapshotOf(task.chart, task.stored, 'task-1')), JSON.stringify(input)).toEqual(
+    expect(view(restoredSnapshot(task.chart, task.stored, 'task-1')), JSON.stringify(input)).toEqual(
       view(live.getSnapshot()),
     );
   }
@@ -357,7 +357,7 @@ describe('values', () => {
     const migrate = ({ context }: any) => ({ context: { all: new Set([context.when.getTime()]) } });
     task.chart = chartFor(task.chart.machine, { version: 2, migrate });
     await task.send({ type: 'go' }).settle();
-    expect(snapshotOf(task.chart, task.stored).context).toEqual({ all: new Set([5]) });
+    expect(restoredSnapshot(task.chart, task.stored).context).toEqual({ all: new Set([5]) });
   });
 });
 
