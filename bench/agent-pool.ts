@@ -1,4 +1,7 @@
-/** The agents of a benchmark: processes whose work is nothing, the first of them the best, ended with this one. */
+/**
+ * The agent processes of a benchmark. Their handlers do nothing, the first has the highest priority, and all exit with this
+ * process.
+ */
 import type { JoinOptions } from 'conclave';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,28 +9,28 @@ import { fileURLToPath } from 'node:url';
 import { ask, endProcess, startProcess } from './processes.ts';
 import type { Share } from './report/profile.ts';
 
-/** What an agent says of itself when it is asked. */
+/** An agent's resource usage. */
 export interface Usage {
   readonly id: string;
   readonly isLeader: boolean;
   readonly cpuMs: number;
   readonly residentBytes: number;
-  /** The most that was ever resident. */
+  /** Peak resident memory. */
   readonly peakBytes: number;
-  /** What its objects take. */
+  /** Heap in use. */
   readonly heapBytes: number;
-  /** What its buffers take outside of the heap. */
+  /** Buffers outside the heap. */
   readonly bufferBytes: number;
 }
 
-/** `heap` collects garbage before it answers as `usage` does; `profile` begins one, `profiled` ends it. */
+/** `heap` is `usage` after a garbage collection; `profile` starts a CPU profile and `profiled` ends it. */
 export type Question = 'usage' | 'heap' | 'profile' | 'profiled';
 
 export interface Crew {
   usages(question?: 'usage' | 'heap'): Promise<readonly Usage[]>;
-  /** Where the time of each agent goes while `run` runs, in the order of `usages`. */
+  /** CPU profile of each agent during `run`, in the order of `usages`. */
   profiled(run: () => Promise<unknown>): Promise<readonly (readonly Share[])[]>;
-  /** SIGKILL. Returns what puts another process in its place, which resolves when that has joined. */
+  /** Sends SIGKILL. Returns a function that starts a replacement and resolves when that has joined. */
   kill(id: string): Promise<() => Promise<void>>;
   end(): Promise<void>;
 }
@@ -67,7 +70,7 @@ export async function startCrew({ agents, ...options }: CrewOptions): Promise<Cr
     for (const child of children.values()) if (child.connected) await endProcess(child);
   };
   try {
-    // The first leads before the others come, so that nobody stands against it.
+    // Start the first agent alone, so that it becomes leader unopposed.
     await start(idOf(0), agents);
     await Promise.all(Array.from({ length: agents - 1 }, (_, i) => start(idOf(i + 1), agents - i - 1)));
   } catch (error) {

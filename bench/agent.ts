@@ -1,4 +1,4 @@
-/** One agent of a benchmark, in a process of its own: its work is nothing. Answers what it costs, and where its time goes. */
+/** One benchmark agent in its own process. Its handlers do nothing, and it reports resource usage and CPU profiles. */
 import type { JoinOptions } from 'conclave';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';

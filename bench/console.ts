@@ -1,6 +1,6 @@
 /**
- * What the console costs over 10,000 agents at work and 100,000 tasks: the server, while nobody, one and ten people look, and the
- * browser of one of them, where lists scroll and somebody types. `CONCLAVE_CHROMIUM`: another browser than the one in `PATH`.
+ * Measures the console with 10,000 busy agents and 100,000 tasks: the server with zero, one and ten viewers, and one browser
+ * while it scrolls and types. `CONCLAVE_CHROMIUM` overrides the browser in `PATH`.
  */
 import { startPrivateServer } from 'conclave';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { browserPath } from '../test/support/browser.ts';
 import { startWatchedHttp } from './http-process.ts';
 import { WrittenFleet } from './synthetic-fleet.ts';
 
-/** What the browser has, as far as this file uses it in there. */
+/** The browser globals that this file uses. */
 declare const requestAnimationFrame: (next: (now: number) => void) => void;
 declare const PerformanceObserver: new (
   hear: (list: { readonly getEntries: () => readonly { readonly duration: number }[] }) => void,
@@ -20,7 +20,7 @@ const SHAPE = { agents: 10_000, slots: 4, pending: 20_000, ended: 50_000 };
 const WORK_EVERY_MS = 100;
 const TASKS_AT_ONCE = 20;
 const MEASURED_MS = 5_000;
-/** What a page with the overview listens to. */
+/** The streams that the overview page subscribes to. */
 const streams = ['live', 'recent'];
 const lists = [
   { at: '#/tasks', text: 'host_12' },
@@ -30,7 +30,7 @@ const lists = [
 const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'], syncAlways: false });
 const where = { servers: server.url, fleet: 'large' };
 const fleet = await WrittenFleet.start({ ...where, ...SHAPE, startedAt: Date.now() - 60_000 });
-// As many have ended as are kept.
+// Wait until the retention limit for ended tasks is reached.
 while (fleet.state.ended.size < SHAPE.ended) await fleet.work(1_000);
 await fleet.save();
 fleet.beat();
@@ -73,7 +73,7 @@ await http.end();
 await fleet.close();
 await server.stop();
 
-/** Scrolls the list on, some rows with each frame. */
+/** Scrolls the list by a few rows per frame. */
 async function scrolled(page: Page): Promise<{ readonly perSecond: number; readonly longestMs: number }> {
   const times = await page.locator('.scroller').evaluate(
     (box: { scrollTop: number }, ms) =>
@@ -94,7 +94,7 @@ async function scrolled(page: Page): Promise<{ readonly perSecond: number; reado
   return { perSecond: Math.round((gaps.length / total) * 1_000), longestMs: Math.round(Math.max(...gaps)) };
 }
 
-/** From the slowest key that was pressed until the page was drawn anew, to 8 ms, as the browser counts it; 0: less than 16. */
+/** The longest delay from a key press to the next paint, which the browser rounds to 8 ms; 0 means under 16 ms. */
 async function typed(page: Page, text: string): Promise<number> {
   const seen = await page.evaluateHandle(() => {
     const seen = { ms: 0 };

@@ -1,4 +1,4 @@
-/** An HTTP server in a process of its own, which says what it costs. This file is both sides: who starts it, and what runs there. */
+/** An HTTP server in its own process, which reports its resource usage. This file has both the parent's side and the child's. */
 import { startHttpServer } from 'conclave';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,15 +7,15 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { ask, endProcess, failIfCrashed } from './processes.ts';
 
-/** Since it was asked last. */
+/** Usage since the previous request. */
 export interface HttpUsage {
-  /** Processor time of the whole process. */
+  /** CPU time of the whole process. */
   readonly cpuMs: number;
-  /** The longest time in which the main thread did not come to the next turn of its loop. */
+  /** The longest event loop stall of the main thread. */
   readonly stallMsMax: number;
-  /** Now. */
+  /** Current resident memory. */
   readonly residentBytes: number;
-  /** The most that was ever resident. */
+  /** Peak resident memory. */
   readonly peakBytes: number;
 }
 
@@ -33,7 +33,7 @@ interface Address {
 const ROLE = 'watched-http';
 const RESOLUTION_MS = 5;
 
-/** Resolves when it has read the ledger. Ended with this process. */
+/** Resolves when it has read the ledger. It exits with this process. */
 export async function startWatchedHttp({ servers, fleet }: Address): Promise<WatchedHttp> {
   const child = fork(fileURLToPath(import.meta.url), [ROLE, servers, fleet]);
   child.once('exit', failIfCrashed);

@@ -1,6 +1,6 @@
 /**
- * How long a read over HTTP takes with few tasks and with many: one nats-server, one agent, one HTTP server, all tasks
- * pending. Medians of single requests on one kept connection, microseconds; both columns are of one run.
+ * Measures HTTP read latency with few and with many pending tasks, on one nats-server, one agent and one HTTP server. Prints
+ * medians in microseconds, for single requests on a keep-alive connection. Both columns come from one run.
  */
 import { connectFleet, joinFleet, startHttpServer, startPrivateServer } from 'conclave';
 

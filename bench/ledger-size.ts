@@ -1,4 +1,4 @@
-/** How much of the ledger the broker keeps: asked of the stream's leader, on a connection for each look. */
+/** Reads the stored size of the ledger from the stream's leader, with a new connection for each read. */
 import { openNatsPorts } from '../src/nats/ports.ts';
 import { silentLog } from '../src/runtime/messaging/log.ts';
 

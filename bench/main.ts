@@ -1,10 +1,9 @@
 /**
- * Measures Conclave beside its rivals and beside the bare limit, in turns, on this machine: every row of the table that it prints.
- * Starts all that it needs on 127.0.0.1. Writes `results.json` and `results.svg` into bench/, and the table into
- * docs/internals/performance.md.
+ * Measures Conclave, its rivals and the bare limit in turns on this machine, and starts everything that it needs on 127.0.0.1.
+ * Writes `results.json` and `results.svg` into bench/, and the table into docs/internals/performance.md.
  *
- * `--short`: shows in under a minute that every measure runs. Its figures mean nothing, and go into the folder `dist/bench-short`.
- * `--rows`, `--with` and `--rounds`: a part of it (see `selection.ts`), whose results go into `dist/bench-partial`.
+ * `--short` checks in under a minute that every measure runs, and writes meaningless figures to `dist/bench-short`. `--rows`,
+ * `--with` and `--rounds` select a part (see `selection.ts`), whose results go to `dist/bench-partial`.
  */
 import { startPrivateServer, type PrivateServer } from 'conclave';
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -70,7 +69,7 @@ const besideAll = [
   { rival: BULLMQ, target: atLeast(5) },
   { rival: JETSTREAM },
 ];
-/** Slow rivals take long to end what is under way. */
+/** Slow rivals take long to finish the tasks in flight. */
 const underWay = isShort ? { underWay: 100 } : {};
 const loads: readonly (Throughput & { readonly row: Row })[] = [
   {
@@ -123,7 +122,7 @@ const findings: Finding[] = [];
 const skipped: string[] = [];
 const warm = new Set<Contestant>();
 
-/** What ends with this process must end with it however it ends. */
+/** Exit normally on a signal, so that the exit handlers stop the child processes. */
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
 
 function isAsked(...rows: readonly Row[]): boolean {
@@ -142,7 +141,7 @@ function add(found: readonly Finding[]): void {
   }
 }
 
-/** Starts a contestant, unless it was not asked for or cannot be had here. */
+/** Starts a contestant, unless it is not selected or not available. */
 async function ifAsked<Rival>(name: ContestantName, start: () => Promise<Rival>): Promise<Rival | null> {
   if (!selection.contestants.has(name)) return null;
   try {
@@ -168,7 +167,7 @@ async function withSides(
   const release = await ifAsked(RELEASE, () => startRelease(options));
   const ours = await startConclave(options);
   const limit = await ifAsked('limit', () => startBare(options));
-  // Five processes on two cores need that long to compile what they run.
+  // Five processes on two cores need this long to warm up the JIT compiler.
   for (const side of [ours, release, ...rivals]) {
     if (side === null || warm.has(side)) continue;
     await tasksOf(side, { batch: 100, payloadBytes: 0 }, scale.warmMs);
@@ -221,7 +220,7 @@ async function measureGrowth(server: PrivateServer): Promise<void> {
   if (isAsked('backlog')) {
     const many = await startConclave({ ...options, fleet: 'many' });
     add(await backlogOf({ few, many }, { ...scale, tasks: scale.pending }));
-    // It would keep both cores busy with all that waits in it.
+    // Its backlog would keep both cores busy.
     await many.close();
   }
   if (isAsked('start')) add(await startsOf({ servers: server.url, fleet: 'few' }, scale));

@@ -1,8 +1,8 @@
 /**
- * Millions of tasks through one fleet with the retention that it has by default: whether memory stays flat.
- * One private nats-server with fsync, four agent processes, eight loops of 100 tasks each, so never more than 800
- * tasks outstanding. Prints a line of a Markdown table every 25,000 tasks, and how the last quarter compares with the
- * quarter before it. `TASKS=n`, default 5,000,000: memory grows until the first keys of requests are forgotten.
+ * Runs millions of tasks through one fleet with default retention, to check that memory stays flat. Uses one private nats-server
+ * with fsync, four agent processes, and eight loops of 100 tasks each, so at most 800 tasks are outstanding. Prints a Markdown
+ * table row every 25,000 tasks, and compares the last quarter with the one before. `TASKS=n` defaults to 5,000,000, because
+ * memory grows until the first request keys expire.
  */
 import { connectFleet, startPrivateServer, verifyLedger, type Fleet } from 'conclave';
 import { startCrew, type Crew } from './agent-pool.ts';
@@ -20,7 +20,7 @@ interface Sample {
   readonly tasksPerSecond: number;
   readonly leaderResidentMb: number;
   readonly leaderHeapMb: number;
-  /** The largest of the others. */
+  /** The largest among the other agents. */
   readonly standbyResidentMb: number;
   readonly ledgerMb: number;
   readonly ledgerEntries: number;
@@ -47,7 +47,7 @@ interface Watched {
   readonly gauge: LedgerGauge;
 }
 
-/** Submits all, and takes a sample whenever another 25,000 have their outcome. */
+/** Submits all tasks, and takes a sample after every 25,000 outcomes. */
 async function work({ fleet, crew, gauge }: Watched): Promise<readonly Sample[]> {
   const samples: Sample[] = [];
   let submitted = 0;

@@ -1,8 +1,8 @@
-/** Processes of a benchmark that run a file of it. Each sends a message when it is ready, and ends with this process. */
+/** Child processes of the benchmark. Each sends a message when it is ready, and exits with this process. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 
-/** Resolves when it is ready. If it fails then or later, so does this process: what it measures would never come to an end. */
+/** Resolves when the child is ready. If the child fails, this process fails too, because the measurement would never finish. */
 export async function startProcess(
   program: string,
   words: readonly string[],
@@ -20,7 +20,7 @@ export function failIfCrashed(this: ChildProcess, code: number | null, signal: s
     throw new Error(`${this.spawnargs.join(' ')} has ended with ${code ?? signal}`);
 }
 
-/** Its next message is the answer. */
+/** Treats the child's next message as the reply. */
 export async function ask<Answer>(child: ChildProcess, question: string | object): Promise<Answer> {
   const answered = once(child, 'message');
   child.send(question);

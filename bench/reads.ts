@@ -1,6 +1,6 @@
 /**
- * What it costs to show a fleet with 100 tasks, and one with 100,000: pages of 50 and the status, as the leader and
- * an HTTP server answer them, without the wire. Nothing else is needed: no server, no agents.
+ * Measures reads of a fleet with 100 and with 100,000 tasks: pages of 50 and the status, as the leader and an HTTP server
+ * compute them. Runs in memory, without a server or agents.
  */
 import { charts } from '../actors/table.ts';
 import { apply, beginEntry, type Author } from '../src/domain/fleet/apply.ts';
@@ -18,7 +18,7 @@ const START = 1_750_000_000_000;
 const leader = 'agent_0' as AgentId;
 const author: Author = { term: 1, id: leader, incarnation: 'life' as Incarnation, genesis: 'bench' };
 
-/** Nine of ten are completed, nine of ten are scans, most are with one agent and need a capability. */
+/** Nine in ten tasks are completed, nine in ten are scans, and most ran on one agent and need a capability. */
 function* historyOf(tasks: number): Iterable<LedgerEvent> {
   yield { type: 'term.started', cause: 'start', candidates: [], durationMs: 0, vacancyMs: 0 };
   for (let i = 0; i < 4; i += 1) yield joined(`agent_${i}` as AgentId, tasks);
@@ -93,7 +93,7 @@ function measured(tasks: number): Record<string, number> {
   };
 }
 
-/** Microseconds for all, `applied` to a new state and told to a reader that was asked before. */
+/** Microseconds to apply all events to a new state and feed them to a reader that has already been queried. */
 function feeding(events: readonly LedgerEvent[], ask: (queries: Queries) => unknown): number {
   let best = Infinity;
   for (let round = 0; round < ROUNDS_FED; round += 1) {

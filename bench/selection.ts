@@ -1,4 +1,4 @@
-/** Which rows `make bench` measures, and beside whom. */
+/** Selects the rows that `make bench` measures, and the contestants. */
 import { parseArgs } from 'node:util';
 
 export const rows = [

@@ -1,6 +1,6 @@
 /**
- * An invented fleet on a real NATS server: its ledger, its snapshots and its heartbeats come from this process. Whoever follows
- * it notices no difference; nobody could work for it.
+ * A synthetic fleet on a real NATS server: this process writes its ledger, snapshots and heartbeats. Readers see a real fleet,
+ * but it accepts no requests.
  */
 import { FORMAT_LATEST } from '../src/domain/base/format-numbers.ts';
 import type { AgentId } from '../src/domain/base/ids.ts';
@@ -30,7 +30,7 @@ export class WrittenFleet {
   readonly #ports: NatsPorts;
   readonly #connection: LedgerConnection;
   readonly #invented: InventedFleet;
-  /** Entries that were sent, and not acknowledged when that was looked at last. */
+  /** Appends that were unacknowledged at the last check. */
   readonly #unanswered: Promise<void>[] = [];
   #beats = 0;
   #beating: ReturnType<typeof setInterval> | undefined;
@@ -44,7 +44,7 @@ export class WrittenFleet {
     });
   }
 
-  /** Resolves when all agents have joined and all tasks are where they should be. */
+  /** Resolves when all agents have joined and the tasks match the requested shape. */
   static async start(options: WrittenFleetOptions): Promise<WrittenFleet> {
     const { servers, fleet } = options;
     const ports = await openNatsPorts({ servers, fleet, role: 'bench', id: 'writer', log: silentLog });
@@ -59,12 +59,12 @@ export class WrittenFleet {
     return written;
   }
 
-  /** After the last entry; not to be changed. */
+  /** The state after the last entry. Do not modify it. */
   get state(): FleetState {
     return this.#invented.state;
   }
 
-  /** One entry; see `InventedFleet`. */
+  /** Writes one entry; see `SyntheticHistory`. */
   async work(tasks: number, at = Date.now()): Promise<void> {
     this.#invented.work(tasks, at);
     if (this.#unanswered.length > UNANSWERED_MAX) await this.#stored();
@@ -82,7 +82,7 @@ export class WrittenFleet {
     });
   }
 
-  /** Every agent beats from now on, as often as a leader would order, and answers when it is probed; `silent` of them do not. */
+  /** Starts heartbeats at the interval that a leader would order, and answers probes, for all but `silent` agents. */
   beat({ silent = 0 }: { readonly silent?: number } = {}): void {
     const { heartbeatsPerSecondMax, heartbeatIntervalMs } = settingsFrom({});
     const [leader, ...others] = Array.from(this.state.members.keys());
@@ -117,7 +117,7 @@ export class WrittenFleet {
     await Promise.all(this.#unanswered.splice(0));
   }
 
-  /** The broker takes them in order: the next one need not wait for the answer. */
+  /** The broker stores appends in order, so the next need not wait for the acknowledgement. */
   #append(data: Uint8Array, sequence: number): void {
     const stored = new Promise<void>((resolve, reject) => {
       this.#connection.append({ data, expectedLast: sequence - 1, timeoutMs: 10_000 }, (outcome) => {

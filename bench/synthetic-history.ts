@@ -1,6 +1,6 @@
 /**
- * The history of a fleet that never ran, of any size: entries as a leader would write them, and the state after them. Tasks
- * end, others start in their place, as many are submitted, and the oldest are dropped.
+ * Generates the history of a fleet of any size: entries as a leader would write them, and the resulting state. Tasks end, others
+ * start in their place, new ones are submitted, and the oldest are dropped.
  */
 import { charts } from '../actors/table.ts';
 import { applyEntry } from '../src/domain/fleet/apply.ts';
@@ -25,7 +25,7 @@ export interface FleetShape {
   readonly startedAt: number;
 }
 
-/** Bytes of the entry behind `sequence - 1`. */
+/** Receives the bytes of each entry, with its sequence. */
 export type TakeBytes = (data: Uint8Array, sequence: number) => void;
 
 interface Running {
@@ -45,13 +45,13 @@ const kindOfAgent = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 1, 2, 2, 3]
 const zones = ['ams', 'fra', 'lon', 'nyc'];
 const GENESIS = 'invented';
 export const incarnation = 'life' as Incarnation;
-/** Events of one entry, about: a message may have a megabyte. */
+/** The approximate number of events per entry, which keeps a message under a megabyte. */
 const EVENTS_AT_ONCE = 4_000;
 const FAILED_OF = 500;
 const REMEMBERED_MS = 120_000;
 
 export class InventedFleet {
-  /** After the last entry; not to be changed. */
+  /** The state after the last entry. Do not modify it. */
   readonly state: FleetState = emptyState();
   readonly #shape: FleetShape;
   readonly #take: TakeBytes;
@@ -61,14 +61,14 @@ export class InventedFleet {
   #previous = '';
   #made = 0;
 
-  /** All agents have joined and all tasks are where they should be. */
+  /** Starts with all agents joined and the tasks matching `shape`. */
   constructor(shape: FleetShape, take: TakeBytes) {
     this.#shape = shape;
     this.#take = take;
     this.#begin();
   }
 
-  /** One entry: so many tasks end, and others go on in their place. `at`: ledger time. */
+  /** Writes one entry at ledger time `at`, in which this many tasks end and others start. */
   work(tasks: number, at: number): void {
     const ending = this.#running.slice(0, tasks);
     this.#running = this.#running.slice(tasks);
@@ -131,7 +131,7 @@ export class InventedFleet {
     });
   }
 
-  /** The task of that kind that waits longest goes to the agent. */
+  /** Assigns the oldest pending task of this kind to the agent. */
   #started(agent: AgentId, kind: number): LedgerEvent[] {
     const id = this.#pending[kind]?.shift();
     if (id === undefined) return [];

@@ -1,7 +1,7 @@
 /**
- * How long it takes to show the fleet as it was: a fleet with 1,000 kept tasks and one with 50,000. The same moments are asked for
- * as soon as the server runs, and `LOOKED_MS` after a console has drawn its time rail. A browser opens a link to the first of them,
- * from a server that has just started, too, and a link to the present, which says how much of it is the page.
+ * Measures the time to show a past state, for fleets with 1,000 and with 50,000 retained tasks. The same moments are requested
+ * right after the server starts, and `LOOKED_MS` after a console has drawn its time rail. A browser also opens a link to the
+ * first moment on a fresh server, and a link to the present as a baseline for page load.
  */
 import { startPrivateServer } from 'conclave';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -17,7 +17,7 @@ const shapes = [
   { ended: 1_000, agents: 20, entries: 3_000, tasks: 1, snapshotAfter: Infinity },
   { ended: 50_000, agents: 200, entries: 900, tasks: 200, snapshotAfter: 700 },
 ] as const;
-/** Places in the ledger, as shares of its length: the first moment that is looked at, then others. */
+/** Positions to request, in this order, as fractions of the ledger's length. */
 const places = [0.62, 0.3, 0.31, 0.95, 0.05, 0.8, 0.801, 0.5] as const;
 
 const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'], syncAlways: false });
@@ -38,7 +38,7 @@ const browser =
     ? null
     : await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });
 
-/** Until the page shows what the address says. */
+/** The time until the page shows the state that its URL names. */
 async function openedIn(
   where: { readonly servers: string; readonly fleet: string },
   query: string,

@@ -1,6 +1,6 @@
 /**
- * The limit of a fail-over through this broker: one process answers, another asks it every few milliseconds. When the broker says
- * that nobody is there, that one writes an entry to disk, and leads. This file is both sides: who measures, and who stands.
+ * The lower bound for a fail-over through this broker. One process answers, and another polls it every few milliseconds. On a
+ * no-responders reply, the poller writes an entry to disk and leads. This file has both the measuring process and the candidate.
  */
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -35,7 +35,7 @@ async function stand(servers: string): Promise<void> {
   const isLed = (): Promise<boolean> =>
     nc.request(subjects.alive, '', { timeout: ASK_EVERY_MS }).then(
       () => true,
-      // It has not answered yet, or was killed while it was asked: only the broker's word counts.
+      // A timeout proves nothing, since the leader may be slow or just killed. Only a no-responders reply counts.
       (error: unknown) => !(error instanceof NatsError && error.code === NO_RESPONDERS),
     );
   while (await isLed()) await delay(ASK_EVERY_MS);

@@ -1,7 +1,7 @@
 /**
- * The limit: the bytes that a fleet's tasks need, through the same broker and ledger and the same number of processes, with nobody
- * who reads, decides or remembers anything. One process appends, one entry at a time, as a leader does; what comes in meanwhile
- * travels together. This file is both sides: who asks, and who works.
+ * The upper bound for throughput: sends the bytes that a fleet's tasks need through the same broker, ledger and number of
+ * processes, without parsing, deciding or keeping state. Like a leader, one process appends one entry at a time and batches what
+ * arrives meanwhile. This file has both the client and the worker process.
  */
 import type { ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,7 @@ import { PROCESSES, type Contestant } from './contestant.ts';
 import type { Traffic } from './traffic.ts';
 
 export interface Bare extends Contestant {
-  /** What travels for each task from now on. */
+  /** Sets the bytes to send for each task. */
   carry(traffic: Traffic): Promise<void>;
 }
 
@@ -20,7 +20,7 @@ export interface BareOptions {
   readonly replicas?: 1 | 3;
 }
 
-/** So many tasks of a batch. */
+/** A number of tasks from one batch. */
 type Part = readonly [batch: number, tasks: number];
 
 const ROLE = 'bare-worker';
@@ -32,7 +32,7 @@ const subjects = {
   outcome: 'bare.outcome',
   inbox: (worker: number) => `bare.inbox.${worker}`,
 };
-/** A message has no more, as in a fleet. */
+/** The message size limit, as in a fleet. */
 const BYTES_MAX = 450_000;
 
 export async function startBare({ servers, replicas = 1 }: BareOptions): Promise<Bare> {
@@ -78,12 +78,12 @@ export async function startBare({ servers, replicas = 1 }: BareOptions): Promise
   };
 }
 
-/** Resolves when it is connected. `index`: 0 leads, more than there are workers: it has nothing to do. */
+/** Resolves when it is connected. Index 0 is the leader, and an index beyond the workers stays idle. */
 export function startBareProcess(servers: string | readonly string[], index: number): Promise<ChildProcess> {
   return startProcess(fileURLToPath(import.meta.url), [ROLE, [servers].flat().join(), String(index)]);
 }
 
-/** What is given in one turn of the loop goes on as one. */
+/** Batches the calls of one event loop turn. */
 function together(send: (parts: readonly Part[]) => void): (part: Part) => void {
   let parts: Part[] = [];
   return (part) => {
@@ -95,7 +95,7 @@ function together(send: (parts: readonly Part[]) => void): (part: Part) => void 
   };
 }
 
-/** Each with the bytes that its tasks have. The parts stand at its start. */
+/** Each message starts with its parts, and is padded to the size of its tasks. */
 function* messagesOf(parts: readonly Part[], bytesEach: number): Iterable<Uint8Array> {
   let [open, tasks]: [Part[], number] = [[], 0];
   const close = (): Uint8Array => {
@@ -160,7 +160,7 @@ async function follow(nc: NatsConnection): Promise<void> {
   await nc.request(`$JS.API.CONSUMER.CREATE.${STREAM}`, JSON.stringify({ stream_name: STREAM, config }));
 }
 
-/** Appends what comes in, then passes it on: what was submitted to the workers, what was done to the client. */
+/** Appends incoming messages, then forwards submits to the workers and reports to the client. */
 function lead(worker: Worker): void {
   const { nc } = worker;
   let submitted: Part[] = [];
@@ -180,7 +180,7 @@ function lead(worker: Worker): void {
       const { submit, assign, report, ledger, outcome } = worker.traffic;
       const [toWorkers, toClient] = [submitted, done];
       [submitted, done] = [[], []];
-      // What came in with a task is in the ledger before it is done, its report after that.
+      // A task's submit is appended before it runs, and its report afterwards.
       const before = (submit + assign) / (submit + assign + report);
       await append(ledger * (before * tasksIn(toWorkers) + (1 - before) * tasksIn(toClient)));
       spread(toWorkers).forEach((parts, i) => {
@@ -203,7 +203,7 @@ function lead(worker: Worker): void {
   nc.subscribe(subjects.report, { callback: take(() => done) });
 }
 
-/** Evenly over the workers. */
+/** Spreads tasks evenly over the workers. */
 function spread(parts: readonly Part[]): readonly (readonly Part[])[] {
   const shares: Part[][] = Array.from({ length: PROCESSES }, () => []);
   let next = 0;

@@ -1,11 +1,11 @@
-/** BullMQ on a Redis that writes each command to disk before it answers. This file is both sides: who asks, and who works. */
+/** BullMQ on a Redis that syncs each command before it replies. This file has both the client and the worker process. */
 import { fileURLToPath } from 'node:url';
 import { SLOTS, type Contestant } from './contestant.ts';
 import { packageOf, startRedis } from './programs.ts';
 import { resultFor } from './values.ts';
 import { startWorkers, tellDone } from './workers.ts';
 
-/** What this file uses of `bullmq`, which is no dependency. */
+/** The parts of `bullmq` that this file uses. It is not a dependency. */
 interface BullMq {
   readonly Queue: new (name: string, options: object) => Queue;
   readonly QueueEvents: new (name: string, options: object) => Events;
@@ -32,10 +32,10 @@ interface Worker {
 
 const ROLE = 'bullmq-worker';
 const NAME = 'bench';
-/** Each of them fetches one job after the other, so that several in a process do more. */
+/** A worker fetches one job at a time, so several per process are faster. */
 const WORKERS = 10;
 const opts = { removeOnComplete: true };
-/** Whoever waits for the end of a job finds it no more, if it is removed at once. */
+/** Keep completed jobs, so that a waiting client can read them. */
 const awaited = { removeOnComplete: 1_000 };
 
 /** Throws `Missing`. */

@@ -1,4 +1,4 @@
-/** Conclave as its users have it: four agents, one of which leads, and a client. Also says what a task costs each of them. */
+/** Conclave as users run it: four agents, one of which leads, and a client. Also reports each process's cost per task. */
 import type { Fleet, GivenSettings } from 'conclave';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,29 +12,29 @@ import { trafficOf, type Traffic } from './traffic.ts';
 const TYPE = 'work';
 const CLOCK_TICKS_PER_SECOND = 100;
 
-/** Processor time in milliseconds since each began. */
+/** CPU time in milliseconds since each process started. */
 export interface Costs {
   readonly leader: number;
   readonly agents: number;
   readonly client: number;
-  /** null: not known. */
+  /** Null if unknown. */
   readonly server: number | null;
 }
 
 export interface Conclave extends Contestant {
   readonly fleet: Fleet;
   readonly crew: Crew;
-  /** Submits so many tasks and forgets them. They run when there is nothing else to do. */
+  /** Submits background tasks without awaiting them. They run only when there is no other work. */
   leave(tasks: number): Promise<void>;
   /** Starts no task until `resume`. */
   pause(): Promise<void>;
   resume(): Promise<void>;
-  /** After a collection. */
+  /** The leader's usage after a garbage collection. */
   leader(): Promise<Usage>;
   costs(): Promise<Costs>;
-  /** What travels for each task while `run` runs, which returns how many it did. */
+  /** Bytes per task during `run`, which returns its number of tasks. */
   traffic(run: () => Promise<number>): Promise<Traffic>;
-  /** Where the time of leader, one other agent and client goes meanwhile. */
+  /** CPU profiles of the leader, one other agent and the client during `run`. */
   profiled(run: () => Promise<unknown>): Promise<Readonly<Record<string, readonly Share[]>>>;
 }
 
@@ -47,7 +47,7 @@ export interface ConclaveOptions {
   readonly settings?: GivenSettings;
   /** Its agents run workflows and statecharts. Default false. */
   readonly isDurable?: boolean;
-  /** Spreads the tasks over so many groups, each limited to two at once. Default: plain tasks. */
+  /** Spreads the tasks over this many groups, each limited to two at once. Default: plain tasks. */
   readonly groups?: number;
   /** An earlier release, for agents and client alike. Default: the working tree. */
   readonly release?: Release;
@@ -139,7 +139,7 @@ async function costsOf(crew: Crew, pids: readonly number[]): Promise<Costs> {
   };
 }
 
-/** Linux tells it in `/proc`. */
+/** Reads `/proc`, so it works only on Linux. */
 function cpuMsOf(pid: number): number | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -1,24 +1,24 @@
-/** Something with one leader among several processes, which is killed again and again. */
+/** A group of processes whose leader is killed repeatedly. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { startProcess } from '../processes.ts';
 
 export interface Election {
   readonly name: string;
-  /** SIGKILL to the leader. Returns the milliseconds until another one leads. Resolves when all stand again. */
+  /** Kills the leader with SIGKILL. Resolves with the fail-over time in milliseconds, once all candidates are back. */
   killLeader(): Promise<number>;
-  /** Where the time goes. */
+  /** A breakdown of the fail-over time. */
   explain?(): string;
   close(): Promise<void>;
 }
 
 export interface Candidates {
   readonly name: string;
-  /** A file whose processes send a message when they are ready, stand when they get one, and send another when they lead. */
+  /** A program that sends a message when it is ready, campaigns when it receives one, and sends another when it leads. */
   readonly program: string;
   readonly words: readonly string[];
   readonly count: number;
-  /** What they needed. */
+  /** Stops the server that the candidates use. */
   readonly stop: () => Promise<void>;
 }
 
@@ -60,7 +60,7 @@ export async function electionOf({ name, program, words, count, stop }: Candidat
       return ms;
     },
     close: async () => {
-      // All at once: else the next would begin to lead, and say so to nobody.
+      // End all at once, or the next one would become leader and write to a closed channel.
       const ended = Array.from(children, (child) => once(child, 'exit'));
       for (const child of children) child.kill('SIGKILL');
       await Promise.all(ended);

@@ -1,4 +1,4 @@
-/** Etcd's own election at its shortest lease, a second. This file is both sides: who measures, and who stands. */
+/** Etcd's own election at its shortest lease, a second. This file has both the measuring process and the candidate. */
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { electionOf, type Election } from './election.ts';
@@ -38,7 +38,7 @@ async function stand(port: number): Promise<void> {
       await call('election/campaign', { name, lease: ID, value });
       break;
     } catch (error) {
-      // On a busy machine so short a lease can be over before it is used.
+      // On a busy machine, such a short lease can expire before it is used.
       if (tries === TRIES_MAX) throw error;
       clearInterval(keeping);
     }

@@ -1,4 +1,4 @@
-/** A fleet whose leader is killed again and again. */
+/** A fleet whose leader is killed repeatedly. */
 import { connectFleet } from 'conclave';
 import { setTimeout as delay } from 'node:timers/promises';
 import { startCrew } from '../agent-pool.ts';
@@ -37,7 +37,7 @@ export async function startFleetElection(servers: string): Promise<Election> {
       await (
         await killed
       )();
-      // As in a fleet at rest: who has come back has heard everybody, and everybody has heard it.
+      // Let the restarted agent exchange heartbeats with all others, as in a settled fleet.
       await delay(HEARD_MS);
       return ms;
     },

@@ -1,6 +1,6 @@
 /**
- * graphile-worker on a PostgreSQL that commits to disk, with what its documents advise for many short jobs: a queue in each
- * process, and completions that are written together. This file is both sides: who asks, and who works.
+ * graphile-worker on a PostgreSQL that commits to disk, tuned as its docs advise for many short jobs: a local queue in each
+ * process, and batched completions. This file has both the client and the worker process.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,7 @@ import { packageOf, startPostgres } from './programs.ts';
 import { resultFor } from './values.ts';
 import { startWorkers, tellDone } from './workers.ts';
 
-/** What this file uses of `graphile-worker`, which is no dependency. */
+/** The parts of `graphile-worker` that this file uses. It is not a dependency. */
 interface GraphileWorker {
   readonly makeWorkerUtils: (options: object) => Promise<Utils>;
   readonly run: (options: object) => Promise<unknown>;
@@ -25,7 +25,7 @@ interface Utils {
   release(): Promise<void>;
 }
 
-/** What this file uses of `pg`. */
+/** The parts of `pg` that this file uses. */
 interface Postgres {
   readonly Pool: new (options: object) => Pool;
 }
@@ -42,7 +42,7 @@ interface Query {
 }
 
 const ROLE = 'graphile-worker';
-/** In each process. */
+/** Per process. */
 const CONNECTIONS = 10;
 
 /** Throws `Missing`. */
@@ -124,7 +124,10 @@ function resultStore(pool: Pool): (id: string, result: unknown) => Promise<unkno
   };
 }
 
-/** Its own events come before a completion is written. A job is done when the statement that deletes it has been committed. */
+/**
+ * Its own events fire before a completion is written, so a job counts as done only when the statement that deletes it has
+ * committed.
+ */
 function tellCommitted(client: Client, tell: (id: string) => void): void {
   const query = client.query.bind(client);
   client.query = async (what, ...rest) => {
@@ -136,7 +139,7 @@ function tellCommitted(client: Client, tell: (id: string) => void): void {
 }
 
 function quiet(): void {
-  // It writes a line for each job otherwise.
+  // Otherwise it logs a line for each job.
 }
 
 const [role, connectionString = ''] = process.argv.slice(2);

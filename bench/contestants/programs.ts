@@ -1,6 +1,6 @@
 /**
- * Redis, PostgreSQL, etcd and Restate on free ports of 127.0.0.1, each with a folder of its own that is removed at the end, and each as
- * durable as the fleet's ledger: an answer says that it is on the disk. `infra/scripts/setup-rivals.sh` gets them.
+ * Starts Redis, PostgreSQL, etcd and Restate on free ports of 127.0.0.1, each in a temporary folder. Like the fleet's ledger,
+ * each confirms a write only when it is on disk. `infra/scripts/setup-rivals.sh` installs them.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -25,7 +25,7 @@ const home = resolve('.local/rivals');
 /** PostgreSQL refuses to run as root. */
 const NOBODY = 65_534;
 
-/** A package of a rival. Throws `Missing`. */
+/** Loads a rival's package. Throws `Missing`. */
 export function packageOf(name: string): { readonly exports: unknown; readonly version: string } {
   const require = createRequire(join(home, 'package.json'));
   try {
@@ -59,13 +59,13 @@ export async function startPostgres(): Promise<RunningProgram> {
     const set = Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
     return ['-D', data, '-p', String(port), ...set];
   });
-  // It listens before it takes anybody in.
+  // It opens its port before it accepts connections.
   const asked = ['-q', '-h', '127.0.0.1', '-p', String(running.port)];
   while (spawnSync(pathOf('pg_isready'), asked).status !== 0) await delay(50);
   return running;
 }
 
-/** With the shortest times between its heartbeats that its makers advise, so that leases of a second are possible. */
+/** Uses the shortest heartbeat interval that its docs advise, so that one-second leases are possible. */
 export async function startEtcd(): Promise<RunningProgram> {
   const peer = `http://127.0.0.1:${await freePort()}`;
   return start('etcd', ({ port, folder }) => {
@@ -110,7 +110,7 @@ export async function startRestateServer(adminPort: number): Promise<RunningProg
 interface Place {
   readonly port: number;
   readonly folder: string;
-  /** Whom it runs as, where that matters. */
+  /** The user to run it as, if that matters. */
   readonly user: { readonly uid?: number; readonly gid?: number };
 }
 
@@ -165,7 +165,7 @@ async function untilItListens(port: number, hasEnded: () => boolean): Promise<vo
   }
 }
 
-/** What the set-up got comes first; Debian keeps PostgreSQL's programs out of `PATH`. */
+/** Prefers the programs that the setup script installed. Debian keeps PostgreSQL's programs out of `PATH`. */
 function pathOf(name: string): string {
   const debian = '/usr/lib/postgresql';
   const folders = [

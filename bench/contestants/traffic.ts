@@ -1,9 +1,9 @@
-/** What travels through the broker for one task of a fleet: heard by somebody who listens to all but events, which nobody would send else. */
+/** Measures the broker traffic per task by subscribing to every subject except events, which are sent only when subscribed to. */
 import { connect, type Msg } from 'nats';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import type { AgentId } from '../../src/domain/base/ids.ts';
 
-/** Bytes for each task, and who else reads the ledger. */
+/** Bytes per task, and the number of ledger followers. */
 export interface Traffic {
   /** From the client to the leader. */
   readonly submit: number;
@@ -24,7 +24,7 @@ interface Address {
   readonly fleet: string;
 }
 
-/** While `run` runs, which returns how many tasks it did. */
+/** Measures during `run`, which returns its number of tasks. */
 export async function trafficOf({ servers, fleet }: Address, run: () => Promise<number>): Promise<Traffic> {
   const subjects = subjectsOf(fleet);
   const begins: readonly (readonly [kind: keyof Traffic, subject: string])[] = [
@@ -37,7 +37,7 @@ export async function trafficOf({ servers, fleet }: Address, run: () => Promise<
   const bytes = { submit: 0, ledger: 0, assign: 0, report: 0, outcome: 0, followers: 0 };
   const nc = await connect({ servers: [servers].flat() });
   const callback = (_: unknown, { subject, reply, data }: Msg): void => {
-    // The ledger's entries come once more for each who follows it.
+    // Each follower gets its own delivery of every entry.
     const isDelivery = reply?.startsWith('$JS.ACK.') === true;
     const kind = isDelivery ? 'followers' : begins.find(([, start]) => subject.startsWith(start))?.[0];
     if (kind !== undefined) bytes[kind] += data.length;

@@ -17,7 +17,7 @@ type Done = readonly [id: string, result?: unknown];
 /** `program`: a file that calls `tellDone`, and sends `ready` first. */
 export async function startWorkers(program: string, words: readonly string[]): Promise<Workers> {
   const children: ChildProcess[] = [];
-  /** What was done before anybody asked for it. */
+  /** Jobs that finished before anything waited for them. */
   const early = new Set<string>();
   const waiting = new Map<string, () => void>();
   const hear = (jobs: readonly Done[]): void => {
@@ -53,7 +53,7 @@ export async function startWorkers(program: string, words: readonly string[]): P
   };
 }
 
-/** In a worker: what is done in one turn of its loop is told at once. */
+/** For workers: reports the jobs of one event loop turn in one message. */
 export function tellDone(): (...job: Done) => void {
   const jobs: Done[] = [];
   process.on('disconnect', () => process.exit(0));

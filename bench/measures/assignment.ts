@@ -1,6 +1,6 @@
 /**
- * What it costs a leader to submit, place and complete a task in memory: its rules and its index alone, without the wire, for fleets
- * of any size whose agents could all take the task.
+ * Measures a leader's in-memory cost to submit, place and complete a task, without I/O, in fleets of any size where every agent
+ * can take the task.
  */
 import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import { charts } from '../../actors/table.ts';
@@ -38,7 +38,7 @@ function fleetInMemory(agents: number) {
   return { placement, emit };
 }
 
-/** Gives a fleet of so many agents a hundred tasks at once, each time it is called. Returns the microseconds of one. */
+/** Returns a function that runs a hundred tasks through a fleet of this size, and returns the microseconds per task. */
 export function assigningFleet(agents: number): () => number {
   const { placement, emit } = fleetInMemory(agents);
   let made = 0;
@@ -49,7 +49,7 @@ export function assigningFleet(agents: number): () => number {
       return String(made).padStart(26, '0') as TaskId;
     });
     for (const id of ids) emit({ type: 'task.submitted', task: specOf(id) });
-    // Fewer than a hundred find room at once in a small fleet: the others get it from those that end.
+    // A small fleet has fewer than a hundred slots, so the remaining tasks take the slots of completed ones.
     for (let left = BATCH; left > 0;) {
       const placed: TaskId[] = [];
       left -= placement.place(BATCH, ({ id, agent, attempt }) => {

@@ -1,4 +1,4 @@
-/** What a long queue costs: the tasks in a second while many others wait, and the leader's memory for each of them. */
+/** The cost of a long queue: throughput while many other tasks wait, and the leader's memory per waiting task. */
 import type { Conclave } from '../contestants/conclave.ts';
 import { PROCESSES, rateOf, SLOTS, tasksOf, type Load } from '../contestants/contestant.ts';
 import { inTurns } from './figures.ts';
@@ -6,7 +6,7 @@ import { findingOf, type Finding } from './finding.ts';
 import { because, withReasons } from './reasons.ts';
 import type { Pace } from './throughput.ts';
 
-/** Room for all of them and those that are measured beside them. */
+/** Room for the backlog and for the measured tasks. */
 export const backlogSettings = { tasksMax: 2_000_000, keptBytesMax: 4_000_000_000 };
 
 export interface Backlogs {
@@ -22,7 +22,7 @@ export interface BacklogOptions extends Pace {
 const BATCH = 1_000;
 const SUBMITS_AT_ONCE = 2;
 const WAITING = 1_000;
-/** So many wait in both fleets. What is measured is taken first, so that the others go on waiting. */
+/** The measured tasks are placed first, so the backlog keeps waiting. */
 const load: Load = { batch: 100, payloadBytes: 0, underWay: PROCESSES * SLOTS + WAITING };
 
 export async function backlogOf(

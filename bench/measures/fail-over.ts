@@ -1,4 +1,4 @@
-/** From SIGKILL of the leader until the next one does its work. */
+/** Measures the time from SIGKILL of the leader until its successor is working. */
 import type { Election } from '../contestants/election.ts';
 import { inTurns, quantile } from './figures.ts';
 import { findingOf, type Finding } from './finding.ts';

@@ -1,4 +1,4 @@
-/** Figures that were measured several times, and what is said of them. */
+/** Statistics over repeated measurements. */
 
 export interface Spread {
   readonly median: number;
@@ -6,7 +6,7 @@ export interface Spread {
   readonly most: number;
 }
 
-/** The value below which this share of all lies; NaN: there is none. */
+/** The quantile at `share`, or NaN for an empty list. */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = values.toSorted((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? NaN;
@@ -16,12 +16,12 @@ export function spreadOf(values: readonly number[]): Spread {
   return { median: quantile(values, 0.5), least: Math.min(...values), most: Math.max(...values) };
 }
 
-/** Three digits that say something. */
+/** Rounds to three significant digits. */
 export function rounded(value: number): number {
   return Number(value.toPrecision(value >= 100 ? Math.ceil(Math.log10(value + 1)) : 3));
 }
 
-/** What was measured in the same turn is compared: a machine that slows down slows down both. */
+/** Compares values from the same round, so that a slowdown of the machine affects both alike. */
 export function ratiosOf(ours: readonly number[], theirs: readonly number[]): readonly number[] {
   return ours.flatMap((value, i) => {
     const other = theirs[i];
@@ -29,7 +29,7 @@ export function ratiosOf(ours: readonly number[], theirs: readonly number[]): re
   });
 }
 
-/** Asks each in turn, again and again: ours, rival, limit, ours … The first round only warms them up. */
+/** Runs the contestants round-robin: ours, rival, limit, ours … The first round is only a warm-up. */
 export async function inTurns<Value>(
   rounds: number,
   asked: ReadonlyMap<string, () => Promise<Value>>,

@@ -1,16 +1,16 @@
-/** One row of the results, and what is said of it beside them. */
+/** One row of the results, with its target and annotations. */
 import { quantile, ratiosOf, rounded, spreadOf, type Spread } from './figures.ts';
 
-/** A row of `bench/results.json`. null: there is none, or it could not be measured here. */
+/** A row of `bench/results.json`. Null means not applicable, or not measurable here. */
 export interface Result {
   readonly measure: string;
   readonly unit: string;
   readonly ours: number;
   readonly rival: number | null;
   readonly rival_name: string | null;
-  /** The same without any logic. */
+  /** The bare limit: the same traffic without any logic. */
   readonly limit: number | null;
-  /** Ours by the rival's; where there is no rival, by what the measure names. */
+  /** Our value divided by the rival's or, without a rival, by the baseline that the measure names. */
   readonly ratio: number | null;
   readonly target: string | null;
   readonly reached: boolean | null;
@@ -18,15 +18,15 @@ export interface Result {
 
 export interface Finding {
   readonly result: Result;
-  /** What ours has to be to reach the target; null: there is no target, or nothing to compare with. */
+  /** The value that we need to reach the target; null without a target or a baseline. */
   readonly goal: number | null;
-  /** How far the turns lie apart. */
+  /** The variation between turns. */
   readonly spread: { readonly ours: Spread; readonly ratio: Spread | null };
-  /** What holds it back, where it does not reach its target. */
+  /** The bottlenecks, if the target is missed. */
   readonly reasons: readonly string[];
 }
 
-/** What has to hold: of our own figure, or of the ratio. */
+/** A bound on our own value or on the ratio. */
 export interface Target {
   readonly of: 'ours' | 'ratio';
   readonly is: 'at least' | 'at most';
@@ -38,11 +38,11 @@ export const atLeast = (value: number): Target => ({ of: 'ratio', is: 'at least'
 export interface Measured {
   readonly measure: string;
   readonly unit: string;
-  /** One of each turn. */
+  /** One value per turn. */
   readonly ours: readonly number[];
   readonly rival?: { readonly name: string; readonly values: readonly number[] } | undefined;
   readonly limit?: readonly number[] | undefined;
-  /** Default: ours by the rival's. */
+  /** Default: our values divided by the rival's. */
   readonly ratios?: readonly number[] | undefined;
   readonly target?: Target | undefined;
 }

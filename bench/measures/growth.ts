@@ -1,4 +1,4 @@
-/** What more agents cost: the assignment of a task, and a leader that has nothing to do but to watch them. */
+/** The cost of more agents: the time to assign a task, and the load on an idle leader that only monitors them. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { startAgent, type Usage } from '../agent-pool.ts';
 import { ask, endProcess } from '../processes.ts';
@@ -44,7 +44,7 @@ interface Watching {
   readonly end: () => Promise<void>;
 }
 
-/** The agents are heartbeats and answers that come from this process; the leader is real. */
+/** The leader is real, and this process fakes the agents' heartbeats and replies. */
 export async function idleLeadersOf(
   servers: string,
   sizes: readonly number[],
@@ -52,7 +52,7 @@ export async function idleLeadersOf(
 ): Promise<readonly Finding[]> {
   const fleets: Watching[] = [];
   for (const agents of sizes) fleets.push(await watchedFleet(servers, agents));
-  // It has heard each of them, and told them how often to beat.
+  // Wait until the leader has heard every agent and set the heartbeat interval.
   await delay(5 * turnMs);
   const shares = await inTurns(
     rounds,

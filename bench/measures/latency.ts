@@ -1,4 +1,4 @@
-/** How long one task takes that is alone, from submit until the client has its outcome. */
+/** Measures the latency of a single task, from submit until the client has its outcome. */
 import type { Contestant } from '../contestants/contestant.ts';
 import { inTurns, quantile } from './figures.ts';
 import { findingOf, type Finding, type Target } from './finding.ts';
@@ -12,7 +12,7 @@ export interface LatencyOptions {
 
 const SHARES = { median: 0.5, '99th percentile': 0.99 };
 
-/** Beside the rival whose name begins so. */
+/** Compares with the rival whose name has this prefix. */
 export async function latencyOf(
   { ours, rivals, release, limit }: Sides,
   beside: string,

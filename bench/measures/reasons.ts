@@ -1,4 +1,4 @@
-/** What holds a fleet back: the processor time that a task costs each process, and the functions in which they spend it. */
+/** Finds a fleet's bottlenecks: each process's CPU time per task, and the functions that use it. */
 import type { Conclave, Costs } from '../contestants/conclave.ts';
 import type { Share } from '../report/profile.ts';
 import type { Finding } from './finding.ts';
@@ -18,7 +18,7 @@ export async function withReasons(
   return findings.map((finding) => because(finding, reasons));
 }
 
-/** Reasons are given where a target is missed. */
+/** Adds the reasons only if the target is missed. */
 export function because(finding: Finding, reasons: readonly string[]): Finding {
   return finding.result.reached === false ? { ...finding, reasons } : finding;
 }

@@ -1,4 +1,4 @@
-/** How soon an agent is at work in a fleet, and what memory its process takes; beside a process that only connects to NATS. */
+/** Measures an agent's startup time and memory, compared with a process that only connects to NATS. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import type { Profiler } from 'node:inspector';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ interface Started {
   readonly megabytes: number;
 }
 
-/** `fleet`: one that has a leader. */
+/** `fleet` must have a leader. */
 export async function startsOf(
   address: Address,
   { rounds }: { readonly rounds: number },

@@ -1,4 +1,4 @@
-/** Tasks in a second, from submit to recorded completion. */
+/** Measures tasks per second, from submit to recorded completion. */
 import type { Bare } from '../contestants/bare.ts';
 import type { Conclave } from '../contestants/conclave.ts';
 import { rateOf, tasksOf, type Contestant, type Load } from '../contestants/contestant.ts';
@@ -7,7 +7,7 @@ import { inTurns, quantile } from './figures.ts';
 import { findingOf, type Finding, type Target } from './finding.ts';
 import { withReasons } from './reasons.ts';
 
-/** Those that are measured in turns. */
+/** The contestants, which are measured in turns. */
 export interface Sides {
   readonly ours: Conclave;
   readonly rivals: readonly Contestant[];
@@ -18,14 +18,14 @@ export interface Sides {
 
 export interface Pace {
   readonly rounds: number;
-  /** One turn. */
+  /** The duration of one turn. */
   readonly turnMs: number;
 }
 
 export interface Throughput {
   readonly measure: string;
   readonly load: Load;
-  /** A row for each: beside the best of the rivals, or beside the one whose name begins so. */
+  /** One row for each: compared with the best rival, or with the rival whose name has this prefix. */
   readonly beside: readonly { readonly rival: string | null; readonly target?: Target }[];
 }
 

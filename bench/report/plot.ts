@@ -1,4 +1,4 @@
-/** The results as a picture: for each measure a bar of ours, of the rival and of the limit, and a mark where the target is. */
+/** Plots the results: for each measure, a bar for Conclave, the rival and the limit, and a mark at the target. */
 import type { Finding } from '../measures/finding.ts';
 
 const WIDTH = 960;
@@ -30,7 +30,7 @@ export function plotOf(findings: readonly Finding[]): string {
   return element('svg', { ...box, ...size, ...fonts }, `\n${inner}\n`);
 }
 
-/** The longest bar is as long as that of every other row. */
+/** Each row is scaled so that its longest bar has the same length. */
 function rowOf({ result, goal, spread }: Finding, top: number): { picture: string; height: number } {
   const rival = result.rival_name?.split(' ')[0] ?? '';
   const bars = [

@@ -1,8 +1,8 @@
-/** Where the time of this process goes, by function: what `node --cpu-prof` writes, for as long as it is wanted. */
+/** Records a CPU profile of this process on demand, like `node --cpu-prof`, and sums it by function. */
 import { Session, type Profiler } from 'node:inspector/promises';
 
 export interface Profile {
-  /** The functions that took most, the greatest first. */
+  /** The most expensive functions, in descending order. */
   end(): Promise<readonly Share[]>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Runs exactly the tests that test/chaos/table.ts names, the long ones too, and says of each fault whether it is held.
- * `make fault-table` runs all faults; `make fault-table ONLY='3 9'` runs those with these numbers.
+ * Runs the tests that test/chaos/table.ts names, including the long ones, and reports whether each fault is withstood. `make
+ * fault-table` runs all faults; `make fault-table ONLY='3 9'` runs those with these numbers.
  */
 import { execa } from 'execa';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -25,7 +25,7 @@ console.log(
 );
 process.exitCode = verdicts.includes('FAILED') ? 1 : 0;
 
-/** Each file once, with what it says itself on the terminal. */
+/** Runs each file once, with its output on the terminal. */
 async function run(tests: readonly Test[]): Promise<readonly Result[]> {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-faults-'));
   const report = join(folder, 'report.json');

@@ -110,7 +110,7 @@ function groupsOf(wanted: readonly Mutant[]): Tests[] {
     }));
 }
 
-/** One after the other in each copy; results in the order of the items. */
+/** Each copy runs one item at a time. The results are in the order of the items. */
 async function inCopies<T, R>(items: readonly T[], work: (copy: Copy, item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   const queue = [...items.entries()];

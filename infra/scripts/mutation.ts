@@ -18,7 +18,7 @@ import { execa } from 'execa';
 
 export const root = join(import.meta.dirname, '..', '..');
 
-/** One change of one file. `find` must stand exactly once in it. */
+/** One change to one file, in which `find` must occur exactly once. */
 export interface Change {
   readonly file: string;
   readonly find: string;
@@ -70,7 +70,7 @@ export class Copy {
       symlinkSync(join(root, path), join(this.#folder, path));
   }
 
-  /** Runs with the change made; null when it does not fit its file. */
+  /** Runs with the change applied. Returns null if the change does not match its file. */
   async changed<T>({ file, find, replace }: Change, run: () => Promise<T>): Promise<T | null> {
     const original = readFileSync(join(this.#folder, file), 'utf8');
     if (original.split(find).length !== 2) return null;
@@ -138,7 +138,7 @@ function resultsIn(report: string): Pick<Outcome, 'failed' | 'passed'> {
   return { failed: named('failed'), passed: named('passed') };
 }
 
-/** As a regular expression; what a table puts into a name (`%s`) is anything. */
+/** A test name as a regular expression, in which placeholders such as `%s` match anything. */
 export function patternOf(name: string): string {
   return name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/%[sdij]/g, '.*');
 }

@@ -1,6 +1,6 @@
 /**
- * Takes the pictures of the console that stand in the documents: a real browser looks at the night that `test/night` tells,
- * in a real server. Time stands still there and in the browser, so the same page gives the same pictures. `make pictures`.
+ * Takes the console screenshots for the docs (`make pictures`). A real browser views the scripted night of `test/night` on a
+ * real server. Both clocks are stopped, so the pictures are reproducible.
  */
 import { join } from 'node:path';
 import { chromium, type BrowserContextOptions, type Page } from 'playwright-core';

@@ -1,6 +1,6 @@
 /**
- * The agents of a run, each behind proxies of its own, and looked after as a service manager would: one that ends by
- * itself is started again. Who was killed stays dead until it is revived.
+ * Supervises the agents of a chaos run, each behind its own proxies. Like a service manager, it restarts an agent that exits on
+ * its own. A killed agent stays down until it is revived.
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,15 +15,15 @@ import { fairWeather, type ProxyAddresses, type ProxyTargets, type Weather } fro
 export interface CrewOptions {
   readonly fleet: string;
   readonly seed: string;
-  /** By id; the first is the best. */
+  /** By agent id. The first has the highest priority. */
   readonly places: ReadonlyMap<string, Place>;
   readonly servers: ProxyTargets['servers'];
   readonly settings: Partial<Settings>;
-  /** For what they say. */
+  /** The folder for their logs. */
   readonly folder: string;
-  /** Hears of every handler that begins. */
+  /** Called whenever a handler starts. */
   readonly onStart: (start: Start) => void;
-  /** And of every process that ends, and whose it was. */
+  /** Called with the agent's id whenever a process ends. */
   readonly onEnd: (id: string) => void;
 }
 
@@ -47,7 +47,7 @@ interface Member {
 export class Crew {
   readonly #options: CrewOptions;
   readonly #members = new Map<string, Member>();
-  /** Why agents ended by themselves, with how many did. */
+  /** Counts of the reasons for which agents exited on their own. */
   readonly ends = new Map<string, number>();
   #isOver = false;
 
@@ -61,7 +61,7 @@ export class Crew {
     const best = options.places.size;
     await Promise.all([...options.places].map(([id, place], rank) => crew.#add(id, place, best - rank)));
     const [first = '', ...others] = options.places.keys();
-    // It creates the ledger, and leads.
+    // The first agent creates the ledger and leads.
     await crew.#launch(first)?.joined;
     await Promise.all(others.map(async (id) => crew.#launch(id)?.joined));
     return crew;
@@ -82,7 +82,7 @@ export class Crew {
     await member.process?.ended;
   }
 
-  /** It need not have joined when this returns. */
+  /** May return before the agent has joined. */
   revive(id: string): void {
     this.#member(id).isDown = false;
     this.#launch(id);
@@ -98,12 +98,12 @@ export class Crew {
     member.process?.setWallSkew(ms);
   }
 
-  /** On its link to one server, or to all. */
+  /** Applies to the agent's link to one server, or to all. */
   expose(id: string, weather: Weather, server?: string): void {
     this.#member(id).proxies.send({ weather, ...(server === undefined ? {} : { server }) });
   }
 
-  /** As before anything befell them. */
+  /** Removes all faults. */
   heal(): void {
     for (const id of this.ids) {
       this.expose(id, fairWeather);
@@ -113,7 +113,7 @@ export class Crew {
     }
   }
 
-  /** What each has of the fleet; null: it is ahead of the ledger just now, or not there. */
+  /** Each agent's copy of the state; null if it is ahead of the ledger or not running. */
   copies(): Promise<readonly (Copy | null)[]> {
     return Promise.all(
       [...this.#members.values()].map(async ({ process }) => (await process?.copy()) ?? null),
@@ -151,7 +151,7 @@ export class Crew {
     const about = { servers, fleet, id, priority, slots: SLOTS, replicas: 3, settings, wallSkewMs } as const;
     const agent = launchAgent(about, { within: place.within, output, onStart });
     member.process = agent;
-    // Whether it joins shows in the fleet.
+    // A failure to join shows up in the fleet's state.
     let hasJoined = false;
     agent.joined.then(
       () => (hasJoined = true),

@@ -1,9 +1,9 @@
 /**
- * Compares what clients were told with what the ledger says, entry by entry and telling by telling, in whatever order
- * the two come. A task is forgotten once both sides have said all of it and agree, so memory is that of what is open.
+ * Compares what clients were told with the ledger, in whichever order the two arrive. A task is forgotten once both sides are
+ * complete and agree, so memory grows only with open tasks.
  *
- * Tasks carry a mark, a number that no other task of the run has, and their results carry the same: a task that is stored
- * twice shows by it, and so does a result that is another task's.
+ * Each task has a unique number, its mark, which its result repeats. The mark reveals a task that is stored twice, and a result
+ * that belongs to another task.
  */
 import { Bitmap } from '../../src/lib/bitmap.ts';
 import type { Entry, EventOf, LedgerEvent } from '../../src/domain/base/events.ts';
@@ -26,7 +26,7 @@ export type PublicEvent =
   | { readonly kind: 'opened'; readonly id: string }
   | { readonly kind: 'decided'; readonly id: string; readonly outcome: string };
 
-/** As one side has it; undefined: it has not said so yet. */
+/** One side's view of a task; undefined until that side reports it. */
 interface TaskAccount {
   mark?: number;
   acceptedMark?: number;
@@ -48,7 +48,7 @@ export interface AuditFigures {
   readonly proposalsDecided: number;
   readonly terms: number;
   readonly entries: number;
-  /** Attempts that handlers began. */
+  /** Attempts whose handlers started. */
   readonly started: number;
   /** Workflows that completed. */
   readonly workflows: number;
@@ -89,7 +89,7 @@ export class Audit {
     };
   }
 
-  /** As the process of an agent told it. */
+  /** Records a handler start that an agent's process reported. */
   started(start: Start): void {
     this.#executions.started(start);
   }
@@ -116,7 +116,7 @@ export class Audit {
     this.#executions.died(agent);
   }
 
-  /** In the order of the ledger. */
+  /** Call in ledger order. */
   entry(sequence: number, entry: Entry): void {
     this.#counts.entries += 1;
     const isStart = entry.events[0]?.type === 'term.started';
@@ -129,7 +129,7 @@ export class Audit {
     this.#executions.entry(sequence, entry);
   }
 
-  /** What stands at the end, when the ledger has come to rest and all of it was handed over. */
+  /** The final checks. Call once the ledger is idle and every entry has been passed in. */
   report(): readonly Check[] {
     for (const [id, { mark, acceptedMark, end, toldEnd }] of this.#tasks) {
       if (end === undefined && toldEnd !== undefined)
@@ -198,7 +198,7 @@ export class Audit {
     }
   }
 
-  /** A task that is settled is not known any more, which is as good as its first outcome. */
+  /** A settled task has been forgotten, so an unknown task counts as having a second outcome. */
   #end(sequence: number, id: string, end: string): void {
     const task = this.#tasks.get(id);
     if (task?.mark === undefined || task.end !== undefined) {

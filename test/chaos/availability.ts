@@ -1,15 +1,15 @@
-/** What of the figures of a run must not be: nothing ends, is refused or stays away but for a reason that its faults give. */
+/** Checks a run's figures: every exit, refusal and unanswered call must be explained by its faults. */
 import type { ErrorCode } from '../../src/domain/base/errors.ts';
 import { Finding, type Check } from './finding.ts';
 import type { LoadFigures } from './load.ts';
 
 /**
- * A call goes on for a minute, far longer than any fault: who is out of time then was told the truth. What was asked while nobody
- * led comes at once afterwards, and may be more than the fleet takes.
+ * A call retries for a minute, far longer than any fault, so a timeout is legitimate. Requests that queued up without a leader
+ * arrive together afterwards, and may overload the fleet.
  */
 export const faultRefusals: readonly ErrorCode[] = ['TIMEOUT', 'NO_LEADER', 'NO_NATS', 'LIMIT_REACHED'];
 
-/** A process that is started while it is cut off, or no server is there, does not begin. */
+/** A process fails to start while it is cut off or no server is up. */
 export const faultEnds: readonly string[] = ['NO_NATS before it joined'];
 
 export function judge(load: LoadFigures, agentEnds: Readonly<Record<string, number>>): readonly Check[] {
@@ -31,7 +31,7 @@ function unexplained(
   return finding.check();
 }
 
-/** Neither way: the client hangs, or keeps something for itself. */
+/** Calls that neither succeeded nor failed: the client hung or swallowed the result. */
 function unanswered({ calls }: LoadFigures): Check {
   const { tasks, outcomes, proposals, decisions } = calls;
   const open = [

@@ -1,8 +1,8 @@
-/** Whether copies of one thing are the same: the replicas of a stream, the states of agents. */
+/** Checks that copies agree: the replicas of a stream, and the states of agents. */
 import { Finding, type Check } from './finding.ts';
 import type { ReplicaCopy, Slot } from './replicas.ts';
 
-/** Every slot of every copy against the first one. */
+/** Compares every entry of every replica with the first replica. */
 export function compareReplicas(copies: readonly ReplicaCopy[]): Check {
   const finding = new Finding('slots of the ledger that differ between its replicas');
   const [reference, ...others] = copies;
@@ -26,7 +26,7 @@ export function compareReplicas(copies: readonly ReplicaCopy[]): Check {
 const isSame = (a: Slot | undefined, b: Slot | undefined): boolean =>
   a?.hash === b?.hash && a?.about === b?.about;
 
-/** What a replica keeps against what was read while it was written. `read`: hashes by sequence. */
+/** Compares a replica with the entries that were read live. `read` maps sequences to hashes. */
 export function compareWithRead(copy: ReplicaCopy, read: ReadonlyMap<number, string>): Check {
   const finding = new Finding('entries that are not what was read when they were written');
   for (const [sequence, { hash }] of copy.slots)
@@ -34,7 +34,7 @@ export function compareWithRead(copy: ReplicaCopy, read: ReadonlyMap<number, str
   return finding.check();
 }
 
-/** `hashes`: by who has it. */
+/** `hashes` maps each holder to its state hash. */
 export function compareHashes(hashes: ReadonlyMap<string, string>): Check {
   const finding = new Finding('states that differ at the same entry');
   const [reference] = hashes;

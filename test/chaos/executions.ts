@@ -1,10 +1,9 @@
 /**
- * Compares what handlers were given with what the ledger had assigned, in whatever order the two are heard of. An
- * attempt has one number for good and one agent, so whoever starts it must be that agent, with the fencing token of the
- * term that assigned it, and once at most in the life of its process.
+ * Compares the attempts that handlers started with the ledger's assignments, in whichever order the two arrive. Only the
+ * assigned agent may start an attempt, with the fencing token of the assigning term, and at most once per process.
  *
- * A task is forgotten when it has ended and each of its attempts was started. Whoever starts one of them after that is
- * never found to have had an entry for it, which is as good.
+ * A task is forgotten once it has ended and all its attempts have started. A later start is then reported as having no
+ * assignment.
  */
 import type { Entry, LedgerEvent } from '../../src/domain/base/events.ts';
 import { attemptKey } from '../../src/domain/base/state.ts';
@@ -12,7 +11,7 @@ import type { TaskId } from '../../src/domain/base/ids.ts';
 import type { Start } from '../support/agent-process.ts';
 import { Finding, type Check } from './finding.ts';
 
-/** A process that dies takes what it has told and nobody has read yet with it: so many starts at the most. */
+/** The most start reports that can be lost unread when a process dies. */
 const UNHEARD_PER_DEATH_MAX = 1_000;
 
 interface Assigned {
@@ -25,13 +24,13 @@ interface Assigned {
 interface TaskAttempts {
   readonly byNumber: Map<number, Assigned>;
   isEnded: boolean;
-  /** The attempt that did it. */
+  /** The attempt that completed the task. */
   completedBy: number | null;
 }
 
 export class Executions {
   readonly #tasks = new Map<string, TaskAttempts>();
-  /** Heard of before their entry, or without one. */
+  /** Starts whose assignment has not been read yet, or does not exist. */
   readonly #early = new Map<string, Start[]>();
   readonly #baseless = new Finding('starts of attempts that the ledger has not, or has ended');
   readonly #elsewhere = new Finding(
@@ -43,7 +42,7 @@ export class Executions {
   #fencingToken = 0;
   #heard = 0;
 
-  /** Starts that were heard of. */
+  /** The number of reported starts. */
   get heard(): number {
     return this.#heard;
   }
@@ -61,12 +60,12 @@ export class Executions {
     this.#deaths.set(agent, (this.#deaths.get(agent) ?? 0) + 1);
   }
 
-  /** In the order of the ledger. */
+  /** Call in ledger order. */
   entry(sequence: number, { events }: Entry): void {
     for (const event of events) this.#event(sequence, event);
   }
 
-  /** When the ledger has come to rest, and all of it was handed over. */
+  /** Call once the ledger is idle and every entry has been passed in. */
   checks(): readonly Check[] {
     for (const starts of this.#early.values()) for (const start of starts) this.#baseless.note(textOf(start));
     this.#noteUnseen();

@@ -1,6 +1,6 @@
 /**
- * After the last fault: somebody leads, what was begun ends, everybody has the same, and the ledger is read as each of
- * its servers keeps it. What does not come in time is a finding, and the rest is checked all the same.
+ * The checks after the last fault: there is a leader, all work ends, all states agree, and every server's replica of the ledger
+ * matches. A step that times out is a finding, and the remaining checks still run.
  */
 import { verifyLedger, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -27,7 +27,7 @@ export interface Aftermath {
   readonly checks: readonly Check[];
 }
 
-/** For each step: far beyond what it takes on a busy machine. */
+/** The timeout of each step, far above what it takes on a busy machine. */
 const PATIENCE_MS = 240_000;
 const POLL_MS = 100;
 
@@ -74,7 +74,7 @@ export async function settle(options: AftermathOptions): Promise<Aftermath> {
   };
 }
 
-/** Null: it took too long, and may still be under way. */
+/** Returns null if `run` timed out; it may still be running. */
 async function timed(run: () => Promise<unknown>): Promise<number | null> {
   const from = performance.now();
   let timer: NodeJS.Timeout | undefined;
@@ -100,7 +100,7 @@ async function untilNothingIsOpen(fleet: Fleet): Promise<void> {
   }
 }
 
-/** Until all have every entry at one moment: hashes by who has them, a replay of all entries too. */
+/** Waits until all agents have every entry at once. Returns their state hashes, and that of a full replay. */
 async function statesAtRest(crew: Crew, recorder: Recorder): Promise<ReadonlyMap<string, string>> {
   for (;;) {
     const copies = (await crew.copies()).filter((copy) => copy !== null);

@@ -1,10 +1,10 @@
-/** Things that must not be, counted, with the first few of them in words. */
+/** Counts the violations of one rule, and keeps the first few as evidence. */
 
 export interface Check {
   readonly name: string;
   /** How many were found. */
   readonly found: number;
-  /** The first of them. */
+  /** Descriptions of the first few. */
   readonly evidence: readonly string[];
 }
 

@@ -1,12 +1,12 @@
 /**
- * How a run gets namespaces of its own: network, mounts and processes. What is made in them is gone with their first
- * process, however that ends. Root may simply have them; others may where the kernel lets users make namespaces.
+ * Finds a way to give a run its own network, mount and process namespaces, whose contents vanish when their first process ends.
+ * Root can always create them; other users need unprivileged user namespaces.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
 export type Isolation =
-  /** The words that start a program in such namespaces. */
+  /** The command prefix that starts a program in such namespaces. */
   | { readonly kind: 'namespaces'; readonly within: readonly [string, ...string[]] }
   | { readonly kind: 'loopback'; readonly why: string };
 
@@ -16,7 +16,7 @@ const ways: readonly (readonly [string, ...string[]])[] = [
   ['unshare', '--user', '--map-root-user', ...own],
 ];
 
-/** What network.ts is about to do. */
+/** The operations that network.ts will need. */
 const trial = [
   'mount -t tmpfs tmpfs /run',
   'ip netns add trial',

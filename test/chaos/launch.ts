@@ -1,4 +1,4 @@
-/** Starts a run in a process of its own, isolated if this machine allows it, and hands back what it found. */
+/** Starts a run in its own process, isolated if this machine allows it, and returns its report. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -13,7 +13,7 @@ const program = fileURLToPath(new URL('./run.ts', import.meta.url));
 
 export type LaunchOptions = Omit<RunOptions, 'loopbackBecause' | 'folder'>;
 
-/** Logs of all processes are kept, and named, when something was found or KEEP_LOGS is set. */
+/** Keeps the logs of all processes, and prints their path, if there are findings or KEEP_LOGS is set. */
 export async function launch(options: LaunchOptions): Promise<Report> {
   const isolation = await findIsolation();
   const folder = mkdtempSync(join(tmpdir(), 'conclave-chaos-'));
@@ -25,7 +25,7 @@ export async function launch(options: LaunchOptions): Promise<Report> {
     execArgv: [...words, '--import', new URL('../support/typescript.mjs', import.meta.url).href],
     env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
   });
-  // One that ends with an error says why by itself.
+  // A run that fails prints its own error.
   const ended = once(child, 'exit');
   const end = (): void => void child.kill('SIGKILL');
   process.once('exit', end);

@@ -1,17 +1,17 @@
-/** What the links of an agent do to what passes through its proxies, beyond what the network does. */
+/** The faults that an agent's proxies inject, in addition to network faults. */
 import type { Direction } from '../support/tcp-proxy.ts';
 
 export interface Weather {
   /** Share of JetStream's acknowledgements that never reach the agent. */
   readonly acksSwallowed: number;
-  /** Every byte is so long on its way. */
+  /** The latency added to every byte. */
   readonly delayMs: number;
   /** Bandwidth of each connection. Default: unlimited. */
   readonly bytesPerSecond?: number;
-  /** This share of the messages to the agent is overtaken by those that come within `overtakenMs`. */
+  /** The share of messages to the agent that are delayed by `overtakenMs`, so that later ones overtake them. */
   readonly overtaken: number;
   readonly overtakenMs: number;
-  /** Bytes that way stay where they are; no connection ends. */
+  /** Stalls traffic in this direction without closing any connection. */
   readonly stalled: Direction | 'both' | null;
 }
 
@@ -23,19 +23,19 @@ export const fairWeather: Weather = {
   stalled: null,
 };
 
-/** To the process of an agent's proxies. `server`: on the link to that one; not given: on all. */
+/** A message to an agent's proxy process. `server` selects one link; without it, the faults apply to all. */
 export interface WeatherReport {
   readonly weather: Weather;
   readonly server?: string;
 }
 
-/** What the process of an agent's proxies is started with. */
+/** The arguments of an agent's proxy process. */
 export interface ProxyTargets {
   readonly seed: string;
   readonly servers: readonly { readonly name: string; readonly host: string; readonly port: number }[];
 }
 
-/** And what it says once it listens: an address for each server, in that order. */
+/** The proxy process's reply once it listens: one address per server, in the same order. */
 export interface ProxyAddresses {
   readonly urls: readonly string[];
 }

@@ -1,6 +1,6 @@
 /**
- * Clients of the fleet: tasks at a steady rate however long they take (an open loop, bounded by what is outstanding),
- * some of which the fleet must approve and some of which are workflows, and proposals. Everything that they are told goes to the audit.
+ * The clients of a chaos run. They submit proposals and tasks at a steady rate (an open loop with a bound on outstanding tasks),
+ * including tasks that need approval and workflows. Every reply goes to the audit.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { ConclaveError } from '../../src/domain/base/errors.ts';
@@ -27,16 +27,16 @@ export interface Tally {
 type Counted = { -readonly [K in keyof Tally]: Tally[K] };
 
 export interface LoadFigures {
-  /** Tasks and proposals that were handed to the client, and what became of those that were acknowledged. */
+  /** Submitted tasks and proposals, and the outcomes of the acknowledged ones. */
   readonly calls: {
     readonly tasks: Tally;
     readonly outcomes: Tally;
     readonly proposals: Tally;
     readonly decisions: Tally;
   };
-  /** Tasks that were due while as many as may be were outstanding. */
+  /** Tasks that were skipped because too many were outstanding. */
   readonly heldBack: number;
-  /** Calls that ended otherwise, by what the client was told of them. */
+  /** Failed calls, counted by error. */
   readonly refused: Readonly<Record<string, number>>;
   readonly seconds: number;
   /** Seconds in which a task was acknowledged. */
@@ -45,25 +45,25 @@ export interface LoadFigures {
 
 export interface Load {
   readonly figures: LoadFigures;
-  /** When the first request was acknowledged that began after this call. Rejects when it was refused for good. */
+  /** Resolves when a request that starts after this call is acknowledged. Rejects on a permanent refusal. */
   untilAcknowledged(): Promise<void>;
-  /** Nothing new; resolves when all that was asked is answered. */
+  /** Stops submitting, and resolves when every request has been answered. */
   stop(): Promise<void>;
 }
 
 export const SCHEDULE = 'each_second';
 const TURN_MS = 20;
-/** Neither answered nor ended. */
+/** The limit on tasks that are unacknowledged or unfinished. */
 const OUTSTANDING_MAX = 5_000;
 const APPROVAL_MS = 8_000;
-/** As many as a fleet takes. */
+/** The largest batch that a fleet accepts. */
 const BATCH_MAX = 1_000;
-/** In batches; the others come one by one. */
+/** The share of tasks that are submitted in batches. */
 const BATCHED_SHARE = 0.8;
 
-/** Of those that come one by one. */
+/** The share of single submits that are workflows. */
 const WORKFLOW_SHARE = 0.07;
-/** Of the workflows, and of those sagas. */
+/** The share of workflows that are sagas, and the share of sagas that are cancelled. */
 const SAGA_SHARE = 0.4;
 const CANCELLED_SHARE = 0.4;
 const TENANTS = 5;
@@ -146,7 +146,7 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
     const { status } = await counted(calls.decisions, 1, fleet.decision(id));
     tell({ kind: 'decided', id, outcome: status });
   };
-  /** Submits one task, as often as it takes. */
+  /** Submits one task, retrying until it is acknowledged. */
   const askOne = async (type = 'echo', payload = {}): Promise<TaskHandle> => {
     const given = mark++;
     const input = { type, payload: { mark: given, ...payload }, idempotencyKey: `after-${given}` };
@@ -220,7 +220,7 @@ export function startLoad({ fleet, random, tasksPerSecond, proposalsPerSecond, t
 
 const nothingYet = (): Counted => ({ asked: 0, answered: 0, refused: 0 });
 
-/** The call itself; what becomes of it is in the tally. */
+/** Makes the call and records its outcome in the tally. */
 async function counted<T>(tally: Counted, count: number, call: Promise<T>): Promise<T> {
   tally.asked += count;
   try {
@@ -233,7 +233,7 @@ async function counted<T>(tally: Counted, count: number, call: Promise<T>): Prom
   }
 }
 
-/** Mostly quick ones; some fail at first, some take a while, some need the fleet's approval. The result of each has its mark. */
+/** Most tasks are quick; some fail at first, some are slow, and some need approval. Each returns its mark. */
 function someTask(mark: number, random: SeededRandom): TaskInput {
   const dice = random.next();
   if (dice < 0.01) return { type: 'echo', payload: { mark }, approval: { timeoutMs: APPROVAL_MS } };

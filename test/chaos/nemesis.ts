@@ -1,4 +1,4 @@
-/** Carries out a schedule: each round's faults are struck, stay for its time, and are undone. */
+/** Runs a fault schedule: injects each round's faults, waits for its duration, and undoes them. */
 import { assertNever } from '../../src/lib/assert.ts';
 import { serverNames, type ClusterServers, type ServerName } from '../support/cluster-servers.ts';
 import type { Crew } from './agent-supervisor.ts';
@@ -12,21 +12,21 @@ export interface Stage {
   readonly disks: Readonly<Record<ServerName, string>>;
   readonly crew: Crew;
   readonly links: Links | null;
-  /** The agent of the latest term; null: nobody has led yet. */
+  /** The leader of the latest term; null before the first term. */
   readonly leader: () => string | null;
-  /** Somebody who leads is about to be struck. */
+  /** Called just before a fault hits the leader. */
   readonly onLeaderStruck: (verb: OperationSpec) => void;
   /** A round with faults begins. */
   readonly onStrike: () => void;
-  /** All that a round did is undone. */
+  /** Called when a round's faults are undone. */
   readonly onRelief: () => void;
   readonly say: (line: string) => void;
 }
 
-/** How long all servers are away. */
+/** How long all servers stay down. */
 const AWAY_MS = 1_500;
 
-/** How often each verb was struck. Everything is undone when it returns. */
+/** Returns the number of faults of each kind. All are undone when it returns. */
 export async function torment(
   stage: Stage,
   rounds: readonly Round[],
@@ -88,7 +88,7 @@ async function strike(stage: Stage, fault: Fault): Promise<Undo> {
       return ofAgent(stage, fault, (id) => cutAgent(stage, { ...fault, id }));
     case 'jump clocks':
       for (const [id, ms] of fault.byMs) crew.setWallSkew(id, ms);
-      // Back again is a jump too.
+      // Restoring the clock is another jump.
       return async () => {
         for (const [id] of fault.byMs) crew.setWallSkew(id, 0);
       };
@@ -112,7 +112,7 @@ const pass = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(
 
 type Struck = { readonly verb: OperationSpec; readonly whom?: Whom; readonly agent?: string };
 
-/** Whoever it is meant for by now; nobody, while nobody has led. */
+/** Resolves the fault's target now. A fault for the leader does nothing before the first term. */
 async function ofAgent(stage: Stage, fault: Struck, run: (id: string) => Promise<Undo>): Promise<Undo> {
   const { verb, whom = 'leader', agent = whom } = fault;
   const leader = stage.leader();
@@ -142,7 +142,7 @@ async function cutServers(
   };
 }
 
-/** A server that could not write gives JetStream up; once there is room it is restarted, as its operator would. */
+/** A server that cannot write disables JetStream, so it is restarted once there is room, as an operator would do. */
 async function fillDisk({ links, disks, servers }: Stage, server: ServerName): Promise<Undo> {
   const free = await links?.fill(disks[server]);
   return async () => {

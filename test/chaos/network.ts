@@ -1,7 +1,7 @@
 /**
- * Where the processes of a run stand, and what lies between them: each in a network namespace of its own, joined by a
- * bridge, or all on the loopback of this machine. Namespaces are made inside those that this process was started in
- * (isolation.ts), so nothing of the machine is touched, and all of it is gone with this process.
+ * The network of a chaos run: either each process has its own network namespace, joined by a bridge, or all share this machine's
+ * loopback. The namespaces are nested in this process's own (isolation.ts), so the machine is untouched and they vanish with
+ * this process.
  */
 import { execFile } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -12,25 +12,25 @@ import { promisify } from 'node:util';
 export interface Place {
   readonly name: string;
   readonly address: string;
-  /** Words in front of a command line that start it there. */
+  /** The command prefix that starts a program there. */
   readonly within: readonly string[];
 }
 
 export interface Ground {
   place(name: string): Promise<Place>;
-  /** A folder for the files of one place: a small disk of its own where it can be filled. */
+  /** A data folder for one place. Where possible, it is a small separate disk that can be filled. */
   disk(name: string): Promise<string>;
-  /** Nothing but the loopback: links and disks cannot be harmed. */
+  /** Null on loopback, where link and disk faults are unavailable. */
   readonly links: Links | null;
 }
 
-/** What can be done to the network and the disks. Each deed is undone by what it returns. */
+/** Network and disk faults. Each returns a function that undoes it. */
 export interface Links {
-  /** What the first sends to the second is dropped where it is sent. */
+  /** Drops packets from the first place to the second, at the sender. */
   block(from: Place, to: Place): Promise<Undo>;
-  /** The cable is pulled. */
+  /** Disconnects the place from the bridge. */
   unplug(place: Place): Promise<Undo>;
-  /** Not a byte more goes onto its disk. */
+  /** Fills the disk completely. */
   fill(disk: string): Promise<Undo>;
 }
 
@@ -45,7 +45,7 @@ const HUB = 'hub';
 const NETWORK = '10.77.0';
 const DISK_BYTES = 384 * 1024 ** 2;
 
-/** In namespaces that are this process's own; `/run` is overlaid, for what `ip` keeps there. */
+/** Must run in private namespaces. Mounts over `/run`, where `ip` keeps its state. */
 export async function prepareNamespaces(): Promise<Ground> {
   await run('mount', ['-t', 'tmpfs', 'tmpfs', '/run']);
   await ip('link', 'set', 'lo', 'up');
@@ -85,7 +85,7 @@ export function prepareLoopback(folder: string): Ground {
   };
 }
 
-/** The end of its cable at the hub. */
+/** The bridge's end of the place's link. */
 const cableOf = (name: string): string => `to-${name}`;
 
 async function block(from: Place, to: Place): Promise<Undo> {

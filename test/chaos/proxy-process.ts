@@ -1,6 +1,6 @@
 /**
- * The proxies of one agent, one for each server, in a process that stands where the agent stands: what the network
- * does to the two places, it does to them. They understand NATS, and do to single messages what no network could.
+ * An agent's proxies, one per server. They run in the agent's network namespace, so network faults affect them too. They parse
+ * the NATS protocol, to drop or reorder single messages.
  */
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { startTcpProxy, type FrameFate, type TcpProxy } from '../support/tcp-proxy.ts';
@@ -40,7 +40,7 @@ function isMessage(frame: Buffer): boolean {
   );
 }
 
-/** `{"stream":"CONCLAVE_…", "seq":…}` and no more: what JetStream answers a publish with. */
+/** JetStream acknowledges a publish with just `{"stream":"CONCLAVE_…", "seq":…}`. */
 function isPublishAck(frame: Buffer): boolean {
   return frame.includes('{"stream":"') && frame.includes('"seq":') && frame.length < 512;
 }

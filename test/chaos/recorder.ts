@@ -1,6 +1,6 @@
 /**
- * Reads the ledger while it is written, past every fault, and hands each entry to the checks: nothing is kept of an
- * entry but a hash of its bytes, and what the fleet's state needs.
+ * Reads the ledger live, bypassing the faults, and passes each entry to the checks. Keeps only each entry's hash and the fleet's
+ * state.
  */
 import { createHash } from 'node:crypto';
 import { charts } from '../../actors/table.ts';
@@ -12,7 +12,7 @@ import type { Audit } from './audit.ts';
 import { Finding, type Check } from './finding.ts';
 import type { OperationSpec } from './schedule.ts';
 
-/** How long it took until somebody led after the leader was struck. */
+/** The time from a fault of the leader until the next term. */
 export interface FailOver {
   readonly verb: OperationSpec;
   readonly ms: number;
@@ -25,9 +25,9 @@ export interface Recorder {
   /** By sequence. */
   readonly hashes: ReadonlyMap<number, string>;
   readonly failOvers: readonly FailOver[];
-  /** The next term-start is a fail-over from now. */
+  /** Counts the next term-start as a fail-over, timed from now. */
   struck(verb: OperationSpec): void;
-  /** What a leader that was not killed has lived through is none. */
+  /** If the leader survived the fault, there was no fail-over. */
   relieved(): void;
   /** Hash of the state that all entries so far give. */
   stateHash(): string;
@@ -35,7 +35,7 @@ export interface Recorder {
   close(): Promise<void>;
 }
 
-/** The ledger must be there. */
+/** The ledger must exist. */
 export async function startRecorder(
   servers: readonly string[],
   fleet: string,

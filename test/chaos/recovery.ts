@@ -1,9 +1,9 @@
 /**
- * How long a fleet that nothing strikes needs until something is acknowledged that was asked after a round was over. A
- * next round may begin before that: its time does not count, and the time goes on when it is over.
+ * Measures recovery time: from the end of a round of faults until a new request is acknowledged. If the next round starts first,
+ * the measurement pauses during that round.
  */
 export interface RecoveryOptions {
-  /** Asks; resolves when that is acknowledged. */
+  /** Sends a request, and resolves when it is acknowledged. */
   readonly untilAcknowledged: () => Promise<void>;
   /** Monotonic. */
   readonly now: () => number;
@@ -12,7 +12,7 @@ export interface RecoveryOptions {
 export class Recovery {
   readonly #options: RecoveryOptions;
   #isWaiting = false;
-  /** Null: somebody strikes, or nothing is waited for. */
+  /** Null during a round of faults, or when no recovery is pending. */
   #since: number | null = null;
   #spentMs = 0;
   #count = 0;
@@ -27,7 +27,7 @@ export class Recovery {
     return this.#count;
   }
 
-  /** Null: one has not come. */
+  /** Null if a recovery never completed. */
   get longestMs(): number | null {
     return this.#isWaiting ? null : this.#longestMs;
   }
@@ -38,12 +38,12 @@ export class Recovery {
     this.#since = null;
   }
 
-  /** A round is over, and what it did is undone. */
+  /** A round has ended, and its faults are undone. */
   relieved(): void {
     this.#since ??= this.#options.now();
     if (this.#isWaiting) return;
     this.#isWaiting = true;
-    // A refusal is a finding of its own, and leaves this one open.
+    // A refusal is reported separately, and leaves this recovery pending.
     this.#options.untilAcknowledged().then(
       () => {
         this.#acknowledged();

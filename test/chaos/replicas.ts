@@ -1,6 +1,6 @@
 /**
- * Reads a stream as each server of a cluster keeps it. Only the leader of a stream answers `STREAM.MSG.GET`, so each
- * server is made its leader in turn; that it led all the while is asked before and after.
+ * Reads each server's replica of a stream. Only the stream's leader answers `STREAM.MSG.GET`, so each server is made leader in
+ * turn, and its leadership is checked before and after the read.
  */
 import { connect, JSONCodec, type NatsConnection } from 'nats';
 import { hashOf } from '../../src/wire/encoding/entry.ts';
@@ -16,7 +16,7 @@ export interface ReplicaCopy {
 export interface Slot {
   /** Hash of the entry's bytes. */
   readonly hash: string;
-  /** Its headers, and when the stream's leader took it. */
+  /** Its headers and server timestamp. */
   readonly about: string;
 }
 
@@ -36,10 +36,10 @@ interface StoredMessage {
 
 const codec = JSONCodec<object>();
 const API_MS = 5_000;
-/** Reads under way at once. */
+/** The number of concurrent reads. */
 const WINDOW = 64;
 
-/** Nobody may write meanwhile. */
+/** The stream must not be written meanwhile. */
 export async function readReplicas(
   servers: readonly string[],
   stream: string,
@@ -54,7 +54,7 @@ export async function readReplicas(
   }
 }
 
-/** Again, when the leader changed meanwhile. */
+/** Retries if the leader changed during the read. */
 async function readReplica(nc: NatsConnection, stream: string, server: ServerName): Promise<ReplicaCopy> {
   for (;;) {
     try {
@@ -65,7 +65,7 @@ async function readReplica(nc: NatsConnection, stream: string, server: ServerNam
       if (after.cluster?.leader === server && after.state.last_seq === last)
         return { server, first, last, slots };
     } catch {
-      // Nobody answers while the leader changes.
+      // Requests go unanswered during a leader change.
       await pause();
     }
   }

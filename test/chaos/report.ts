@@ -1,4 +1,4 @@
-/** What a run found, and how that is written down. */
+/** The results of a run, and their formatting. */
 import type { AuditFigures } from './audit.ts';
 import type { Check } from './finding.ts';
 import type { LoadFigures } from './load.ts';
@@ -7,7 +7,7 @@ import type { FailOver } from './recorder.ts';
 export interface Report {
   readonly seed: string;
   readonly minutes: number;
-  /** Null: in namespaces. Else why they stood on the loopback. */
+  /** Why the run used loopback; null if it used namespaces. */
   readonly loopbackBecause: string | null;
   readonly tasksPerSecond: number;
   readonly agents: number;
@@ -16,20 +16,20 @@ export interface Report {
   readonly audit: AuditFigures;
   readonly faults: Readonly<Record<string, number>>;
   readonly failOvers: readonly FailOver[];
-  /** Why agents ended by themselves and were started again. */
+  /** Why agents exited on their own and were restarted. */
   readonly agentEnds: Readonly<Record<string, number>>;
-  /** After each round: until something is acknowledged that was asked when it was over; the longest null: never. */
+  /** The time from the end of each round until a new request was acknowledged. The longest is null if one never was. */
   readonly recoveries: { readonly count: number; readonly longestMs: number | null };
   /** From the end of the last fault until a request was acknowledged that began after it; null: it never was. */
   readonly leaderAfterMs: number | null;
   /** From then until nothing was open any more and all agents had the same entries; null: they never had. */
   readonly restAfterMs: number | null;
-  /** Slots that were compared on three replicas. */
+  /** Entries that were compared on three replicas. */
   readonly slotsCompared: number;
   readonly checks: readonly Check[];
 }
 
-/** A leader is there this soon after the last fault, and after each while nothing else strikes. */
+/** The time limit for having a leader after a round of faults, excluding later rounds. */
 export const LEADER_AFTER_MS_MAX = 15_000;
 
 export const problemsOf = ({ checks }: Report): readonly string[] =>
@@ -41,11 +41,11 @@ export const isLeaderInTime = ({ leaderAfterMs, recoveries }: Report): boolean =
   recoveries.count > 0 &&
   [leaderAfterMs, recoveries.longestMs].every((ms) => ms !== null && ms <= LEADER_AFTER_MS_MAX);
 
-/** However long each fault was: a fleet that works for less than half of its time is none. */
+/** The fleet must be available at least half of the time, however long the faults were. */
 export const isMostlyAtWork = ({ load }: Pick<Report, 'load'>): boolean =>
   load.secondsAtWork >= load.seconds / 2;
 
-/** Lines of Markdown, which are as readable on a terminal. */
+/** Markdown that is also readable in a terminal. */
 export function textOf(report: Report): string {
   const { load, audit, faults, agentEnds, recoveries } = report;
   const { tasks, outcomes, decisions } = load.calls;

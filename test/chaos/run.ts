@@ -1,6 +1,6 @@
 /**
- * One run, as a process of its own: sets the stage, puts load on it, torments it, heals it, and tells its parent what
- * was found. Started by launch.ts, in namespaces of its own or not; when it ends, everything that it started does.
+ * One chaos run in its own process: starts servers and agents, applies load, injects and heals faults, and reports to its
+ * parent. launch.ts starts it, in namespaces if possible. Everything that it starts ends with it.
  */
 import { rmSync } from 'node:fs';
 import { setPriority } from 'node:os';
@@ -27,12 +27,12 @@ import { Recovery } from './recovery.ts';
 import type { Report } from './report.ts';
 import { scheduleOf } from './schedule.ts';
 
-/** What it is started with. */
+/** The arguments of a run. */
 export interface RunOptions {
   readonly seed: string;
   readonly minutes: number;
   readonly tasksPerSecond: number;
-  /** Leaves the machine to others first. */
+  /** Runs at low priority. */
   readonly isModest: boolean;
   readonly binary: string | undefined;
   readonly loopbackBecause: string | null;
@@ -43,8 +43,8 @@ const FLEET = 'chaos';
 const AGENTS = 5;
 const PROPOSALS_PER_SECOND = 3;
 /**
- * The ledger is shortened in each run, but never past the recorder, which is cut off for many seconds at times: what it has not
- * read it cannot judge. And no task is forgotten before its client was told.
+ * The ledger is compacted in every run, but never past the recorder, which can be cut off for many seconds and must read every
+ * entry. Tasks are kept until their clients have the outcome.
  */
 const settingsFor = (isModest: boolean): Record<string, number> => ({
   snapshotEntries: isModest ? 2_000 : 4_000,
@@ -180,13 +180,13 @@ async function run({
   return found;
 }
 
-/** By hand: nobody will look at what is left. */
+/** On a manual interrupt, nothing needs to be kept for inspection. */
 function interrupt(): void {
   rmSync(options.folder, { recursive: true, force: true });
   process.exit(130);
 }
 
-/** One after the other. */
+/** Runs sequentially. */
 async function each<T>(
   names: readonly ServerName[],
   make: (name: ServerName) => Promise<T>,

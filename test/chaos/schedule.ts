@@ -1,8 +1,8 @@
 /**
- * What befalls the fleet, when and whom: drawn from a seed before the run begins, so that the same seed gives the same
- * schedule. Who "the leader" is shows when its time has come.
+ * The fault schedule of a run, drawn from its seed in advance. Faults that target "the leader" are resolved when they are
+ * injected.
  *
- * At most one fault of a round is of the servers, so a majority of them is untouched, all-at-once kills aside.
+ * A round has at most one server fault, so a majority of the servers is untouched, except when all are killed at once.
  */
 import type { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { serverNames, type ServerName } from '../support/cluster-servers.ts';
@@ -42,7 +42,7 @@ export type OperationSpec = Fault['verb'];
 
 export interface Round {
   readonly ms: number;
-  /** None: calm. */
+  /** Empty in a calm round. */
   readonly faults: readonly Fault[];
 }
 
@@ -50,7 +50,7 @@ export interface ScheduleOptions {
   readonly random: SeededRandom;
   readonly ms: number;
   readonly agents: readonly string[];
-  /** False: links between servers stay whole, and disks do not fill. */
+  /** If false, there are no faults of disks or of links between servers. */
   readonly hasLinks: boolean;
 }
 
@@ -123,8 +123,8 @@ const ofAgents: Readonly<Record<string, Draw>> = {
 };
 
 /**
- * Rounds that fill the time. Each verb comes once before any comes again. Then the leader dies, when a calm has shown who
- * that is, and a server with it; both are back so soon that nobody leads yet.
+ * Fills the duration with rounds, using every kind of fault once before repeating any. After a final calm round, it kills the
+ * leader and a server, and restarts both before a new leader is elected.
  */
 export function scheduleOf({ random, ms, agents, hasLinks }: ScheduleOptions): readonly Round[] {
   const fromServers = deck(random.fork('servers'), { ...ofServers, ...(hasLinks ? ofLinks : {}) }, agents);
@@ -155,7 +155,7 @@ export function scheduleOf({ random, ms, agents, hasLinks }: ScheduleOptions): r
   ];
 }
 
-/** All verbs in an order of chance, again and again. */
+/** Yields all kinds of fault in random order, repeatedly. */
 function deck(
   random: SeededRandom,
   draws: Readonly<Record<string, Draw>>,
@@ -172,7 +172,7 @@ function deck(
 
 const someWay = (random: SeededRandom): Direction | 'both' => oneOf(random, ['toClient', 'toServer', 'both']);
 
-/** As often the leader as not. */
+/** Picks the leader half of the time. */
 function someone(random: SeededRandom, agents: readonly string[]): Whom {
   return random.next() < 0.5 ? 'leader' : oneOf(random, agents);
 }
@@ -183,7 +183,7 @@ function oneOf<T>(random: SeededRandom, from: readonly T[]): T {
   return one;
 }
 
-/** Fisher and Yates. */
+/** A Fisher–Yates shuffle. */
 function shuffled<T>(random: SeededRandom, from: readonly T[]): T[] {
   const all = [...from];
   for (let end = all.length - 1; end > 0; end -= 1) {

@@ -1,6 +1,6 @@
 /**
- * The faults that a fleet is built to withstand, each with what must hold through it and the tests that hold it. Where a
- * fault has parts, each part has its own; what cannot be done here says why.
+ * The faults that a fleet must withstand, each with its invariant and the tests that check it. A fault may have several parts,
+ * and a part that cannot be tested here says why.
  */
 import type { Fault } from './faults/fault.ts';
 import { leaders } from './faults/leaders.ts';
@@ -11,5 +11,5 @@ export const faults: readonly Fault[] = [...leaders, ...servers, ...others].sort
   (a, b) => a.number - b.number,
 );
 
-/** What a run says of a part: all its tests passed; one failed, or is not there; this machine, or any, cannot try it. */
+/** The result for a part: its tests passed; one failed or is missing; or it cannot be tested on this machine. */
 export type Verdict = 'held' | 'FAILED' | 'not here';

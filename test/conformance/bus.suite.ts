@@ -129,7 +129,7 @@ export function busSuite(makeWorld: MakeWorld): void {
       const waiting: Incoming[] = [];
       b.subscribe('conformance.echo', (message) => {
         waiting.push(message);
-        // The last one is answered first.
+        // Answer in reverse order.
         if (waiting.length === 50) for (const each of waiting.reverse()) each.respond(each.data);
       });
       await known(world, b);

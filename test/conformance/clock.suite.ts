@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pass } from './waiting.ts';
 import type { ConformanceWorld, MakeWorld } from './world.ts';
 
-/** Timers of an operating system may fire early by the part of a millisecond that they do not count. */
+/** Operating system timers may fire early by a fraction of a millisecond. */
 const earlyMsMax = 1.5;
 
 export function clockSuite(makeWorld: MakeWorld): void {

@@ -241,7 +241,7 @@ export function ledgerSuite(makeWorld: MakeWorld): void {
       const ledger = await world.ledger('b');
       const bus = await world.bus('b');
       const heard = new Heard<string>();
-      // A follower may stop; its reader then starts it again where it is.
+      // A follower may stop, and its reader then restarts it at the same position.
       const follow = (): void => {
         const next = heard.all.length + 1;
         ledger.follow(next, {

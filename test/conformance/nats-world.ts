@@ -24,7 +24,7 @@ export interface NatsWorld extends ConformanceWorld {
   /** Everything that the clients logged. */
   readonly logged: string[];
   client(id: string): Promise<NatsClient>;
-  /** On the server itself, past every proxy. */
+  /** Connects directly to the server, bypassing the proxies. */
   manage<T>(run: (manager: JetStreamManager) => Promise<T>): Promise<T>;
 }
 

@@ -18,7 +18,7 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
   const connect = async (id: string) => openLedger(world, await world.ledger(id));
   const names = async (ledger: LedgerConnection) => (await listed(world, ledger)).map(({ name }) => name);
 
-  /** Leaves what a writer leaves that dies between two chunks, or between the last and its end. */
+  /** Leaves the remains of a writer that dies between two chunks, or before the manifest. */
   const interrupt = async (id: string, sequence: number): Promise<void> => {
     const writer = await connect(id);
     world.swallowNextPartAcknowledgement(id);
@@ -168,7 +168,7 @@ export function snapshotSuite(makeWorld: MakeWorld): void {
     it('are kept if their last part was stored but not acknowledged', async () => {
       const [writer, queries] = [await connect('a'), await connect('b')];
       world.swallowNextPartAcknowledgement('a');
-      // Without bytes there are no chunks: its manifest is all of it.
+      // An empty snapshot has no chunks, only a manifest.
       expect((await save(world, writer, { sequence: 5, data: noise(0) })).kind).toBe('unavailable');
       const [left, ...more] = await listed(world, queries);
       expect([left?.sequence, more]).toEqual([5, []]);

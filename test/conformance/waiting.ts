@@ -1,4 +1,4 @@
-/** What the suites wait with: callbacks as promises, messages as they are heard, text as bytes. */
+/** Helpers for the conformance suites: callbacks as promises, collected messages, and text as bytes. */
 import { expect } from 'vitest';
 import type {
   AppendOutcome,
@@ -24,7 +24,7 @@ const decoder = new TextDecoder();
 export const bytes = (text: string): Uint8Array => encoder.encode(text);
 export const text = (data: Uint8Array): string => decoder.decode(data);
 
-/** Collects what a callback hears; `until` resolves when it has heard that many. */
+/** Collects a callback's values. `until` resolves when there are enough. */
 export class Heard<T> {
   readonly all: T[] = [];
   readonly #waiting: { readonly count: number; readonly resolve: () => void }[] = [];
@@ -142,7 +142,7 @@ export function save(
   return world.settle(new Promise((resolve) => connection.snapshots.saveSnapshot(snapshot, resolve)));
 }
 
-/** Saves, and expects it to be saved: its name. */
+/** Saves a snapshot, expects success, and returns its name. */
 export async function saved(
   world: ConformanceWorld,
   connection: LedgerConnection,
@@ -153,7 +153,7 @@ export async function saved(
   return outcome.name;
 }
 
-/** What the store lists, expecting that it can be asked. */
+/** Lists the snapshots, and expects success. */
 export async function listed(
   world: ConformanceWorld,
   connection: LedgerConnection,
@@ -183,7 +183,7 @@ export function drop(
   return world.settle(new Promise((resolve) => connection.snapshots.dropSnapshot(name, resolve)));
 }
 
-/** Bytes that no compression and no repeat makes alike: a test can tell any two places from each other. */
+/** Incompressible, non-repeating bytes, so that a test can tell any two offsets apart. */
 export function noise(length: number, salt = 1): Uint8Array {
   const data = new Uint8Array(length);
   let word = salt;
@@ -194,7 +194,7 @@ export function noise(length: number, salt = 1): Uint8Array {
   return data;
 }
 
-/** The text of an entry, or what the outcome is instead. */
+/** The text of an entry, or else the kind of outcome. */
 export function said(outcome: EntryOutcome): string {
   return outcome.kind === 'entry' ? text(outcome.data) : outcome.kind;
 }

@@ -1,8 +1,8 @@
 /**
- * What a conformance suite needs of the world it runs in, real or simulated: clients, each with one link to
- * the broker, and the few faults that both worlds can play. A world holds one fleet with one empty ledger.
+ * The environment of a conformance suite, real or simulated: clients with one link each to the broker, and the faults that both
+ * environments support. A world holds one fleet with an empty ledger.
  *
- * Nothing in a suite waits for real time: it awaits `settle`, which lets time pass, virtual or real.
+ * Suites never sleep. They await `settle`, which lets virtual or real time pass.
  */
 import type { Bus, Clock, Ledger, Random } from '../../src/ports.ts';
 
@@ -15,7 +15,7 @@ export interface ConformanceWorld {
   ledger(id: string): Promise<Ledger>;
   /** Closes the bus of client `id` for good. */
   closeBus(id: string): Promise<void>;
-  /** Client `id` and the broker hear nothing of each other until `heal`. The client may take seconds to notice. */
+  /** Cuts client `id` off from the broker until `heal`. The client may take seconds to notice. */
   cut(id: string): void;
   heal(id: string): void;
   /** The next append of client `id` that the broker stores is never acknowledged to it. */
@@ -24,7 +24,7 @@ export interface ConformanceWorld {
   swallowNextPartAcknowledgement(id: string): void;
   /** Changes a byte of a stored snapshot, and nothing else. */
   damageSnapshot(name: string): Promise<void>;
-  /** Names of every snapshot that the broker has anything of, complete or not, sorted. */
+  /** The sorted names of all stored snapshots, complete or not. */
   heldSnapshots(): Promise<string[]>;
   /** Byte limit of the ledger, and of its store of snapshots. */
   readonly ledgerBytesMax: number;

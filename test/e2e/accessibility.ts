@@ -1,8 +1,8 @@
-/** What axe-core finds wrong with a page for people who see little, or listen to it. */
+/** Runs axe-core's accessibility checks on a page. */
 import axe, { type AxeResults } from 'axe-core';
 import type { Page } from 'playwright-core';
 
-/** Faults of the page as it is, as `light: rule: element`. In the dark only colours are checked again. */
+/** The page's violations, as `light: rule: element`. In dark mode only colours are checked again. */
 export async function faultsOn(page: Page): Promise<readonly string[]> {
   // A view that is still loading has no heading yet.
   await page.locator('h1').first().waitFor({ state: 'attached' });

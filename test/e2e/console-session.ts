@@ -1,6 +1,6 @@
 /**
- * Somebody at the page: a real browser, over a fleet of real processes or another server, one of each for all tests of a file.
- * Whatever the browser complains about fails the test that was at it, and so does what `watch-page.mjs` sees.
+ * A console session: a real browser and a server, shared by the tests of a file. Any browser error, or any problem that
+ * `watch-page.mjs` detects, fails the current test.
  */
 import { join } from 'node:path';
 import {
@@ -21,20 +21,20 @@ const executablePath = browserPath();
 export const hasNoBrowser = executablePath === null;
 if (hasNoBrowser) process.stdout.write('SKIPPED: there is no Chromium; `make e2e` gets one where it can\n');
 
-/** At a browser. */
+/** A browser without a fleet. */
 export interface Reader {
-  /** `how`: a browser of its own, as the page finds it. */
+  /** `how` opens a separate browser context with these options. */
   readonly open: (address: string, how?: BrowserContextOptions) => Promise<Page>;
-  /** What the browser may complain about in this test. */
+  /** Allows matching browser errors in this test. */
   readonly excuse: (serverError: RegExp) => void;
 }
 
-/** At the page of a fleet. */
+/** A browser on a fleet's console. */
 export interface Visitor extends Reader {
   readonly fleet: () => UpDocument;
-  /** `address`: as `#/tasks`; or a whole one, of another server. */
+  /** `address` is a route such as `#/tasks`, or the full URL of another server. */
   readonly open: (address?: string, how?: BrowserContextOptions) => Promise<Page>;
-  /** A request of somebody else than the one at the page. Throws what is refused. */
+  /** Sends an API request from outside the browser. Throws if it is refused. */
   readonly call: <Answer>(path: string, body?: object) => Promise<Answer>;
   /** `conclave serve` of this fleet, until the test ends. */
   readonly serve: (port: number, words?: readonly string[]) => Promise<Running>;
@@ -48,7 +48,7 @@ export function withReader(): Reader {
   let complaints: string[] = [];
   let excused: RegExp[] = [];
   let browser: Browser | undefined;
-  /** Shared by all pages that ask for nothing special: they share a process of the browser. */
+  /** Pages without special options share one context, and so one browser process. */
   let context: BrowserContext | undefined;
 
   beforeAll(async () => {
@@ -85,7 +85,7 @@ export function withReader(): Reader {
   };
 }
 
-/** Call it in a describe; `words`: of `conclave up`. */
+/** Call it in a describe. `words` are the arguments of `conclave up`. */
 export function withVisitor(words: readonly string[] = []): Visitor {
   const fleet = withUp(words);
   const reader = withReader();
@@ -117,7 +117,7 @@ export function withVisitor(words: readonly string[] = []): Visitor {
       return server;
     },
     join: async (agent) => {
-      // Only who needs it waits until all of this is loaded.
+      // Imported lazily, because it is slow to load.
       const { joinFleet } = await import('../../src/index.ts');
       const { servers } = fleet().document;
       const joined = await joinFleet({ servers, handleSignals: false, ...agent });
@@ -126,7 +126,7 @@ export function withVisitor(words: readonly string[] = []): Visitor {
   };
 }
 
-/** What the page tells those who listen to it, on every view. */
+/** Waits for the page's screen reader announcement, which every view has. */
 export function saysThat(page: Page, text: RegExp): Promise<void> {
   return page.locator('[aria-live=polite]', { hasText: text }).waitFor({ state: 'attached' });
 }

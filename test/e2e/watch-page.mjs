@@ -1,13 +1,13 @@
 /**
- * Runs in the browser before the page. Complains where no browser does: of what the page's policy refuses, and of a focus that is
- * lost or cannot be seen by who works with keys. Gives tests `wide()`, `unreachable()` and `moving()`.
+ * Runs in the browser before the page. Reports content security policy violations, and keyboard focus that is lost or invisible.
+ * Defines `wide()`, `unreachable()` and `moving()` for tests.
  */
 
 addEventListener('securitypolicyviolation', ({ violatedDirective, blockedURI }) => {
   console.error(`the policy refuses ${violatedDirective} ${blockedURI}`);
 });
 
-/** So many frames in a row are no transition. */
+/** A state that lasts this many frames is not a transition. */
 const FRAMES = 5;
 let hasKeys = false;
 let last = null;
@@ -39,13 +39,13 @@ function focused() {
 }
 
 function isMarked(element) {
-  // There is one field in such a box, and its caret says enough.
+  // Such a box has one field, whose caret shows the focus.
   if (element.matches('.box input')) return true;
   const { outlineStyle, outlineWidth } = getComputedStyle(element.closest('.field') ?? element);
   return outlineStyle !== 'none' && parseFloat(outlineWidth) >= 1;
 }
 
-/** What scrolls sideways, but for rows of links and for drawings, which have a place of their own to be moved in. */
+/** Elements that scroll sideways, except rows of links and drawings, which are meant to. */
 globalThis.wide = () =>
   [...document.querySelectorAll(':not(nav, .scroll)')]
     .filter((each) => each.scrollWidth > each.clientWidth && scrolls(each))
@@ -55,7 +55,7 @@ function scrolls(element) {
   return element === document.documentElement || /auto|scroll/.test(getComputedStyle(element).overflowX);
 }
 
-/** What would move when it comes or changes. */
+/** Elements that animate when they appear or change. */
 globalThis.moving = () =>
   [...document.querySelectorAll('*')]
     .filter((each) => {
@@ -64,7 +64,7 @@ globalThis.moving = () =>
     })
     .map((each) => each.cloneNode().outerHTML);
 
-/** What can be pressed in the view, and is covered or cut off wherever one scrolls. */
+/** Controls that are covered or clipped at every scroll position. */
 globalThis.unreachable = () =>
   [...document.querySelectorAll('main :is(a, button, input, select)')]
     .filter((each) => each.checkVisibility({ visibilityProperty: true }) && !canBePressed(each))

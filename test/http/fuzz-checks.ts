@@ -1,4 +1,4 @@
-/** Looks at answers: what must hold of every one of them, and how many there were of which kind. */
+/** Checks the rules that every response must follow, and counts responses by kind. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Answer } from './fuzz-client.ts';
 import type { ApiDocument } from './fuzz-document.ts';
@@ -20,14 +20,14 @@ export class Judge {
   readonly #statuses = new Map<string, Map<number, number>>();
   readonly #faults = new Map<string, { count: number; readonly example: string }>();
   readonly #verdicts = new Map<Verdict, number>();
-  /** 503 around elections. */
+  /** The number of 503 responses around elections. */
   unsettled = 0;
 
   constructor(document: ApiDocument) {
     this.#document = document;
   }
 
-  /** What went wrong, each once, with its count and its first example. */
+  /** The distinct problems, each with its count and first example. */
   get faults(): readonly string[] {
     return [...this.#faults].map(([fault, { count, example }]) => `${fault} (${count}×)\n    ${example}`);
   }
@@ -70,13 +70,13 @@ export class Judge {
   }
 
   #misshapen({ request, segments, answer }: Judged): readonly string[] {
-    // Not an address of this operation: `/tasks/` has no id.
+    // A different route: `/tasks/` has no id.
     if ([...segments.values()].includes('') && [404, 405].includes(answer.status)) return [];
     return this.#document.faultsOf(request.operation, answer);
   }
 }
 
-/** The answer is not one that the request deserves. */
+/** Finds a status that does not match the request's validity. */
 function misled({ request, verdict, answer, isUnsettled }: Judged): readonly string[] {
   const { status } = answer;
   const isAhead = request.headers.some(([name]) => name === 'Min-Sequence');
@@ -88,7 +88,7 @@ function misled({ request, verdict, answer, isUnsettled }: Judged): readonly str
   ];
 }
 
-/** Fields that are shown as they were given. */
+/** Fields that must be returned unchanged. */
 const kept = [
   'task_type',
   'payload',
@@ -100,10 +100,10 @@ const kept = [
   'data',
 ];
 
-/** What was made is not what was asked for. */
+/** Finds differences between the created resource and the request. */
 function altered({ request, answer }: Judged): readonly string[] {
   if (answer.status !== 201 || !['createTask', 'propose'].includes(request.operation.id)) return [];
-  // As JSON has it: what JavaScript alone tells apart, like -0, is not looked at.
+  // Compare as JSON, ignoring differences that only JavaScript has, such as -0.
   const [given, shown] = [new TextDecoder().decode(request.body ?? Buffer.from('{}')), answer.text].map(
     (text) => JSON.parse(JSON.stringify(JSON.parse(text))) as Readonly<Record<string, unknown>>,
   );
@@ -112,7 +112,7 @@ function altered({ request, answer }: Judged): readonly string[] {
   return changed.map((name) => `${name} is not what was given`);
 }
 
-/** What every answer must have, and none may. */
+/** Checks what every response must and must not contain. */
 function unkind({ request, answer }: Judged): readonly string[] {
   const { status, headers, text } = answer;
   const id = headers['x-request-id'];

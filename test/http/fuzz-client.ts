@@ -1,6 +1,6 @@
 /**
- * Sends what fetch would not: paths as they stand, header bytes, bodies where none belong. Keeps connections, and
- * remembers ids of what came to be, so that later requests can name them.
+ * An HTTP client that sends what fetch refuses: raw paths, arbitrary header bytes and unexpected bodies. It reuses connections,
+ * and remembers the ids of created resources for later requests.
  */
 import { Agent, request as send } from 'node:http';
 import type { Answered } from './fuzz-document.ts';
@@ -17,7 +17,7 @@ export interface FuzzClient {
   close(): void;
 }
 
-/** Most ids of each kind that are remembered. Later ones replace earlier ones. */
+/** The number of ids to remember per kind. Later ones replace earlier ones. */
 const IDS_MAX = 500;
 
 export function clientOf(of: {
@@ -35,7 +35,7 @@ export function clientOf(of: {
   };
   return {
     segmentsOf: ({ path, operation }) => {
-      // The agents are needed to the end: none of them is removed.
+      // Never remove an agent, because they are needed until the end.
       const known = operation.id === 'removeAgent' ? undefined : ids;
       return new Map(
         Object.entries(path).map(([name, part]) => [

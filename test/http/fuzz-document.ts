@@ -1,6 +1,6 @@
 /**
- * The OpenAPI document of a running server, as a judge: which operations there are, what each of them takes, and
- * whether an answer is one that the document names. Everything is asked of the document, nothing of the code.
+ * Uses a running server's OpenAPI document as the oracle for its operations, their inputs and their allowed responses. It never
+ * consults the server's code.
  */
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import addFormats from 'ajv-formats';
@@ -16,7 +16,7 @@ export interface Parameter {
 export interface Operation {
   readonly id: string;
   readonly method: string;
-  /** As it stands in the document: `/coordination/tasks/{task_id}`. */
+  /** As written in the document: `/coordination/tasks/{task_id}`. */
   readonly path: string;
   readonly parameters: readonly Parameter[];
   readonly body: JsonSchema | null;
@@ -24,17 +24,17 @@ export interface Operation {
 }
 
 export interface ApiDocument {
-  /** WebSockets aside. */
+  /** Excludes WebSockets. */
   readonly operations: readonly Operation[];
   allowsBody(operation: Operation, body: unknown): boolean;
   allowsParameter(operation: Operation, parameter: Parameter, value: unknown): boolean;
-  /** What is wrong with an answer; empty: nothing. */
+  /** The ways in which a response violates the document. */
   faultsOf(operation: Operation, answer: Answered): readonly string[];
 }
 
 export interface Answered {
   readonly status: number;
-  /** Without parameters; empty: none was sent. */
+  /** Without parameters; empty if none was sent. */
   readonly contentType: string;
   readonly text: string;
 }
@@ -124,7 +124,7 @@ function parsed(text: string): unknown {
 function compilerOf(document: RawDocument): (path: readonly (string | number)[]) => ValidateFunction {
   const ajv = new Ajv2020({ strict: false, allErrors: true });
   addFormats.default(ajv);
-  // An answer has nothing that the document does not name.
+  // Responses may contain only documented fields.
   ajv.addSchema(closed(document) as object, 'document');
   const made = new Map<string, ValidateFunction>();
   return (path) => {
@@ -138,7 +138,7 @@ function compilerOf(document: RawDocument): (path: readonly (string | number)[])
   };
 }
 
-/** A copy in which every object of a schema that names its properties has no others. */
+/** A copy of the schemas that forbids additional properties wherever properties are listed. */
 function closed(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(closed);

@@ -1,4 +1,4 @@
-/** Bytes on a socket, for requests that no client of HTTP would send; and the answer as text, up to its end. */
+/** Sends raw bytes that no HTTP client would, and reads the whole response as text. */
 import { connect, type Socket } from 'node:net';
 
 /** Sends, and reads until the other side has closed. */
@@ -14,7 +14,7 @@ export function openRaw(url: string): { readonly socket: Socket; readonly ended:
   const socket = connect(Number(port), hostname);
   const parts: Buffer[] = [];
   socket.on('data', (part) => parts.push(part));
-  // The close that follows says it all.
+  // The close event that follows handles it.
   socket.on('error', () => undefined);
   const ended = new Promise<string>((resolve) => {
     socket.on('close', () => {
@@ -24,7 +24,7 @@ export function openRaw(url: string): { readonly socket: Socket; readonly ended:
   return { socket, ended };
 }
 
-/** A request by its lines, to be closed after its answer. */
+/** Builds a raw request that asks for the connection to be closed afterwards. */
 export function requestText(of: {
   readonly line: string;
   readonly host: string;

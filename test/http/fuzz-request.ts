@@ -1,19 +1,19 @@
 /**
- * Requests made from the document, seeded: good ones, broken ones, and ones about which it says nothing. A request
- * is plain data; which of the things that exist it names is settled when it is sent.
+ * Generates seeded requests from the document: valid, invalid and unspecified ones. A request is plain data, and its references
+ * to existing resources are resolved when it is sent.
  */
 import fc from 'fast-check';
 import type { Operation, Parameter } from './fuzz-document.ts';
 import type { JsonSchema } from '../../src/wire/validation/naming.ts';
 import { valueOf, worse, wrong } from './fuzz-values.ts';
 
-/** `known`: the n-th thing of its kind that exists by then, from the latest on. */
+/** `known` selects the n-th most recent existing resource of its kind. */
 export type PathPart = { readonly known: number } | { readonly raw: string };
 
 export interface FuzzRequest {
   readonly operation: Operation;
   readonly path: Readonly<Record<string, PathPart>>;
-  /** As they stand in the URL, encoded. */
+  /** Already URL-encoded. */
   readonly query: readonly (readonly [string, string])[];
   readonly headers: readonly (readonly [string, string])[];
   /** Null: no content type is sent. */
@@ -152,7 +152,7 @@ const wide = JSON.stringify(
   Object.fromEntries(Array.from({ length: 66_000 }, (_, i) => [i.toString(36), 0])),
 );
 
-/** Text in place of JSON, or JSON that means trouble. */
+/** Bodies that are not JSON, or are pathological JSON. */
 const oddBodies: readonly (string | Buffer)[] = [
   '',
   '{',
@@ -241,7 +241,7 @@ function whole(schema: JsonSchema): JsonSchema {
   return { ...schema, required: Object.keys(schema.properties ?? {}) };
 }
 
-/** Without what makes a task wait: most of the others never run. */
+/** Omits the options that delay a task, because most delayed tasks would never run. */
 function prompt(schema: JsonSchema): JsonSchema {
   if (schema.anyOf !== undefined) return { ...schema, anyOf: schema.anyOf.map(prompt) };
   const { delay_ms, approval, ...properties } = schema.properties ?? {};

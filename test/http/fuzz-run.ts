@@ -1,6 +1,6 @@
 /**
- * Sends a seeded stream of requests, several at a time, and has every answer judged. Elections are rare, since each
- * stops the fleet for a moment; an agent that was drained is resumed.
+ * Sends a seeded stream of concurrent requests and checks every response. Elections are rare, because each pauses the fleet, and
+ * drained agents are resumed.
  */
 import { SNAPSHOT_WAIT_MS_MAX } from '../../src/http/requests/limits.ts';
 import fc from 'fast-check';
@@ -20,12 +20,12 @@ export interface FuzzOptions {
 }
 
 const SOCKETS = 16;
-/** Made at once: a request may have a body of a megabyte. */
+/** Requests are generated in batches, because a body can be a megabyte. */
 const BATCH = 250;
-/** Answers after an election in which another 503 needs no reason. */
+/** The number of responses after an election during which a 503 is acceptable. */
 const UNSETTLED_ANSWERS = 100;
 
-/** How often an operation is asked for; the others ten times. */
+/** Relative frequencies of operations. The default is 10. */
 const weights: Readonly<Record<string, number>> = {
   createTask: 40,
   propose: 20,
@@ -34,9 +34,9 @@ const weights: Readonly<Record<string, number>> = {
   pauseWork: 3,
   resumeAgent: 5,
 };
-/** What would stop the others' work, and what ends it. */
+/** Operations that would block other work, and the operations that undo them. */
 const ended: Readonly<Record<string, string>> = { drainAgent: 'resumeAgent', pauseWork: 'resumeWork' };
-/** One election in so many requests. */
+/** One election per this many requests. */
 const REQUESTS_PER_ELECTION = 500;
 
 export async function fuzz(options: FuzzOptions): Promise<Judge> {
@@ -105,7 +105,7 @@ function* streamOf({ document, seed, requests }: FuzzOptions): Generator<FuzzReq
 
 const WAITED_SECONDS = 0.05;
 
-/** A wait for a snapshot, and a proposal whose decision is waited for, end soon. */
+/** Gives a short deadline to a wait for a snapshot and to an awaited proposal. */
 function patient(request: FuzzRequest): FuzzRequest {
   const { query, body } = request;
   if (request.operation.id.startsWith('requestSnapshot')) {

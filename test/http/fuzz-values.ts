@@ -1,13 +1,13 @@
 /**
- * Values from schemas: those that a schema allows, its bounds and traps among them, and those that nobody should
- * send. Whether a value fits is not decided here: a judge asks the document.
+ * Generates values from schemas: valid ones, including boundary cases, and invalid ones. The document, not this file, decides
+ * whether a value is valid.
  */
 import fc from 'fast-check';
 import type { JsonSchema } from '../../src/wire/validation/naming.ts';
 
 type Value = fc.Arbitrary<unknown>;
 
-/** Words that are legal names, and mean something to JavaScript or to NATS. */
+/** Valid names that have a special meaning in JavaScript or NATS. */
 const trapNames = [
   '__proto__',
   'constructor',
@@ -19,13 +19,13 @@ const trapNames = [
   '0',
   '1e5',
 ];
-/** What the fleet under test has: with random names alone, nothing would ever fit. */
+/** Names that exist in the fleet under test. Random names alone would never match anything. */
 export const commonNames = ['scan', 'grace', 'failing', 'w'] as const;
-/** Kept low: what is long is sent on purpose, by `overlong`. */
+/** Kept low, because `overlong` generates long values separately. */
 const ITEMS_MAX = 4;
 const NUMBER_MAX = Number.MAX_SAFE_INTEGER;
 
-/** What the schema allows, mostly. */
+/** Generates values that are usually valid for the schema. */
 export function valueOf(schema: JsonSchema): Value {
   const words = schema['enum'];
   if (Array.isArray(words)) return fc.constantFrom<unknown>(...(words as unknown[]));
@@ -122,7 +122,7 @@ function nested(depth: number): unknown {
   return depth === 0 ? 'deep' : depth % 2 === 0 ? [nested(depth - 1)] : { in: nested(depth - 1) };
 }
 
-/** What a field seldom expects. */
+/** Values of an unexpected type. */
 export const wrong: Value = fc.oneof(
   fc.constantFrom<unknown>(
     null,
@@ -159,7 +159,7 @@ export const wrong: Value = fc.oneof(
   fc.jsonValue({ maxDepth: 2, stringUnit: 'binary' }),
 );
 
-/** Fields that only an answer has, or nobody. */
+/** Response-only and unknown fields. */
 const strange = [
   'status',
   'attempt',
@@ -174,7 +174,7 @@ const strange = [
   'toString',
 ];
 
-/** One thing changed for the worse; sometimes it is as good as before. */
+/** Makes one change to a valid value, which may leave it valid. */
 export function worse(good: Value): Value {
   const change = fc.record({ kind: fc.nat(5), at: fc.nat(20), by: wrong, name: fc.constantFrom(...strange) });
   return fc.tuple(good, change).map(([value, how]) => changed(value, how));

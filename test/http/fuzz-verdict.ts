@@ -1,7 +1,4 @@
-/**
- * What the document, with the words that stand beside its schemas, says of a request: it must be taken for valid, it
- * must be refused, or nothing is said. Errors on the side of nothing.
- */
+/** Classifies a request as valid, invalid or unspecified, by the document's schemas and descriptions. In doubt, it is unspecified. */
 import { parseBoolean } from '../../src/lib/parse/boolean.ts';
 import { parseDuration } from '../../src/lib/parse/duration.ts';
 import { isPersonName } from '../../src/lib/parse/name.ts';
@@ -11,22 +8,22 @@ import { isGoodType, type FuzzRequest } from './fuzz-request.ts';
 
 export type Verdict = 'valid' | 'refused' | 'open';
 
-/** Beyond it a refusal for its size may come before any other. */
+/** Above this size, a size error may precede any other. */
 const SMALL_BODY_BYTES = 100_000;
-/** A body may be this deep wherever its values stand. Up to `DEPTH_MAX` it depends on where they stand. */
+/** This depth is valid anywhere in a body. Up to `DEPTH_MAX`, validity depends on the position. */
 const DEPTH_SOUND = 33;
 const DEPTH_MAX = 35;
-/** Only odd bodies have such, and none in a text. */
+/** Such integers occur only in the pathological bodies, and never inside strings. */
 const longInteger = /[:,[](-?\d{16,})(?:\.0+)?(?=[,\]}])/g;
 const deciders = /"(people|approvals|agents)"\s*:/;
 /** Task options that exclude or need others, also within a batch. Only their descriptions say so. */
 const relatedOptions = /"(run_at|backoff|idempotency_key|name|replaces|max_delay_ms|to_each)"\s*:/;
-/** They name moments, which have several forms and exclude each other, or time zones or kinds of events. */
+/** Parameters whose rules are only in their descriptions: times, time zones and event kinds. */
 const saidInWords = new Set(['at', 'time', 'from', 'to', 'since', 'until', 'around', 'timezone', 'kinds']);
-/** Bodies that choose tasks, by ids or else by a filter. */
+/** Operations that select tasks by ids or by a filter. */
 const choosing = new Set(['cancelTasks', 'retryTasks']);
 
-/** `segments`: the path's parameters, as they stand in the URL. */
+/** `segments` holds the path parameters as they appear in the URL. */
 export function verdictOf(
   document: ApiDocument,
   request: FuzzRequest,
@@ -58,7 +55,7 @@ function ofQuery(document: ApiDocument, request: FuzzRequest): Verdict {
   const { operation, query } = request;
   const known = operation.parameters.filter((each) => each.in === 'query');
   if (query.length === 0) return 'valid';
-  // What an operation without parameters makes of some, nobody says.
+  // Query parameters on an operation that defines none are unspecified.
   if (known.length === 0) return 'open';
   const names = query.map(([name]) => name);
   if (new Set(names).size < names.length) return 'refused';
@@ -84,7 +81,7 @@ function ofParameter(
 ): Verdict {
   if (text === null) return 'open';
   const { type } = parameter.schema;
-  // It comes from a page, which no schema says; half a surrogate pair cannot be in a URL.
+  // No schema says that a cursor must come from a previous page. A lone surrogate cannot be put in a URL.
   if (parameter.name === 'cursor') return 'open';
   const value = fromText(type, text);
   // People's spellings, such as `yes` and `5m`, are accepted although the schema has a boolean or a number.
@@ -117,9 +114,9 @@ function ofBody(document: ApiDocument, { operation, body, contentType }: FuzzReq
   const value = parsed(body);
   if (value === undefined || !isSendable(value, DEPTH_MAX) || changesIntegers(body)) return 'refused';
   if (!document.allowsBody(operation, value)) return 'refused';
-  // How people and the fleet decide together is said in words, which no schema holds.
+  // The rules for combining people and fleet votes are only in the descriptions.
   if (deciders.test(body.toString('utf8')) || choosing.has(operation.id)) return 'open';
-  // So is which fields of a limit or a schedule go together.
+  // So are the valid field combinations of limits and schedules.
   if (operation.id === 'setLimit' || operation.id === 'setSchedule') return 'open';
   if (breaksDescription(value)) return 'refused';
   if (operation.id === 'createTask' && relatedOptions.test(body.toString('utf8'))) return 'open';

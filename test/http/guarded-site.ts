@@ -1,6 +1,6 @@
 /**
- * Two servers of one fleet, for the tests of who may do what: one that asks for tokens, and one for this machine
- * alone. The fleet has one agent, `ada`, who says hostile things. What the servers log is kept.
+ * Two servers of one fleet, for access control tests: one requires tokens, and one is local-only. The fleet's one agent, `ada`,
+ * sends hostile text. The servers' logs are captured.
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { FastifyInstance, RouteOptions } from 'fastify';
@@ -42,7 +42,7 @@ export interface Called {
 export interface Call {
   readonly as?: TokenName;
   readonly method?: string;
-  /** A text is sent as it is. */
+  /** A string is sent unchanged. */
   readonly json?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   /** Default: the one that asks for tokens. */
@@ -123,7 +123,7 @@ function joinAda(servers: string): Promise<Agent> {
   });
 }
 
-/** Routes of every application that is made meanwhile. */
+/** Records the routes of every application that is created meanwhile. */
 export async function notingRoutes<T>(
   run: () => Promise<T>,
 ): Promise<{ readonly result: T; readonly routes: readonly RouteOptions[] }> {
@@ -156,17 +156,17 @@ async function callOf(url: string, { as, method, json, headers }: Call): Promise
   return { status: answer.status, headers: answer.headers, body, text };
 }
 
-/** With everything that a token can have, and a key. */
+/** A call with all scopes and an idempotency key. */
 export function keyed(key: string, json: object): Call {
   return { as: 'all', json, headers: { 'Idempotency-Key': key } };
 }
 
-/** An address of the operation that names nothing. */
+/** A URL of the operation whose ids do not exist. */
 export function addressOf({ path }: Operation): string {
   return path.replaceAll(/\{\w+\}/g, 'nothing');
 }
 
-/** 101: it was made, and ended again. */
+/** Returns 101 if the upgrade succeeded, after closing the socket. */
 export function upgradeStatus(
   on: HttpServer,
   headers: Readonly<Record<string, string>>,

@@ -19,7 +19,7 @@ export interface Called {
   readonly status: number;
   readonly headers: Headers;
   readonly text: string;
-  /** The text, parsed where it is JSON; else nothing. */
+  /** The parsed body if it is JSON; otherwise empty. */
   readonly body: Record<string, unknown> & { readonly items: readonly Record<string, unknown>[] };
 }
 
@@ -27,7 +27,7 @@ export interface CallOptions {
   readonly method?: string;
   /** Sent as JSON. */
   readonly json?: unknown;
-  /** Sent as it is, with no content type of ours. */
+  /** Sent unchanged, without a default content type. */
   readonly raw?: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
@@ -49,7 +49,7 @@ export interface SiteOptions {
   readonly fleet?: string;
 }
 
-/** Where all addresses of the API begin. */
+/** The path prefix of the API. */
 export const root = '/coordination';
 
 /** Call it at the top of a file; the returned function starts a fleet, inside tests. */
@@ -132,7 +132,7 @@ async function callOf(url: string, { method, json, raw, headers }: CallOptions =
   };
 }
 
-/** What a problem document must be. */
+/** A matcher for a problem document. */
 export function problemLike(status: number, code: string): object {
   return {
     status,

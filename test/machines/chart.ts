@@ -37,7 +37,7 @@ export function nameOf(edge: AnyTransitionDefinition): string {
   return `${edge.source.path.join('.')} --${edge.eventType}${guard}--> ${targets.join(', ')}`;
 }
 
-/** The event by which a delay ends in this state or one around it, and the delay's name. */
+/** The delays of this state and its ancestors, each with its name and its event. */
 export function delaysOf(machine: AnyStateMachine, leaf: string): Map<string, EventObject> {
   const delays = new Map<string, EventObject>();
   for (const node of nodesOf(machine).filter((each) => isWithin(leaf, each))) {
@@ -46,7 +46,7 @@ export function delaysOf(machine: AnyStateMachine, leaf: string): Map<string, Ev
   return delays;
 }
 
-/** The chart in this leaf, as if it had been there for long. */
+/** A snapshot of the chart in this leaf, without running entry actions. */
 export function at(machine: AnyStateMachine, leaf: string, context: object = {}): AnyMachineSnapshot {
   const value = leaf
     .split('.')
@@ -77,7 +77,7 @@ export function start(machine: AnyStateMachine): Step {
   return { text: textOf(snapshot, actions), snapshot, actions, edges: [] };
 }
 
-/** A walk from the beginning, as it is written in a test: one text for each event. */
+/** Runs the events from the initial state, and returns one line of text for each. */
 export function walk(machine: AnyStateMachine, events: readonly EventObject[]): string[] {
   let { snapshot } = start(machine);
   return events.map((event) => {

@@ -1,4 +1,4 @@
-/** Holds a chart against a table of all that it does, from every leaf with every event. */
+/** Checks a chart against a table of its behaviour for every leaf and event. */
 import { getShortestPaths } from 'xstate/graph';
 import type { AnyMachineSnapshot, AnyStateMachine, EventObject } from 'xstate';
 import { expect } from 'vitest';
@@ -8,12 +8,12 @@ export type Events = Readonly<Record<string, EventObject>>;
 /** Leaf → event → `next state ! effects`. What is not listed is ignored: the same state, and no effect. */
 export type Matrix = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
-/** Events that say nothing but their type. */
+/** Events that have only a type. */
 export function plain<T extends string>(...types: readonly T[]): Record<T, { readonly type: T }> {
   return Object.fromEntries(types.map((type) => [type, { type }])) as Record<T, { readonly type: T }>;
 }
 
-/** All that the chart does, in the form of the table. */
+/** The chart's complete behaviour, in the table's format. */
 export function matrixOf(machine: AnyStateMachine, events: Events, context: object = {}): Matrix {
   return Object.fromEntries(
     leavesOf(machine).map((leaf) => {

@@ -1,6 +1,6 @@
 /**
- * Rules broken on purpose. `make mutants` makes each change in a copy of the repository, runs the tests that are
- * said to guard the rule, and fails if they still pass. A rule without a line here is only hoped for.
+ * Deliberately broken rules. `make mutants` applies each change to a copy of the repository, runs the tests that guard the rule,
+ * and fails if they still pass.
  */
 import { accounts } from './accounts.ts';
 import { answers } from './answers.ts';

@@ -1,4 +1,4 @@
-/** Rules of what may be said, and when: nothing that is not in the ledger, and no refusal by one that leads no more. */
+/** Rules for replies: they show only committed state, and a deposed leader refuses nothing. */
 import { fleet, of, seeds, type Mutant } from './mutant.ts';
 
 export const answers: readonly Mutant[] = [

@@ -1,4 +1,4 @@
-/** Rules of limits and trust: what the broker must be, what is bounded, what must fit together. */
+/** Rules of limits and trust: the broker's required configuration, size bounds and consistent settings. */
 import { of, type Mutant } from './mutant.ts';
 
 export const limits: readonly Mutant[] = [

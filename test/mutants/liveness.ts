@@ -1,4 +1,4 @@
-/** Rules of who is there, and of what is done until it is answered. */
+/** Rules of failure detection and of retrying until there is a reply. */
 import { fleet, of, onTheWallClock, type Mutant } from './mutant.ts';
 
 const massDeath = fleet('a leader that loses most of its members at once hands over, once');

@@ -1,4 +1,4 @@
-/** Rules of what is said outside the ledger: who says it, who may, to whom, and what is made of it at the door. */
+/** Rules for messages outside the ledger: senders, recipients, permissions and validation. */
 import { fleet, of, type Mutant } from './mutant.ts';
 
 const spoken = of(

@@ -1,24 +1,24 @@
-/** What a mutant is, and short words for the tests that many of them name. */
+/** The definition of a mutant, and shorthands for the tests that many of them name. */
 
 export interface Mutant {
-  /** Where the rule stands: a section of the design and, in its ledger, a number: `3.4`, `4, replies`. */
+  /** The rule's place in the design: a section and, for the ledger, a rule number, such as `3.4` or `4, replies`. */
   readonly rule: string;
   /** Numbers of the rules in `rules.ts` that it breaks as well. */
   readonly breaksAlso?: readonly number[];
   /** What the change makes the program do, as a sentence: "a leader whose append is refused keeps writing". */
   readonly breaks: string;
   readonly file: string;
-  /** Must stand exactly once in the file. */
+  /** Must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
-  /** The narrowest that must notice. */
+  /** The smallest set of tests that must detect it. */
   readonly tests: Tests;
 }
 
 export interface Tests {
   /** Files, as vitest takes them. */
   readonly files: readonly string[];
-  /** Titles as they stand in the files; none: all of them. */
+  /** Titles as written in the files. An empty list selects all. */
   readonly names: readonly string[];
 }
 
@@ -34,7 +34,7 @@ export function fleet(...names: readonly string[]): Tests {
 /** Random fleets under random faults. */
 export const seeds = of('simulation/seeds');
 
-/** The options of something that measures time: the same, with the wall clock in place of the monotonic one. */
+/** Code that replaces the monotonic clock in a component's options with the wall clock. */
 export const onTheWallClock = `{
       ...options,
       clock: {

@@ -1,4 +1,4 @@
-/** Lines of the permission templates: what each role may say and hear. */
+/** Lines of the permission templates: what each role may publish and subscribe to. */
 import { of, type Mutant } from './mutant.ts';
 
 const mute = of('integration/permissions', "%s may not publish as another user or on other roles' subjects");
@@ -7,7 +7,7 @@ const deaf = of(
   "%s may not subscribe to others' inboxes, replies or the private root",
 );
 
-/** One line more, where a line stands. */
+/** Adds a line next to an existing one. */
 function added(role: string, stands: string, line: string): Pick<Mutant, 'file' | 'find' | 'replace'> {
   const quoted = (subject: string): string => `    "${subject}"\n`;
   return {

@@ -1,4 +1,4 @@
-/** Rules of reading the ledger, of keeping it short, and of what is made of it: state, time, and who follows it. */
+/** Rules of reading and compacting the ledger, and of the state, time and standbys derived from it. */
 import { fleet, of, type Mutant } from './mutant.ts';
 
 const snapshots = (...names: readonly string[]) => of('simulation/snapshots', ...names);

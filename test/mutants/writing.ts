@@ -1,7 +1,7 @@
-/** Rules of writing to the ledger: who may, what, where, and what may be said before it is known to be there. */
+/** Rules of writing to the ledger: who may append what at which sequence, and what may be revealed before the commit. */
 import { fleet, of, onTheWallClock, seeds, type Mutant } from './mutant.ts';
 
-/** Where an append has not been answered. */
+/** The code that handles an unanswered append. */
 const noAnswer = `        this.#reopen();
         break;
       default:

@@ -1,8 +1,8 @@
-/** Who is in the fleet `perimeter`, and what each says of itself: in the ledger, in its heartbeats, and when its statecharts are asked for. */
+/** The agents of the fleet `perimeter`: their profiles, heartbeats and statecharts. */
 import type { Profile } from '../../src/domain/base/events.ts';
 import type { ChartsMessage } from '../../src/wire/views/protocol-charts.ts';
 
-/** `03:12:08.051` of that night, or of another day of its month: `16 19:40:15`. Universal time. */
+/** Parses a UTC time of that night (`03:12:08.051`) or of another day of its month (`16 19:40:15`). */
 export function at(text: string): number {
   const [time = '', day = '17'] = text.split(' ').reverse();
   return Date.parse(`2026-12-${day}T${time}Z`);
@@ -46,10 +46,10 @@ export const profiles = {
   },
 } satisfies Readonly<Record<string, Profile>>;
 
-/** What an agent says in its heartbeats, beside what the ledger knows. */
+/** The parts of an agent's heartbeat that are not in the ledger. */
 export interface ReplyPosition {
   readonly health: number;
-  /** Since its last beat, milliseconds. */
+  /** Milliseconds since its last heartbeat. */
   readonly silentMs: number;
 }
 

@@ -1,9 +1,10 @@
 /**
- * Writes the ledger of a fleet that never ran. A story says who joins, leads, leaves and dies when, and what is asked for;
- * the project's own rules decide what follows, with the story's times in place of a clock. So each entry is one that a leader
- * could have written, and the same story gives the same bytes.
+ * Writes the ledger of a scripted fleet. The script says when agents join, lead, leave and die, and what is requested. The real
+ * decision functions derive the rest, using the script's times as the clock, so every entry is one that a leader could have
+ * written, and the same script gives the same bytes.
  *
- * What needs a fleet to find out, the story says: how long an attempt takes and how it ends, when a dead agent is found.
+ * The script also supplies what only a running fleet could determine: how long attempts take, how they end, and when deaths are
+ * detected.
  */
 import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import { charts } from '../../actors/table.ts';
@@ -52,7 +53,7 @@ import { cronCalendar } from '../../src/runtime/reads/cron-calendar.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { encodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 
-/** A task, and what becomes of it. */
+/** A task and its scripted outcome. */
 export interface Work {
   readonly type: string;
   readonly target: string;
@@ -62,7 +63,7 @@ export interface Work {
   readonly result?: unknown;
   readonly priority?: number;
   readonly needs?: readonly string[];
-  /** Who gets the first attempt, the second …. Default: whoever has most room. */
+  /** The agents of the first, second and later attempts. Default: the agent with the most free slots. */
   readonly on?: readonly string[];
   /** Errors of the first attempts; the one after them completes. */
   readonly fails?: readonly string[];
@@ -79,7 +80,7 @@ export interface Vote {
   readonly quorum?: number;
   readonly timeoutMs?: number;
   readonly voters?: readonly string[];
-  /** So many milliseconds after it was opened. */
+  /** Each ballot's time is in milliseconds after the opening. */
   readonly ballots: readonly (readonly [
     afterMs: number,
     voter: string,
@@ -106,21 +107,21 @@ const settings = settingsFrom({});
 
 export class Scribe {
   readonly state = emptyState();
-  /** As bytes, the first of the ledger first. */
+  /** The encoded entries, in order. */
   readonly entries: Uint8Array[] = [];
   readonly #genesis: string;
   readonly #random: SeededRandom;
   readonly #timers = new Timers(this.state, settings);
   readonly #deeds = new Heap<Deed>((a, b) => (a.at === b.at ? a.number < b.number : a.at < b.at));
-  /** While nobody led: nothing was written. */
+  /** Periods without a leader, in which nothing is written. */
   readonly #vacancies: { readonly from: number; readonly to: number }[] = [];
   readonly #works = new Map<TaskId, Work>();
   readonly #scheduled = new Map<string, (tickAt: number) => Work>();
   readonly #pending = new Set<TaskId>();
-  /** For each agent: the number of its present process, and when it was given a task last. */
+  /** For each agent: the number of its current process, and when it last got a task. */
   readonly #lives = new Map<string, number>();
   readonly #turns = new Map<string, number>();
-  /** Processes that say nothing any more, though the ledger does not know it yet. */
+  /** Processes that have died, although the ledger does not record it yet. */
   readonly #silent = new Set<Incarnation>();
   #author: Author;
   #count = 0;
@@ -132,7 +133,7 @@ export class Scribe {
     this.#author = { term: 0, id: '' as AgentId, incarnation: '' as Incarnation, genesis };
   }
 
-  /** Tell the terms before what happens in them: nothing is written while nobody leads. */
+  /** Declare terms before their contents, because nothing is written without a leader. */
   term(at: number, { leader, cause, vacancyMs }: Term): void {
     if (this.#vacancies.length > 0) this.#vacancies.push({ from: at - vacancyMs, to: at });
     else this.#vacancies.push({ from: at, to: at });
@@ -180,7 +181,7 @@ export class Scribe {
     });
   }
 
-  /** Its process ends, and a leader finds out later. */
+  /** The agent's process ends, and a leader detects that later. */
   die(
     at: number,
     id: string,
@@ -242,7 +243,7 @@ export class Scribe {
     });
   }
 
-  /** Writes all that happens until then. */
+  /** Writes everything that happens up to this time. */
   writeUntil(at: number): void {
     for (;;) {
       const deedAt = this.#deeds.peek()?.at ?? Infinity;
@@ -262,7 +263,7 @@ export class Scribe {
     for (const [afterMs, voter, decision, reason = null] of ballots) {
       const by = voters.includes(voter) ? 'client' : 'agent';
       this.#plan(openedAt + afterMs, (context) => {
-        // Whoever votes after the others have decided is refused.
+        // A ballot after the decision would be refused.
         if (this.state.proposals.get(proposal)?.status === 'open')
           taken(decideBallot(context, { proposal, voter, by, decision, reason }));
       });
@@ -274,13 +275,13 @@ export class Scribe {
     this.#deeds.push({ at: this.#afterVacancy(at), number: this.#count, run });
   }
 
-  /** What was to be written while nobody led is written soon after, in the same order. */
+  /** Writes that fall into a vacancy are made soon after it, in the same order. */
   #afterVacancy(at: number): number {
     const vacancy = this.#vacancies.find(({ from, to }) => at >= from && at < to);
     return vacancy === undefined ? at : Math.round(vacancy.to + 5 + (at - vacancy.from) / 20);
   }
 
-  /** One entry, if there is anything to say. */
+  /** Writes one entry, unless there are no events. */
   #write(at: number, run: Deed['run']): void {
     const { state } = this;
     const events: LedgerEvent[] = [];
@@ -355,7 +356,7 @@ export class Scribe {
     return able.sort((a, b) => loadOf(a) - loadOf(b) || turnOf(a) - turnOf(b))[0] ?? null;
   }
 
-  /** What its agent will say of the attempt. */
+  /** Schedules the agent's reports for the attempt. */
   #run({ id, agent, attempt }: EventOf<'task.assigned'>, at: number): void {
     const incarnation = this.#incarnationOf(agent);
     const say = (saidAt: number, report: Said): void => {

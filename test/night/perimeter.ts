@@ -1,7 +1,7 @@
 /**
- * One night of the fleet `perimeter`, as a story. At 03:12:07 its leader dies with four tasks; six and a half minutes later,
- * when somebody looks, one agent is suspect, one task waits for an ability that nobody has any more, and the fleet is asked
- * whether to cut a host off. Tests look at this night, and the pictures in the documents show it.
+ * One scripted night of the fleet `perimeter`. At 03:12:07 its leader dies with four tasks. When an operator looks six and a
+ * half minutes later, one agent is suspect, one task needs a capability that no agent has any more, and a vote on isolating a
+ * host is open. Tests and the screenshots in the docs use this night.
  */
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import type { ChartsMessage } from '../../src/wire/views/protocol-charts.ts';
@@ -10,13 +10,13 @@ import { Scribe, type Work } from './ledger-writer.ts';
 
 export interface Story {
   readonly fleet: string;
-  /** When somebody looks. */
+  /** The time at which the operator looks. */
   readonly now: number;
   readonly scribe: Scribe;
   readonly voices: ReadonlyMap<string, ReplyPosition>;
-  /** How far running tasks are, by target. */
+  /** The progress of running tasks, by target. */
   readonly progress: ReadonlyMap<string, number>;
-  /** What the processes say of their own statecharts. */
+  /** The statecharts that each process reports. */
   readonly charts: ReadonlyMap<string, ChartsMessage>;
 }
 
@@ -209,7 +209,7 @@ function cutOff(host: string, proposer: string) {
   return { type: 'isolate_host', description, proposer, data: { host }, timeoutMs: 3 * MINUTE_MS };
 }
 
-/** Tasks that somebody will ask about. */
+/** The tasks that the operator will investigate. */
 function whatIsAsked(scribe: Scribe): void {
   const scan = { type: 'scan', needs: ['filesystem'] };
   const triage = { type: 'triage', needs: ['reasoning'] };
@@ -251,7 +251,7 @@ function whatIsAsked(scribe: Scribe): void {
   });
   scribe.submit(at('03:11:52'), { ...scan, target: 'web-02', on: ['hunter_1', 'sensor_1'], takes: 24_000 });
   scribe.submit(at('03:11:55'), { ...triage, target: 'alert 55098', on: ['hunter_1'], takes: 38_000 });
-  // These run while somebody looks.
+  // These are running when the operator looks.
   const running: readonly (readonly [time: string, target: string, agent: string, priority: number])[] = [
     ['03:18:09', '10.4.12.0/24', 'hunter_2', 5],
     ['03:18:11', '10.4.8.0/24', 'sensor_2', 5],
@@ -278,7 +278,7 @@ function whatIsAsked(scribe: Scribe): void {
     takes: 14_000,
     fails: Array.from({ length: 4 }, () => 'the firewall did not answer'),
   });
-  // Since hunter_1 is dead, more alerts come than analyst_1 can look at.
+  // After hunter_1's death, alerts arrive faster than analyst_1 can handle them.
   for (let number = 0; number < 14; number += 1) {
     scribe.submit(at('03:14:52') + number * 15_300, {
       ...triage,
@@ -325,7 +325,7 @@ function schedulesAndLimits(scribe: Scribe): void {
   }
 }
 
-/** What goes on all the time: some forty tasks a minute while it matters, and one now and then in the day before. */
+/** Background load: about forty tasks a minute around the incident, and occasional ones during the previous day. */
 function whatIsOrdinary(scribe: Scribe): void {
   const random = new SeededRandom('ordinary');
   const flow = (
@@ -336,7 +336,7 @@ function whatIsOrdinary(scribe: Scribe): void {
     for (let time = from; time < to; time += everyMs * -Math.log(1 - random.next())) {
       const next = work(number);
       number += 1;
-      // What is ordinary has ended when somebody looks.
+      // Background tasks end before the operator looks.
       if (time + next.takes + SECOND_MS < now) scribe.submit(Math.round(time), next);
     }
   };

@@ -1,7 +1,6 @@
 /**
- * Shows a story as if its fleet were there: its ledger in a real stream of a private NATS server, and a real HTTP server over
- * it. The agents are this file's: it publishes the heartbeats that they would send, and answers for them how their own
- * statecharts stand. Nobody leads in truth, so what somebody asks the fleet to do is not done.
+ * Serves a scripted fleet: its ledger is in a real stream on a private NATS server, behind a real HTTP server. This file fakes
+ * the agents' heartbeats and statechart replies. There is no real leader, so writes have no effect.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
@@ -20,13 +19,13 @@ import { subjectsOf, type Subjects } from '../../src/wire/subjects.ts';
 import { binary } from '../support/nats-server.ts';
 import type { Story } from './perimeter.ts';
 
-/** Any ledger will do, with the state that it leads to. */
+/** Accepts any ledger with its resulting state. */
 export type StagedStory = Omit<Story, 'scribe'> & {
   readonly scribe: Pick<Story['scribe'], 'entries' | 'state'>;
 };
 
 export interface StageOptions {
-  /** The server asks for tokens, and knows this one. Default: it asks for none. */
+  /** If set, the server requires this token. Default: no authentication. */
   readonly visitor?: ReturnType<typeof makeToken>;
 }
 
@@ -35,9 +34,9 @@ export interface Stage {
   close(): Promise<void>;
 }
 
-/** Between two beats of an agent, as the settings have it. */
+/** The default heartbeat interval. */
 const INTERVAL_MS = 1_000;
-/** A server that has just begun to listen takes nobody for silent yet. */
+/** A server that has just started listening does not yet consider any agent silent. */
 const LISTENED_MS = 10_000;
 const APPEND_PATIENCE_MS = 30_000;
 const headers = { 'Content-Type': contentTypes.json };
@@ -67,7 +66,7 @@ export async function stage(story: StagedStory, { visitor }: StageOptions = {}):
   };
 }
 
-/** As an agent appends them: each in the slot behind the one before it, or not at all. */
+/** Appends the entries as an agent would, each with its expected sequence. */
 async function store({ ledger }: NatsPorts, entries: readonly Uint8Array[]): Promise<void> {
   const connection = await new Promise<LedgerConnection>((resolve, reject) => {
     ledger.connect((outcome) => {
@@ -88,7 +87,7 @@ async function store({ ledger }: NatsPorts, entries: readonly Uint8Array[]): Pro
   connection.close();
 }
 
-/** Resolves when the server has heard the agent beat. */
+/** Resolves when the server has received the agent's heartbeat. */
 async function untilHeard({ url }: HttpServer, id: string, token: string | undefined): Promise<void> {
   const as = token === undefined ? {} : { Authorization: `Bearer ${token}` };
   for (;;) {
@@ -99,12 +98,12 @@ async function untilHeard({ url }: HttpServer, id: string, token: string | undef
   }
 }
 
-/** What is heard of the story's agents on NATS. */
+/** Fakes the scripted agents on NATS. */
 class Fleet {
   readonly #ports: NatsPorts;
   readonly #story: StagedStory;
   readonly #subjects: Subjects;
-  /** The longest silent first. */
+  /** Sorted by silence, longest first. */
   readonly #members: readonly Member[];
   #beats = 0;
 
@@ -121,7 +120,7 @@ class Fleet {
     });
   }
 
-  /** Each has beaten when it did in the story, and then nothing moves any more. */
+  /** Sends each agent's last heartbeat at its scripted time, and then stops the clock. */
   async standStill(heard: (id: string) => Promise<void>): Promise<{ readonly end: () => void }> {
     const flowing = performance.now.bind(performance);
     let stillAt = flowing() + LISTENED_MS;
@@ -131,7 +130,7 @@ class Fleet {
       stillAt += silentMs - this.#silenceOf(member);
       silentMs = this.#silenceOf(member);
       this.#beat(member, this.#story.now - silentMs);
-      // The last of those that beat at one time: messages of one connection arrive in order.
+      // Wait only for the last of simultaneous heartbeats, since one connection delivers in order.
       const next = this.#members[index + 1];
       if (next === undefined || this.#silenceOf(next) !== silentMs) await heard(member.id);
     }

@@ -1,6 +1,6 @@
 /**
- * Plays what a scenario says is done, on a simulated fleet, and hears everything that comes of it. Tasks and proposals
- * have names of the scenario's own; these stand in the trace in place of their ids.
+ * Runs a scenario's commands on a simulated fleet, and records the resulting trace. The trace shows the scenario's names for
+ * tasks and proposals instead of their ids.
  */
 import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import type { AgentId, ProposalId, TaskId } from '../../src/domain/base/ids.ts';
@@ -24,10 +24,10 @@ export class Scene {
   readonly #names = new Map<string, string>();
   readonly #ids = new Map<string, string>();
   readonly #readReplicas = new Map<string, { readonly readReplica: ReadReplica; shown: boolean | null }>();
-  /** Heartbeats that were overheard, by who sent them, the latest last. */
+  /** Captured heartbeats by sender, oldest first. */
   readonly #overheard = new Map<string, Incoming[]>();
 
-  /** Options are settings of the fleet, but for `seed` and `ledgerReplicas`. */
+  /** The options are fleet settings, except `seed` and `ledgerReplicas`. */
   constructor({ seed = '1', ledgerReplicas = '1', ...settings }: Command['options']) {
     this.#stage = new Stage(defaultCharts, Number(seed), {
       settings: valuesOf(settings),
@@ -42,7 +42,7 @@ export class Scene {
     });
   }
 
-  /** What comes of one thing that is done. */
+  /** Runs one command and returns its trace lines. */
   async do({ operation, words, options }: Command): Promise<readonly string[]> {
     const act = this.#operations[operation];
     if (act === undefined) throw new Error(`no such verb: ${operation}`);
@@ -51,12 +51,12 @@ export class Scene {
     return this.#came.splice(0);
   }
 
-  /** Names in place of ids. */
+  /** Replaces ids with names. */
   named(line: string): string {
     return [...this.#names].reduce((text, [id, name]) => text.replaceAll(id, name), line);
   }
 
-  /** Nothing was wrong at any moment. */
+  /** Throws if an invariant was ever violated. */
   over(): void {
     this.#stage.over();
   }
@@ -133,7 +133,7 @@ export class Scene {
     show: () => this.#show(),
   };
 
-  /** Who speaks the wire by hand. */
+  /** A bus for hand-written wire messages. */
   get #stranger(): Bus {
     return this.#host('stranger').ports(this.#stage.fleet.name).bus;
   }
@@ -142,7 +142,7 @@ export class Scene {
     return this.#stage.world.ledger(this.#stage.fleet.name);
   }
 
-  /** Who leads the ledger's term and knows it; else null. */
+  /** The agent that leads the ledger's current term and knows it, or null. */
   get #leader(): string | null {
     const id = this.#stage.fleet.leader()?.id;
     return id !== undefined && this.#stage.ledger.leader?.id === id ? id : null;
@@ -167,7 +167,7 @@ export class Scene {
     await this.#stage.until(what, isSo, PATIENCE_MS);
   }
 
-  /** What no log and no entry says: who has ended, and what those show who only look on. */
+  /** Records what is in no log or entry: processes that ended, and the leader that read replicas show. */
   #look(): void {
     const { ended } = this.#stage.fleet;
     for (const [host, code] of ended) this.#say(host, `ended: ${code ?? 'as it was told to'}`);
@@ -205,7 +205,7 @@ export class Scene {
     });
   }
 
-  /** Says a heartbeat of it once more: the latest, or one of so many before that. */
+  /** Replays one of the agent's heartbeats: the latest, or the one `back` before it. */
   #repeat(id: string, back: number): void {
     const beat = this.#overheard.get(id)?.at(-1 - back);
     if (beat === undefined) throw new Error(`no such heartbeat of ${id} was overheard`);
@@ -241,7 +241,7 @@ export class Scene {
     this.#ask(`vote ${name}`, this.#stage.client.vote(ballot), () => 'taken');
   }
 
-  /** The first name of an id stays. */
+  /** An id keeps its first name. */
   #name(name: string, id: string): string {
     this.#ids.set(name, id);
     const known = this.#names.get(id);
@@ -255,7 +255,7 @@ export class Scene {
     return id;
   }
 
-  /** What the client is told, whenever that is. */
+  /** Records the client's reply whenever it arrives. */
   #ask<T>(what: string, answer: Promise<T>, told: (answer: T) => string): void {
     const refused = (error: unknown): string =>
       error instanceof ConclaveError ? `${error.code}: ${error.message}` : String(error);

@@ -1,7 +1,6 @@
 /**
- * A scenario is a text file: its story in lines that begin with `#`, what is done in lines that begin with `> `, and
- * below each of those, further in, everything that came of it. What is done has a verb, whom it concerns, and options:
- * `> submit job ms=500 key=once`.
+ * A scenario is a text file. Lines that begin with `#` describe it, lines that begin with `> ` are commands, and the indented
+ * lines below a command are its trace. A command has a verb, arguments and options: `> submit job ms=500 key=once`.
  */
 import { assertNever } from '../../src/lib/assert.ts';
 
@@ -18,7 +17,7 @@ export type Line =
 const MARK = '> ';
 const INDENT = '    ';
 
-/** Without what came of it. */
+/** Parses a scenario, ignoring its trace lines. */
 export function linesIn(text: string): readonly Line[] {
   return text
     .trimEnd()
@@ -41,7 +40,7 @@ function commandIn(line: string): Command {
   };
 }
 
-/** The file with what came of each thing that is done. */
+/** Renders the scenario with the trace of each command. */
 export function textOf(lines: readonly Line[], came: ReadonlyMap<Line, readonly string[]>): string {
   const written = lines.flatMap((line) => {
     switch (line.kind) {
@@ -65,6 +64,6 @@ export function msOf(text: string | undefined): number {
   return Number(found[1]) * (UNIT_MS[found[2] ?? ''] ?? NaN);
 }
 
-/** `5` is a number and `true` a truth; anything else stays a text. */
+/** Parses numbers and booleans, and leaves anything else as a string. */
 export const valueOf = (text: string): unknown =>
   /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text === 'true' || text === 'false' ? text === 'true' : text;

@@ -1,6 +1,6 @@
 /**
- * `make replay SEED=n`: one seed's ordeal, a line for each transition of a statechart, for each event of the ledger, and
- * for each strike of the nemesis. With TRACE=1 every step of the world besides.
+ * `make replay SEED=n` runs one seed and prints a line for each statechart transition, ledger event and injected fault. TRACE=1
+ * adds every simulation step.
  */
 import { eventsIn, transitionIn } from './support/trace-lines.ts';
 import { ordeal } from './support/fault-run.ts';

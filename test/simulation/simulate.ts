@@ -17,7 +17,7 @@ else parentPort?.on('message', (seed: number) => void play(seed).then((end) => p
 
 interface Played {
   readonly verdict: Verdict;
-  /** Another trace came out the second time. */
+  /** The second run gave a different trace. */
   readonly differs: boolean;
 }
 
@@ -61,7 +61,7 @@ function seedsFrom(first: number, count: number): number[] {
   return seeds;
 }
 
-/** One thread, until no seed is left. */
+/** Runs seeds on one thread until none is left. */
 async function work(seeds: number[], hear: (end: Played) => void): Promise<void> {
   const worker = new Worker(new URL(import.meta.url));
   await new Promise<void>((resolve, reject) => {

@@ -1,7 +1,4 @@
-/**
- * For each rule of `conclave try-agent`, how `plain-agent.mjs` breaks it: some of its text, what stands there instead, and what is
- * said of it then.
- */
+/** For each rule of `conclave try-agent`, an edit that makes `plain-agent.mjs` break it, and the expected report. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -116,7 +113,7 @@ export const agentFlaws: Readonly<Record<string, Flaw>> = {
 
 const source = readFileSync(join(import.meta.dirname, 'plain-agent.mjs'), 'utf8');
 
-/** The command that starts the agent with a flaw. Throws if the text that it changes is not there. */
+/** The command that starts the agent with a flaw. Throws if the text to replace is missing. */
 export function flawedAgent({ find, instead }: Flaw): string[] {
   if (source.split(find).length !== 2) throw new Error(`plain-agent.mjs does not have once: ${find}`);
   return [process.execPath, '--input-type=module', '--eval', source.replace(find, () => instead)];

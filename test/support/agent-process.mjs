@@ -1,9 +1,10 @@
 /**
- * An agent in a process of its own, for tests that kill it. Configured by one JSON argument, told what to do and
- * tells what it did over IPC. `killAt` makes it end itself with SIGKILL at an exact moment of its nth append from
- * when it is armed: `before` it is sent, when it is `sent` and acknowledged but the acknowledgement not yet read,
- * or when it is `acked` and its first effect is about to leave. `wallSkewMs` makes its wall clock wrong by that much,
- * from the start or from when it is told. Every handler that begins is told before it does anything.
+ * An agent in its own process, for tests that kill it. It takes one JSON argument, and exchanges commands and reports over IPC.
+ * Every handler start is reported before the handler runs.
+ *
+ * `killAt` makes it send itself SIGKILL at an exact point of the nth append after it is armed: `before` it is sent, when it is
+ * `sent` and stored but the acknowledgement is unread, or when it is `acked` and its first effect is about to be sent.
+ * `wallSkewMs` offsets its wall clock, from the start or on command.
  */
 import { createHash } from 'node:crypto';
 import { problemOf } from '../../src/domain/base/errors.ts';
@@ -39,7 +40,7 @@ const subjects = subjectsOf(fleet);
 const inboxPrefix = subjects.replies(id);
 openNatsPorts({ servers, fleet, role: 'agent', id, inboxPrefix, replicas, log }).then(run, giveUp);
 
-/** It has not begun, and says why. */
+/** Reports why the agent could not start. */
 function giveUp(error) {
   log.error({ error }, 'cannot start');
   process.send({ kind: 'ended', problem: problemOf(error) }, () => process.exit(1));
@@ -66,7 +67,7 @@ function armed(connection) {
   };
 }
 
-/** Told of before it does anything. */
+/** Wraps a handler to report its start first. */
 const heard = (handler) => (task, context) => {
   const { id: name, attempt, fencingToken } = task;
   tell({ kind: 'started', start: { task: name, attempt, fencingToken } });
@@ -112,7 +113,7 @@ const handlers = withSteps({
   exits: () => process.exit(3),
   dies: () => die(),
   blocks: ({ payload }) => {
-    // Nothing else of this process runs until then.
+    // Blocks the whole process.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, payload.ms);
   },
   flaky: ({ attempt, payload }) => {
@@ -185,7 +186,7 @@ function run(real) {
     },
   });
 
-  /** What this process has of the fleet; null while it is ahead of the ledger, or behind where it began. */
+  /** This process's copy of the state; null while it is ahead of the ledger or still catching up. */
   function copyOfState() {
     const { replica, leader } = node.elector;
     if (leader !== null && !leader.committer.isSettled) return null;

@@ -1,4 +1,4 @@
-/** Starts agents as processes of their own and ends them, by their id. */
+/** Starts agents as separate processes, and ends them by process id. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { once } from 'node:events';
@@ -17,13 +17,13 @@ export interface AgentProcessOptions {
   /** Ranks itself first in every election. */
   readonly isEager?: boolean;
   readonly settings?: Record<string, number>;
-  /** Copies of the ledger, when this process creates it. */
+  /** The number of ledger replicas, if this process creates the ledger. */
   readonly replicas?: 1 | 3;
   /** How far its wall clock is ahead. */
   readonly wallSkewMs?: number;
 }
 
-/** What a handler was given as it began, and by which process: each process has a life of its own, whatever its id. */
+/** A handler start, with its arguments and its process. Each process has a distinct `life`, even under the same agent id. */
 export interface Start {
   readonly task: string;
   readonly attempt: number;
@@ -32,17 +32,17 @@ export interface Start {
   readonly life: number;
 }
 
-/** How the process is started; by default as any child of this one. */
+/** How the process is started. Default: as an ordinary child process. */
 export interface AgentPlace {
-  /** Words in front of its command line, which start it where it belongs. */
+  /** A command prefix, such as one that enters a namespace. */
   readonly within?: readonly string[];
-  /** An open file for what it says. Default: where this process says it. */
+  /** A file descriptor for its output. Default: this process's output. */
   readonly output?: number;
-  /** Hears of every handler that begins. */
+  /** Called whenever a handler starts. */
   readonly onStart?: (start: Start) => void;
 }
 
-/** What a process has of the fleet's state, all of it in the ledger. */
+/** A process's copy of the committed state. */
 export interface Copy {
   readonly sequence: number;
   readonly hash: string;
@@ -54,15 +54,15 @@ export interface AgentProcess {
   readonly pid: number;
   /** Attempts whose handlers were told to stop. */
   readonly aborted: string[];
-  /** Rejects when it ends before. */
+  /** Rejects if the process ends before it has joined. */
   readonly joined: Promise<void>;
   readonly ended: Promise<unknown>;
-  /** Why it ended by itself, once it has; null: as it was told to, or it has not. */
+  /** Why it ended on its own; null if it is running or was told to end. */
   readonly problem: () => { readonly code: string } | null;
   tell(message: 'arm' | 'leave'): void;
   /** From now on its wall clock is ahead by this much. */
   setWallSkew(ms: number): void;
-  /** Null: it is ahead of the ledger just now, or has ended. */
+  /** Null if it is ahead of the ledger or has ended. */
   copy(): Promise<Copy | null>;
   signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void;
 }
@@ -81,7 +81,7 @@ export async function startAgent(
   return agent;
 }
 
-/** What it says of itself. */
+/** An IPC message from the process. */
 interface Message {
   readonly kind: string;
   readonly task?: string;
@@ -90,7 +90,7 @@ interface Message {
   readonly start?: Pick<Start, 'task' | 'attempt' | 'fencingToken'>;
 }
 
-/** What can be ended before it has joined. */
+/** Returns at once, so that the process can be ended before it has joined. */
 export function launchAgent(
   options: AgentProcessOptions,
   { within = [], output, onStart }: AgentPlace = {},
@@ -123,7 +123,7 @@ export function launchAgent(
       reject(new Error(`agent ${options.id} ended before it joined`));
     });
   });
-  // One that has just died: its exit tells.
+  // Ignore a send error: the exit event reports a process that has just died.
   const send = (message: string | object): void => void child.send(message, () => undefined);
   return {
     id: options.id,
@@ -155,7 +155,7 @@ function copyIn(child: ChildProcess): Promise<Copy | null> {
     child.on('message', hear);
     child.on('exit', gone);
     if (!child.connected) gone();
-    // One that has just died: its exit tells.
+    // Ignore a send error: the exit event reports a process that has just died.
     else child.send('show', () => undefined);
   });
 }

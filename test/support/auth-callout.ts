@@ -1,6 +1,6 @@
 /**
- * A nats-server that asks a service who may connect (ADR-26 of NATS), and that service: it knows each user's password and
- * gives the permissions of infra/nats/permissions. It can be told to answer wrongly, late, or not at all.
+ * A nats-server with auth callout (NATS ADR-26), and its auth service, which checks passwords and grants the permissions of
+ * infra/nats/permissions. The service can be told to answer wrongly, late or not at all.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,9 +11,9 @@ import { permissionsFolder, type Role } from './permitted-server.ts';
 import { startRawServer, type RawServer } from './raw-server.ts';
 
 /**
- * right: whoever knows the password is let in. late: the same, when the server waits no longer. silent: no answer.
- * garbage: no JWT. stranger: signed by another account. otherUser: for somebody else. otherServer: for another server.
- * otherAccount: into an account that there is not. expired: it was right a minute ago.
+ * How the service answers. right: admits a correct password. late: the same, after the server's timeout. silent: never. garbage:
+ * not a JWT. stranger: signed by another account. otherUser: for another user. otherServer: for another server. otherAccount:
+ * for a nonexistent account. expired: expired a minute ago.
  */
 export type Manner =
   | 'right'
@@ -29,17 +29,17 @@ export type Manner =
 export interface CalloutServer {
   readonly server: RawServer;
   login(name: string): { readonly servers: string; readonly user: string; readonly pass: string };
-  /** From now on. */
+  /** Applies to later requests. */
   behave(manner: Manner): void;
   /** Names that it was asked about. */
   readonly asked: readonly string[];
-  /** The service is gone, or there again. */
+  /** Stops and restarts the service. */
   down(): Promise<void>;
   up(): Promise<void>;
   stop(): Promise<void>;
 }
 
-/** What the server asks; of it, what is looked at here. */
+/** The parts of the server's request that this file reads. */
 interface Asked {
   readonly nats: {
     readonly server_id: { readonly id: string };
@@ -141,7 +141,7 @@ function answerTo(
   return new TextEncoder().encode(signedJwt({ by, of: subject, name: user, aud, nats }));
 }
 
-/** The lists of a role's file, as a JWT has them. */
+/** A role's permission file in JWT form. */
 function permissionsOf(role: Role, fleet: string, name: string): object {
   const text = readFileSync(join(permissionsFolder, `${role}.conf`), 'utf8')
     .replaceAll(/^\s*#.*$/gm, '')

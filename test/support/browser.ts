@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
-/** The first is the same engine without the browser's own windows, which take a third of the time. */
+/** The headless shell comes first: it is the same engine without windows, which cost a third of the time. */
 const names = [
   'chromium-headless-shell',
   'chromium',
@@ -11,7 +11,7 @@ const names = [
   'google-chrome-stable',
 ];
 
-/** Path of its program; null: there is none. `CONCLAVE_CHROMIUM`: this one and no other. */
+/** The browser's path, or null if there is none. `CONCLAVE_CHROMIUM` overrides the search. */
 export function browserPath(): string | null {
   const { CONCLAVE_CHROMIUM: chosen, PATH = '' } = process.env;
   if (chosen !== undefined) return chosen;

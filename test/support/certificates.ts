@@ -1,4 +1,4 @@
-/** Keys and certificates, made by openssl for one test file and gone after it. */
+/** Keys and certificates that openssl creates for one test file. They are removed afterwards. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,10 +6,10 @@ import { join } from 'node:path';
 
 export interface Certificates {
   readonly ca: string;
-  /** For 127.0.0.1, and for no name. */
+  /** Valid for 127.0.0.1 and no host name. */
   readonly server: { readonly cert: string; readonly key: string };
   readonly client: { readonly cert: string; readonly key: string };
-  /** The same, whose time is over. */
+  /** Expired versions of the same. */
   readonly expired: Pick<Certificates, 'server' | 'client'>;
   /** An authority that signed none of them. */
   readonly strangerCa: string;
@@ -21,7 +21,7 @@ export function hasOpenssl(): boolean {
     execFileSync('openssl', ['version'], { stdio: 'ignore' });
     return true;
   } catch {
-    // Not on this machine.
+    // openssl is not installed.
     return false;
   }
 }
@@ -56,7 +56,7 @@ export function makeCertificates(): Certificates {
     ca: authority('ca'),
     server: signed('server', 'subjectAltName=IP:127.0.0.1'),
     client: signed('client', 'extendedKeyUsage=clientAuth'),
-    // Over a day before it begins.
+    // The validity ends a day before it begins.
     expired: {
       server: signed('old-server', 'subjectAltName=IP:127.0.0.1', -1),
       client: signed('old-client', 'extendedKeyUsage=clientAuth', -1),

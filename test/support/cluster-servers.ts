@@ -1,6 +1,6 @@
 /**
- * Three nats-servers with JetStream that are one cluster, wherever each of them is put. Each keeps its ports and its
- * store over restarts. Who starts them ends them: `stop` kills all, and leaves the stores to their owner.
+ * A cluster of three nats-servers with JetStream, placed wherever the caller says. Each keeps its ports and store across
+ * restarts. The caller must call `stop`, which kills all three and leaves their stores.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,21 +19,21 @@ export interface ServerPlace {
   readonly routePort: number;
   /** Where JetStream keeps its files. */
   readonly store: string;
-  /** Words in front of its command line, which start it where it belongs. */
+  /** A command prefix, such as one that enters a namespace. */
   readonly within?: readonly string[];
 }
 
 export interface ClusterOptions {
-  /** What CONCLAVE_NATS_SERVER says. */
+  /** The value of CONCLAVE_NATS_SERVER. */
   readonly binary: string | undefined;
   readonly places: Readonly<Record<ServerName, ServerPlace>>;
   /** For the configurations and the logs. */
   readonly folder: string;
-  /** False: clients are not told of the other servers, so that they keep to the addresses that they were given. */
+  /** If false, clients do not learn of the other servers, and use only their configured addresses. */
   readonly isAdvertised?: boolean;
-  /** False: fsync as NATS does by default, every two minutes. */
+  /** If false, uses the NATS default of an fsync every two minutes. */
   readonly syncAlways?: boolean;
-  /** The port at which one server finds another's routes, where that is not its own: what stands between them. */
+  /** Overrides the route port that one server uses to reach another, for example with a proxy's. */
   readonly routeBetween?: (from: ServerName, to: ServerName, routePort: number) => Promise<number>;
 }
 
@@ -42,15 +42,18 @@ export interface ClusterServers {
   readonly urls: readonly string[];
   urlOf(name: ServerName): string;
   kill(name: ServerName): Promise<void>;
-  /** Kills it if it runs. Resolves when it is ready; it may still be catching up. `binary`: another nats-server, for good. */
+  /**
+   * Kills the server if it is running, and resolves when it is ready, though it may still be catching up. `binary` replaces its
+   * program permanently.
+   */
   restart(name: ServerName, binary?: string): Promise<void>;
   signal(name: ServerName, signal: 'SIGSTOP' | 'SIGCONT'): void;
-  /** Who leads the stream, and whether all of its copies are complete. */
+  /** The stream's leader, and whether all replicas are current. */
   standing(stream: string): Promise<{ readonly leader: ServerName | null; readonly isWhole: boolean }>;
   stop(): Promise<void>;
 }
 
-/** Resolves when they keep three copies of what they are given. */
+/** Resolves when the cluster can create a stream with three replicas. */
 export async function startClusterServers(options: ClusterOptions): Promise<ClusterServers> {
   const { path } = await findNatsServer({ binary: options.binary });
   const programs = new Map<ServerName, string>(serverNames.map((name) => [name, path]));
@@ -116,7 +119,7 @@ export async function startClusterServers(options: ClusterOptions): Promise<Clus
   };
 }
 
-/** The others, and itself where nothing stands between them. */
+/** Routes to the other servers, and to itself unless there are proxies. */
 async function routesOf(
   name: ServerName,
   { places, routeBetween }: ClusterOptions,
@@ -142,7 +145,7 @@ function configOf(
     'jetstream {',
     `  store_dir: ${JSON.stringify(store)}`,
     ...(syncAlways ? ['  sync_interval: always'] : []),
-    // Not the share of a disk that it finds: what the streams may take is reserved, whatever the disk's size.
+    // A fixed limit, so that stream reservations do not depend on the disk's size.
     '  max_file_store: 1TB',
     '}',
     'cluster {',
@@ -150,7 +153,7 @@ function configOf(
     `  listen: "${host}:${routePort}"`,
     `  routes: ${JSON.stringify(routes)}`,
     ...(isAdvertised ? [] : ['  no_advertise: true']),
-    // Nor do servers find a way around what stands between them.
+    // Prevents the servers from discovering routes that bypass the proxies.
     ...(routeBetween === undefined ? [] : [`  advertise: "${host}:1"`]),
     '}',
   ];
@@ -167,7 +170,7 @@ function untilReady(child: ChildProcess, logFile: string): Promise<void> {
     });
     if (child.stderr === null) return;
     const log = createWriteStream(logFile, { flags: 'a' });
-    // The end of its log says why it ended; a disk that is full must not take the test with it.
+    // The log's tail explains an exit. A full disk must not crash the test.
     log.on('error', () => undefined);
     child.stderr.pipe(log);
     createInterface({ input: child.stderr }).on('line', (line) => {
@@ -177,7 +180,7 @@ function untilReady(child: ChildProcess, logFile: string): Promise<void> {
   });
 }
 
-/** They have found each other, and agree on who manages JetStream. */
+/** Waits until the servers have formed a cluster and elected a JetStream leader. */
 async function untilItKeepsThreeCopies(
   ask: <T>(run: (manager: JetStreamManager) => Promise<T>) => Promise<T>,
 ): Promise<void> {

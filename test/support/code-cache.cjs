@@ -11,13 +11,13 @@ const dist = join(__dirname, '../../dist');
 const folder = join(dist, 'code-cache');
 const compile = Module.prototype._compile;
 const unsaved = new Map();
-/** V8 compiles a function when it is first called, so some processes add theirs. For all, that would cost more than it saves. */
+/** V8 compiles functions lazily, so a sample of processes extends the cache. Doing so in all would cost more than it saves. */
 const isAdding = Math.random() < 0.1;
 
 Module.prototype._compile = function (code, file, ...rest) {
   // A script cannot use `import()`.
   if (!file.startsWith(dist) || code.includes('import(')) return compile.call(this, code, file, ...rest);
-  // V8 takes the cache of any source that has the same length.
+  // V8 accepts a cache for any source of the same length.
   const kept = join(folder, `${basename(file)}-${statSync(file).mtimeMs}-${process.version}`);
   const cachedData = existsSync(kept) ? readFileSync(kept) : undefined;
   const script = new Script(Module.wrap(code.replace(/^#!.*/, '')), { filename: file, cachedData });

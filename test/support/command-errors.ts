@@ -1,10 +1,10 @@
-/** What the command must answer to something that is wrong: one line that says what to do, also as JSON, and an exit code. */
+/** Checks the command's error output: one line with advice, the same as JSON, and an exit code. */
 import { expect } from 'vitest';
 import { conclave } from './command.ts';
 
 export const agentWords = ['agent', '--id', 'ada', '--run', 'x=true'];
 
-/** What a command is given, and what it must say. */
+/** A command's input and its expected error. */
 export interface Case {
   readonly words: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
@@ -18,7 +18,7 @@ export async function expectAnswer({ words, env, says, exitCode }: Case): Promis
     conclave(words, dependencies),
     conclave([...words, '--json'], dependencies),
   ]);
-  // An agent says after 5 s that it waits, and the library logs why.
+  // An agent reports after 5 s that it is waiting, and the library logs why.
   expect(ended.stderr).toMatch(
     /^(ada is still waiting to join [^\n]+\n|\[[^\n]+waiting to join[^\n]+\n)*conclave: [^\n]+\n$/,
   );

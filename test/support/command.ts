@@ -9,18 +9,18 @@ import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
 import { freePort } from './free-port.ts';
 
-/** `CONCLAVE_TEST_COMMAND`: another build than the one that `make build` leaves. */
+/** `CONCLAVE_TEST_COMMAND` overrides the build of `make build`. */
 export const program =
   process.env['CONCLAVE_TEST_COMMAND'] ?? join(import.meta.dirname, '../../dist/lib/command.cjs');
 if (!existsSync(program)) throw new Error(`${program} is missing: run \`make build\` before these tests`);
 
-/** As on a machine where nothing is set. */
+/** A clean environment. */
 const env = {
   NO_COLOR: '1',
   CI: undefined,
   FORCE_COLOR: undefined,
   NODE_EXTRA_CA_CERTS: undefined,
-  // Nobody's own configuration.
+  // Ignore the user's own configuration.
   XDG_CONFIG_HOME: join(import.meta.dirname, 'no-such-folder'),
   ...Object.fromEntries(
     Object.keys(process.env)
@@ -42,7 +42,7 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/** What else a command sees; default: nothing set, in the folder of the tests. */
+/** A command's environment. Default: no variables, in the tests' folder. */
 export interface Dependencies {
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
@@ -76,15 +76,15 @@ export interface Running {
   readonly pid: number;
   /** What it has printed, line by line. */
   readonly lines: readonly string[];
-  /** What it has said on standard error. */
+  /** Its standard error so far. */
   said(): string;
-  /** The first line, printed already or to come, that fits. */
+  /** Waits for the first matching line, including those already printed. */
   line(pattern: RegExp): Promise<string>;
   signal(signal: NodeJS.Signals): void;
   readonly ended: Promise<Ended>;
 }
 
-/** Starts it, inside a test; for commands that go on until they are told to end. */
+/** Starts a long-running command. Call it inside a test. */
 export function startConclave(words: readonly string[], given: Dependencies = {}): Running {
   const started = launch(words, given);
   onTestFinished(async () => {
@@ -139,7 +139,7 @@ export interface UpDocument {
   readonly servers: string;
   readonly leader: string;
   readonly term: number;
-  /** Where the page and the API are. */
+  /** The URL of the console and the API. */
   readonly http: string;
   readonly agents: readonly { readonly id: string; readonly pid: number }[];
   readonly server: { readonly pid: number; readonly dir: string };
@@ -172,7 +172,7 @@ export function withUp(
   };
 }
 
-/** False also for one that has ended and that nobody has collected. */
+/** False for a zombie process too. */
 export function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);

@@ -27,7 +27,7 @@ export interface ConfiguredServer {
   readonly url: string;
   readonly monitorUrl: string;
   kill(): Promise<void>;
-  /** Again, on the same ports and folder. */
+  /** Restarts it with the same ports and folder. */
   start(): Promise<void>;
 }
 
@@ -51,7 +51,7 @@ export function exampleEnvironment(): Record<string, string> {
   return Object.fromEntries(pairs) as Record<string, string>;
 }
 
-/** What `nats-server -t` says of a configuration. */
+/** The result of `nats-server -t` for a configuration. */
 export async function checkConfiguration(file: string, env: Environment): Promise<string> {
   const { path } = await findNatsServer({ binary });
   const { all } = await execa(path, ['-t', '-c', configurationOf(file)], {
@@ -63,7 +63,7 @@ export async function checkConfiguration(file: string, env: Environment): Promis
   return all;
 }
 
-/** `env`: what the file takes beside what every server needs. */
+/** `env` holds the variables that this file needs besides the common ones. */
 export async function startOneNode(
   file = 'one-node.conf',
   env: Environment = {},
@@ -84,14 +84,14 @@ export async function startThreeNodes(): Promise<ConfiguredServers> {
 }
 
 export interface TwoRegions extends ConfiguredServers {
-  /** Closes what is open between the regions, and lets nothing new through until `heal`. */
+  /** Closes the connections between the regions, and refuses new ones until `heal`. */
   cut(): void;
-  /** Takes nothing more from either side until `heal`, and closes nothing. */
+  /** Stalls traffic in both directions until `heal`, without closing connections. */
   stall(): void;
   heal(): void;
 }
 
-/** Three servers in west, one in east; what goes between them takes `delayMs` each way. */
+/** Three servers in west and one in east, with a one-way latency of `delayMs` between the regions. */
 export async function startTwoRegions({ delayMs }: { readonly delayMs: number }): Promise<TwoRegions> {
   const folder = newFolder();
   const west = ['west-a', 'west-b', 'west-c'];
@@ -231,7 +231,7 @@ async function startAll(
   };
 }
 
-/** JetStream serves: in a cluster, once it has elected a leader of its own. */
+/** Waits until JetStream is available, which in a cluster needs an elected leader. */
 async function untilHealthy({ monitorUrl }: ConfiguredServer): Promise<void> {
   for (;;) {
     const isHealthy = await fetch(`${monitorUrl}/healthz`).then(

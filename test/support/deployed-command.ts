@@ -1,6 +1,6 @@
 /**
- * A command line as a deployment file has it, given to the command itself with the files that the deployment mounts. Where
- * NATS should be nobody listens: a command that got as far as to say so has understood every word and read every file.
+ * Runs a deployment file's command line with the files that the deployment mounts, but without NATS. A command that gets as far
+ * as the connection error has accepted every argument and read every file.
  */
 import { makeToken } from '../../src/http/access/tokens.ts';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,7 +17,7 @@ export interface DeployedCommand {
 }
 
 export async function runWithoutNats({ words, env, files }: DeployedCommand): Promise<Ended> {
-  // A container has its ports to itself; here another test may have this one.
+  // Use a free port: unlike a container, this machine shares its ports with other tests.
   const port = String(await freePort());
   const here = words.map((word) =>
     Object.entries(files)
@@ -33,7 +33,7 @@ export interface Scratch {
   remove(): void;
 }
 
-/** For the files that a user makes: secrets, handlers out of a ConfigMap. */
+/** A folder for the files that a user supplies, such as secrets and handlers from a ConfigMap. */
 export function newScratch(): Scratch {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-deployed-'));
   const file: Scratch['file'] = (name, content) => {

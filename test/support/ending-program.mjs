@@ -1,6 +1,6 @@
 /**
- * A program with an open HTTP port that has joined a fleet, for tests that end it. One JSON argument says how it is made.
- * Every line that it prints is something that it has done.
+ * A program with an open HTTP port that has joined a fleet, for tests of signals. One JSON argument configures it, and it prints
+ * a line for each action.
  */
 import { execa } from 'execa';
 import { createServer } from 'node:http';
@@ -17,7 +17,7 @@ const tasks = {
     say('hangs');
     return new Promise(() => undefined);
   },
-  /** Runs a program by a library that tidies up behind it when a signal comes. */
+  /** Runs a child through a library that cleans up on signals. */
   run: async () => {
     const child = execa('sleep', ['600']);
     say(`runs ${child.pid}`);
@@ -26,13 +26,13 @@ const tasks = {
 };
 
 const does = {
-  /** Has its own end. */
+  /** Handles the signal and exits by itself. */
   listens: () =>
     process.once('SIGTERM', () => {
       say('hears');
       Promise.all(agents.map(({ ended }) => ended)).then(() => process.exit(7));
     }),
-  /** As frameworks do: tidies up once, takes its listener away, and raises the signal again. */
+  /** Like a framework: cleans up once, removes its listener, and re-raises the signal. */
   raises: () => {
     const hear = (signal) => {
       say('hears');
@@ -41,7 +41,7 @@ const does = {
     };
     process.on('SIGTERM', hear);
   },
-  /** Reads its configuration again, or would. */
+  /** Pretends to reload its configuration. */
   reloads: () => process.on('SIGHUP', () => say('reloads')),
   leaves: async () => {
     await Promise.all(agents.map((agent) => agent.leave()));
@@ -49,7 +49,7 @@ const does = {
   },
 };
 
-/** Says so as soon as a signal is listened to. */
+/** Prints a line as soon as a signal has a listener. */
 function look() {
   if (process.listenerCount('SIGINT') > 0) say('may be told to leave');
   else setTimeout(look, 10);

@@ -1,4 +1,4 @@
-/** A server that has nothing but the event stream, on a fleet of a real nats-server; and a listener that remembers. */
+/** A server with only the event stream, for a fleet on a real nats-server, and a listener that records what it receives. */
 import type { AddressInfo } from 'node:net';
 import Fastify from 'fastify';
 import { WebSocket, type ClientOptions } from 'ws';
@@ -28,7 +28,7 @@ export async function startEventServer(options: {
   readonly fleet: string;
   readonly kept?: Omit<EventLogOptions, 'readReplica'>;
   readonly limits?: Partial<EventLimits>;
-  /** Before it has read an entry. */
+  /** Called before the server has read any entry. */
   readonly beforeStart?: (parts: Pick<EventServer, 'readReplica' | 'log' | 'counts'>) => void;
 }): Promise<EventServer> {
   const { servers, fleet, kept, limits = {} } = options;
@@ -108,7 +108,7 @@ export interface Heard {
 export class Listener {
   readonly socket: WebSocket;
   readonly heard: Heard[] = [];
-  /** Code and reason of the end. */
+  /** The close code and reason. */
   readonly ended: Promise<{ readonly code: number; readonly reason: string }>;
   pings = 0;
   readonly #watchers = new Set<() => void>();
@@ -123,7 +123,7 @@ export class Listener {
       this.pings += 1;
       this.#look();
     });
-    // The close that follows says it all.
+    // The close event that follows handles it.
     this.socket.on('error', () => undefined);
     this.ended = new Promise((resolve) => {
       this.socket.on('close', (code, reason) => {
@@ -132,7 +132,7 @@ export class Listener {
     });
   }
 
-  /** When it holds, after some message. */
+  /** Resolves when the condition holds after a message. */
   until(holds: (listener: this) => boolean): Promise<void> {
     return new Promise((resolve) => {
       const look = (): void => {
@@ -154,7 +154,7 @@ export class Listener {
     return this.heard.flatMap(({ id }) => id ?? []);
   }
 
-  /** Ends without a word, as a broken connection does. */
+  /** Drops the connection without a close frame. */
   drop(): void {
     this.socket.terminate();
   }

@@ -1,7 +1,4 @@
-/**
- * Fleets of a test's own process, on a real nats-server: agents, clients, and strangers who know nothing of us but
- * NATS. All of them end with the test that made them.
- */
+/** In-process fleets on a real nats-server: agents, clients and plain NATS connections. All end with the test that created them. */
 import { connect, type NatsConnection } from 'nats';
 import { afterEach } from 'vitest';
 import {
@@ -17,11 +14,11 @@ export interface Fleets {
   readonly join: (options: JoinOptions) => Promise<Agent>;
   readonly client: (fleet: string, more?: Partial<ConnectOptions>) => Promise<Fleet>;
   readonly stranger: () => Promise<NatsConnection>;
-  /** A fleet's name that no other test of this file has. */
+  /** A fleet name that is unique in this file. */
   readonly freshName: () => string;
 }
 
-/** As in another process, whose agents nobody here knows: an id that is taken stays taken. */
+/** Joins as if from another process, so that an id in use is not taken over. */
 export function elsewhere<T>(join: () => T): T {
   Reflect.deleteProperty(globalThis, Symbol.for('conclave.agents'));
   return join();

@@ -1,8 +1,7 @@
 /**
- * Sends one message again and again, so many a second, in a process of its own: what a flood costs its sender must not slow
- * down who measures. A machine that is busy with other things delivers less to one process: it sends a third of that at the
- * most, as a leader that cannot even read what reaches it gives up by design. Configured by one JSON argument; tells when it
- * floods, and when it is told to stop how much it sent.
+ * Sends one message repeatedly at a given rate, from its own process so that it does not slow the measurement. It sends at most
+ * a third of what this machine can deliver to one process, because a leader that cannot read its input resigns by design. Takes
+ * one JSON argument, reports when the flood starts, and reports the count when it is stopped.
  */
 import { performance } from 'node:perf_hooks';
 import { connect, JSONCodec } from 'nats';
@@ -38,12 +37,12 @@ async function send(by, to) {
   await by.flush();
 }
 
-/** A heartbeat is heeded only with a number above the last. */
+/** A heartbeat counts only if its number is higher than the last. */
 function next() {
   return 'number' in body ? codec.encode({ ...body, number: ++number }) : data;
 }
 
-/** Measured on the way from this process to itself, as a user who may do that. */
+/** Measured by sending to this process itself, as a user with that permission. */
 async function deliveredPerSecond() {
   const prober = await connect(probeLogin);
   const probe = prober.subscribe('probe', { max: PROBES });

@@ -1,4 +1,4 @@
-/** Heartbeats as a process of its own making would say them. */
+/** Builds heartbeats for tests that imitate an agent. */
 import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import type { Heartbeat } from '../../src/wire/messages/heartbeats.ts';
 

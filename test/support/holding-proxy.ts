@@ -1,6 +1,6 @@
 /**
- * A TCP proxy between one client and a NATS server that keeps back single messages: one of the client, until the test
- * lets it go, even if the client is gone by then; and any of the server, for good. Cuts and stalls are `tcp-proxy.ts`'s.
+ * A TCP proxy between one client and a NATS server that intercepts single messages. It can hold a client's message until the
+ * test releases it, even after the client has gone, and drop server messages. For cuts and stalls, see `tcp-proxy.ts`.
  */
 import { once } from 'node:events';
 import { createServer, connect, type AddressInfo, type Socket } from 'node:net';
@@ -8,9 +8,9 @@ import { frameSplitter } from './tcp-proxy.ts';
 
 export interface HoldingProxy {
   readonly url: string;
-  /** The next frame of the client that `isIt` accepts is kept back, and all that follows it on that connection. */
+  /** Holds the client's next frame that `isIt` accepts, and everything after it on that connection. */
   holdNext(isIt: (frame: Buffer) => boolean): Held;
-  /** Every frame for the client that `isIt` accepts is dropped; all of them: a cut in one direction. Null: none. */
+  /** Drops every frame to the client that `isIt` accepts. Accepting all gives a one-way cut, and null drops none. */
   swallow(isIt: ((frame: Buffer) => boolean) | null): void;
   stop(): Promise<void>;
 }
@@ -18,7 +18,7 @@ export interface HoldingProxy {
 /** Its connection to the server stays open, whatever the client does. */
 export interface Held {
   readonly taken: Promise<void>;
-  /** Lets it go, once it is taken. Resolves with the server's next message on that connection. */
+  /** Releases the frame once it has been captured. Resolves with the server's next message on that connection. */
   release(): Promise<string>;
 }
 
@@ -54,7 +54,7 @@ export async function startHoldingProxy(target: { readonly port: number }): Prom
     for (const socket of [client, upstream]) {
       sockets.add(socket);
       socket.setNoDelay(true);
-      // The close that follows says it all.
+      // The close event that follows handles it.
       socket.on('error', () => undefined);
       socket.on('close', () => {
         sockets.delete(socket);

@@ -1,7 +1,4 @@
-/**
- * An agent that knows of Conclave only what `docs/reference/wire.md` says, and speaks JSON: the least that another language
- * has to do. It answers its inbox at once, and then works.
- */
+/** A minimal JSON agent, written from `docs/reference/wire.md` alone. It acknowledges its inbox at once, and then does the work. */
 import { connect, headers, JSONCodec, type Msg, type NatsConnection } from 'nats';
 import { decodeTrusted } from '../../src/wire/encoding/codec.ts';
 import type { InboxMessage } from '../../src/wire/messages/work.ts';
@@ -11,14 +8,14 @@ export interface JsonAgentOptions {
   readonly servers: string;
   readonly id: string;
   readonly handles: readonly string[];
-  /** What its profile says beside what every profile must. */
+  /** Profile fields in addition to the required ones. */
   readonly profile?: object;
-  /** What a task's payload comes to. Default: itself. */
+  /** Computes a task's result. Default: its payload. */
   readonly run?: (payload: unknown) => unknown;
 }
 
 export interface JsonAgent {
-  /** `Content-Type` of everything but probes that came to its inbox. */
+  /** The `Content-Type` of every inbox message except probes. */
   readonly heard: readonly (string | undefined)[];
   close(): Promise<void>;
 }
@@ -78,7 +75,7 @@ function messageIn({ data, headers: said }: Msg): InboxMessage {
   return (isJson ? json.decode(data) : decodeTrusted(data)) as InboxMessage;
 }
 
-/** Asks until somebody who leads has answered. Throws what was refused. */
+/** Retries until a leader answers. Throws on a refusal. */
 async function ask(nc: NatsConnection, subject: string, body: object): Promise<void> {
   const until = performance.now() + PATIENCE_MS;
   const said = headers();

@@ -1,6 +1,6 @@
 /**
- * Every entry of a fleet's ledger as the broker delivers it, also those that are purged later, and the snapshots that
- * are there now. Begin it before anything can have been purged.
+ * Records every entry of a fleet's ledger, including those purged later, and reads its current snapshots. Start it before the
+ * first purge.
  */
 import type { Entry } from '../../src/domain/base/events.ts';
 import { restore, type Restored } from '../../src/domain/fleet/snapshot.ts';
@@ -10,7 +10,7 @@ import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { decodeTrusted } from '../../src/wire/encoding/codec.ts';
 import { decodeEntry } from '../../src/wire/encoding/entry.ts';
 
-/** Every entry from the first on, as bytes, in the order in which they come. The stream must be there. */
+/** Delivers the bytes of every entry from the first, in order. The stream must exist. */
 export async function watchLedger(
   servers: string | readonly string[],
   fleet: string,
@@ -35,14 +35,14 @@ export async function watchLedger(
 export interface LedgerRecord {
   /** The entry of sequence n is the one at n - 1. */
   readonly entries: readonly Entry[];
-  /** What was not as it must be: a gap, or something that is no entry. */
+  /** Gaps and malformed entries. */
   readonly problems: readonly string[];
   /** The complete ones, oldest first. */
   snapshots(): Promise<readonly Restored[]>;
   close(): Promise<void>;
 }
 
-/** The stream must be there. */
+/** The stream must exist. */
 export async function recordLedger(
   servers: string | readonly string[],
   fleet: string,

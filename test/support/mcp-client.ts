@@ -2,7 +2,7 @@
 import { Client, type Transport } from '@modelcontextprotocol/client';
 import { onTestFinished } from 'vitest';
 
-/** Revisions of the protocol: clients of both are there. */
+/** The protocol revisions that clients use. */
 export const revisions = ['2025-11-25', '2026-07-28'] as const;
 export type Revision = (typeof revisions)[number];
 
@@ -11,11 +11,11 @@ export interface Assistant {
   readonly toolNames: readonly string[];
   /** What the person was asked. */
   readonly asked: readonly string[];
-  /** What the tool answers; a text: why it refuses. */
+  /** The tool's result, or a string with the reason for a refusal. */
   readonly call: (name: string, given?: object) => Promise<unknown>;
 }
 
-/** Inside a test. `person`: whether they agree to what they are asked; null: this client cannot ask them. */
+/** Call it inside a test. `person` says whether the person agrees when asked; null means that the client cannot ask. */
 export async function assistantOn(
   transport: Transport,
   { revision, person = null }: { readonly revision: Revision; readonly person?: boolean | null },

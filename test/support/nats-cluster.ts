@@ -20,7 +20,7 @@ export type { ServerName } from './cluster-servers.ts';
 export type NatsCluster = ClusterServers;
 
 export interface ClusterOptions extends Pick<ServersOptions, 'syncAlways' | 'routeBetween'> {
-  /** Default: what CONCLAVE_NATS_SERVER says. */
+  /** Default: the value of CONCLAVE_NATS_SERVER. */
   readonly binary?: string;
   /** Where a server keeps its store. Default: in a folder of its own, removed at the end. */
   readonly storeOf?: (name: ServerName) => string;

@@ -6,7 +6,7 @@ import {
   type PrivateServerOptions,
 } from '../../src/nats/server/private-server.ts';
 
-/** What CONCLAVE_NATS_SERVER says; tests pass it wherever a binary can be named. */
+/** The value of CONCLAVE_NATS_SERVER. Tests pass it wherever a binary can be named. */
 export const binary = process.env['CONCLAVE_NATS_SERVER'];
 
 /** Call it at the top of a file or a describe; the returned function gives the server inside tests. */

@@ -8,7 +8,7 @@
  */
 export type OlderServer = 'CONCLAVE_OLDER_NATS_SERVER' | 'CONCLAVE_TOO_OLD_NATS_SERVER';
 
-/** The path of its binary; undefined, once that is said, if nobody has named one. */
+/** The binary's path. Prints a notice and returns undefined if the variable is not set. */
 export function olderServer(variable: OlderServer): string | undefined {
   const path = process.env[variable];
   if (path === undefined) process.stdout.write(`SKIPPED: ${variable} names no nats-server\n`);

@@ -5,7 +5,7 @@ import { createAccount, createOperator, createUser, type KeyPair } from 'nkeys.j
 export interface Operator {
   /** Lines for a server's configuration. */
   readonly config: string;
-  /** With a role of those that the operator was made with: what that role may. Without: everything. */
+  /** Creates a user with the permissions of one of the operator's roles, or with all permissions if no role is given. */
   user(
     name: string,
     role?: string,
@@ -13,7 +13,7 @@ export interface Operator {
   ): { readonly creds: string; readonly jwt: string; readonly seed: string };
 }
 
-/** What whoever a scoped signing key signs may do; `{{name()}}` is its name. */
+/** The permissions of users signed by a scoped signing key. `{{name()}}` is the user's name. */
 export interface ScopeTemplate {
   readonly pub: { readonly allow?: readonly string[]; readonly deny?: readonly string[] };
   readonly sub: { readonly allow?: readonly string[] };
@@ -63,7 +63,7 @@ export function makeOperator(
       const user = createUser();
       const limits = { subs: -1, data: -1, payload: -1, ...userLimits };
       const signer = role === undefined ? undefined : signers.get(role);
-      // Whom a scoped key signs has no limits of its own: they are all in the template.
+      // A user signed by a scoped key has no limits of its own, since they come from the template.
       const jwt =
         signer === undefined
           ? signedJwt({ by: account, of: user, name, nats: { type: 'user', ...limits } })
@@ -102,7 +102,7 @@ export function signedJwt(claims: {
   readonly by: KeyPair;
   readonly of: Pick<KeyPair, 'getPublicKey'>;
   readonly name: string;
-  /** For whom it is. */
+  /** The audience. */
   readonly aud?: string;
   /** Seconds since 1970. */
   readonly exp?: number;

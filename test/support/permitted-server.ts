@@ -1,6 +1,6 @@
 /**
- * A nats-server whose users have the permissions of infra/nats/permissions, as users.sh makes them, and one, `root`, that
- * may do everything, for a test to look on with. Every refusal of the broker is remembered, with who was refused what.
+ * A nats-server whose users have the permissions of infra/nats/permissions, as users.sh generates them, plus an unrestricted
+ * user `root` for observing. Records every permission violation with its user.
  */
 import { execa } from 'execa';
 import { join } from 'node:path';
@@ -11,13 +11,13 @@ export type Role = 'agent' | 'electable-agent' | 'client' | 'person' | 'viewer' 
 
 export interface PermittedServer {
   readonly url: string;
-  /** How somebody logs in, and with which prefix of reply subjects; agents have theirs by themselves. */
+  /** A user's login and inbox prefix. Agents derive their prefix themselves. */
   login(name: string): Login;
   /** The address with a login in it. */
   urlOf(name: string): string;
   /** What the broker has refused so far: `ada: Publish x`. */
   refused(): readonly string[];
-  /** Takes the user out of the running server, with the rest as it was. */
+  /** Removes the user from the running server, and changes nothing else. */
   revoke(name: string): Promise<void>;
   stop(): Promise<void>;
 }

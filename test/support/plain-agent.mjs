@@ -1,6 +1,6 @@
 /**
- * An agent written from docs/guides/other-languages.md alone, with nothing of ours: what the page says is enough. Its flaws are
- * planted by test/support/agent-flaws.ts.
+ * An agent written from docs/guides/other-languages.md alone, which shows that the page is sufficient.
+ * test/support/agent-flaws.ts injects its flaws.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { randomUUID } from 'node:crypto';

@@ -1,6 +1,6 @@
 /**
- * A disk whose power a test can cut: an ext4 file system in a file of its own. What was not synced before the cut is
- * lost, as the file system itself has it, and its journal is replayed when the power is back. Needs root on Linux.
+ * A disk whose power a test can cut: an ext4 file system in an image file. A cut loses unsynced writes, and the journal is
+ * replayed afterwards. Needs root on Linux.
  */
 import { execFileSync } from 'node:child_process';
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';
@@ -9,9 +9,9 @@ import { join } from 'node:path';
 
 export interface PoweredDisk {
   readonly folder: string;
-  /** Writes out what is only in memory so far. */
+  /** Flushes pending writes. */
   sync(): void;
-  /** Off and on again. Whoever has files open there must have ended. */
+  /** Cuts and restores the power. Processes with open files on the disk must have ended. */
   cutPower(): void;
   stop(): Promise<void>;
 }
@@ -19,7 +19,7 @@ export interface PoweredDisk {
 /** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH, of the kernel's fs/ext4/ext4.h: nothing more is written. */
 const shutDown = 'my $how = pack("I", 2); ioctl(STDIN, 0x8004587d, $how) or die "$!\\n"';
 
-/** `bytes`: of the whole file system; its file is sparse. */
+/** `bytes` is the size of the file system, whose image is sparse. */
 export function makePoweredDisk(bytes = 128 * 1024 ** 2): PoweredDisk {
   const home = mkdtempSync(join(tmpdir(), 'conclave-disk-'));
   const folder = join(home, 'mount');
@@ -33,7 +33,7 @@ export function makePoweredDisk(bytes = 128 * 1024 ** 2): PoweredDisk {
     if (isMounted) run('umount', '--lazy', folder);
     rmSync(home, { recursive: true });
   };
-  // A test that ends in the middle leaves no mount behind.
+  // Unmount even if the test is interrupted.
   process.once('exit', stop);
   mkdirSync(folder);
   run('truncate', '--size', String(bytes), image);
@@ -46,7 +46,7 @@ export function makePoweredDisk(bytes = 128 * 1024 ** 2): PoweredDisk {
       const root = openSync(folder, 'r');
       execFileSync('perl', ['-e', shutDown], { stdio: [root, 'ignore', 'pipe'] });
       closeSync(root);
-      // What is left of the old one may be held open by a namespace that was made meanwhile: go on with a copy.
+      // A namespace created meanwhile may still hold the old mount open, so continue with a copy.
       run('umount', '--lazy', folder);
       run('cp', '--sparse=always', image, `${image}+`);
       image = `${image}+`;
@@ -60,7 +60,7 @@ export function makePoweredDisk(bytes = 128 * 1024 ** 2): PoweredDisk {
   };
 }
 
-/** Why this machine cannot; null: it can. */
+/** Why this machine cannot provide one, or null if it can. */
 export function whyNoPoweredDisk(): string | null {
   try {
     const disk = makePoweredDisk(8 * 1024 ** 2);

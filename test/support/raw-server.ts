@@ -12,19 +12,19 @@ export interface RawServer {
   readonly pid: number;
   readonly port: number;
   readonly url: string;
-  /** Port for its leaf nodes; 0: it has none. */
+  /** Its leaf node port, or 0 if it has none. */
   readonly leafPort: number;
-  /** Lines of its log about what it refused. */
+  /** The log lines about refusals. */
   readonly complaints: readonly string[];
-  /** Puts another configuration in place while it runs. */
+  /** Reloads the running server with a new configuration. */
   reload(config: string): Promise<void>;
   signal(signal: NodeJS.Signals): void;
   stop(): Promise<void>;
 }
 
 /**
- * `$FOLDER` in a configuration is the server's own folder. `env`: what it takes from its environment. `program`: a nats-server
- * of any version.
+ * `$FOLDER` in a configuration is the server's own folder. `env` is its environment, and `program` selects another nats-server
+ * binary.
  */
 export async function startRawServer(
   config: string,

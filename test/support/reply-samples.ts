@@ -1,4 +1,4 @@
-/** A sound answer for each request, and a sound event for each kind that clients wait for: what a fuzzer changes. */
+/** A valid reply for each request, and a valid event of each kind that clients wait for. The fuzzer mutates them. */
 import { operationNames, type OperationName } from '../../src/wire/operations.ts';
 import { blocksByHeading, textOf } from './docs.ts';
 

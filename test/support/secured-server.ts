@@ -21,7 +21,7 @@ export interface SecuredServer {
   readonly url: string;
   /** As options of the SDK. */
   login(name: string): Pick<JoinOptions, 'servers' | 'nkey' | 'creds' | 'tls'>;
-  /** A file in a folder that goes when the server stops. */
+  /** Writes a file that is removed when the server stops. */
   file(name: string, text: string): string;
   readonly certificates: Certificates;
   stop(): Promise<void>;

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, createInbox, type Msg, type NatsConnection } from 'nats';
 
-/** What a server says of a stream that it sends, and wants to hear when it gets it back. */
+/** The stream description that a backup returns and a restore requires. */
 interface Description {
   readonly config: { readonly name: string };
   readonly state: object;

@@ -1,4 +1,4 @@
-/** A TCP port that says one thing to whoever connects: what a server of another kind, or another age, would say. */
+/** A TCP server with a fixed greeting, which imitates another protocol or an old NATS version. */
 import { createServer, type Socket } from 'node:net';
 
 export interface StubServer {
@@ -7,7 +7,7 @@ export interface StubServer {
   stop(): Promise<void>;
 }
 
-/** `greeting`: sent at once; empty: it stays silent. Each line that comes is handed to `answer`. */
+/** `greeting` is sent on connect, unless it is empty. Each received line is passed to `answer`. */
 export function startStubServer(
   greeting: string,
   answer: (line: string) => string = () => '',
@@ -41,7 +41,7 @@ export function startStubServer(
   });
 }
 
-/** A NATS server as far as the first words go: it introduces itself and answers pings. */
+/** A stub that implements only the NATS handshake and pings. */
 export function startNatsStub(info: Readonly<Record<string, unknown>>): Promise<StubServer> {
   const greeting = {
     server_id: 'STUB',

@@ -1,29 +1,28 @@
 /**
- * A TCP proxy in front of a NATS server: one per client, so that a test can cut that client's link, stall it in one
- * direction or both, or decide what becomes of each message of the server. Bytes go through as they are; towards the
- * client they are cut into NATS protocol frames, which is what makes a single message droppable.
+ * A TCP proxy between one client and a NATS server. A test can cut the link, stall it in one or both directions, or drop and
+ * delay single server messages. Bytes pass unchanged, but those for the client are split into NATS protocol frames.
  */
 import { once } from 'node:events';
 import { createServer, connect, type AddressInfo, type Socket } from 'node:net';
 
 export type Direction = 'toClient' | 'toServer';
 
-/** What becomes of a frame for the client: never delivered, or delivered after a while in which others overtake it. */
+/** A frame for the client is either dropped, or delayed so that others overtake it. */
 export type FrameFate = 'lost' | { readonly heldMs: number };
 
 export interface TcpProxy {
   readonly url: string;
   /** Ends every connection and refuses new ones until `heal`. */
   cut(): void;
-  /** Takes no more bytes on the way there until `heal`, and closes nothing: a partition as TCP sees it. */
+  /** Stops reading in that direction until `heal`, without closing anything, as in a network partition. */
   stall(way?: Direction | 'both'): void;
-  /** Ends `cut` and `stall`. What was stalled goes on its way late. */
+  /** Ends `cut` and `stall`. Stalled bytes are delivered late. */
   heal(): void;
   /** The next frame for the client that `isIt` accepts is dropped. */
   swallowNext(isIt: (frame: Buffer) => boolean): void;
-  /** From now on decides for every frame for the client; null: all pass. */
+  /** Sets the function that decides the fate of every frame for the client. Null lets all pass. */
   judge(fateOf: ((frame: Buffer) => FrameFate) | null): void;
-  /** How long every byte is on its way from now on, in each direction. The order of the bytes stays. */
+  /** Sets the one-way latency. The order of bytes is preserved. */
   delay(ms: number): void;
   /** Bandwidth of each connection from now on, in each direction. `Infinity` removes the limit. */
   throttle(bytesPerSecond: number): void;
@@ -37,8 +36,8 @@ export interface TcpProxy {
 }
 
 /**
- * `host`: of the server, default this machine. `delayMs`: see `delay`, default 0. `edit`: what becomes of each frame for
- * the client; default itself. `isRaw`: the bytes are not the client protocol (a leaf connection), and are not cut into frames.
+ * `host` is the server's, by default this machine. `delayMs` is as in `delay`, by default 0. `edit` transforms each frame for
+ * the client. `isRaw` disables framing, for other protocols such as a leaf connection.
  */
 export async function startTcpProxy(
   { host = '127.0.0.1', port }: { readonly host?: string; readonly port: number },
@@ -62,7 +61,7 @@ export async function startTcpProxy(
     }
     return judge?.(frame) ?? { heldMs: 0 };
   };
-  // Keyed by where its bytes go; a socket is paused by the way of what it reads.
+  // Sockets are keyed by the direction of the bytes that they read, and are paused when that direction stalls.
   const restrain = (sockets: Readonly<Record<Direction, Socket>>): void => {
     if (mode === 'both' || mode === 'toClient') sockets.toServer.pause();
     if (mode === 'both' || mode === 'toServer') sockets.toClient.pause();
@@ -96,7 +95,7 @@ export async function startTcpProxy(
     for (const socket of [client, upstream]) {
       socket.setNoDelay(true);
       socket.on('close', end);
-      // The close that follows says it all.
+      // The close event that follows handles it.
       socket.on('error', () => undefined);
     }
     restrain(pair);
@@ -193,7 +192,7 @@ function throttled(write: Writer, traffic: { readonly bytesPerSecond: number; by
   };
 }
 
-/** Writes in the order in which it was told to, however the delay changes between. */
+/** Preserves the order of writes, even if the delay changes between them. */
 function orderedWriter(to: Socket): Writer {
   const waiting: { readonly at: number; readonly bytes: Buffer }[] = [];
   const flush = (): void => {
@@ -221,7 +220,7 @@ function itself(frame: Buffer): Buffer {
   return frame;
 }
 
-/** Whole frames out of a stream of chunks: a line, and for messages of either side the payload after it. */
+/** Splits a byte stream into frames: a protocol line, followed by the payload if it is a message. */
 export function frameSplitter(): (chunk: Buffer) => Buffer[] {
   let rest: Buffer = Buffer.alloc(0);
   return (chunk) => {

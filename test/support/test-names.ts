@@ -6,7 +6,7 @@ import { root } from './docs.ts';
 
 const known = new Map<string, readonly string[]>();
 
-/** Names of the tests that a test file runs, also of those that it takes from tables or suites beside it. */
+/** The names of the tests that a file runs, including those from its tables or suites. */
 export function namesIn(file: string): readonly string[] {
   let names = known.get(file);
   if (names === undefined) {
@@ -17,7 +17,7 @@ export function namesIn(file: string): readonly string[] {
   return names;
 }
 
-/** Whole fleets are played from tables of behaviours; both adapters of a port pass the same suites. */
+/** Fleet tests come from tables of behaviours, and both adapters of a port run the same suites. */
 function besides(file: string): string[] {
   if (file === 'test/simulation/fleet.test.ts') return inFolder('test/simulation/behaviours', '.ts');
   if (file === 'test/conformance/nats.test.ts') return inFolder('test/conformance', '.suite.ts');
@@ -30,7 +30,7 @@ function inFolder(folder: string, end: string): string[] {
     .map((file) => `${folder}/${file}`);
 }
 
-/** What is given to `test` or `it`, and the keys of tables whose values are called `play(…)`. */
+/** The titles passed to `test` or `it`, and the keys of tables whose values are `play(…)` calls. */
 function namesOf(source: string, name: string): string[] {
   const names: string[] = [];
   const visit = (node: ts.Node): void => {

@@ -1,7 +1,7 @@
-/** How long a test waits for what must come. A busy machine takes long, and that is no failure. */
+/** The timeout for an expected state. It is generous, so that a busy machine does not fail a test. */
 export const PATIENCE_MS = 120_000;
 
-/** Waits for a state of the world, asking again and again; the test's own timeout is its bound. */
+/** Polls until the condition holds, bounded only by the test's timeout. */
 export async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
   while (!(await holds())) await new Promise((resolve) => setTimeout(resolve, 25));
 }

@@ -1,7 +1,7 @@
-/** The tables of docs/reference/values.md: what is given, what arrives, and perhaps the bytes that say it. */
+/** Parses the tables of docs/reference/values.md: the input, what arrives, and optionally the encoded bytes. */
 import { codeIn, tableRows, textOf } from './docs.ts';
 
-/** `bytes`: in hex, or nothing. */
+/** `bytes` is hex, and may be empty. */
 type Row = readonly [given: string, arrives: string, bytes: string];
 
 export function valueRows(heading: string): Row[] {
@@ -14,7 +14,7 @@ export function valueRows(heading: string): Row[] {
   return rows;
 }
 
-/** Why it is refused; null: it arrives. */
+/** The reason for the refusal, or null if the value arrives. */
 export function refusalIn(arrives: string): string | null {
   return /^refused: (.*)$/.exec(arrives)?.[1]?.replaceAll('`', '') ?? null;
 }

@@ -1,4 +1,4 @@
-/** Holds what the handlers of agents in processes of their own began against what the ledger says, all of it. */
+/** Checks the handler starts of agent processes against the whole ledger. */
 import { expect } from 'vitest';
 import { verifyLedger, type HistoryReport } from '../../src/index.ts';
 import { Executions } from '../chaos/executions.ts';
@@ -12,8 +12,8 @@ export interface Begun {
 }
 
 /**
- * No handler began without an entry that assigned just that to its agent, in that term, nor twice in one process; and
- * what an `echo` was given came back. The ledger must be at rest, and have its first entry.
+ * Checks that every handler start was assigned to that agent in that term, that none ran twice in one process, and that each
+ * `echo` returned its payload. The ledger must be idle and still have its first entry.
  */
 export async function verifyStarts({ servers, fleet, starts }: Begun): Promise<HistoryReport> {
   const executions = new Executions();

@@ -1,6 +1,6 @@
 /**
- * A seeded stream of messages for every subject that anybody may publish on: sound ones, changed ones, and bytes that are
- * no message at all. Says of each whether a door must refuse it.
+ * A seeded stream of messages for every subject that can be published on: valid ones, mutated ones and random bytes. Each says
+ * whether validation must refuse it.
  */
 import Type, { type TSchema } from 'typebox';
 import type { AgentId } from '../../src/domain/base/ids.ts';
@@ -22,19 +22,19 @@ export interface FuzzMessage {
   readonly kind: AgentOperation | 'person' | 'inbox' | 'watch' | 'api';
   readonly verb: string;
   readonly subject: string;
-  /** Whom the subject names; null: nobody. */
+  /** The id in the subject, or null. */
   readonly id: string | null;
   readonly data: Uint8Array;
   readonly headers: Headers;
-  /** Whoever hears it has to refuse it. */
+  /** The receiver must refuse it. */
   readonly isBad: boolean;
 }
 
 export interface Cast {
   readonly fleet: string;
-  /** Who is there: their inboxes are written to, and in their names only what is refused. */
+  /** Existing agents. Their inboxes get messages, and only invalid messages are sent in their names. */
   readonly agents: readonly string[];
-  /** Who is not: in their names anything may be said. */
+  /** Nonexistent agents, in whose names anything may be sent. */
   readonly strangers: readonly string[];
 }
 
@@ -67,7 +67,7 @@ const agentVerbs: readonly AgentOperation[] = [
   'report',
   'ballot',
 ];
-/** What a broker takes, with room for headers. */
+/** The broker's message limit, less room for headers. */
 const BYTES_MAX = 1_000_000;
 const oddIds = ['x'.repeat(64), 'ü', '__proto__', 'a$b', 'constructor'];
 
@@ -99,14 +99,14 @@ export function* fuzzMessages(random: SeededRandom, cast: Cast): Generator<FuzzM
     const validator = validators.get(at.verb);
     if (validator === undefined) throw new Error(`no schema for ${at.verb}`);
     const isBad = isNameless || validator.admit(data, headers).kind === 'bad';
-    // A broker with permissions lets nobody say what is sound in the name of another; a trigger has its own tests.
+    // Broker permissions prevent valid messages in another agent's name. Triggers have their own tests.
     const isHeld = at.id !== null && at.kind !== 'inbox' && cast.agents.includes(at.id);
     if (data.length > BYTES_MAX || (!isBad && (isHeld || at.verb === 'trigger'))) continue;
     yield { ...at, data, headers, isBad };
   }
 }
 
-/** A body that is one of these examples, something near one, or nothing of the sort. */
+/** A body that is one of these examples, a mutation of one, or noise. */
 export function fuzzBody(
   random: SeededRandom,
   examples: readonly unknown[],
@@ -146,7 +146,7 @@ function headersOf(random: SeededRandom): Headers {
 const work = (...payload: number[]): Uint8Array =>
   Buffer.concat([Buffer.from('\x82\xa4type\xa4work\xa7payload', 'latin1'), Uint8Array.from(payload)]);
 
-/** Sound but for a value that cannot arrive as it was sent, or only just can. */
+/** Messages that are valid except for a value at or beyond the limits of the encoding. */
 const awkward: readonly (() => Uint8Array)[] = [
   () => new TextEncoder().encode('{"type":"work","payload":{"id":9007199254740993}}'),
   () => new TextEncoder().encode(`{"type":"work","payload":[${'9'.repeat(100_000)}]}`),
@@ -161,7 +161,7 @@ const awkward: readonly (() => Uint8Array)[] = [
   () => work(0xc7, 12, 0xff, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1),
 ];
 
-/** Cut off, with some bytes changed, or both ends swapped. */
+/** Truncates the data, changes some bytes, or swaps its ends. */
 function damaged(random: SeededRandom, data: Uint8Array): Uint8Array {
   const draw = random.next();
   if (draw < 0.4) return data.slice(0, random.below(data.length + 1));
@@ -171,7 +171,7 @@ function damaged(random: SeededRandom, data: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** What is no message from its first byte on; sizes and depths that are claimed are not there. */
+/** Bytes that are invalid from the start, including false sizes and depths. */
 function noise(random: SeededRandom): Uint8Array {
   const draw = random.below(11);
   const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
@@ -180,7 +180,7 @@ function noise(random: SeededRandom): Uint8Array {
       return new Uint8Array(0);
     case 1:
       return Uint8Array.from({ length: random.below(300) }, () => random.below(256));
-    // Maps, lists, texts and extensions of four billion.
+    // Maps, lists, strings and extensions that claim a length of four billion.
     case 2:
       return bytes([0xdf, 0xdd, 0xdb, 0xc6, 0xc9][random.below(5)] ?? 0, 0xff, 0xff, 0xff, 0xff, 1, 2, 3);
     case 3:

@@ -1,7 +1,4 @@
-/**
- * Values for messages that nobody should send, and those that everybody does: a sound example for each door, and what a
- * seed makes of it by changing one thing or several.
- */
+/** A valid example for each message schema, and seeded mutations of them. */
 import type { SeededRandom } from '../../src/simulation/index.ts';
 import { heartbeatOf } from './heartbeats.ts';
 
@@ -16,7 +13,7 @@ const beat = {
 };
 const work = { kind: 'work', term: 1, to: 'of-nobody', assign: [], abort: [], vote: [], isUnknown: false };
 
-/** By the door's name: messages that it lets in. Ids in them are of nothing that there is. */
+/** Valid messages by validator name. Their ids refer to nothing that exists. */
 export const sound: Readonly<Record<string, readonly Json[]>> = {
   heartbeat: [beat],
   orders: [
@@ -121,7 +118,7 @@ export const sound: Readonly<Record<string, readonly Json[]>> = {
   trigger: [{ not: 'sound' }],
 };
 
-/** Every sort of value that a decoder can give, and some that it should not. */
+/** Every kind of value that a decoder can produce, and some that it should not. */
 const strange: readonly unknown[] = [
   null,
   true,
@@ -172,7 +169,7 @@ function nested(depth: number, isList: boolean): unknown {
   return value;
 }
 
-/** The example of a door with so many things changed: a field, an item, or all of it. */
+/** Mutates an example this many times, each time in a field, an item or the whole value. */
 export function changed(random: SeededRandom, value: unknown, times: number): unknown {
   let result = value;
   for (let i = 0; i < times; i += 1) result = change(random, result);

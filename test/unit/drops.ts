@@ -1,10 +1,10 @@
-/** Ledger time as a leader lets it pass that has followed everything. */
+/** Advances ledger time as an up-to-date leader would. */
 import { decideTimer } from '../../src/domain/fleet/decide-time.ts';
 import { Timers } from '../../src/domain/fleet/timers.ts';
 import type { Harness } from './harness.ts';
 import { tell } from './queries-fixture.ts';
 
-/** Decides on what is due, as a leader that has followed everything. */
+/** Decides every due timer, as an up-to-date leader would. */
 export function passed(fleet: Harness, timers: Timers): number {
   let taken = 0;
   for (let next = timers.takeDue(fleet.at); next !== null; next = timers.takeDue(fleet.at)) {

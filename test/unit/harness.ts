@@ -1,4 +1,4 @@
-/** A fleet on paper: a state, a clock that the test moves, and every decision that a leader can take. */
+/** An in-memory fleet: a state, a clock that the test advances, and every decision that a leader can make. */
 import { charts } from '../../actors/table.ts';
 import { apply, applyEntry, beginEntry, type Author } from '../../src/domain/fleet/apply.ts';
 import type { DecisionContext, Verdict } from '../../src/domain/base/decision.ts';
@@ -62,7 +62,7 @@ export const proposalOf = (given: Partial<ProposalRequest> = {}): ProposalReques
   ...given,
 });
 
-/** Chance that repeats itself: the numbers given, over and over. */
+/** A fake random source that cycles through these numbers. */
 const cycle = (numbers: readonly number[]): (() => number) => {
   let turn = 0;
   return () => numbers[turn++ % numbers.length] ?? 0;
@@ -100,7 +100,7 @@ export class Harness implements DecisionContext {
     return this.health.get(id) ?? 1;
   }
 
-  /** Every event so far, in order; with a type: those of that type. */
+  /** Every event so far, in order, optionally filtered by type. */
   events(): LedgerEvent[];
   events<T extends EventType>(type: T): EventOf<T>[];
   events(type?: EventType): LedgerEvent[] {
@@ -108,7 +108,7 @@ export class Harness implements DecisionContext {
     return type === undefined ? all : all.filter((event) => event.type === type);
   }
 
-  /** The types of the events that `decide` emits: none of it stood in an entry before. */
+  /** The types of the events that `decide` emits. */
   typesOf(decide: () => unknown): string[] {
     const before = this.events().length;
     decide();
@@ -117,7 +117,7 @@ export class Harness implements DecisionContext {
       .map((event) => event.type);
   }
 
-  /** Ends the entry; ledger time goes on. */
+  /** Ends the current entry and advances ledger time. */
   wait(ms: number): void {
     this.#isOpen = false;
     this.at += ms;
@@ -199,7 +199,7 @@ export class Harness implements DecisionContext {
     return found(this.state.proposals.get(id), id);
   }
 
-  /** A second fleet that knows nothing but the entries of this one. */
+  /** A second fleet, rebuilt from this one's entries. */
   replayed(through: (entry: Entry) => Entry = (entry) => entry): FleetState {
     const state = emptyState();
     this.entries.forEach((entry, i) => applyEntry(state, through(entry), i + 1, charts));
@@ -231,7 +231,7 @@ export function accept<T>(verdict: Verdict<T>): T {
   throw new Error(`refused: ${verdict.problem.code} ${verdict.problem.message}`);
 }
 
-/** The code of a refusal; `accepted` when it is none. */
+/** The code of a refusal, or `accepted`. */
 export function refusalOf(verdict: Verdict<unknown>): ErrorCode | 'accepted' {
   return verdict.kind === 'refused' ? verdict.problem.code : 'accepted';
 }
@@ -241,7 +241,7 @@ function found<T>(value: T | undefined, what: string): T {
   return value;
 }
 
-/** What a look at the process that holds the id now found: nobody. */
+/** A probe result which says that the id's current holder is gone. */
 export function goneHolder(fleet: Harness, id: string): ProbedHolder {
   return { incarnation: fleet.member(id).incarnation, verdict: 'gone' };
 }

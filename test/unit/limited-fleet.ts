@@ -1,4 +1,4 @@
-/** A fleet on paper in format 3, with a placement that observes its events as a leader's does. */
+/** An in-memory fleet in format 3, with a placement that observes its events as a leader's does. */
 import { decideLimit, type LimitSpec } from '../../src/domain/limits/decide-limits.ts';
 import type { LedgerEvent } from '../../src/domain/base/events.ts';
 import type { TaskId } from '../../src/domain/base/ids.ts';

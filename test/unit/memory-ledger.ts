@@ -1,4 +1,4 @@
-/** A ledger on paper, to make the past from: entries of a history, where they begin, and snapshots after some of them. */
+/** An in-memory ledger for tests of past states: entries, the first retained sequence, and some snapshots. */
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';
 import type { Entry } from '../../src/domain/base/events.ts';
@@ -9,7 +9,7 @@ import type { PastSource } from '../../src/runtime/reads/past/source.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';
 import { encodeEntry } from '../../src/wire/encoding/entry.ts';
 
-/** Entries that are given at once. */
+/** Entries per read. */
 const PIECE = 3;
 
 export interface PaperLedger extends PastSource {

@@ -10,10 +10,10 @@ import type { FleetState, Member, Task } from '../../src/domain/base/state.ts';
 export class PlacementTwin {
   readonly #state: FleetState;
   readonly #options: PlacementOptions;
-  /** When each agent was last given something: among equals the one that waits longest is next. */
+  /** When each agent last got a task. Among equals, the one that has waited longest is next. */
   readonly #turns = new Map<AgentId, number>();
   #turn = 0;
-  /** Who had a task to run alone when this was last looked at, of those with several slots. */
+  /** The multi-slot agents that had a task to run alone at the last check. */
   #apart: readonly Member[] = [];
   #isOthersTurn = false;
 
@@ -22,7 +22,7 @@ export class PlacementTwin {
     this.#options = options;
   }
 
-  /** Whoever is not in the fleet any more is new when it comes back. */
+  /** An agent that has left counts as new when it returns. */
   observe(): void {
     for (const id of this.#turns.keys()) if (!this.#state.members.has(id)) this.#turns.delete(id);
   }
@@ -39,7 +39,7 @@ export class PlacementTwin {
     return limit;
   }
 
-  /** The best task that anybody can take now, and who takes it. */
+  /** The best task that can be placed now, and its agent. */
   choose(): Placed | null {
     this.#look();
     const waiting = this.waiting();
@@ -49,7 +49,7 @@ export class PlacementTwin {
     return first ?? this.#firstOf(waiting);
   }
 
-  /** The task that waits for its agent to run empty and had better be elsewhere. */
+  /** A task that waits for its agent to empty, and should move to another. */
   misplaced(): Task | null {
     this.#look();
     const [member] = this.#emptied();
@@ -83,7 +83,7 @@ export class PlacementTwin {
     return null;
   }
 
-  /** A task that ran alone has ended since the last look: the others go first. */
+  /** If a task that ran alone has ended since the last check, other tasks go first. */
   #look(): void {
     const apart = this.#wide().filter((member) => member.apart !== null);
     const ids = new Set(apart.map(({ id }) => id));
@@ -133,7 +133,7 @@ export class PlacementTwin {
     return this.loadOf(a) - this.loadOf(b) || turn(a) - turn(b) || (a.id < b.id ? -1 : 1);
   }
 
-  /** Empty ones first, of these the ones with one slot; then whose oldest work is the youngest; then who has less of it. */
+  /** Prefers empty agents, and among those single-slot ones; then the agent whose oldest work is youngest; then the less busy. */
   #compareQuiet(a: Member, b: Member): number {
     const busy = (member: Member): number => (used(member) === 0 ? 0 : 1);
     const wide = (member: Member): number => (used(member) === 0 && member.profile.slots > 1 ? 1 : 0);

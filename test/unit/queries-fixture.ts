@@ -1,4 +1,4 @@
-/** A reader of a fleet on paper, fed with every event; beats, suspicion and leadership are what the test says. */
+/** A reader of an in-memory fleet, fed with every event. The test supplies heartbeats, suspicion and leadership. */
 import type { Broker } from '../../src/domain/health/durability.ts';
 import type { LedgerEvent } from '../../src/domain/base/events.ts';
 import type { ReceivedHeartbeat } from '../../src/runtime/heartbeats/roster.ts';
@@ -24,7 +24,7 @@ export class QueriesStage {
     });
   }
 
-  /** One that knows nothing but the state. */
+  /** A reader built from the state alone. */
   freshQueries(state = () => this.fleet.state): Queries {
     return new Queries({
       fleet: 'default',
@@ -50,7 +50,7 @@ export class QueriesStage {
   }
 }
 
-/** Calls back after each event, applied. */
+/** Calls back after each event is applied. */
 export function tell(fleet: Harness, listen: (event: LedgerEvent) => void): void {
   const { emit } = fleet;
   fleet.emit = (event) => {

@@ -1,4 +1,4 @@
-/** Whatever can happen to a fleet, at random: steps for fast-check, and what each does where it makes sense. */
+/** Random fleet histories for fast-check: the steps, and how each is applied when it is applicable. */
 import fc from 'fast-check';
 import { FORMAT_LATEST } from '../../src/domain/base/format-numbers.ts';
 import {
@@ -41,7 +41,7 @@ const join = fc.record({
 
 const submit = fc.record({
   kind: fc.constant('submit' as const),
-  /** Small numbers: repeats, and repeats with another body. */
+  /** A small range produces repeats, some with a different body. */
   request: fc.nat(60),
   times: fc.integer({ min: 1, max: 4 }),
   type: fc.constantFrom('scan', 'clean', 'other'),
@@ -60,7 +60,7 @@ const propose = fc.record({
   weighting: fc.constantFrom('equal' as const, 'health' as const, 'priority' as const),
   quorum: fc.constantFrom(null, 0.1, 1),
   voters: fc.subarray(['a', 'bob', 'eve']),
-  /** People of whom one has the name of an agent. */
+  /** One of the people has the same name as an agent. */
   people: fc.constantFrom(null, null, ['a', 'ann'], ['ann', 'a', 'cyd']),
   approvals: fc.integer({ min: 1, max: 2 }),
   hasFleet: fc.boolean(),
@@ -133,7 +133,7 @@ const stepOf = () =>
     { weight: 1, arbitrary: soft },
   );
 
-/** What the opening submits, without how many. */
+/** The task options of the opening, without the count. */
 const submitted = {
   kind: 'submit' as const,
   type: 'scan' as const,
@@ -145,7 +145,7 @@ const submitted = {
   isGated: false,
 };
 
-/** Something to begin with, so that a random step finds somebody to befall. */
+/** Initial agents and tasks, so that random steps have something to act on. */
 const opening: readonly Step[] = ['a', 'b', 'c'].flatMap((who, request) => [
   {
     kind: 'join' as const,
@@ -163,7 +163,7 @@ const opening: readonly Step[] = ['a', 'b', 'c'].flatMap((who, request) => [
 export const histories = (most: number): fc.Arbitrary<Step[]> =>
   fc.array(stepOf(), { maxLength: most, size: 'max' }).map((steps) => [...opening, ...steps]);
 
-/** All that was at work has died beside others, twice: it must run alone, and others are more urgent. */
+/** Every running task is lost twice beside others, so it must run alone, while other tasks have a higher priority. */
 const twoCrashes: readonly Step[] = [
   ...[1, 2].flatMap((nth) => [
     ...[1, 2, 3].map((): Step => ({ kind: 'place', who: 'a', nth })),
@@ -172,7 +172,7 @@ const twoCrashes: readonly Step[] = [
   { ...submitted, request: 103, times: 6, priority: 3, runTimeoutMs: null },
 ];
 
-/** What befalls an agent while it runs empty, or has a task to itself. */
+/** Steps that affect an agent while it is being emptied or runs a task alone. */
 const afterCrashes = () =>
   fc.oneof(
     {
@@ -189,13 +189,13 @@ const afterCrashes = () =>
     { weight: 1, arbitrary: soft },
   );
 
-/** In a fleet whose agents died under their tasks. */
+/** Histories that start after agents crashed with running tasks. */
 export const historiesAfterCrashes = (most: number): fc.Arbitrary<Step[]> =>
   fc
     .array(afterCrashes(), { maxLength: most, size: 'max' })
     .map((steps) => [...opening, ...twoCrashes, ...steps]);
 
-/** What only a leader knows: load that authors set, and suspicion. */
+/** The state that only a leader has: reported load and suspicion. */
 export class SoftState {
   readonly #loads = new Map<AgentId, number>();
   readonly #suspects = new Set<AgentId>();
@@ -209,7 +209,7 @@ export class SoftState {
   }
 }
 
-/** As a leader that begins now would, up to five. */
+/** Places up to five tasks, as a new leader would. */
 export function placeSome(fleet: Harness, soft: PlacementOptions, room = 5): void {
   const placement = new Placement(fleet.state, soft);
   const emit = (event: LedgerEvent): void => {
@@ -220,7 +220,7 @@ export function placeSome(fleet: Harness, soft: PlacementOptions, room = 5): voi
   decidePlacement(context, placement, () => room);
 }
 
-/** Does what the step says where it makes sense; `place` is left to the caller. */
+/** Applies the step if it is applicable. The caller handles `place`. */
 export function act(fleet: Harness, step: Exclude<Step, { kind: 'place' }>, soft: SoftState): void {
   switch (step.kind) {
     case 'join':
@@ -283,7 +283,7 @@ function joinAs(fleet: Harness, step: Extract<Step, { kind: 'join' }>): void {
   decideJoin(fleet, { id, incarnation, profile }, before === undefined ? null : goneHolder(fleet, id));
 }
 
-/** Ledger time goes on, and every timer that comes due on the way decides. */
+/** Advances ledger time, and decides every timer that becomes due. */
 function pass(fleet: Harness, ms: number): void {
   fleet.wait(ms);
   const timers = new Timers(fleet.state, fleet.settings);
@@ -302,7 +302,7 @@ function actOn(fleet: Harness, step: { kind: string; who: string; nth: number })
   if (member !== undefined) actOnMember(fleet, member, step);
 }
 
-/** An agent says again, or too late, what became of the first attempt. */
+/** An agent repeats its report of the first attempt, or sends it late. */
 function repeat(fleet: Harness, id: TaskId, nth: number): void {
   if (!fleet.task(id).attempts.some((each) => each.attempt === 1)) return;
   const error = { message: 'late' };
@@ -314,7 +314,7 @@ function repeat(fleet: Harness, id: TaskId, nth: number): void {
   fleet.report(id, bodies[nth % 3] ?? bodies[0], 1);
 }
 
-/** Dies with all that it has at work, and is started again at once. */
+/** The agent dies with its running tasks, and restarts at once. */
 function crash(fleet: Harness, member: Member): void {
   if (!isPresent(member)) return;
   for (const id of member.held) if (fleet.task(id).status === 'assigned') fleet.started(id);
@@ -323,7 +323,7 @@ function crash(fleet: Harness, member: Member): void {
   decideJoin(fleet, { id: member.id, incarnation, profile: member.profile });
 }
 
-/** Is declared dead, and joins again as the same process. */
+/** The agent is declared dead, and rejoins as the same process. */
 function stall(fleet: Harness, member: Member): void {
   if (!isPresent(member)) return;
   fleet.wait(1);

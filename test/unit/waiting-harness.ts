@@ -1,4 +1,4 @@
-/** A fleet on paper with one agent, and the decisions about tasks that wait. */
+/** An in-memory fleet with one agent, and the decisions about tasks that wait. */
 import { expect, onTestFinished } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { HistoryChecker } from '../../src/domain/checks/history.ts';

@@ -1,4 +1,4 @@
-/** What one row of the table of faults says, and where most of its tests are. */
+/** A row of the fault table, and shorthands for the test files that most rows name. */
 
 export interface Test {
   readonly file: string;

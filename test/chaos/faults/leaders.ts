@@ -1,4 +1,4 @@
-/** What befalls the agent that leads, and those who would: deaths, cuts, clocks, answers that are lost. */
+/** Faults of leaders and candidates: deaths, partitions, wrong clocks and lost replies. */
 import { adapter, faulty, scenario, of, simulated, type Fault } from './fault.ts';
 
 export const leaders: readonly Fault[] = [

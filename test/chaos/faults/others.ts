@@ -1,4 +1,4 @@
-/** What befalls everybody else: followers, agents at work, and those who mean harm. */
+/** Faults of followers and working agents, and malicious clients. */
 import { adapter, faulty, permissions, scenario, snapshots, of, type Fault } from './fault.ts';
 
 export const others: readonly Fault[] = [

@@ -1,4 +1,4 @@
-/** What befalls the servers and their disks. */
+/** Faults of the servers and their disks. */
 import { adapter, faulty, scenario, snapshots, of, real, type Fault } from './fault.ts';
 
 export const servers: readonly Fault[] = [

@@ -1,11 +1,11 @@
-/** The three copies of a fleet's ledger: which server leads them, and whether all are complete. */
+/** The three replicas of a fleet's ledger: which server leads, and whether all are current. */
 import { connect } from 'nats';
 import type { NatsCluster, ServerName } from '../../support/nats-cluster.ts';
 import { until } from '../../support/until.ts';
 
 export const servers: readonly ServerName[] = ['one', 'two', 'three'];
 
-/** Asked again while they elect. */
+/** Retries during an election. */
 export async function leaderOf(cluster: NatsCluster, stream: string): Promise<ServerName> {
   for (;;) {
     const standing = await cluster.standing(stream).catch(() => null);
@@ -23,7 +23,7 @@ export function untilWhole(cluster: NatsCluster, stream: string): Promise<void> 
   );
 }
 
-/** Until another server leads the stream; that one. */
+/** Moves the stream's leadership to another server, and returns that server. */
 export async function moveLeaderFrom(
   server: ServerName,
   cluster: NatsCluster,

@@ -1,6 +1,6 @@
 /**
- * Where the scenarios of the fault table are played: a fleet of agents in processes of their own, a client that keeps
- * it at work, and the question at the end of each of them: is everything that was acknowledged there, once?
+ * The fixture for the fault table's scenarios: agents in separate processes, a client that keeps them busy, and a final check
+ * that every acknowledged task is in the ledger exactly once.
  */
 import { afterEach, expect } from 'vitest';
 import { connectFleet, type Fleet, type HistoryReport, type TaskHandle } from '../../../src/index.ts';
@@ -15,7 +15,7 @@ import {
 import { until } from '../../support/until.ts';
 import { verifyStarts } from '../../support/verify-starts.ts';
 
-/** The scenarios that take long play too. */
+/** Whether to run the slow scenarios too. */
 export const isLong = process.env['FAULTS'] === 'all';
 
 type Servers = string | readonly string[];
@@ -24,22 +24,22 @@ export interface Scene {
   readonly fleet: string;
   readonly stream: string;
   readonly client: Fleet;
-  /** What the handlers of its agents began. */
+  /** The handler starts that its agents reported. */
   readonly starts: Start[];
-  /** Resolves when it has joined. `servers`: another way to the same. */
+  /** Resolves when the agent has joined. `servers` overrides the address, for example with a proxy. */
   start(
     options: Omit<AgentProcessOptions, 'servers' | 'fleet'> & { readonly servers?: Servers },
   ): Promise<AgentProcess>;
 }
 
 export interface Stage {
-  /** A fleet that no other test of the file has; `settings` are those of its agents. */
+  /** A fleet with a name unique in this file. `settings` applies to its agents. */
   scene(servers: Servers, settings?: Record<string, number>): Promise<Scene>;
-  /** Ends with the test, too. */
+  /** Stops the resource when the test ends. */
   ending<T extends { stop(): Promise<void> }>(begun: T): T;
 }
 
-/** Call it at the top of a file. What a test begins ends with it. */
+/** Call it at the top of a file. Whatever a test starts ends with that test. */
 export function withStage(prefix: string): Stage {
   const clients: Fleet[] = [];
   const ends: (() => Promise<void>)[] = [];
@@ -47,7 +47,7 @@ export function withStage(prefix: string): Stage {
   afterEach(async () => {
     await endAgents();
     await Promise.all(clients.splice(0).map((client) => client.close()));
-    // The disk after the server that is on it.
+    // In reverse order, so that a server stops before its disk.
     for (const end of ends.splice(0).reverse()) await end();
   });
   return {
@@ -73,7 +73,7 @@ export function withStage(prefix: string): Stage {
 export const isAppend = (frame: Buffer): boolean =>
   /^H?PUB _conclave\.\w+\.ledger /.test(frame.toString('latin1'));
 
-/** The broker's word that an entry is stored. */
+/** The broker's acknowledgement of an entry. */
 export const isAcknowledgement = (frame: Buffer): boolean =>
   /\{"stream":"CONCLAVE_[^"]+",\s*"seq":\d+/.test(frame.toString('latin1'));
 
@@ -81,10 +81,10 @@ export function echoes(client: Fleet, n: number): Promise<TaskHandle[]> {
   return client.submitMany(Array.from({ length: n }, (_, i) => ({ type: 'echo', payload: i })));
 }
 
-/** Tasks without end, one after the other in each of a few loops, until it is told to stop; then all that it submitted. */
+/** Submits tasks in a few sequential loops until it is stopped, and then returns their ids. */
 export interface Work {
   readonly done: () => number;
-  /** So many more are done. */
+  /** Waits until this many more tasks are done. */
   readonly goesOn: (tasks?: number) => Promise<void>;
   readonly stop: () => Promise<readonly TaskHandle[]>;
 }
@@ -103,7 +103,7 @@ export function keepWorking(client: Fleet, loops = 4): Work {
     }
   };
   const all = Promise.all(Array.from({ length: loops }, loop));
-  // A scenario may end its fleet, and nobody is answered any more.
+  // A scenario may stop its fleet, which leaves calls unanswered.
   all.catch(() => undefined);
   return {
     done: () => done,
@@ -119,7 +119,7 @@ export function keepWorking(client: Fleet, loops = 4): Work {
   };
 }
 
-/** The ledger is whole, each of these tasks is in it once, completed, and no other, and nothing was begun without it. */
+/** Checks that the ledger verifies, holds exactly these tasks, each completed once, and assigned every started attempt. */
 export async function expectEachOnce(
   { fleet, starts }: Scene,
   handles: readonly TaskHandle[],
@@ -135,7 +135,7 @@ export async function expectEachOnce(
   return report;
 }
 
-/** Who led, in which term. */
+/** The leader of each term. */
 export const leadersOf = ({ terms }: HistoryReport): readonly string[] =>
   terms.map(({ term, leader }) => `${term} ${leader}`);
 
@@ -152,7 +152,7 @@ export async function untilLeads({ client }: Scene, isIt: (leader: string) => bo
   return found;
 }
 
-/** Until every one of them has every entry at the same moment. */
+/** Waits until all of these agents have every entry at once. */
 export async function untilSame(agents: readonly AgentProcess[]): Promise<readonly Copy[]> {
   for (;;) {
     const copies = (await Promise.all(agents.map((agent) => agent.copy()))).filter((copy) => copy !== null);

@@ -1,4 +1,4 @@
-/** How agents are let in, or not. */
+/** How agents join or are refused. */
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 const worker = { electable: false };

@@ -1,4 +1,4 @@
-/** The lives of agents, as they are lived and as the leader sees them. */
+/** The lifecycle of agents, from their own view and from the leader's. */
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
@@ -7,7 +7,7 @@ import { Stranger } from './wire-peer.ts';
 const deaf = { ms: 3_600_000, isUnresponsive: true };
 const worker = { electable: false };
 
-/** A leader, and a worker that is in the fleet. */
+/** A leader and a worker that has joined. */
 async function withWorker(stage: Stage, more: object = {}): Promise<void> {
   stage.join({ a: { handlers: {} }, w: { ...worker, ...more }, v: worker });
   await stage.led('a');
@@ -210,7 +210,7 @@ export const agents: Behaviours = {
       const id = await stage.submit({ ms: 20_000 }, { requiredCapabilities: ['x'] });
       await stage.becomes(id, 'running');
       await stage.ask(stage.client.drain('w'));
-      // As while it connects anew: a new leader asks everybody, it is not there, and its next beat is far.
+      // Imitates a reconnect: a new leader's probe finds no inbox, and the next heartbeat is far off.
       const inbox = subjectsOf(stage.fleet.name).inbox('w' as AgentId);
       stage.world.broker.mute('w', inbox, 'barred');
       await stage.ask(stage.client.elect());

@@ -1,4 +1,4 @@
-/** Every behaviour of a whole fleet that is written down, by topic. */
+/** All fleet behaviours, by topic. */
 import { admissions } from './admissions.ts';
 import { agents } from './agents.ts';
 import { changes } from './changes.ts';

@@ -1,4 +1,4 @@
-/** Agents that change what they say of themselves while they run. */
+/** Agents that change their profile while they run. */
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 const worker = { electable: false };

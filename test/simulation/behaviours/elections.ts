@@ -8,10 +8,10 @@ const abc = { a: { priority: 0 }, b: { priority: 2 }, c: { priority: 1 } };
 
 const CLAIM_WINDOW_MS = 1_000;
 
-/** Standbys ask so seldom whether there is a leader that they hear of a new one from the ledger. */
+/** Standbys probe so rarely that they learn of a new leader from the ledger. */
 const seldom = { probeIntervalMs: 5_000, leaderSilenceMs: 10_000 };
 
-/** Puts four absent rivals before whoever knows of a good score: it stands late although it would win. */
+/** Ranks four absent rivals ahead of a high-scoring agent, so that it campaigns late although it would win. */
 function lateBest(candidates: readonly Candidate[]): readonly Candidate[] {
   const isBest = candidates.some(({ score }) => score > 2);
   const absent = ['w', 'x', 'y', 'z'].map((id) => ({ id: id as AgentId, score: 9 }));
@@ -53,10 +53,10 @@ export const elections: Behaviours = {
       await stage.stand({ b: 'alive', c: 'alive', d: 'alive' });
       stage.node('b').condition.health = 0;
       await stage.run(1_500);
-      // Nobody knows that it is the best while d is silent.
+      // While d is silent, no agent can know that it is the best.
       stage.world.host('d').pause();
       await stage.run(2_500);
-      // b is better than c from now on, and nobody else has heard it yet.
+      // b is now better than c, but no other agent knows yet.
       stage.node('b').worker.heartbeatTimer.restart();
       await stage.run(10);
       stage.node('b').condition.health = 1;
@@ -118,7 +118,7 @@ export const elections: Behaviours = {
       stage.join({ a: { priority: 9 }, b: { priority: 2 }, c: { priority: 1 }, d: { priority: 3 } });
       await stage.led('a');
       await stage.run(4_000);
-      // Nobody knows that it is the best while d is silent.
+      // While d is silent, no agent can know that it is the best.
       stage.world.host('d').pause();
       await stage.run(2_000);
       stage.world.host('a').pause();
@@ -144,7 +144,7 @@ export const elections: Behaviours = {
       stage.join({ a: { priority: 9 }, b: { priority: 8 }, c: { priority: 1 } });
       await stage.led('a');
       await stage.stand({ a: 'alive', b: 'alive', c: 'alive' });
-      // Now c finds the leader gone before the best does, now after it.
+      // c notices the leader's death before the best agent in some rounds, and after it in others.
       for (const [round, leader] of ['a', 'b', 'a', 'b', 'a', 'b'].entries()) {
         await stage.run(2_500 + 60 * round);
         stage.fleet.kill(leader);
@@ -166,12 +166,12 @@ export const elections: Behaviours = {
       await stage.stand({ b: 'alive', c: 'alive' });
       stage.node('c').condition.health = 0;
       await stage.run(4_000);
-      // Its next beat is a second away: nobody else has heard yet that c is better now.
+      // c's next heartbeat is a second away, so no other agent knows yet that it is now better.
       stage.node('c').worker.heartbeatTimer.restart();
       await stage.run(10);
       stage.fleet.kill('a');
       stage.node('c').condition.health = 1;
-      // Both look for the leader at the same moment, since somebody stands.
+      // A candidacy makes both probe the leader at the same moment.
       new Stranger(stage, 'z').stand(1);
       await stage.led('b', 1_000);
       await stage.run(3_000);

@@ -1,4 +1,4 @@
-/** Agents that live and that nothing reaches, on the path that assignments take. */
+/** Live agents whose inbox receives nothing. */
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
@@ -10,7 +10,7 @@ function mute(stage: Stage, id: string, how: 'lost' | 'barred' | null): void {
   stage.world.broker.mute(id, subjectsOf(stage.fleet.name).inbox(id as AgentId), how);
 }
 
-/** `w` is known to be deaf: a task that it was given last has come back. */
+/** The leader knows that `w` is deaf, and has taken back its last task. */
 async function withDeafWorker(
   stage: Stage,
   how: 'lost' | 'barred',
@@ -30,7 +30,7 @@ async function withDeafWorker(
 const suspicionOf = async (stage: Stage, id: string): Promise<string | null> =>
   (await stage.ask(stage.client.agents())).find((agent) => agent.id === id)?.suspicion ?? null;
 
-/** Many looks of the leader, and many beats. */
+/** Checks over many leader sweeps and heartbeats. */
 async function staysSuspect(stage: Stage, id: string): Promise<void> {
   for (let i = 0; i < 20; i++) {
     await stage.run(530);
@@ -63,7 +63,7 @@ export const inboxes: Behaviours = {
     { settings: { heartbeatIntervalMs: 2_500, unreachableMs: 2_000 } },
     async (stage) => {
       const id = await withDeafWorker(stage, 'barred', async () => {
-        // Its next beat comes before its silence could be taken for death.
+        // Its next heartbeat comes before the failure timeout.
         const untilMs = stage.world.now + 10_000;
         for (let heardMsAgo = 0; heardMsAgo < 1_500;) {
           expectThat(stage.world.now < untilMs, 'its last heartbeat becomes 1.5 s old');

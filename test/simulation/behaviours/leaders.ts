@@ -1,9 +1,9 @@
-/** A leader in trouble: frozen, cut off, slow to append, too late to claim. */
+/** Faults of a leader: frozen, cut off, slow to append, or too late to claim. */
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
 const ab = { a: { priority: 1 }, b: { priority: 0 } };
 
-/** Nothing of this host's reaches the ledger until the held appends are released. */
+/** Holds this host's appends until they are released. */
 function holdAppends(stage: Stage, host: string, times: number): void {
   for (let i = 0; i < times; i += 1) stage.world.ledger(stage.fleet.name).holdNextAppend(host);
 }
@@ -169,7 +169,7 @@ export const leaders: Behaviours = {
     await stage.led('a');
     stage.join({ b: { priority: 1 } });
     await stage.until('b stands by', () => stage.node('b').elector?.isStandby === true);
-    // b does not know yet that it is the best of the others, and asks.
+    // b does not yet know that it is the best of the others, so it campaigns.
     stage.world.broker.lameDuck(5_000);
     await stage.until('b leads', () => stage.ledger.leader?.id === 'b', 1_000);
     expectThat(stage.ledger.term === 2, 'at once');

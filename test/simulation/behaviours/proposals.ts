@@ -1,4 +1,4 @@
-/** The lives of proposals. */
+/** The lifecycle of proposals. */
 import type { ProposalId } from '../../../src/domain/base/ids.ts';
 import type { Decision } from '../../../src/domain/base/events.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';

@@ -1,4 +1,4 @@
-/** Agents that are removed by hand, whatever they do at that moment. */
+/** Agents that an operator removes, in any state. */
 import { subjectsOf } from '../../../src/wire/subjects.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';
 
@@ -16,7 +16,7 @@ async function withBusyWorker(stage: Stage): Promise<string> {
   return id;
 }
 
-/** Kills the leader so long after the removal was asked for, and has it back afterwards. */
+/** Kills the leader `afterMs` after the removal request, and restarts it afterwards. */
 async function removeAndKill(stage: Stage, id: string, afterMs: number): Promise<void> {
   await stage.until('somebody leads', () => stage.fleet.leaders().length === 1);
   const leader = stage.fleet.leader()?.id ?? '';

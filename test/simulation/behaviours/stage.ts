@@ -1,6 +1,6 @@
 /**
- * Where whole-fleet behaviours are played: a simulated world, a fleet in it, a client, and the witness. A behaviour
- * is a plain function of the charts that the nodes run, so that it can also be played with an edge taken out.
+ * The fixture for fleet behaviours: a simulated world, a fleet, a client and the invariant checker. A behaviour is a function of
+ * the charts that the nodes run, so that it can also run with one transition removed.
  */
 import { charts as wholeCharts } from '../../../actors/table.ts';
 import type { Settings } from '../../../src/domain/settings/settings.ts';
@@ -18,18 +18,18 @@ import {
 import { Witness, type EntrySink } from '../support/invariant-checker.ts';
 
 export type Behaviour = (charts: NodeCharts, seed: number) => Promise<void>;
-/** By name: a sentence about the fleet. */
+/** Behaviours by test title. */
 export type Behaviours = Readonly<Record<string, Behaviour>>;
 
 /** What the handler of `work` does with a task. */
 export interface Script {
   /** How long it takes. */
   readonly ms?: number;
-  /** So many attempts fail first. */
+  /** The number of attempts that fail first. */
   readonly failures?: number;
-  /** Goes on although it is told to stop. */
+  /** Ignores its abort signal. */
   readonly isUnresponsive?: boolean;
-  /** Ends its process when its time is over; a new one is started at once. */
+  /** Crashes its process after its duration. A new process starts at once. */
   readonly isFatal?: boolean;
 }
 
@@ -49,7 +49,7 @@ export class Stage {
   readonly fleet: SimulatedFleet;
   readonly witness: Witness;
   readonly client: Fleet;
-  /** Attempts that were started, and those that were told to stop, as `host task/attempt`. */
+  /** Started and aborted attempts, as `host task/attempt`. */
   readonly started: string[] = [];
   readonly aborted: string[] = [];
 
@@ -71,7 +71,7 @@ export class Stage {
     return this.witness.state;
   }
 
-  /** Agents that have a handler for `work`, unless they bring others. */
+  /** Joins agents that have a handler for `work`, unless they bring their own. */
   join(agents: Readonly<Record<string, SimulatedAgentOptions>>): void {
     for (const [id, options] of Object.entries(agents)) {
       const handlers = { work: this.#worker(options.host ?? id) };
@@ -90,7 +90,7 @@ export class Stage {
     this.witness.inspect();
   }
 
-  /** Lets time pass until it holds. */
+  /** Advances time until the condition holds. */
   async until(what: string, holds: () => boolean, withinMs = 10_000): Promise<void> {
     const untilMs = this.world.now + withinMs;
     while (!holds()) {
@@ -115,7 +115,7 @@ export class Stage {
     return outcome;
   }
 
-  /** Until this agent leads, alone, and everybody who follows the ledger knows. */
+  /** Waits until this agent is the only leader, and every follower of the ledger knows it. */
   led(by: string, withinMs?: number): Promise<void> {
     const holds = (): boolean => {
       const leaders = this.fleet.leaders();
@@ -124,7 +124,7 @@ export class Stage {
     return this.until(`${by} leads`, holds, withinMs);
   }
 
-  /** Until the ledger's members stand so. */
+  /** Waits until the ledger's members have these states. */
   stand(states: Readonly<Record<string, string>>, withinMs?: number): Promise<void> {
     const holds = (): boolean => Object.entries(states).every(([id, state]) => this.member(id) === state);
     return this.until(`members are ${JSON.stringify(states)}`, holds, withinMs);
@@ -140,7 +140,7 @@ export class Stage {
     return task;
   }
 
-  /** As the leader sees it: also suspicion. */
+  /** The leader's view of an agent, including suspicion. */
   async seen(id: string): Promise<{ state: string; activity: string | null }> {
     const agents = await this.ask(this.client.agents());
     const { state = 'unknown', activity = null } = agents.find((agent) => agent.id === id) ?? {};
@@ -155,7 +155,7 @@ export class Stage {
     return this.until(`task ${id} is ${status}`, () => this.task(id).status === status, withinMs);
   }
 
-  /** Until what ran on the host has ended by itself, with this code; null: as it was told to. */
+  /** Waits until the host's process has ended with this code; null means a requested exit. */
   async ends(host: string, code: string | null, withinMs?: number): Promise<void> {
     await this.until(`${host} ends`, () => this.fleet.ended.has(host), withinMs);
     const why = this.fleet.ended.get(host);
@@ -163,7 +163,7 @@ export class Stage {
     this.fleet.ended.delete(host);
   }
 
-  /** Nothing went wrong on the way, and nobody ended who should not have. */
+  /** Throws if an invariant was violated or a process ended unexpectedly. */
   over(): void {
     for (const [host, code] of this.fleet.ended) this.witness.note(`${host} ended: ${String(code)}`);
     if (this.witness.problems.length > 0) throw new Error(this.witness.problems.join('\n'));
@@ -189,7 +189,7 @@ export class Stage {
   }
 }
 
-/** A behaviour on a stage of its own. */
+/** Defines a behaviour that runs on a fresh stage. */
 export function play(options: StageOptions, run: (stage: Stage) => Promise<void>): Behaviour {
   return async (charts, seed) => {
     const stage = new Stage(charts, seed, options);

@@ -1,4 +1,4 @@
-/** What a leader orders: who stands by and who sleeps, how often to beat, and when it gives way. */
+/** A leader's orders: which agents are standbys or sleep, the heartbeat interval, and preemption. */
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import type { FleetNode } from '../../../src/runtime/node.ts';
 import { encode } from '../../../src/wire/encoding/codec.ts';
@@ -14,7 +14,7 @@ const abcde = {
   e: { priority: 10 },
 };
 
-/** Who has read the latest entry of the ledger, or will have: the others do not read it at all. */
+/** The agents that follow the ledger. The others do not read it at all. */
 async function followers(stage: Stage): Promise<string[]> {
   await stage.submit({});
   await stage.run(1_000);
@@ -33,7 +33,7 @@ function idsOf(stage: Stage, isOne: (node: FleetNode) => boolean): string[] {
     .sort();
 }
 
-/** All have joined, and so many sleep. */
+/** Waits until all have joined and these agents sleep. */
 async function settled(stage: Stage, asleep: readonly string[]): Promise<void> {
   await stage.stand(Object.fromEntries([...stage.fleet.nodes.keys()].map((id) => [id, 'alive'])));
   await stage.until(`asleep are ${asleep.join(', ')}`, () => sleepers(stage).join() === asleep.join());
@@ -65,7 +65,7 @@ export const standbys: Behaviours = {
     await settled(stage, ['d', 'e']);
     const task = await stage.submit({ ms: 500 });
     for (const id of ['a', 'b', 'c']) stage.fleet.kill(id);
-    // Asleep for at most two timeouts, then it has to catch up and to find the leader gone.
+    // It sleeps for at most two timeouts, then must catch up and detect that the leader is gone.
     await stage.until('one that slept leads', () => stage.fleet.leaders().length === 1, 12_000);
     await stage.becomes(task, 'completed', 10_000);
     await stage.run(3_000);

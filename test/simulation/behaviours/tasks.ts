@@ -1,4 +1,4 @@
-/** The lives of tasks. */
+/** The lifecycle of tasks. */
 import type { Decision } from '../../../src/domain/base/events.ts';
 import { HUNG_RETRY_WAIT_MS } from '../../../src/domain/placement/hung-retries.ts';
 import { expectThat, play, type Behaviours, type Stage } from './stage.ts';

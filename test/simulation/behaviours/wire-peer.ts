@@ -1,4 +1,4 @@
-/** A process that speaks the wire by hand: it says and leaves out what no agent of ours would. */
+/** A process that sends hand-written wire messages, including ones that our agents never would. */
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import type { Bus, Incoming } from '../../../src/ports.ts';
 import { decode, encode } from '../../../src/wire/encoding/codec.ts';
@@ -11,7 +11,7 @@ const headers = { 'Content-Type': 'application/json' };
 export class Stranger {
   readonly id: AgentId;
   readonly bus: Bus;
-  /** What others say in elections. */
+  /** The election messages of other agents. */
   readonly heard: { readonly from: string; readonly said: ElectionMessage }[] = [];
   readonly #subjects;
 
@@ -31,7 +31,7 @@ export class Stranger {
     });
   }
 
-  /** Says that it stands, with the best score of all. */
+  /** Announces a candidacy with the highest score. */
   stand(term = 0): void {
     this.#say({ kind: 'candidacy', incarnation: this.id, term, score: 1_000 });
   }
@@ -40,7 +40,7 @@ export class Stranger {
     this.#say({ kind: 'answer', incarnation: this.id, term, score: 1_000, to });
   }
 
-  /** Becomes a member that answers its inbox as `serve` says, and never beats. */
+  /** Joins as a member that answers its inbox with `serve` and sends no heartbeats. */
   join(serve: (message: Incoming) => void): void {
     this.bus.subscribe(this.#subjects.inbox(this.id), serve);
     const profile = { capabilities: [], priority: 0, slots: 1, electable: false, labels: {}, handles: [] };

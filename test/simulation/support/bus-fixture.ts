@@ -1,4 +1,4 @@
-/** How the tests of the simulated world talk: a world, its buses, and what they hear. */
+/** Helpers for the tests of the simulated network: a world, its buses, and the messages that they receive. */
 import type { Bus, Ports, RequestOutcome } from '../../../src/ports.ts';
 import { SimulatedWorld, type WorldOptions } from '../../../src/simulation/index.ts';
 
@@ -14,7 +14,7 @@ export const busOf = (world: SimulatedWorld, id: string): Bus => portsOf(world, 
 export const say = (bus: Bus, subject: string, word = ''): boolean =>
   bus.publish({ subject, data: bytes(word) });
 
-/** What `bus` hears on a subject, as it arrives. */
+/** Collects the messages that `bus` receives on a subject. */
 export function heardBy(bus: Bus, subject: string): string[] {
   const heard: string[] = [];
   bus.subscribe(subject, (message) => heard.push(text(message.data)));

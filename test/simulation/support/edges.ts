@@ -1,6 +1,6 @@
 /**
- * The edges of the six statecharts as data: every transition, also each alternative under a guard, each `after`
- * and each `always`. Charts can be built without one of them, or so that they tell which ones are taken.
+ * The transitions of the six statecharts as data, including each guarded alternative, `after` and `always`. Charts can be built
+ * without one transition, or instrumented to record which are taken.
  */
 import { createMachine, type AnyStateMachine } from 'xstate';
 import { agentMachine } from '../../../actors/agent.ts';
@@ -25,9 +25,9 @@ const machines: Readonly<Record<string, AnyStateMachine>> = {
 /** One transition of one chart. */
 export interface ChartEdge {
   readonly chart: string;
-  /** As a sentence: `election: campaigning on answer, 2nd`. */
+  /** A readable name: `election: campaigning on answer, 2nd`. */
   readonly name: string;
-  /** Where it stands in the chart's configuration. */
+  /** Its path in the chart's configuration. */
   readonly path: readonly (string | number)[];
 }
 
@@ -63,7 +63,7 @@ export function chartsWithout(edge: ChartEdge): NodeCharts {
   return assembled({ ...machines, [edge.chart]: without(edge) });
 }
 
-/** All charts as they are; `taken` hears of each edge when a fleet takes it. */
+/** The unchanged charts, which call `taken` whenever a fleet takes an edge. */
 export function recordingCharts(taken: (edge: ChartEdge) => void): NodeCharts {
   const recording = Object.fromEntries(
     Object.keys(machines).map((chart) => [chart, recordingMachine(chart, taken)]),
@@ -115,7 +115,7 @@ function rebuilt(chart: string, change: (config: Plain) => void, actions: object
   return createMachine(copy, { ...implementations, actions: { ...implementations.actions, ...actions } });
 }
 
-/** Only the structure: functions stay what they are. */
+/** Copies the structure and shares the functions. */
 function copied(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(copied);
   if (typeof value !== 'object' || value === null) return value;
@@ -127,7 +127,7 @@ function placeOf(config: Plain, path: readonly (string | number)[]): [unknown, s
   return [holder, String(path.at(-1))];
 }
 
-/** The table's cells tell which edge they come from when their target is read, that is, when they are taken. */
+/** A cell reports its edge when its target is read, which happens only when it is taken. */
 function recordingTable(chart: string, table: Chart, taken: (edge: ChartEdge) => void): Chart {
   const lacking = chartEdges
     .filter((edge) => edge.chart === chart)
@@ -153,7 +153,7 @@ function recordingTable(chart: string, table: Chart, taken: (edge: ChartEdge) =>
   return { initial: table.initial, table: Object.fromEntries(rows) as Chart['table'] };
 }
 
-/** Whether `place` is where the shorter list lacks something of the whole one. */
+/** Whether `place` is the index of the cell that the shorter list lacks. */
 function isMissing(whole: readonly Cell[], rest: readonly Cell[], place: number): boolean {
   if (rest.length === whole.length) return false;
   const same = (i: number): boolean =>

@@ -1,4 +1,4 @@
-/** One seed's ordeal: a random fleet at work under a nemesis, then a healed world in which everything must end. */
+/** Runs one seed: a random fleet works under injected faults, and then all work must end in a healed world. */
 import { FORMAT_BASE, FORMAT_LATEST } from '../../../src/domain/base/format-numbers.ts';
 import { charts } from '../../../actors/table.ts';
 import { isEnded } from '../../../src/domain/base/state.ts';

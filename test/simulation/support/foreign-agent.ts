@@ -1,4 +1,4 @@
-/** An agent that speaks the wire by hand. It takes tasks of the type `work`, and ends none by itself. */
+/** An agent that sends hand-written wire messages. It accepts tasks of the type `work`, and never ends one by itself. */
 import type { Profile } from '../../../src/domain/base/events.ts';
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import type { SimulatedWorld } from '../../../src/simulation/index.ts';
@@ -8,9 +8,9 @@ import { subjectsOf } from '../../../src/wire/subjects.ts';
 
 export interface ForeignAgent {
   readonly running: { readonly id: string; readonly attempt: number }[];
-  /** On which it was asked to vote. */
+  /** The proposals on which it was asked to vote. */
   readonly proposals: string[];
-  /** It neither beats nor answers. */
+  /** It sends neither heartbeats nor replies. */
   isSilent: boolean;
   /** Its heartbeats list nothing. */
   isForgetful: boolean;

@@ -1,6 +1,6 @@
 /**
- * What must hold of a simulated fleet at every moment, whatever befalls it. Reads the ledger as the broker stores
- * it, before any process does, and holds everything that the fleet says and does against that.
+ * Checks the invariants of a simulated fleet at every step. It reads each entry as the broker stores it, before any process
+ * does, and checks the fleet's replies and actions against the ledger.
  */
 import type { Entry, LedgerEvent } from '../../../src/domain/base/events.ts';
 import { HistoryChecker } from '../../../src/domain/checks/history.ts';
@@ -31,9 +31,9 @@ export class Witness {
   readonly #blame = new Blame();
   /** Term → its term-starts. */
   readonly #starts = new Map<number, number>();
-  /** Every task that was ever submitted → how it has ended; null: it has not. */
+  /** Every submitted task → its end status, or null while it is open. */
   readonly #outcomes = new Map<string, EndStatus | null>();
-  /** Every proposal that was ever decided → how. */
+  /** Every decided proposal → its decision. */
   readonly #decisions = new Map<string, string>();
   /** Marks of submitted tasks → how often the ledger has them. */
   readonly #submits = new Map<string, number>();
@@ -59,7 +59,7 @@ export class Witness {
     if (this.problems.length < 50) this.problems.push(`${this.#fleet.world.now.toFixed(0)} ms: ${problem}`);
   }
 
-  /** Every replica: sound in itself, and the same as the ledger when it has read as far. */
+  /** Checks that every replica is consistent, and matches the ledger at its sequence. */
   inspect(): void {
     for (const [host, { elector }] of this.#fleet.nodes) {
       if (elector === null) continue;
@@ -71,7 +71,7 @@ export class Witness {
     }
   }
 
-  /** Everything once more, and the whole history: at the end, when nobody is ahead of the ledger. */
+  /** The final check of every replica and the whole history. No process may be ahead of the ledger. */
   conclude(): void {
     for (const [host, { elector }] of this.#fleet.nodes) {
       if (elector === null) continue;
@@ -95,7 +95,7 @@ export class Witness {
     this.note(`${agent} runs attempt ${attempt} of ${id}, which the ledger does not know`);
   }
 
-  /** A handler is told to stop: only what the ledger has ended, or an agent that leaves, may say so. */
+  /** A handler may be aborted only if the ledger has ended its attempt, or its agent is leaving. */
   handlerAborted(
     agent: { id: string; incarnation: string; isLeaving: boolean },
     { id, attempt }: AttemptName,
@@ -109,14 +109,14 @@ export class Witness {
     this.note(`${agent.id} is told to stop attempt ${attempt} of ${id}, which is ${String(task?.status)}`);
   }
 
-  /** A caller was told that the task has this status for good. */
+  /** Records that a caller was given this final status. */
   outcomeTold(id: string, status: string): void {
     const outcome = this.#outcomes.get(id) ?? null;
     if (outcome !== status)
       this.note(`task ${id} was said to be ${status}; the ledger says ${String(outcome)}`);
   }
 
-  /** A caller was told that the proposal was decided so. */
+  /** Records that a caller was given this decision. */
   decisionTold(id: string, status: string): void {
     const decision = this.#decisions.get(id);
     if (decision !== status)

@@ -1,7 +1,7 @@
 /**
- * The life of a crowd: hundreds of agents, all of which may lead, that do the same at the same moment. They start
- * together, lose their broker together, come and go, and lose their leader. They share a few cores, so whoever does too much
- * keeps the others from beating in time. None of it may cost a living agent its life, or a task more than its agent did.
+ * Simulates hundreds of electable agents that start together, lose their broker together, come and go, and lose their leader.
+ * They share a few cores, so excess work in one delays the heartbeats of the others. No live agent may be declared dead, and no
+ * task may lose an attempt unless its agent was killed.
  */
 import { charts } from '../../../actors/table.ts';
 import type { LedgerEvent } from '../../../src/domain/base/events.ts';
@@ -16,19 +16,19 @@ import {
 import { Witness } from './invariant-checker.ts';
 
 export interface CrowdReport {
-  /** What should not have happened. */
+  /** The violations that were found. */
   readonly problems: readonly string[];
   readonly terms: number;
   /** Agents that the ledger says have died. */
   readonly deaths: number;
   /** Processes that were killed. */
   readonly killed: number;
-  /** Virtual time until all had joined, and until all were back after the broker was. */
+  /** Virtual time until all had joined, and until all had reconnected after the broker outage. */
   readonly joinedMs: number;
   readonly backMs: number;
 }
 
-/** How long a message, a timer or an answer keeps a core busy: measured at an agent that hears heartbeats. */
+/** The CPU cost of one callback, as measured on an agent that receives heartbeats. */
 const CALLBACK_MS = 0.1;
 const CORES = 4;
 const TASKS = 500;
@@ -47,7 +47,7 @@ export async function crowd(seed: number, agents: number): Promise<CrowdReport> 
   for (let second = 0; second < CHURN_SECONDS; second += 1) await stage.churn(second);
   await stage.loseLeader();
   await stage.until('all tasks have ended', () => stage.isDone, 60_000);
-  // Time enough to take somebody for dead.
+  // Long enough for a false death to show.
   await stage.world.advance(10_000);
   const { counts, term } = stage.witness.state;
   const { problems } = stage.witness;
@@ -72,7 +72,7 @@ export class Crowd {
     });
   }
 
-  /** One leads, and everybody who runs is a member and at work. */
+  /** There is one leader, and every running agent is an active member. */
   get isWhole(): boolean {
     const { nodes } = this.#fleet;
     return this.#fleet.leaders().length === 1 && [...nodes.values()].every(({ worker }) => worker.isActive);
@@ -82,7 +82,7 @@ export class Crowd {
     return [...this.witness.state.tasks.values()].every(isEnded);
   }
 
-  /** All at the same moment. How long it took until they were at work. */
+  /** Starts all at once, and returns the time until they were active. */
   start(agents: number): Promise<number> {
     for (let i = 0; i < agents; i += 1) this.join();
     return this.until('all have joined', () => this.isWhole, 20_000);
@@ -102,7 +102,7 @@ export class Crowd {
     await this.world.settle(client.submitMany(batch));
   }
 
-  /** In one second two leave and two come; every fourth one is killed. */
+  /** Each second, two agents leave and two join. Every fourth departure is a kill. */
   async churn(second: number): Promise<void> {
     for (let i = 0; i < 2; i += 1) {
       this.#fleet.leave(this.#anybody());
@@ -119,7 +119,7 @@ export class Crowd {
     await this.until('another leads', () => this.#fleet.leaders().length === 1, 3_000);
   }
 
-  /** How long it took; a problem is noted when it was too long. */
+  /** Returns the time taken, and records a problem if it was too long. */
   async until(what: string, holds: () => boolean, withinMs: number): Promise<number> {
     const begunAt = this.world.now;
     while (!holds() && this.world.now - begunAt <= withinMs) await this.world.advance(POLL_MS);

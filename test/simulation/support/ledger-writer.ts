@@ -1,11 +1,11 @@
-/** How the tests of the simulated ledger write and read: outcomes as words. */
+/** Helpers for the tests of the simulated ledger, which give outcomes as strings. */
 import type { AppendOutcome, LedgerConnection } from '../../../src/ports.ts';
 import { SimulatedWorld, type FaultRates, type SimulatedLedger } from '../../../src/simulation/index.ts';
 import { bytes, text } from './bus-fixture.ts';
 
 export interface Writer {
   readonly connection: LedgerConnection;
-  /** Appends; the list gets the outcome, `stored` with its sequence. */
+  /** Appends, and returns a list that will receive the outcome, such as `stored` with its sequence. */
   append(word: string, expectedLast: number, timeoutMs?: number): string[];
 }
 

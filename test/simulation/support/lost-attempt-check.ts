@@ -1,16 +1,16 @@
 /**
- * Holds every task that failed because it was lost against what ran beside it: its last agent must have had nothing else
- * at work, and must not have been removed by hand. Keeps its own books of who runs what, from the events alone.
+ * Checks every task that failed as lost: its last agent must have run nothing else, and must not have been removed by an
+ * operator. Tracks who runs what from the events alone.
  */
 import type { LedgerEvent } from '../../../src/domain/base/events.ts';
 
 export class Blame {
-  /** Task → who has its current attempt. */
+  /** Task → the agent of its current attempt. */
   readonly #agents = new Map<string, string>();
   /** Agent → tasks that have started and not ended there. */
   readonly #atWork = new Map<string, Set<string>>();
 
-  /** The events of one entry. Returns what is wrong with them. */
+  /** Takes the events of one entry, and returns the violations. */
   hear(events: readonly LedgerEvent[]): string[] {
     const removed = new Set<string>(
       events.flatMap((event) => (event.type === 'member.removed' ? event.id : [])),

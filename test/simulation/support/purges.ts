@@ -1,13 +1,13 @@
-/** What every purge must keep to: I13 of `src/runtime/ledger/snapshotter.ts`. */
+/** Records purges, to check invariant I13 of `src/runtime/ledger/snapshotter.ts`. */
 import type { SimulatedLedger } from '../../../src/simulation/broker/ledger.ts';
 
 export interface AskedPurge {
   readonly upTo: number;
-  /** The older of the two newest snapshots that are whole then; 0: there are no two. */
+  /** The sequence of the older of the two newest complete snapshots, or 0 if there are fewer than two. */
   readonly covered: number;
 }
 
-/** Tells of each purge as it reaches the broker, done or not. */
+/** Reports each purge request as it reaches the broker, whether or not it succeeds. */
 export function watchPurges(ledger: SimulatedLedger, hear: (asked: AskedPurge) => void): void {
   const purge = ledger.purge.bind(ledger);
   ledger.purge = (upTo) => {

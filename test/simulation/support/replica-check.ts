@@ -1,7 +1,6 @@
 /**
- * Whether what each process has of the fleet is the fleet as the ledger has it. After each entry the records that it
- * touched are compared, and now and then, and at the end, everything: a change that no event accounts for is found late,
- * but found.
+ * Checks that each process's state matches the ledger. After each entry it compares the touched records. Periodically and at the
+ * end it compares everything, which catches changes that no event explains.
  */
 import type { LedgerEvent } from '../../../src/domain/base/events.ts';
 import { violations, violationsIn } from '../../../src/domain/checks/invariants.ts';
@@ -10,21 +9,21 @@ import { areAlike } from '../../../src/domain/checks/state-hash.ts';
 import type { FleetState } from '../../../src/domain/base/state.ts';
 import { touchedBy } from './touched.ts';
 
-/** A copy that has come so many entries further is compared as a whole. */
+/** The number of entries between full comparisons of a copy. */
 const WHOLE_EVERY_ENTRIES = 50;
 
 export class Copies {
   readonly #ledger: () => FleetState;
-  /** Events of the entries, the first one's at 1. */
+  /** The events of each entry, indexed by sequence. */
   readonly #entries: (readonly LedgerEvent[])[] = [[]];
-  /** Where each copy was when it was looked at last, and compared as a whole last. */
+  /** Each copy's sequence at its last check and at its last full comparison. */
   readonly #seen = new WeakMap<object, { readonly sequence: number; readonly wholeAt: number }>();
 
   constructor(ledger: () => FleetState) {
     this.#ledger = ledger;
   }
 
-  /** The ledger has an entry more. Returns what is wrong with it. */
+  /** Records a new entry, and returns its violations. */
   stored(events: readonly LedgerEvent[]): string[] {
     this.#entries.push(events);
     const state = this.#ledger();
@@ -32,7 +31,7 @@ export class Copies {
     return violationsIn(state, touchedBy(events, state), events);
   }
 
-  /** What is wrong with this copy. `isAhead`: it has applied what is not in the ledger yet. */
+  /** Returns this copy's violations. `isAhead` means that it has applied uncommitted events. */
   look(copy: { readonly state: FleetState }, isAhead: boolean): string[] {
     const { state } = copy;
     const { sequence } = state;
@@ -49,7 +48,7 @@ export class Copies {
     return isSame ? [] : ['differs from the ledger'];
   }
 
-  /** Everything, once more. */
+  /** Compares the whole state. */
   lookAtWhole({ state }: { readonly state: FleetState }): string[] {
     const ledger = this.#ledger();
     if (state.sequence !== ledger.sequence) return violations(state);
@@ -70,7 +69,7 @@ function isSameIn({ tasks, members, proposals }: Touched, one: FleetState, other
   );
 }
 
-/** What is not kept by record, and how many records there are. */
+/** The state's global fields and record counts. */
 function sumsOf(state: FleetState): object {
   const { tasks, members, proposals, requests, keys, ended, decided, ...rest } = state;
   const sizes = [tasks, members, proposals, requests, keys, ended, decided].map(({ size }) => size);

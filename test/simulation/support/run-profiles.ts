@@ -1,8 +1,7 @@
 /**
- * What kind of ordeal a seed stands for. A restless one strikes every second or two, so that faults meet faults; a long
- * one gives the fleet the time to become whole between two strikes, and lets what takes minutes expire; a large one has
- * up to sixty agents; a lone one has one or two, so that often the last one has left when the next one comes. Settings
- * vary too: what holds only by the defaults does not hold.
+ * The kind of run that a seed selects. `restless` injects a fault every second or two, so that faults overlap. `long` lets the
+ * fleet recover between faults, and lets minute-long timers expire. `large` has up to sixty agents. `lone` has one or two, so
+ * the last often leaves before the next joins. Settings vary too, so that no invariant depends on the defaults.
  */
 import type { Settings } from '../../../src/domain/settings/settings.ts';
 import {
@@ -21,10 +20,10 @@ export interface Course {
   readonly name: CourseName;
   readonly agents: number;
   readonly clients: number;
-  /** Virtual time under the nemesis. */
+  /** The virtual time during which faults are injected. */
   readonly troubledMs: number;
   readonly pace: Pace;
-  /** What strikes it. Default: everything. */
+  /** The kinds of fault to inject. Default: all. */
   readonly kinds?: readonly StrikeKind[];
   /** Between two requests of a client. */
   readonly askMs: Range;
@@ -37,13 +36,13 @@ const longPace: Pace = {
   phaseMs: { min: 10_000, max: 120_000 },
 };
 
-/** Where nobody is left who knows the fleet's time, a wall clock says it: there it has to be right. */
+/** No clock faults: when no remaining agent knows the fleet's time, it comes from a wall clock, which must be right. */
 const comingsAndGoings: readonly StrikeKind[] = [
   ...strikeKinds.filter((kind) => kind !== 'skew'),
   ...Array<StrikeKind>(strikeKinds.length).fill('leave'),
 ];
 
-/** In eight seeds in a row, one fleet is large, one is lone, and two are restless. */
+/** Of eight consecutive seeds, one is large, one is lone, and two are restless. */
 export function courseNameOf(seed: number): CourseName {
   return (['large', 'restless', 'restless', 'lone'] as const)[seed % 8] ?? 'long';
 }
@@ -98,19 +97,19 @@ export function courseOf(seed: number, random: SeededRandom): Course {
 function knobs(seed: number): Partial<Settings> {
   return {
     idempotencyWindowMs: 600_000,
-    // Every other world shortens its ledger all the time, half of them as far as they may.
+    // Half of the seeds compact the ledger constantly, and half of those as far as allowed.
     ...(seed % 2 === 0
       ? { snapshotEntries: 30, snapshotLookMs: 300, ledgerKeptMs: seed % 4 === 0 ? 0 : 5_000 }
       : {}),
-    // In two worlds of three most of those who may lead sleep, and in one of five a leader gives way.
+    // In two of three seeds most electable agents sleep, and one in five enables preemption.
     ...(seed % 3 === 0 ? {} : { standbysMax: seed % 3 }),
     ...(seed % 5 === 0 ? { preemptMargin: 0.5, preemptTenureMs: 2_000 } : {}),
-    // Beats are fewer where there are more than four agents.
+    // Heartbeats slow down when there are more than four agents.
     ...(seed % 4 === 1 ? { heartbeatsPerSecondMax: 4 } : {}),
   };
 }
 
-/** As operators set them who would rather wait than be woken; and what is kept is kept for minutes. */
+/** The long timeouts of a cautious operator, and a retention of minutes. */
 function slowKnobs(random: SeededRandom): Partial<Settings> {
   const probeIntervalMs = pick(random, [250, 500, 1_000]);
   return {

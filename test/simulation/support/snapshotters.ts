@@ -1,11 +1,11 @@
-/** A snapshotter that is no agent: it does what it is told, when it is told. */
+/** A standalone snapshotter that the test drives. */
 import type { AgentId } from '../../../src/domain/base/ids.ts';
 import { settingsFrom } from '../../../src/domain/settings/settings.ts';
 import { Snapshotter, type SnapshotterOptions } from '../../../src/runtime/ledger/snapshotter.ts';
 import { silentLog } from '../../../src/runtime/messaging/log.ts';
 import type { Stage } from '../behaviours/stage.ts';
 
-/** On a host of its own, with what `b` has read. */
+/** Runs on its own host, with the replica of `b`. */
 export function snapshotterOf(stage: Stage, options: Partial<SnapshotterOptions>): Snapshotter {
   const { elector } = stage.node('b');
   if (elector === null) throw new Error('b cannot lead');

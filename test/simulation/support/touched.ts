@@ -1,18 +1,15 @@
-/**
- * Which records events have changed, or are tied to one that they changed: what a checker has to look at again. A
- * state without those is as it was before the events.
- */
+/** Finds the records that events changed, and those linked to them. A checker needs to examine only these. */
 import { memberOf, taskOf, type LedgerEvent } from '../../../src/domain/base/events.ts';
 import { proposalOf } from '../../../src/domain/fleet/event-table.ts';
 import type { AgentId, ProposalId, TaskId } from '../../../src/domain/base/ids.ts';
 import { partsOfKey, type FleetState } from '../../../src/domain/base/state.ts';
 import type { Touched } from '../../../src/domain/base/feature.ts';
 
-/** `state`: as it is after the events. */
+/** `state` is the state after the events. */
 export function touchedBy(events: readonly LedgerEvent[], state: FleetState): Touched {
   const touched = { tasks: new Set<TaskId>(), members: new Set<AgentId>(), proposals: new Set<ProposalId>() };
   for (const event of events) {
-    // Who ran a task that is changed and dropped at once, the state says no more.
+    // The state no longer shows the agent of a task that is changed and dropped in one entry.
     const isForgotten = event.type === 'tasks.dropped' && event.ids.some((id) => touched.tasks.has(id));
     if (isForgotten) for (const id of state.members.keys()) touched.members.add(id);
     note(event, touched);

@@ -1,4 +1,4 @@
-/** What happens in a simulated fleet, as lines for people: the transitions of its statecharts and its ledger's events. */
+/** Formats a simulated fleet's statechart transitions and ledger events as readable lines. */
 import type { Entry, LedgerEvent } from '../../../src/domain/base/events.ts';
 import { lineOf, namesUnknown, sentenceOf } from '../../../src/runtime/reads/event-lines.ts';
 import type { Log } from '../../../src/runtime/messaging/log.ts';
@@ -10,7 +10,7 @@ export interface Logged {
   readonly fields: object;
 }
 
-/** A log for each process, that all go to one place. */
+/** Creates a logger for each process. All write to one sink. */
 export function logsTo(sink: (logged: Logged) => void): (id: string) => Log {
   return (id) => {
     const out = (fields: object, message: string): void => {
@@ -20,7 +20,7 @@ export function logsTo(sink: (logged: Logged) => void): (id: string) => Log {
   };
 }
 
-/** Null: it is about no statechart. */
+/** Returns null if the record is not a statechart transition. */
 export function transitionIn({ message, fields }: Logged): string | null {
   if (message !== 'transition') return null;
   const { chart, of, from, to } = fields as Record<'chart' | 'of' | 'from' | 'to', string | undefined>;

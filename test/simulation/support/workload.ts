@@ -1,4 +1,4 @@
-/** What a fleet has to do while it is troubled: handlers of every temper, and a client that asks for everything. */
+/** The workload of a simulated fleet under faults: handlers with random behaviour, and a client that uses every operation. */
 import type { AttemptHandler } from '../../../src/runtime/agent/handler-context.ts';
 import { DoNotRetry, type RunningTask } from '../../../src/runtime/agent/attempts.ts';
 import type { Range, SeededRandom, SimulatedFleet } from '../../../src/simulation/index.ts';
@@ -25,12 +25,12 @@ export interface WorkloadOptions {
   readonly hasLimits?: boolean;
 }
 
-/** What a caller may be told while nobody could help it. */
+/** The errors that a caller may get during faults. */
 const excuses = new Set(['NO_LEADER', 'TIMEOUT', 'NO_NATS', 'LIMIT_REACHED']);
 
-/** What is said of an agent that has left or died meanwhile. */
+/** The errors for an agent that has left or died meanwhile. */
 const gone = new Set(['NOT_FOUND', 'CONFLICT', 'NOT_A_MEMBER']);
-/** How long a drained agent rests. */
+/** How long an agent stays drained. */
 const REST_MS = { min: 500, max: 20_000 };
 
 interface Payload {
@@ -43,7 +43,7 @@ interface Payload {
 
 const RESTART_MS = 300;
 
-/** One that works for a while, fails now and then, and mostly listens when it is told to stop. */
+/** A handler that works for a while, sometimes fails, and usually honours its abort signal. */
 export function handlerOn(
   hostId: string,
   id: string,
@@ -63,7 +63,7 @@ export function handlerOn(
     if ((task.payload as Payload).endsItsAgent !== true) return work(task, signal, clock, draw);
     clock.setTimeout(() => {
       fleet.kill(hostId);
-      // Somebody looks after it.
+      // A supervisor restarts it.
       fleet.world.after(RESTART_MS, () => {
         if (!fleet.isRunning(hostId)) fleet.revive(hostId);
       });
@@ -91,13 +91,13 @@ function work(task: RunningTask, signal: AbortSignal, clock: Clock, draw: Seeded
 
 const failure = (message: string): Error => withoutStack(new Error(message));
 
-/** Reports carry the stack, and a trace must be the same wherever the code lies. */
+/** Reports carry the stack, and a trace must not depend on the checkout's path. */
 function withoutStack(error: Error): Error {
   delete error.stack;
   return error;
 }
 
-/** Goes on asking until the time is over. */
+/** Keeps sending requests until the time is over. */
 export function keepAsking(client: Fleet, clientId: string, options: WorkloadOptions): Workload {
   const { fleet, witness, untilMs, askMs } = options;
   const { world } = fleet;
@@ -180,7 +180,7 @@ function whenAndWhere(random: SeededRandom, fleet: SimulatedFleet): Partial<Task
   return dice < 0.17 ? { backoff: { firstMs: 50, maxMs: 2_000 } } : {};
 }
 
-/** All of them in one request. */
+/** Submits all tasks in one request. */
 async function submit(
   client: Fleet,
   witness: Witness,
@@ -195,7 +195,7 @@ async function submit(
 
 const others = ['eve', 'joe'];
 
-/** With ballots of these, who are no agents, each cast twice: what is asked again is answered again. */
+/** Each of these outside voters casts its ballot twice, and must get a reply both times. */
 async function propose(
   client: Fleet,
   witness: Witness,
@@ -222,7 +222,7 @@ async function elect(client: Fleet, { nodes }: SimulatedFleet): Promise<void> {
   });
 }
 
-/** It takes tasks again afterwards, whatever became of the first call. */
+/** Resumes the agent afterwards, whatever the outcome of the drain. */
 async function drainAndResume(
   client: Fleet,
   id: string,
