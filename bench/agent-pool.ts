@@ -26,7 +26,7 @@ export interface Usage {
 /** `heap` is `usage` after a garbage collection; `profile` starts a CPU profile and `profiled` ends it. */
 export type Question = 'usage' | 'heap' | 'profile' | 'profiled';
 
-export interface Crew {
+export interface AgentPool {
   usages(question?: 'usage' | 'heap'): Promise<readonly Usage[]>;
   /** CPU profile of each agent during `run`, in the order of `usages`. */
   profiled(run: () => Promise<unknown>): Promise<readonly (readonly Share[])[]>;
@@ -42,7 +42,10 @@ export interface AgentOptions extends JoinOptions {
   readonly isDurable?: boolean | undefined;
 }
 
-export interface CrewOptions extends Pick<AgentOptions, 'settings' | 'replicas' | 'library' | 'isDurable'> {
+export interface AgentPoolOptions extends Pick<
+  AgentOptions,
+  'settings' | 'replicas' | 'library' | 'isDurable'
+> {
   readonly servers: string | readonly string[];
   readonly fleet: string;
   readonly agents: number;
@@ -56,7 +59,7 @@ export function startAgent(options: AgentOptions, nodeFlags?: readonly string[])
 }
 
 /** Resolves when all have joined. */
-export async function startCrew({ agents, ...options }: CrewOptions): Promise<Crew> {
+export async function startAgentPool({ agents, ...options }: AgentPoolOptions): Promise<AgentPool> {
   const children = new Map<string, ChildProcess>();
   const priorities = new Map<string, number>();
   const idOf = (i: number): string => `agent_${i}`;

@@ -8,7 +8,7 @@ import { chromium, type Page } from 'playwright-core';
 import { WebSocket } from 'ws';
 import { browserPath } from '../test/support/browser.ts';
 import { startWatchedHttp } from './http-process.ts';
-import { WrittenFleet } from './synthetic-fleet.ts';
+import { SyntheticFleet } from './synthetic-fleet.ts';
 
 /** The browser globals that this file uses. */
 declare const requestAnimationFrame: (next: (now: number) => void) => void;
@@ -29,7 +29,7 @@ const lists = [
 
 const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'], syncAlways: false });
 const where = { servers: server.url, fleet: 'large' };
-const fleet = await WrittenFleet.start({ ...where, ...SHAPE, startedAt: Date.now() - 60_000 });
+const fleet = await SyntheticFleet.start({ ...where, ...SHAPE, startedAt: Date.now() - 60_000 });
 // Wait until the retention limit for ended tasks is reached.
 while (fleet.state.ended.size < SHAPE.ended) await fleet.work(1_000);
 await fleet.save();
@@ -38,8 +38,8 @@ const working = setInterval(() => void fleet.work(TASKS_AT_ONCE), WORK_EVERY_MS)
 const http = await startWatchedHttp(where);
 
 const sockets: WebSocket[] = [];
-for (const lookers of [0, 1, 10]) {
-  while (sockets.length < lookers * streams.length) {
+for (const viewers of [0, 1, 10]) {
+  while (sockets.length < viewers * streams.length) {
     const stream = streams[sockets.length % streams.length] ?? '';
     sockets.push(new WebSocket(`${http.url.replace('http', 'ws')}/coordination/${stream}`));
   }
@@ -48,7 +48,7 @@ for (const lookers of [0, 1, 10]) {
   await delay(MEASURED_MS);
   const { cpuMs, stallMsMax } = await http.usage();
   const share = Math.round((cpuMs / MEASURED_MS) * 1_000) / 10;
-  console.log(`${lookers} look: ${share} % of a core, longest stall ${Math.round(stallMsMax)} ms`);
+  console.log(`${viewers} look: ${share} % of a core, longest stall ${Math.round(stallMsMax)} ms`);
 }
 for (const socket of sockets) socket.close();
 

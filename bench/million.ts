@@ -5,7 +5,7 @@
  * memory grows until the first request keys expire.
  */
 import { connectFleet, startPrivateServer, verifyLedger, type Fleet } from 'conclave';
-import { startCrew, type Crew } from './agent-pool.ts';
+import { startAgentPool, type AgentPool } from './agent-pool.ts';
 import { openLedgerGauge, type LedgerGauge } from './ledger-size.ts';
 
 const AGENTS = 4;
@@ -43,12 +43,12 @@ const megabytes = (bytes: number): number => Math.round(bytes / 1e5) / 10;
 
 interface Watched {
   readonly fleet: Fleet;
-  readonly crew: Crew;
+  readonly pool: AgentPool;
   readonly gauge: LedgerGauge;
 }
 
 /** Submits all tasks, and takes a sample after every 25,000 outcomes. */
-async function work({ fleet, crew, gauge }: Watched): Promise<readonly Sample[]> {
+async function work({ fleet, pool, gauge }: Watched): Promise<readonly Sample[]> {
   const samples: Sample[] = [];
   let submitted = 0;
   let done = 0;
@@ -58,7 +58,7 @@ async function work({ fleet, crew, gauge }: Watched): Promise<readonly Sample[]>
     const tasksPerSecond = Math.round((SAMPLE_EVERY * 1_000) / (now - latest));
     const tasks = done;
     latest = now;
-    const [usages, ledger, status] = await Promise.all([crew.usages('heap'), gauge.read(), fleet.status()]);
+    const [usages, ledger, status] = await Promise.all([pool.usages('heap'), gauge.read(), fleet.status()]);
     const leader = usages.find(({ isLeader }) => isLeader);
     const others = usages.filter(({ isLeader }) => !isLeader);
     const taken = {
@@ -98,13 +98,13 @@ function growth(samples: readonly Sample[], column: keyof Sample): string {
 const server = await startPrivateServer({ binary: process.env['CONCLAVE_NATS_SERVER'] });
 try {
   const address = { servers: server.url, fleet: fleetName };
-  const crew = await startCrew({ ...address, agents: AGENTS });
+  const pool = await startAgentPool({ ...address, agents: AGENTS });
   try {
     const fleet = await connectFleet(address);
     const gauge = await openLedgerGauge(server.url, fleetName);
     console.log(row(columns.map((column) => headings[column])));
     console.log(row(columns.map(() => '---')));
-    const samples = await work({ fleet, crew, gauge });
+    const samples = await work({ fleet, pool, gauge });
     await gauge.close();
     await fleet.close();
     const figures = columns.filter((column) => column !== 'tasks');
@@ -116,7 +116,7 @@ try {
     const { completed } = report.outcomes;
     console.log(`\n\`verify\`: ${report.problems.length} problems, ${completed} tasks completed.`);
   } finally {
-    await crew.end();
+    await pool.end();
   }
 } finally {
   await server.stop();

@@ -15,9 +15,9 @@ import { encode } from '../src/wire/encoding/codec.ts';
 import type { Heartbeat } from '../src/wire/messages/heartbeats.ts';
 import type { InboxReply } from '../src/wire/messages/work.ts';
 import { subjectsOf } from '../src/wire/subjects.ts';
-import { incarnation, InventedFleet, type FleetShape } from './synthetic-history.ts';
+import { incarnation, SyntheticHistory, type FleetShape } from './synthetic-history.ts';
 
-export interface WrittenFleetOptions extends FleetShape {
+export interface SyntheticFleetOptions extends FleetShape {
   readonly servers: string;
   readonly fleet: string;
 }
@@ -25,27 +25,27 @@ export interface WrittenFleetOptions extends FleetShape {
 const BEATS_EVERY_MS = 100;
 const UNANSWERED_MAX = 50;
 
-export class WrittenFleet {
-  readonly #options: WrittenFleetOptions;
+export class SyntheticFleet {
+  readonly #options: SyntheticFleetOptions;
   readonly #ports: NatsPorts;
   readonly #connection: LedgerConnection;
-  readonly #invented: InventedFleet;
+  readonly #invented: SyntheticHistory;
   /** Appends that were unacknowledged at the last check. */
   readonly #unanswered: Promise<void>[] = [];
   #beats = 0;
   #beating: ReturnType<typeof setInterval> | undefined;
 
-  private constructor(options: WrittenFleetOptions, ports: NatsPorts, connection: LedgerConnection) {
+  private constructor(options: SyntheticFleetOptions, ports: NatsPorts, connection: LedgerConnection) {
     this.#options = options;
     this.#ports = ports;
     this.#connection = connection;
-    this.#invented = new InventedFleet(options, (data, sequence) => {
+    this.#invented = new SyntheticHistory(options, (data, sequence) => {
       this.#append(data, sequence);
     });
   }
 
   /** Resolves when all agents have joined and the tasks match the requested shape. */
-  static async start(options: WrittenFleetOptions): Promise<WrittenFleet> {
+  static async start(options: SyntheticFleetOptions): Promise<SyntheticFleet> {
     const { servers, fleet } = options;
     const ports = await openNatsPorts({ servers, fleet, role: 'bench', id: 'writer', log: silentLog });
     const connection = await new Promise<LedgerConnection>((resolve, reject) => {
@@ -54,7 +54,7 @@ export class WrittenFleet {
         else reject(opened.kind === 'broken' ? opened.error : new Error(opened.reason));
       });
     });
-    const written = new WrittenFleet(options, ports, connection);
+    const written = new SyntheticFleet(options, ports, connection);
     await written.#stored();
     return written;
   }

@@ -26,7 +26,7 @@ export interface FleetShape {
 }
 
 /** Receives the bytes of each entry, with its sequence. */
-export type TakeBytes = (data: Uint8Array, sequence: number) => void;
+export type EntrySink = (data: Uint8Array, sequence: number) => void;
 
 interface Running {
   readonly id: TaskId;
@@ -50,11 +50,11 @@ const EVENTS_AT_ONCE = 4_000;
 const FAILED_OF = 500;
 const REMEMBERED_MS = 120_000;
 
-export class InventedFleet {
+export class SyntheticHistory {
   /** The state after the last entry. Do not modify it. */
   readonly state: FleetState = emptyState();
   readonly #shape: FleetShape;
-  readonly #take: TakeBytes;
+  readonly #take: EntrySink;
   /** By kind, the oldest first. */
   readonly #pending: TaskId[][] = kinds.map(() => []);
   #running: Running[] = [];
@@ -62,7 +62,7 @@ export class InventedFleet {
   #made = 0;
 
   /** Starts with all agents joined and the tasks matching `shape`. */
-  constructor(shape: FleetShape, take: TakeBytes) {
+  constructor(shape: FleetShape, take: EntrySink) {
     this.#shape = shape;
     this.#take = take;
     this.#begin();

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { chromium } from 'playwright-core';
 import { browserPath } from '../test/support/browser.ts';
 import { startWatchedHttp } from './http-process.ts';
-import { WrittenFleet } from './synthetic-fleet.ts';
+import { SyntheticFleet } from './synthetic-fleet.ts';
 
 const SPAN_MS = 1_800_000;
 const LOOKED_MS = 2_000;
@@ -57,7 +57,7 @@ async function openedIn(
 for (const { ended, agents, entries, tasks, snapshotAfter } of shapes) {
   const startedAt = Date.now() - SPAN_MS;
   const shape = { agents, slots: 4, pending: 100, ended, startedAt };
-  const fleet = await WrittenFleet.start({ servers, fleet: `kept_${ended}`, ...shape });
+  const fleet = await SyntheticFleet.start({ servers, fleet: `kept_${ended}`, ...shape });
   for (let i = 1; i <= entries; i += 1) {
     await fleet.work(tasks, startedAt + (i / entries) * SPAN_MS);
     if (i === snapshotAfter) await fleet.save();

@@ -2,7 +2,7 @@
 import type { Fleet, GivenSettings } from 'conclave';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { startCrew, type Crew, type Usage } from '../agent-pool.ts';
+import { startAgentPool, type AgentPool, type Usage } from '../agent-pool.ts';
 import { moduleOf } from '../library.ts';
 import { startProfile, type Share } from '../report/profile.ts';
 import { PATIENCE_MS, PROCESSES, type Contestant } from './contestant.ts';
@@ -23,7 +23,7 @@ export interface Costs {
 
 export interface Conclave extends Contestant {
   readonly fleet: Fleet;
-  readonly crew: Crew;
+  readonly pool: AgentPool;
   /** Submits background tasks without awaiting them. They run only when there is no other work. */
   leave(tasks: number): Promise<void>;
   /** Starts no task until `resume`. */
@@ -56,7 +56,7 @@ export interface ConclaveOptions {
 export async function startConclave(options: ConclaveOptions): Promise<Conclave> {
   const { servers, pids = [], replicas = 1, settings = {}, groups, release } = options;
   const address = { servers, fleet: options.fleet };
-  const crew = await startCrew({
+  const pool = await startAgentPool({
     ...address,
     agents: PROCESSES,
     replicas,
@@ -77,7 +77,7 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
   return {
     name: release?.name ?? 'Conclave',
     fleet,
-    crew,
+    pool,
     work: async (payloads) => {
       const tasks = payloads.map(taskOf);
       const [only] = tasks;
@@ -92,22 +92,22 @@ export async function startConclave(options: ConclaveOptions): Promise<Conclave>
     pause: () => fleet.pause(`type:${TYPE}`),
     resume: () => fleet.resume(`type:${TYPE}`),
     leader: async () => {
-      const leader = (await crew.usages('heap')).find(({ isLeader }) => isLeader);
+      const leader = (await pool.usages('heap')).find(({ isLeader }) => isLeader);
       if (leader === undefined) throw new Error('nobody leads');
       return leader;
     },
-    costs: () => costsOf(crew, pids),
+    costs: () => costsOf(pool, pids),
     traffic: (run) => trafficOf(address, run),
     profiled: async (run) => {
-      const leads = (await crew.usages()).findIndex(({ isLeader }) => isLeader);
+      const leads = (await pool.usages()).findIndex(({ isLeader }) => isLeader);
       const own = await startProfile();
-      const found = await crew.profiled(run);
+      const found = await pool.profiled(run);
       const client = await own.end();
       return { leader: found[leads] ?? [], 'another agent': found[leads === 0 ? 1 : 0] ?? [], client };
     },
     close: async () => {
       await fleet.close();
-      await crew.end();
+      await pool.end();
     },
   };
 }
@@ -122,8 +122,8 @@ async function untilLatestFormat(fleet: Fleet): Promise<void> {
   }
 }
 
-async function costsOf(crew: Crew, pids: readonly number[]): Promise<Costs> {
-  const usages = await crew.usages();
+async function costsOf(pool: AgentPool, pids: readonly number[]): Promise<Costs> {
+  const usages = await pool.usages();
   const sum = (isLeader: boolean): number =>
     usages.filter((each) => each.isLeader === isLeader).reduce((total, { cpuMs }) => total + cpuMs, 0);
   const { user, system } = process.cpuUsage();

@@ -1,7 +1,7 @@
 /** A fleet whose leader is killed repeatedly. */
 import { connectFleet } from 'conclave';
 import { setTimeout as delay } from 'node:timers/promises';
-import { startCrew } from '../agent-pool.ts';
+import { startAgentPool } from '../agent-pool.ts';
 import { quantile } from '../measures/figures.ts';
 import { PATIENCE_MS, PROCESSES } from './contestant.ts';
 import type { Election } from './election.ts';
@@ -13,7 +13,7 @@ const HEARD_MS = 2_500;
 
 /** From the kill until the next leader has assigned a task. Tasks are submitted all the time. */
 export async function startFleetElection(servers: string): Promise<Election> {
-  const crew = await startCrew({ servers, fleet: FLEET, agents: PROCESSES });
+  const pool = await startAgentPool({ servers, fleet: FLEET, agents: PROCESSES });
   const fleet = await connectFleet({ servers, fleet: FLEET, timeoutMs: PATIENCE_MS });
   const elections: number[] = [];
   let onTerm: (term: number) => void = () => undefined;
@@ -30,7 +30,7 @@ export async function startFleetElection(servers: string): Promise<Election> {
         };
       });
       const startedAt = performance.now();
-      const killed = crew.kill(leader ?? '');
+      const killed = pool.kill(leader ?? '');
       const ms = (await assigned) - startedAt;
       clearInterval(submitting);
       elections.push((await fleet.status()).election.durationMs ?? NaN);
@@ -46,7 +46,7 @@ export async function startFleetElection(servers: string): Promise<Election> {
       'suspects, and until the new leader has read the ledger and assigned a task',
     close: async () => {
       await fleet.close();
-      await crew.end();
+      await pool.end();
     },
   };
 }

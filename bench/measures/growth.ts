@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { startAgent, type Usage } from '../agent-pool.ts';
 import { ask, endProcess } from '../processes.ts';
-import { WrittenFleet } from '../synthetic-fleet.ts';
+import { SyntheticFleet } from '../synthetic-fleet.ts';
 import { assigningFleet } from './assignment.ts';
 import { inTurns, quantile, ratiosOf } from './figures.ts';
 import { findingOf, type Finding } from './finding.ts';
@@ -81,7 +81,7 @@ export async function idleLeadersOf(
 async function watchedFleet(servers: string, agents: number): Promise<Watching> {
   const address = { servers, fleet: `idle_${agents}` };
   const shape = { agents: agents - 1, slots: 1, busyShare: 0, pending: 0, ended: 0 };
-  const fleet = await WrittenFleet.start({ ...address, ...shape, startedAt: Date.now() });
+  const fleet = await SyntheticFleet.start({ ...address, ...shape, startedAt: Date.now() });
   fleet.beat();
   const leader = await startAgent({ ...address, id: 'leader', priority: 1 });
   return {

@@ -19,7 +19,7 @@ export async function suspendedOf(conclave: Conclave, tasks: number, { turnMs }:
   const cores = ((await conclave.costs()).leader - before.leader) / (performance.now() - idleSince);
   const { leader } = await conclave.fleet.status();
   const killedAt = performance.now();
-  await conclave.crew.kill(leader ?? '');
+  await conclave.pool.kill(leader ?? '');
   await (await conclave.fleet.submit(steps)).result();
   const failOverMs = performance.now() - killedAt;
   const what = `${tasks} suspended tasks`;

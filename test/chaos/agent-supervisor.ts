@@ -10,9 +10,9 @@ import { fileURLToPath } from 'node:url';
 import type { Settings } from '../../src/index.ts';
 import { launchAgent, type AgentProcess, type Copy, type Start } from '../support/agent-process.ts';
 import type { Place } from './network.ts';
-import { fairWeather, type ProxyAddresses, type ProxyTargets, type Weather } from './link-faults.ts';
+import { noLinkFaults, type ProxyAddresses, type ProxyTargets, type LinkFaults } from './link-faults.ts';
 
-export interface CrewOptions {
+export interface SupervisorOptions {
   readonly fleet: string;
   readonly seed: string;
   /** By agent id. The first has the highest priority. */
@@ -44,27 +44,29 @@ interface Member {
   wallSkewMs: number;
 }
 
-export class Crew {
-  readonly #options: CrewOptions;
+export class AgentSupervisor {
+  readonly #options: SupervisorOptions;
   readonly #members = new Map<string, Member>();
   /** Counts of the reasons for which agents exited on their own. */
   readonly ends = new Map<string, number>();
   #isOver = false;
 
-  private constructor(options: CrewOptions) {
+  private constructor(options: SupervisorOptions) {
     this.#options = options;
   }
 
   /** Resolves when all have joined. */
-  static async start(options: CrewOptions): Promise<Crew> {
-    const crew = new Crew(options);
+  static async start(options: SupervisorOptions): Promise<AgentSupervisor> {
+    const supervisor = new AgentSupervisor(options);
     const best = options.places.size;
-    await Promise.all([...options.places].map(([id, place], rank) => crew.#add(id, place, best - rank)));
+    await Promise.all(
+      [...options.places].map(([id, place], rank) => supervisor.#add(id, place, best - rank)),
+    );
     const [first = '', ...others] = options.places.keys();
     // The first agent creates the ledger and leads.
-    await crew.#launch(first)?.joined;
-    await Promise.all(others.map(async (id) => crew.#launch(id)?.joined));
-    return crew;
+    await supervisor.#launch(first)?.joined;
+    await Promise.all(others.map(async (id) => supervisor.#launch(id)?.joined));
+    return supervisor;
   }
 
   get ids(): readonly string[] {
@@ -99,14 +101,14 @@ export class Crew {
   }
 
   /** Applies to the agent's link to one server, or to all. */
-  expose(id: string, weather: Weather, server?: string): void {
-    this.#member(id).proxies.send({ weather, ...(server === undefined ? {} : { server }) });
+  setLinkFaults(id: string, linkFaults: LinkFaults, server?: string): void {
+    this.#member(id).proxies.send({ linkFaults, ...(server === undefined ? {} : { server }) });
   }
 
   /** Removes all faults. */
   heal(): void {
     for (const id of this.ids) {
-      this.expose(id, fairWeather);
+      this.setLinkFaults(id, noLinkFaults);
       this.setWallSkew(id, 0);
       this.signal(id, 'SIGCONT');
       if (this.#member(id).isDown) this.revive(id);

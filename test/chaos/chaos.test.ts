@@ -17,7 +17,7 @@ test(
   'a fleet loses no acknowledged write under mixed faults, and recovers unaided',
   async () => {
     process.stdout.write(`SEED=${seed}\n`);
-    const report = await launch({ seed, minutes, tasksPerSecond, isModest: !isLong, binary });
+    const report = await launch({ seed, minutes, tasksPerSecond, isLowPriority: !isLong, binary });
     process.stdout.write(textOf(report));
     if (report.loopbackBecause !== null)
       process.stdout.write(`SKIPPED: cuts between servers and full disks: ${report.loopbackBecause}\n`);

@@ -5,22 +5,22 @@
 import { verifyLedger, type Fleet } from '../../src/index.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { compareHashes, compareReplicas, compareWithRead } from './comparison.ts';
-import type { Crew } from './agent-supervisor.ts';
+import type { AgentSupervisor } from './agent-supervisor.ts';
 import { Finding, type Check } from './finding.ts';
 import { SCHEDULE, type Load } from './load.ts';
 import type { Recorder } from './recorder.ts';
 import { readReplicas } from './replicas.ts';
 
-export interface AftermathOptions {
+export interface FinalChecksOptions {
   readonly servers: readonly string[];
   readonly fleet: Fleet;
-  readonly crew: Crew;
+  readonly supervisor: AgentSupervisor;
   readonly load: Load;
   readonly recorder: Recorder;
   readonly say: (line: string) => void;
 }
 
-export interface Aftermath {
+export interface FinalChecks {
   readonly leaderAfterMs: number | null;
   readonly restAfterMs: number | null;
   readonly slotsCompared: number;
@@ -32,8 +32,8 @@ const PATIENCE_MS = 240_000;
 const POLL_MS = 100;
 
 /** Ends the agents. */
-export async function settle(options: AftermathOptions): Promise<Aftermath> {
-  const { load, recorder, crew, fleet, servers, say } = options;
+export async function settle(options: FinalChecksOptions): Promise<FinalChecks> {
+  const { load, recorder, supervisor, fleet, servers, say } = options;
   const unrest = new Finding('steps towards rest that took too long');
   const step = async (what: string, run: () => Promise<unknown>): Promise<number | null> => {
     const ms = await timed(run);
@@ -47,9 +47,9 @@ export async function settle(options: AftermathOptions): Promise<Aftermath> {
   const endedMs = await step('nothing is open any more', () => untilNothingIsOpen(fleet));
   let states: Awaited<ReturnType<typeof statesAtRest>> = new Map();
   const sameMs = await step('all agents have every entry', async () => {
-    states = await statesAtRest(crew, recorder);
+    states = await statesAtRest(supervisor, recorder);
   });
-  await crew.end();
+  await supervisor.end();
   let replicas: Awaited<ReturnType<typeof readReplicas>> = [];
   await step('the ledger is read on each server', async () => {
     replicas = await readReplicas(servers, `CONCLAVE_${fleet.name}`);
@@ -101,13 +101,16 @@ async function untilNothingIsOpen(fleet: Fleet): Promise<void> {
 }
 
 /** Waits until all agents have every entry at once. Returns their state hashes, and that of a full replay. */
-async function statesAtRest(crew: Crew, recorder: Recorder): Promise<ReadonlyMap<string, string>> {
+async function statesAtRest(
+  supervisor: AgentSupervisor,
+  recorder: Recorder,
+): Promise<ReadonlyMap<string, string>> {
   for (;;) {
-    const copies = (await crew.copies()).filter((copy) => copy !== null);
+    const copies = (await supervisor.copies()).filter((copy) => copy !== null);
     const isSame = copies.every(({ sequence }) => sequence === recorder.lastSequence);
-    if (isSame && copies.length === crew.ids.length) {
+    if (isSame && copies.length === supervisor.ids.length) {
       const replayed = ['a replay of every entry', recorder.stateHash()] as const;
-      return new Map([replayed, ...crew.ids.map((id, i) => [id, copies[i]?.hash ?? ''] as const)]);
+      return new Map([replayed, ...supervisor.ids.map((id, i) => [id, copies[i]?.hash ?? ''] as const)]);
     }
     await pause();
   }

@@ -1,7 +1,7 @@
 /** The faults that an agent's proxies inject, in addition to network faults. */
 import type { Direction } from '../support/tcp-proxy.ts';
 
-export interface Weather {
+export interface LinkFaults {
   /** Share of JetStream's acknowledgements that never reach the agent. */
   readonly acksSwallowed: number;
   /** The latency added to every byte. */
@@ -15,7 +15,7 @@ export interface Weather {
   readonly stalled: Direction | 'both' | null;
 }
 
-export const fairWeather: Weather = {
+export const noLinkFaults: LinkFaults = {
   acksSwallowed: 0,
   delayMs: 0,
   overtaken: 0,
@@ -24,8 +24,8 @@ export const fairWeather: Weather = {
 };
 
 /** A message to an agent's proxy process. `server` selects one link; without it, the faults apply to all. */
-export interface WeatherReport {
-  readonly weather: Weather;
+export interface LinkFaultsUpdate {
+  readonly linkFaults: LinkFaults;
   readonly server?: string;
 }
 

@@ -1,25 +1,25 @@
 /** Runs a fault schedule: injects each round's faults, waits for its duration, and undoes them. */
 import { assertNever } from '../../src/lib/assert.ts';
 import { serverNames, type ClusterServers, type ServerName } from '../support/cluster-servers.ts';
-import type { Crew } from './agent-supervisor.ts';
+import type { AgentSupervisor } from './agent-supervisor.ts';
 import type { Links, Place, Undo } from './network.ts';
-import type { Fault, Round, OperationSpec, Whom } from './schedule.ts';
-import { fairWeather, type Weather } from './link-faults.ts';
+import type { Fault, Round, FaultKind, FaultTarget } from './schedule.ts';
+import { noLinkFaults, type LinkFaults } from './link-faults.ts';
 
 export interface Stage {
   readonly servers: ClusterServers;
   readonly serverPlaces: Readonly<Record<ServerName, Place>>;
   readonly disks: Readonly<Record<ServerName, string>>;
-  readonly crew: Crew;
+  readonly supervisor: AgentSupervisor;
   readonly links: Links | null;
   /** The leader of the latest term; null before the first term. */
   readonly leader: () => string | null;
   /** Called just before a fault hits the leader. */
-  readonly onLeaderStruck: (verb: OperationSpec) => void;
+  readonly onLeaderStruck: (verb: FaultKind) => void;
   /** A round with faults begins. */
   readonly onStrike: () => void;
   /** Called when a round's faults are undone. */
-  readonly onRelief: () => void;
+  readonly onHeal: () => void;
   readonly say: (line: string) => void;
 }
 
@@ -27,11 +27,11 @@ export interface Stage {
 const AWAY_MS = 1_500;
 
 /** Returns the number of faults of each kind. All are undone when it returns. */
-export async function torment(
+export async function injectFaults(
   stage: Stage,
   rounds: readonly Round[],
-): Promise<ReadonlyMap<OperationSpec | 'calm', number>> {
-  const counts = new Map<OperationSpec | 'calm', number>();
+): Promise<ReadonlyMap<FaultKind | 'calm', number>> {
+  const counts = new Map<FaultKind | 'calm', number>();
   for (const [i, { ms, faults }] of rounds.entries()) {
     const undos: Undo[] = [];
     const words = faults.map((fault) => JSON.stringify(fault)).join(' ');
@@ -44,13 +44,13 @@ export async function torment(
     if (faults.length === 0) counts.set('calm', (counts.get('calm') ?? 0) + 1);
     await pass(ms);
     for (const undo of undos) await undo();
-    stage.onRelief();
+    stage.onHeal();
   }
   return counts;
 }
 
 async function strike(stage: Stage, fault: Fault): Promise<Undo> {
-  const { servers, crew, serverPlaces } = stage;
+  const { servers, supervisor, serverPlaces } = stage;
   switch (fault.verb) {
     case 'kill server':
       await servers.kill(fault.server);
@@ -72,14 +72,14 @@ async function strike(stage: Stage, fault: Fault): Promise<Undo> {
     case 'kill leader':
     case 'kill agent':
       return ofAgent(stage, fault, async (id) => {
-        await crew.kill(id);
-        return async () => crew.revive(id);
+        await supervisor.kill(id);
+        return async () => supervisor.revive(id);
       });
     case 'pause leader':
     case 'pause agent':
       return ofAgent(stage, fault, async (id) => {
-        crew.signal(id, 'SIGSTOP');
-        return async () => crew.signal(id, 'SIGCONT');
+        supervisor.signal(id, 'SIGSTOP');
+        return async () => supervisor.signal(id, 'SIGCONT');
       });
     case 'cut off leader':
     case 'cut off agent':
@@ -87,21 +87,30 @@ async function strike(stage: Stage, fault: Fault): Promise<Undo> {
     case 'cut agent':
       return ofAgent(stage, fault, (id) => cutAgent(stage, { ...fault, id }));
     case 'jump clocks':
-      for (const [id, ms] of fault.byMs) crew.setWallSkew(id, ms);
+      for (const [id, ms] of fault.byMs) supervisor.setWallSkew(id, ms);
       // Restoring the clock is another jump.
       return async () => {
-        for (const [id] of fault.byMs) crew.setWallSkew(id, 0);
+        for (const [id] of fault.byMs) supervisor.setWallSkew(id, 0);
       };
     case 'swallow acknowledgements':
-      return expose(crew, crew.ids, { ...fairWeather, acksSwallowed: fault.share });
+      return setLinkFaults(supervisor, supervisor.ids, { ...noLinkFaults, acksSwallowed: fault.share });
     case 'delay':
-      return expose(crew, fault.agents, { ...fairWeather, delayMs: fault.ms });
+      return setLinkFaults(supervisor, fault.agents, { ...noLinkFaults, delayMs: fault.ms });
     case 'slow link':
-      return expose(crew, fault.agents, { ...fairWeather, bytesPerSecond: fault.bytesPerSecond });
+      return setLinkFaults(supervisor, fault.agents, {
+        ...noLinkFaults,
+        bytesPerSecond: fault.bytesPerSecond,
+      });
     case 'reorder':
-      return expose(crew, crew.ids, { ...fairWeather, overtaken: fault.share, overtakenMs: fault.withinMs });
+      return setLinkFaults(supervisor, supervisor.ids, {
+        ...noLinkFaults,
+        overtaken: fault.share,
+        overtakenMs: fault.withinMs,
+      });
     case 'stall link':
-      return ofAgent(stage, fault, async (id) => expose(crew, [id], { ...fairWeather, stalled: fault.way }));
+      return ofAgent(stage, fault, async (id) =>
+        setLinkFaults(supervisor, [id], { ...noLinkFaults, stalled: fault.way }),
+      );
     default:
       return assertNever(fault);
   }
@@ -110,7 +119,7 @@ async function strike(stage: Stage, fault: Fault): Promise<Undo> {
 const nothing: Undo = () => Promise.resolve();
 const pass = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-type Struck = { readonly verb: OperationSpec; readonly whom?: Whom; readonly agent?: string };
+type Struck = { readonly verb: FaultKind; readonly whom?: FaultTarget; readonly agent?: string };
 
 /** Resolves the fault's target now. A fault for the leader does nothing before the first term. */
 async function ofAgent(stage: Stage, fault: Struck, run: (id: string) => Promise<Undo>): Promise<Undo> {
@@ -122,10 +131,10 @@ async function ofAgent(stage: Stage, fault: Struck, run: (id: string) => Promise
   return run(id);
 }
 
-function expose(crew: Crew, ids: readonly string[], weather: Weather): Undo {
-  for (const id of ids) crew.expose(id, weather);
+function setLinkFaults(supervisor: AgentSupervisor, ids: readonly string[], linkFaults: LinkFaults): Undo {
+  for (const id of ids) supervisor.setLinkFaults(id, linkFaults);
   return async () => {
-    for (const id of ids) crew.expose(id, fairWeather);
+    for (const id of ids) supervisor.setLinkFaults(id, noLinkFaults);
   };
 }
 
@@ -151,22 +160,22 @@ async function fillDisk({ links, disks, servers }: Stage, server: ServerName): P
   };
 }
 
-async function cutOff({ links, crew }: Stage, id: string): Promise<Undo> {
-  if (links !== null) return links.unplug(crew.placeOf(id));
-  return expose(crew, [id], { ...fairWeather, stalled: 'both' });
+async function cutOff({ links, supervisor }: Stage, id: string): Promise<Undo> {
+  if (links !== null) return links.unplug(supervisor.placeOf(id));
+  return setLinkFaults(supervisor, [id], { ...noLinkFaults, stalled: 'both' });
 }
 
 /** From one server or all, in one direction or both. */
 async function cutAgent(
-  { links, crew, serverPlaces }: Stage,
+  { links, supervisor, serverPlaces }: Stage,
   { id, servers, way }: Extract<Fault, { verb: 'cut agent' }> & { readonly id: string },
 ): Promise<Undo> {
   if (links === null) {
-    for (const server of servers) crew.expose(id, { ...fairWeather, stalled: way }, server);
-    return async () => crew.expose(id, fairWeather);
+    for (const server of servers) supervisor.setLinkFaults(id, { ...noLinkFaults, stalled: way }, server);
+    return async () => supervisor.setLinkFaults(id, noLinkFaults);
   }
   const undos: Undo[] = [];
-  const place = crew.placeOf(id);
+  const place = supervisor.placeOf(id);
   for (const server of servers) {
     if (way !== 'toClient') undos.push(await links.block(place, serverPlaces[server]));
     if (way !== 'toServer') undos.push(await links.block(serverPlaces[server], place));

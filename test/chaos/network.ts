@@ -16,7 +16,7 @@ export interface Place {
   readonly within: readonly string[];
 }
 
-export interface Ground {
+export interface Network {
   place(name: string): Promise<Place>;
   /** A data folder for one place. Where possible, it is a small separate disk that can be filled. */
   disk(name: string): Promise<string>;
@@ -46,7 +46,7 @@ const NETWORK = '10.77.0';
 const DISK_BYTES = 384 * 1024 ** 2;
 
 /** Must run in private namespaces. Mounts over `/run`, where `ip` keeps its state. */
-export async function prepareNamespaces(): Promise<Ground> {
+export async function prepareNamespaces(): Promise<Network> {
   await run('mount', ['-t', 'tmpfs', 'tmpfs', '/run']);
   await ip('link', 'set', 'lo', 'up');
   await ip('link', 'add', HUB, 'type', 'bridge');
@@ -73,7 +73,7 @@ export async function prepareNamespaces(): Promise<Ground> {
   return { place, disk, links: { block, unplug, fill } };
 }
 
-export function prepareLoopback(folder: string): Ground {
+export function prepareLoopback(folder: string): Network {
   return {
     place: (name) => Promise.resolve({ name, address: '127.0.0.1', within: [] }),
     disk: (name) => {

@@ -4,7 +4,7 @@
  */
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { startTcpProxy, type FrameFate, type TcpProxy } from '../support/tcp-proxy.ts';
-import type { ProxyAddresses, ProxyTargets, Weather, WeatherReport } from './link-faults.ts';
+import type { ProxyAddresses, ProxyTargets, LinkFaults, LinkFaultsUpdate } from './link-faults.ts';
 
 const { seed, servers } = JSON.parse(process.argv[2] ?? '') as ProxyTargets;
 const random = new SeededRandom(seed);
@@ -12,22 +12,23 @@ const proxies = new Map<string, TcpProxy>();
 for (const { name, host, port } of servers) proxies.set(name, await startTcpProxy({ host, port }));
 
 process.on('disconnect', () => process.exit());
-process.on('message', ({ weather, server }: WeatherReport) => {
-  for (const [name, proxy] of proxies) if (server === undefined || name === server) expose(proxy, weather);
+process.on('message', ({ linkFaults, server }: LinkFaultsUpdate) => {
+  for (const [name, proxy] of proxies)
+    if (server === undefined || name === server) setLinkFaults(proxy, linkFaults);
 });
 const addresses: ProxyAddresses = { urls: [...proxies.values()].map(({ url }) => url) };
 process.send?.(addresses);
 
-function expose(proxy: TcpProxy, weather: Weather): void {
-  const { acksSwallowed, overtaken, delayMs, stalled } = weather;
+function setLinkFaults(proxy: TcpProxy, linkFaults: LinkFaults): void {
+  const { acksSwallowed, overtaken, delayMs, stalled } = linkFaults;
   proxy.delay(delayMs);
-  proxy.throttle(weather.bytesPerSecond ?? Infinity);
-  proxy.judge(acksSwallowed === 0 && overtaken === 0 ? null : (frame) => fateOf(frame, weather));
+  proxy.throttle(linkFaults.bytesPerSecond ?? Infinity);
+  proxy.judge(acksSwallowed === 0 && overtaken === 0 ? null : (frame) => fateOf(frame, linkFaults));
   proxy.heal();
   if (stalled !== null) proxy.stall(stalled);
 }
 
-function fateOf(frame: Buffer, { acksSwallowed, overtaken, overtakenMs }: Weather): FrameFate {
+function fateOf(frame: Buffer, { acksSwallowed, overtaken, overtakenMs }: LinkFaults): FrameFate {
   if (!isMessage(frame)) return { heldMs: 0 };
   if (acksSwallowed > 0 && isPublishAck(frame) && random.next() < acksSwallowed) return 'lost';
   return { heldMs: random.next() < overtaken ? random.next() * overtakenMs : 0 };

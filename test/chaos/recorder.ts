@@ -10,11 +10,11 @@ import { decodeEntry, hashOf } from '../../src/wire/encoding/entry.ts';
 import { watchLedger } from '../support/ledger-record.ts';
 import type { Audit } from './audit.ts';
 import { Finding, type Check } from './finding.ts';
-import type { OperationSpec } from './schedule.ts';
+import type { FaultKind } from './schedule.ts';
 
 /** The time from a fault of the leader until the next term. */
 export interface FailOver {
-  readonly verb: OperationSpec;
+  readonly verb: FaultKind;
   readonly ms: number;
 }
 
@@ -26,9 +26,9 @@ export interface Recorder {
   readonly hashes: ReadonlyMap<number, string>;
   readonly failOvers: readonly FailOver[];
   /** Counts the next term-start as a fail-over, timed from now. */
-  struck(verb: OperationSpec): void;
+  struck(verb: FaultKind): void;
   /** If the leader survived the fault, there was no fail-over. */
-  relieved(): void;
+  healed(): void;
   /** Hash of the state that all entries so far give. */
   stateHash(): string;
   checks(): readonly Check[];
@@ -47,7 +47,7 @@ export async function startRecorder(
   const missed = new Finding('entries that the recorder missed (then the others are no judgement)');
   let leader: string | null = null;
   let last = 0;
-  let strike: { readonly verb: OperationSpec; readonly at: number } | null = null;
+  let strike: { readonly verb: FaultKind; readonly at: number } | null = null;
   const ports = await watchLedger(servers, fleet, (sequence, data) => {
     if (sequence !== last + 1) missed.note(`entry ${sequence} came after ${last}`);
     last = sequence;
@@ -74,7 +74,7 @@ export async function startRecorder(
     struck: (verb) => {
       strike = { verb, at: performance.now() };
     },
-    relieved: () => {
+    healed: () => {
       if (strike?.verb !== 'kill leader') strike = null;
     },
     stateHash: () => createHash('sha256').update(canonical(checker.state)).digest('hex'),

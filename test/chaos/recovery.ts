@@ -39,7 +39,7 @@ export class Recovery {
   }
 
   /** A round has ended, and its faults are undone. */
-  relieved(): void {
+  healed(): void {
     this.#since ??= this.#options.now();
     if (this.#isWaiting) return;
     this.#isWaiting = true;

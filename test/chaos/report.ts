@@ -49,12 +49,12 @@ export const isMostlyAtWork = ({ load }: Pick<Report, 'load'>): boolean =>
 export function textOf(report: Report): string {
   const { load, audit, faults, agentEnds, recoveries } = report;
   const { tasks, outcomes, decisions } = load.calls;
-  const ground =
+  const network =
     report.loopbackBecause === null
       ? 'each process in a network namespace of its own'
       : `on the loopback, without cuts between servers and full disks (no namespaces: ${report.loopbackBecause})`;
   return `Seed \`${report.seed}\`, ${report.minutes} minutes of faults, three nats-servers ${report.natsVersion} (R3, \`sync_interval: always\`),
-${report.agents} agents, ${ground}.
+${report.agents} agents, ${network}.
 
 ${table(
   ['figure', ''],

@@ -17,11 +17,11 @@ import {
 import { freePort } from '../support/free-port.ts';
 import { settle } from './final-checks.ts';
 import { Audit } from './audit.ts';
-import { Crew } from './agent-supervisor.ts';
+import { AgentSupervisor } from './agent-supervisor.ts';
 import { prepareLoopback, prepareNamespaces, type Place } from './network.ts';
 import { setLimitsAndSchedule, startLoad } from './load.ts';
 import { judge } from './availability.ts';
-import { torment } from './nemesis.ts';
+import { injectFaults } from './nemesis.ts';
 import { startRecorder } from './recorder.ts';
 import { Recovery } from './recovery.ts';
 import type { Report } from './report.ts';
@@ -33,7 +33,7 @@ export interface RunOptions {
   readonly minutes: number;
   readonly tasksPerSecond: number;
   /** Runs at low priority. */
-  readonly isModest: boolean;
+  readonly isLowPriority: boolean;
   readonly binary: string | undefined;
   readonly loopbackBecause: string | null;
   readonly folder: string;
@@ -46,8 +46,8 @@ const PROPOSALS_PER_SECOND = 3;
  * The ledger is compacted in every run, but never past the recorder, which can be cut off for many seconds and must read every
  * entry. Tasks are kept until their clients have the outcome.
  */
-const settingsFor = (isModest: boolean): Record<string, number> => ({
-  snapshotEntries: isModest ? 2_000 : 4_000,
+const settingsFor = (isLowPriority: boolean): Record<string, number> => ({
+  snapshotEntries: isLowPriority ? 2_000 : 4_000,
   ledgerKeptMs: 0,
   snapshotLookMs: 1_000,
   endedTasksMax: 20_000,
@@ -56,7 +56,7 @@ const settingsFor = (isModest: boolean): Record<string, number> => ({
 const options = JSON.parse(process.argv[2] ?? '') as RunOptions;
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupt);
 process.on('disconnect', () => process.exit(1));
-if (options.isModest) setPriority(10);
+if (options.isLowPriority) setPriority(10);
 const report = await run(options);
 process.send?.(report, () => process.exit());
 
@@ -67,7 +67,7 @@ async function run({
   tasksPerSecond,
   loopbackBecause,
   binary,
-  isModest,
+  isLowPriority,
 }: RunOptions): Promise<Report> {
   const random = new SeededRandom(seed);
   const startedAt = performance.now();
@@ -76,9 +76,9 @@ async function run({
     process.stdout.write(`${at.padStart(7)} s  ${line}\n`);
   };
   const isIsolated = loopbackBecause === null;
-  const ground = isIsolated ? await prepareNamespaces() : prepareLoopback(folder);
-  const serverPlaces = await each(serverNames, (name) => ground.place(name));
-  const disks = await each(serverNames, (name) => ground.disk(name));
+  const network = isIsolated ? await prepareNamespaces() : prepareLoopback(folder);
+  const serverPlaces = await each(serverNames, (name) => network.place(name));
+  const disks = await each(serverNames, (name) => network.disk(name));
   const at = async (name: ServerName): Promise<ServerPlace> => ({
     host: serverPlaces[name].address,
     port: isIsolated ? 4222 : await freePort(),
@@ -90,15 +90,15 @@ async function run({
   const servers = await startClusterServers({ binary, places, folder, isAdvertised: false });
   say('three servers keep three copies');
   const agentPlaces = new Map<string, Place>();
-  for (let i = 1; i <= AGENTS; i++) agentPlaces.set(`agent_${i}`, await ground.place(`agent_${i}`));
+  for (let i = 1; i <= AGENTS; i++) agentPlaces.set(`agent_${i}`, await network.place(`agent_${i}`));
   const targets = serverNames.map((name) => ({ name, host: places[name].host, port: places[name].port }));
   const audit = new Audit();
-  const crew = await Crew.start({
+  const supervisor = await AgentSupervisor.start({
     fleet: FLEET,
     seed,
     places: agentPlaces,
     servers: targets,
-    settings: settingsFor(isModest),
+    settings: settingsFor(isLowPriority),
     folder,
     onStart: (start) => {
       audit.started(start);
@@ -131,34 +131,34 @@ async function run({
   const rounds = scheduleOf({
     random: random.fork('faults'),
     ms: minutes * 60_000,
-    agents: crew.ids,
-    hasLinks: ground.links !== null,
+    agents: supervisor.ids,
+    hasLinks: network.links !== null,
   });
-  const faults = await torment(
+  const faults = await injectFaults(
     {
       servers,
       serverPlaces,
       disks,
-      crew,
-      links: ground.links,
+      supervisor,
+      links: network.links,
       leader: () => recorder.leader,
       onLeaderStruck: (verb) => recorder.struck(verb),
       onStrike: () => {
         recovery.struck();
       },
-      onRelief: () => {
-        recorder.relieved();
-        recovery.relieved();
+      onHeal: () => {
+        recorder.healed();
+        recovery.healed();
       },
       say,
     },
     rounds,
   );
-  crew.heal();
+  supervisor.heal();
   say('everything is healed');
-  const aftermath = await settle({ servers: servers.urls, fleet, crew, load, recorder, say });
+  const finalChecks = await settle({ servers: servers.urls, fleet, supervisor, load, recorder, say });
   const { version } = await findNatsServer({ binary });
-  const agentEnds = Object.fromEntries(crew.ends);
+  const agentEnds = Object.fromEntries(supervisor.ends);
   const found: Report = {
     seed,
     minutes,
@@ -172,8 +172,13 @@ async function run({
     failOvers: recorder.failOvers,
     agentEnds,
     recoveries: { count: recovery.count, longestMs: recovery.longestMs },
-    ...aftermath,
-    checks: [...audit.report(), ...recorder.checks(), ...aftermath.checks, ...judge(load.figures, agentEnds)],
+    ...finalChecks,
+    checks: [
+      ...audit.report(),
+      ...recorder.checks(),
+      ...finalChecks.checks,
+      ...judge(load.figures, agentEnds),
+    ],
   };
   await Promise.allSettled([fleet.close(), recorder.close()]);
   await servers.stop();

@@ -8,7 +8,7 @@ import type { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { serverNames, type ServerName } from '../support/cluster-servers.ts';
 import type { Direction } from '../support/tcp-proxy.ts';
 
-export type Whom = 'leader' | (string & {});
+export type FaultTarget = 'leader' | (string & {});
 
 export type Fault =
   | {
@@ -26,7 +26,7 @@ export type Fault =
   | { readonly verb: 'kill agent' | 'pause agent' | 'cut off agent'; readonly agent: string }
   | {
       readonly verb: 'cut agent';
-      readonly whom: Whom;
+      readonly whom: FaultTarget;
       /** The servers it is cut off from, one or all. */
       readonly servers: readonly ServerName[];
       readonly way: Direction | 'both';
@@ -36,9 +36,9 @@ export type Fault =
   | { readonly verb: 'delay'; readonly ms: number; readonly agents: readonly string[] }
   | { readonly verb: 'slow link'; readonly bytesPerSecond: number; readonly agents: readonly string[] }
   | { readonly verb: 'reorder'; readonly share: number; readonly withinMs: number }
-  | { readonly verb: 'stall link'; readonly whom: Whom; readonly way: Direction | 'both' };
+  | { readonly verb: 'stall link'; readonly whom: FaultTarget; readonly way: Direction | 'both' };
 
-export type OperationSpec = Fault['verb'];
+export type FaultKind = Fault['verb'];
 
 export interface Round {
   readonly ms: number;
@@ -173,7 +173,7 @@ function deck(
 const someWay = (random: SeededRandom): Direction | 'both' => oneOf(random, ['toClient', 'toServer', 'both']);
 
 /** Picks the leader half of the time. */
-function someone(random: SeededRandom, agents: readonly string[]): Whom {
+function someone(random: SeededRandom, agents: readonly string[]): FaultTarget {
   return random.next() < 0.5 ? 'leader' : oneOf(random, agents);
 }
 

@@ -14,7 +14,7 @@ import { hasNoBrowser, withReader } from './console-session.ts';
 const LOOKS = 6;
 
 const story = perimeter();
-const { tasks, proposals, sequence } = story.scribe.state;
+const { tasks, proposals, sequence } = story.writer.state;
 const idOf = (specs: Iterable<{ readonly spec: { readonly id: string } }>, text: string): string =>
   [...specs].findLast(({ spec }) => JSON.stringify(spec).includes(text))?.spec.id ?? '';
 const task = (target: string): string => `#/tasks/${idOf(tasks.values(), target)}`;

@@ -41,9 +41,9 @@ export class Judge {
     if (answer.status === 503 && judged.isUnsettled) this.unsettled += 1;
     for (const fault of [
       ...this.#misshapen(judged),
-      ...misled(judged),
-      ...altered(judged),
-      ...unkind(judged),
+      ...statusProblems(judged),
+      ...echoProblems(judged),
+      ...generalProblems(judged),
     ])
       this.fault(`${request.operation.id}: ${fault}`, exampleOf(judged));
   }
@@ -77,7 +77,7 @@ export class Judge {
 }
 
 /** Finds a status that does not match the request's validity. */
-function misled({ request, verdict, answer, isUnsettled }: Judged): readonly string[] {
+function statusProblems({ request, verdict, answer, isUnsettled }: Judged): readonly string[] {
   const { status } = answer;
   const isAhead = request.headers.some(([name]) => name === 'Min-Sequence');
   return [
@@ -101,7 +101,7 @@ const kept = [
 ];
 
 /** Finds differences between the created resource and the request. */
-function altered({ request, answer }: Judged): readonly string[] {
+function echoProblems({ request, answer }: Judged): readonly string[] {
   if (answer.status !== 201 || !['createTask', 'propose'].includes(request.operation.id)) return [];
   // Compare as JSON, ignoring differences that only JavaScript has, such as -0.
   const [given, shown] = [new TextDecoder().decode(request.body ?? Buffer.from('{}')), answer.text].map(
@@ -113,7 +113,7 @@ function altered({ request, answer }: Judged): readonly string[] {
 }
 
 /** Checks what every response must and must not contain. */
-function unkind({ request, answer }: Judged): readonly string[] {
+function generalProblems({ request, answer }: Judged): readonly string[] {
   const { status, headers, text } = answer;
   const id = headers['x-request-id'];
   const given = request.headers.find(([name]) => name === 'X-Request-Id')?.[1];

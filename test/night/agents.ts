@@ -47,13 +47,13 @@ export const profiles = {
 } satisfies Readonly<Record<string, Profile>>;
 
 /** The parts of an agent's heartbeat that are not in the ledger. */
-export interface ReplyPosition {
+export interface HeartbeatData {
   readonly health: number;
   /** Milliseconds since its last heartbeat. */
   readonly silentMs: number;
 }
 
-export const voices: ReadonlyMap<string, ReplyPosition> = new Map<string, ReplyPosition>([
+export const heartbeats: ReadonlyMap<string, HeartbeatData> = new Map<string, HeartbeatData>([
   ['hunter_2', { health: 0.99, silentMs: 200 }],
   ['sensor_1', { health: 0.97, silentMs: 700 }],
   ['sensor_2', { health: 0.95, silentMs: 3_400 }],

@@ -85,12 +85,12 @@ export async function incidents(): Promise<StagedStory> {
         person: 'oncall',
       });
   }
-  const scribe = { entries, state };
+  const writer = { entries, state };
   return {
     fleet: 'perimeter',
     now: state.at + 400,
-    scribe,
-    voices: new Map(),
+    writer,
+    heartbeats: new Map(),
     progress: new Map(),
     charts: new Map(),
   };

@@ -95,7 +95,7 @@ export interface Term {
   readonly vacancyMs: number;
 }
 
-interface Deed {
+interface Action {
   readonly at: number;
   readonly number: number;
   readonly run: (context: DecisionContext) => void;
@@ -105,14 +105,14 @@ interface Deed {
 const START_MS = 14;
 const settings = settingsFrom({});
 
-export class Scribe {
+export class LedgerWriter {
   readonly state = emptyState();
   /** The encoded entries, in order. */
   readonly entries: Uint8Array[] = [];
   readonly #genesis: string;
   readonly #random: SeededRandom;
   readonly #timers = new Timers(this.state, settings);
-  readonly #deeds = new Heap<Deed>((a, b) => (a.at === b.at ? a.number < b.number : a.at < b.at));
+  readonly #actions = new Heap<Action>((a, b) => (a.at === b.at ? a.number < b.number : a.at < b.at));
   /** Periods without a leader, in which nothing is written. */
   readonly #vacancies: { readonly from: number; readonly to: number }[] = [];
   readonly #works = new Map<TaskId, Work>();
@@ -187,7 +187,7 @@ export class Scribe {
     id: string,
     { foundAt, reason }: { readonly foundAt: number; readonly reason: string },
   ): void {
-    this.#deeds.push({ at, number: 0, run: () => this.#silent.add(this.#incarnationOf(id)) });
+    this.#actions.push({ at, number: 0, run: () => this.#silent.add(this.#incarnationOf(id)) });
     this.#plan(foundAt, (context) => {
       decideDeath(context, this.#member(id), reason);
     });
@@ -246,11 +246,11 @@ export class Scribe {
   /** Writes everything that happens up to this time. */
   writeUntil(at: number): void {
     for (;;) {
-      const deedAt = this.#deeds.peek()?.at ?? Infinity;
+      const deedAt = this.#actions.peek()?.at ?? Infinity;
       const timerAt = this.#afterVacancy(this.#timers.nextAt() ?? Infinity);
       if (Math.min(deedAt, timerAt) > at) return;
       if (timerAt < deedAt) this.#write(timerAt, (context) => this.#ring(context));
-      else this.#write(deedAt, this.#deeds.pop()?.run ?? (() => undefined));
+      else this.#write(deedAt, this.#actions.pop()?.run ?? (() => undefined));
     }
   }
 
@@ -270,9 +270,9 @@ export class Scribe {
     }
   }
 
-  #plan(at: number, run: Deed['run']): void {
+  #plan(at: number, run: Action['run']): void {
     this.#count += 1;
-    this.#deeds.push({ at: this.#afterVacancy(at), number: this.#count, run });
+    this.#actions.push({ at: this.#afterVacancy(at), number: this.#count, run });
   }
 
   /** Writes that fall into a vacancy are made soon after it, in the same order. */
@@ -282,7 +282,7 @@ export class Scribe {
   }
 
   /** Writes one entry, unless there are no events. */
-  #write(at: number, run: Deed['run']): void {
+  #write(at: number, run: Action['run']): void {
     const { state } = this;
     const events: LedgerEvent[] = [];
     const context: DecisionContext = {

@@ -6,7 +6,7 @@ import { stage, type Stage } from './stage.ts';
 
 test('the scripted night always produces the same ledger', () => {
   // Each entry has the hash of the one before it.
-  const [first, second] = [perimeter(), perimeter()].map(({ scribe }) => scribe.entries.at(-1));
+  const [first, second] = [perimeter(), perimeter()].map(({ writer }) => writer.entries.at(-1));
   expect(first).toBeDefined();
   expect(hashOf(first ?? new Uint8Array())).toBe(hashOf(second ?? new Uint8Array()));
 });

@@ -5,15 +5,15 @@
  */
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import type { ChartsMessage } from '../../src/wire/views/protocol-charts.ts';
-import { at, leadersCharts, profiles, voices, type ReplyPosition } from './agents.ts';
-import { Scribe, type Work } from './ledger-writer.ts';
+import { at, leadersCharts, profiles, heartbeats, type HeartbeatData } from './agents.ts';
+import { LedgerWriter, type Work } from './ledger-writer.ts';
 
 export interface Story {
   readonly fleet: string;
   /** The time at which the operator looks. */
   readonly now: number;
-  readonly scribe: Scribe;
-  readonly voices: ReadonlyMap<string, ReplyPosition>;
+  readonly writer: LedgerWriter;
+  readonly heartbeats: ReadonlyMap<string, HeartbeatData>;
   /** The progress of running tasks, by target. */
   readonly progress: ReadonlyMap<string, number>;
   /** The statecharts that each process reports. */
@@ -25,19 +25,19 @@ const MINUTE_MS = 60 * SECOND_MS;
 const now = at('03:18:42.400');
 
 export function perimeter(): Story {
-  const scribe = new Scribe('perimeter');
-  whoLeads(scribe);
-  whoIsThere(scribe);
-  whatIsDecided(scribe);
-  whatIsAsked(scribe);
-  whatIsOrdinary(scribe);
-  schedulesAndLimits(scribe);
-  scribe.writeUntil(now);
+  const writer = new LedgerWriter('perimeter');
+  addTerms(writer);
+  addMembers(writer);
+  addProposals(writer);
+  addFeaturedTasks(writer);
+  addBackgroundTasks(writer);
+  schedulesAndLimits(writer);
+  writer.writeUntil(now);
   return {
     fleet: 'perimeter',
     now,
-    scribe,
-    voices,
+    writer,
+    heartbeats,
     progress: new Map([
       ['alert 55124', 0.7],
       ['alert 55127', 0.4],
@@ -50,22 +50,22 @@ export function perimeter(): Story {
   };
 }
 
-function whoLeads(scribe: Scribe): void {
-  scribe.term(at('11 08:12:20'), { leader: 'hunter_1', cause: 'start', vacancyMs: 0 });
-  scribe.handOver(at('11 08:30:43.900'), 'leave');
-  scribe.term(at('11 08:30:44'), { leader: 'hunter_2', cause: 'leader.resigned', vacancyMs: 91 });
-  scribe.term(at('15 22:10:02'), { leader: 'hunter_1', cause: 'leader.gone', vacancyMs: 588 });
-  scribe.handOver(at('16 09:02:10.900'), 'leave');
-  scribe.term(at('16 09:02:11'), { leader: 'responder_1', cause: 'leader.resigned', vacancyMs: 84 });
-  scribe.handOver(at('16 09:06:29.880'), 'trigger');
-  scribe.term(at('16 09:06:30'), { leader: 'hunter_2', cause: 'trigger', vacancyMs: 112 });
-  scribe.term(at('16 19:40:15'), { leader: 'hunter_1', cause: 'leader.silent', vacancyMs: 3_400 });
-  scribe.term(at('03:12:08.051'), { leader: 'hunter_2', cause: 'leader.gone', vacancyMs: 639 });
+function addTerms(writer: LedgerWriter): void {
+  writer.term(at('11 08:12:20'), { leader: 'hunter_1', cause: 'start', vacancyMs: 0 });
+  writer.handOver(at('11 08:30:43.900'), 'leave');
+  writer.term(at('11 08:30:44'), { leader: 'hunter_2', cause: 'leader.resigned', vacancyMs: 91 });
+  writer.term(at('15 22:10:02'), { leader: 'hunter_1', cause: 'leader.gone', vacancyMs: 588 });
+  writer.handOver(at('16 09:02:10.900'), 'leave');
+  writer.term(at('16 09:02:11'), { leader: 'responder_1', cause: 'leader.resigned', vacancyMs: 84 });
+  writer.handOver(at('16 09:06:29.880'), 'trigger');
+  writer.term(at('16 09:06:30'), { leader: 'hunter_2', cause: 'trigger', vacancyMs: 112 });
+  writer.term(at('16 19:40:15'), { leader: 'hunter_1', cause: 'leader.silent', vacancyMs: 3_400 });
+  writer.term(at('03:12:08.051'), { leader: 'hunter_2', cause: 'leader.gone', vacancyMs: 639 });
 }
 
-function whoIsThere(scribe: Scribe): void {
+function addMembers(writer: LedgerWriter): void {
   const join = (time: string, id: keyof typeof profiles): void => {
-    scribe.join(at(time), id, profiles[id]);
+    writer.join(at(time), id, profiles[id]);
   };
   const gone = { reason: 'was absent for 2 s' };
   join('11 08:12:20.010', 'hunter_1');
@@ -74,13 +74,13 @@ function whoIsThere(scribe: Scribe): void {
   join('11 08:12:23', 'analyst_1');
   join('11 08:12:24', 'responder_1');
   join('11 08:12:25', 'archive_1');
-  scribe.leave(at('11 08:30:44.020'), 'hunter_1');
+  writer.leave(at('11 08:30:44.020'), 'hunter_1');
   join('15 20:41:07', 'hunter_1');
-  scribe.die(at('15 22:10:01.400'), 'hunter_2', { ...gone, foundAt: at('15 22:10:03.420') });
-  scribe.leave(at('16 09:02:11.030'), 'hunter_1');
+  writer.die(at('15 22:10:01.400'), 'hunter_2', { ...gone, foundAt: at('15 22:10:03.420') });
+  writer.leave(at('16 09:02:11.030'), 'hunter_1');
   join('16 09:05:48', 'hunter_2');
   join('16 18:02:33', 'hunter_1');
-  scribe.die(at('16 19:40:11.600'), 'hunter_2', {
+  writer.die(at('16 19:40:11.600'), 'hunter_2', {
     reason: 'was silent until the timeout',
     foundAt: at('16 19:40:16.700'),
   });
@@ -88,13 +88,13 @@ function whoIsThere(scribe: Scribe): void {
   join('16 23:15:09', 'sandbox_1');
   join('02:31:40', 'sensor_2');
   join('02:40:51', 'responder_2');
-  scribe.leave(at('03:04:31.480'), 'sandbox_1');
-  scribe.drain(at('03:05:02'), 'archive_1');
-  scribe.die(at('03:12:07.412'), 'hunter_1', { ...gone, foundAt: at('03:12:10.214') });
+  writer.leave(at('03:04:31.480'), 'sandbox_1');
+  writer.drain(at('03:05:02'), 'archive_1');
+  writer.die(at('03:12:07.412'), 'hunter_1', { ...gone, foundAt: at('03:12:10.214') });
 }
 
-function whatIsDecided(scribe: Scribe): void {
-  scribe.propose(at('00:19:40'), {
+function addProposals(writer: LedgerWriter): void {
+  writer.propose(at('00:19:40'), {
     type: 'retention',
     description: 'Delete the samples of November',
     proposer: 'archive_1',
@@ -106,7 +106,7 @@ function whatIsDecided(scribe: Scribe): void {
       [20_200, 'sensor_1', 'reject'],
     ],
   });
-  scribe.submit(at('00:46:20'), {
+  writer.submit(at('00:46:20'), {
     ...isolation('mail-01'),
     takes: 0,
     approval: {
@@ -117,8 +117,8 @@ function whatIsDecided(scribe: Scribe): void {
       ],
     },
   });
-  scribe.cancel(at('00:47:03'), { type: 'isolate_host', target: 'mail-01' });
-  scribe.propose(at('01:11:50'), {
+  writer.cancel(at('00:47:03'), { type: 'isolate_host', target: 'mail-01' });
+  writer.propose(at('01:11:50'), {
     type: 'rotate_key',
     description: 'Rotate the signing key',
     proposer: 'hunter_1',
@@ -130,7 +130,7 @@ function whatIsDecided(scribe: Scribe): void {
       [12_000, 'sensor_1', 'approve'],
     ],
   });
-  scribe.propose(at('01:57:30'), {
+  writer.propose(at('01:57:30'), {
     type: 'rollout',
     description: 'Detector 4.12 to all sensors',
     proposer: 'hunter_1',
@@ -139,7 +139,7 @@ function whatIsDecided(scribe: Scribe): void {
       [1_900, 'sensor_1', 'approve'],
     ],
   });
-  scribe.propose(at('02:35:52'), {
+  writer.propose(at('02:35:52'), {
     type: 'block_range',
     description: 'Block 203.0.113.0/24 for a day',
     proposer: 'responder_1',
@@ -152,7 +152,7 @@ function whatIsDecided(scribe: Scribe): void {
       [15_900, 'sensor_2', 'reject'],
     ],
   });
-  scribe.submit(at('02:50:31'), {
+  writer.submit(at('02:50:31'), {
     ...isolation('web-02'),
     takes: 1_600,
     approval: {
@@ -168,7 +168,7 @@ function whatIsDecided(scribe: Scribe): void {
       ],
     },
   });
-  scribe.propose(at('03:14:58'), {
+  writer.propose(at('03:14:58'), {
     type: 'alert_threshold',
     description: 'Raise the alert threshold to 0.95',
     proposer: 'analyst_1',
@@ -182,7 +182,7 @@ function whatIsDecided(scribe: Scribe): void {
       [23_100, 'sensor_2', 'approve'],
     ],
   });
-  scribe.submit(at('03:17:30'), {
+  writer.submit(at('03:17:30'), {
     ...isolation('db-07'),
     takes: Infinity,
     approval: {
@@ -210,23 +210,23 @@ function cutOff(host: string, proposer: string) {
 }
 
 /** The tasks that the operator will investigate. */
-function whatIsAsked(scribe: Scribe): void {
+function addFeaturedTasks(writer: LedgerWriter): void {
   const scan = { type: 'scan', needs: ['filesystem'] };
   const triage = { type: 'triage', needs: ['reasoning'] };
-  scribe.submit(at('16 22:18:05'), {
+  writer.submit(at('16 22:18:05'), {
     type: 'report',
     target: 'night shift',
     priority: 3,
     delayMs: at('04:00:00') - at('16 22:18:05'),
     takes: MINUTE_MS,
   });
-  scribe.submit(at('02:43:51'), {
+  writer.submit(at('02:43:51'), {
     ...scan,
     target: 'mail-02',
     takes: 6_000,
     fails: Array.from({ length: 4 }, () => 'no route to host'),
   });
-  scribe.submit(at('03:02:10.097'), {
+  writer.submit(at('03:02:10.097'), {
     type: 'detonate',
     target: 'invoice_8841.iso',
     priority: 8,
@@ -235,7 +235,7 @@ function whatIsAsked(scribe: Scribe): void {
     on: ['sandbox_1', 'hunter_1'],
     takes: Infinity,
   });
-  scribe.submit(at('03:04:20'), {
+  writer.submit(at('03:04:20'), {
     type: 'archive',
     target: 'evidence 2211',
     priority: 2,
@@ -243,14 +243,14 @@ function whatIsAsked(scribe: Scribe): void {
     takes: Infinity,
   });
   // These die with hunter_1.
-  scribe.submit(at('03:11:49'), {
+  writer.submit(at('03:11:49'), {
     ...scan,
     target: '10.4.3.0/24',
     on: ['hunter_1', 'sensor_1'],
     takes: 31_000,
   });
-  scribe.submit(at('03:11:52'), { ...scan, target: 'web-02', on: ['hunter_1', 'sensor_1'], takes: 24_000 });
-  scribe.submit(at('03:11:55'), { ...triage, target: 'alert 55098', on: ['hunter_1'], takes: 38_000 });
+  writer.submit(at('03:11:52'), { ...scan, target: 'web-02', on: ['hunter_1', 'sensor_1'], takes: 24_000 });
+  writer.submit(at('03:11:55'), { ...triage, target: 'alert 55098', on: ['hunter_1'], takes: 38_000 });
   // These are running when the operator looks.
   const running: readonly (readonly [time: string, target: string, agent: string, priority: number])[] = [
     ['03:18:09', '10.4.12.0/24', 'hunter_2', 5],
@@ -261,8 +261,8 @@ function whatIsAsked(scribe: Scribe): void {
     ['03:18:40', 'mail-01', 'sensor_1', 5],
   ];
   for (const [time, target, agent, priority] of running)
-    scribe.submit(at(time), { ...scan, target, on: [agent], priority, takes: Infinity });
-  scribe.submit(at('03:18:41'), {
+    writer.submit(at(time), { ...scan, target, on: [agent], priority, takes: Infinity });
+  writer.submit(at('03:18:41'), {
     type: 'block_address',
     target: '192.0.2.77',
     priority: 7,
@@ -270,7 +270,7 @@ function whatIsAsked(scribe: Scribe): void {
     on: ['responder_1'],
     takes: Infinity,
   });
-  scribe.submit(at('03:17:58'), {
+  writer.submit(at('03:17:58'), {
     type: 'block_address',
     target: '198.51.100.23',
     priority: 7,
@@ -280,7 +280,7 @@ function whatIsAsked(scribe: Scribe): void {
   });
   // After hunter_1's death, alerts arrive faster than analyst_1 can handle them.
   for (let number = 0; number < 14; number += 1) {
-    scribe.submit(at('03:14:52') + number * 15_300, {
+    writer.submit(at('03:14:52') + number * 15_300, {
       ...triage,
       target: `alert ${55_109 + number * 3}`,
       takes: 71_000 + 1_900 * (number % 4),
@@ -289,44 +289,44 @@ function whatIsAsked(scribe: Scribe): void {
 }
 
 /** One schedule skips ticks, one fails and one is paused. Each of two limits holds some tasks. */
-function schedulesAndLimits(scribe: Scribe): void {
+function schedulesAndLimits(writer: LedgerWriter): void {
   const start = at('02:10:00');
   const scan = { type: 'scan', needs: ['filesystem'], on: ['hunter_2'] };
   const block = { type: 'block_address', needs: ['firewall'] };
-  scribe.schedule(start, 'sweep', { everyMs: 10 * MINUTE_MS }, (tickAt) => ({
+  writer.schedule(start, 'sweep', { everyMs: 10 * MINUTE_MS }, (tickAt) => ({
     ...scan,
     target: 'all hosts',
     takes: (tickAt === at('02:40:00') ? 27 : 2) * MINUTE_MS,
   }));
-  scribe.schedule(start, 'blocklist', { cron: '0,30 * * * *', timezone: 'UTC' }, (tickAt) => ({
+  writer.schedule(start, 'blocklist', { cron: '0,30 * * * *', timezone: 'UTC' }, (tickAt) => ({
     ...block,
     target: 'published list',
     takes: 20 * SECOND_MS,
     fails: tickAt === at('03:00:00') ? Array.from({ length: 4 }, () => 'the list is empty') : [],
   }));
-  scribe.schedule(start, 'nightly', { cron: '30 3 * * *', timezone: 'Europe/Berlin' }, () => ({
+  writer.schedule(start, 'nightly', { cron: '30 3 * * *', timezone: 'Europe/Berlin' }, () => ({
     type: 'report',
     target: 'yesterday',
     takes: 9 * MINUTE_MS,
   }));
-  scribe.schedule(start, 'rotate', { everyMs: 15 * MINUTE_MS }, () => ({
+  writer.schedule(start, 'rotate', { everyMs: 15 * MINUTE_MS }, () => ({
     type: 'archive',
     target: 'logs',
     takes: MINUTE_MS,
   }));
-  scribe.pause(at('03:04:10'), 'schedule:rotate', { by: 'oncall', reason: 'disk replacement' });
-  scribe.limit(start, 'site:*', { running: 1 });
-  scribe.limit(start, 'capability:firewall', { running: 4 });
-  scribe.limit(start, 'feed:partner', { starts: 2, perMs: 5 * MINUTE_MS });
+  writer.pause(at('03:04:10'), 'schedule:rotate', { by: 'oncall', reason: 'disk replacement' });
+  writer.limit(start, 'site:*', { running: 1 });
+  writer.limit(start, 'capability:firewall', { running: 4 });
+  writer.limit(start, 'feed:partner', { starts: 2, perMs: 5 * MINUTE_MS });
   for (const number of [1, 2, 3, 4]) {
     const time = at('03:17:00') + number * SECOND_MS;
-    scribe.submit(time, { ...scan, target: `lon-${number}`, group: 'site:lon', takes: Infinity });
-    scribe.submit(time, { ...block, target: `203.0.113.${number}`, group: 'feed:partner', takes: 900 });
+    writer.submit(time, { ...scan, target: `lon-${number}`, group: 'site:lon', takes: Infinity });
+    writer.submit(time, { ...block, target: `203.0.113.${number}`, group: 'feed:partner', takes: 900 });
   }
 }
 
 /** Background load: about forty tasks a minute around the incident, and occasional ones during the previous day. */
-function whatIsOrdinary(scribe: Scribe): void {
+function addBackgroundTasks(writer: LedgerWriter): void {
   const random = new SeededRandom('ordinary');
   const flow = (
     { from, to, everyMs }: { readonly from: number; readonly to: number; readonly everyMs: number },
@@ -337,7 +337,7 @@ function whatIsOrdinary(scribe: Scribe): void {
       const next = work(number);
       number += 1;
       // Background tasks end before the operator looks.
-      if (time + next.takes + SECOND_MS < now) scribe.submit(Math.round(time), next);
+      if (time + next.takes + SECOND_MS < now) writer.submit(Math.round(time), next);
     }
   };
   const byte = (): number => 1 + random.below(254);

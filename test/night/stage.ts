@@ -20,8 +20,8 @@ import { binary } from '../support/nats-server.ts';
 import type { Story } from './perimeter.ts';
 
 /** Accepts any ledger with its resulting state. */
-export type StagedStory = Omit<Story, 'scribe'> & {
-  readonly scribe: Pick<Story['scribe'], 'entries' | 'state'>;
+export type StagedStory = Omit<Story, 'writer'> & {
+  readonly writer: Pick<Story['writer'], 'entries' | 'state'>;
 };
 
 export interface StageOptions {
@@ -45,7 +45,7 @@ export async function stage(story: StagedStory, { visitor }: StageOptions = {}):
   const nats = await startPrivateServer({ binary, syncAlways: false });
   const address = { servers: nats.url, fleet: story.fleet };
   const ports = await openNatsPorts({ ...address, role: 'stage', id: 'stage', log: silentLog });
-  await store(ports, story.scribe.entries);
+  await store(ports, story.writer.entries);
   const http = await startHttpServer({
     ...address,
     port: 0,
@@ -111,7 +111,7 @@ class Fleet {
     this.#ports = ports;
     this.#story = story;
     this.#subjects = subjectsOf(story.fleet);
-    this.#members = [...story.scribe.state.members.values()]
+    this.#members = [...story.writer.state.members.values()]
       .filter(isPresent)
       .sort((a, b) => this.#silenceOf(b) - this.#silenceOf(a));
     ports.bus.subscribe(this.#subjects.charts('*' as AgentId), (message) => {
@@ -143,18 +143,18 @@ class Fleet {
   }
 
   #silenceOf(member: Member | undefined): number {
-    return (member && this.#story.voices.get(member.id)?.silentMs) ?? 0;
+    return (member && this.#story.heartbeats.get(member.id)?.silentMs) ?? 0;
   }
 
   #beat(member: Member, ledgerAt: number): void {
-    const { state } = this.#story.scribe;
+    const { state } = this.#story.writer;
     const { id, incarnation, profile } = member;
     const isLeader = state.leader?.id === id;
     this.#beats += 1;
     const said: Heartbeat = {
       incarnation,
       number: this.#beats,
-      health: this.#story.voices.get(id)?.health ?? 1,
+      health: this.#story.heartbeats.get(id)?.health ?? 1,
       load: usedSlots(member) / profile.slots,
       isLoadSet: false,
       intervalMs: INTERVAL_MS,
@@ -178,7 +178,7 @@ class Fleet {
   }
 
   #runningOf(id: TaskId): Heartbeat['running'] {
-    const task = this.#story.scribe.state.tasks.get(id);
+    const task = this.#story.writer.state.tasks.get(id);
     if (task === undefined) return [];
     const share = this.#story.progress.get(task.spec.target ?? '');
     return [{ id, attempt: task.attempt, ...(share === undefined ? {} : { progress: { share, agoMs: 0 } }) }];
@@ -186,7 +186,7 @@ class Fleet {
 
   #chartsOf(id: AgentId): ChartsMessage {
     const told = this.#story.charts.get(id);
-    const member = this.#story.scribe.state.members.get(id);
+    const member = this.#story.writer.state.members.get(id);
     if (told !== undefined || member === undefined) return told ?? { charts: [] };
     const standing = { since: member.joinedAt, moves: [], memory: [] };
     return {

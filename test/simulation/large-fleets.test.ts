@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
-import { crowd, Crowd } from './support/large-fleet.ts';
+import { runLargeFleet, LargeFleet } from './support/large-fleet.ts';
 
 const count = Number(process.env['CROWDS'] ?? 0);
 const seeds = Array.from({ length: Math.max(1, count) }, (_, i) => i + 1);
@@ -13,14 +13,14 @@ const agentsOf = (seed: number): number => (count === 0 ? 300 : 300 + 100 * (see
 test.each(seeds)(
   'a large fleet survives startup, a broker outage and churn with no false deaths: seed %i',
   async (seed) => {
-    const { problems, deaths, killed } = await crowd(seed, agentsOf(seed));
+    const { problems, deaths, killed } = await runLargeFleet(seed, agentsOf(seed));
     expect(problems).toEqual([]);
     expect(deaths).toBe(killed);
   },
 );
 
 test('a thousand agents that start at once all join', async () => {
-  const stage = new Crowd(95);
+  const stage = new LargeFleet(95);
   expect(await stage.start(1_000)).toBeLessThan(5_000);
   expect(stage.witness.state.term).toBe(1);
 });

@@ -3,7 +3,7 @@
  * adds every simulation step.
  */
 import { eventsIn, transitionIn } from './support/trace-lines.ts';
-import { ordeal } from './support/fault-run.ts';
+import { runSeed } from './support/fault-run.ts';
 
 const seed = Number(process.env['SEED'] ?? '');
 if (!Number.isSafeInteger(seed) || seed < 1) {
@@ -15,7 +15,7 @@ const say = (atMs: number, who: string, what: string): void => {
   print(`${(atMs / 1_000).toFixed(3).padStart(9)} ${who.padEnd(9)} ${what}`);
 };
 
-const verdict = await ordeal({
+const verdict = await runSeed({
   seed,
   log: (logged, atMs) => {
     const transition = transitionIn(logged);

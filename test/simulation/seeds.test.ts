@@ -1,20 +1,20 @@
 /** Random fleets under random faults, one test a seed. `make simulate SEEDS=1000` plays more of them, and faster. */
 import { expect, test } from 'vitest';
 import { sample } from '../support/sample.ts';
-import { ordeal } from './support/fault-run.ts';
+import { runSeed } from './support/fault-run.ts';
 
 /** Eight in a row have one large fleet, one lone, two restless, and four long ones. */
 const seeds = Array.from({ length: sample({ usual: 16, small: 8 }) }, (_, i) => 1 + i);
 
 test.each(seeds)('seed %i', async (seed) => {
-  const { problems } = await ordeal({ seed });
+  const { problems } = await runSeed({ seed });
   const replay = `seed ${seed}; see it with: make replay SEED=${seed} (TRACE=1 for every step)`;
   expect(problems.length === 0 ? '' : [replay, ...problems].join('\n')).toBe('');
 });
 
 test('the same seed gives the same simulation, step for step', async () => {
   const lines: string[][] = [[], []];
-  for (const each of lines) await ordeal({ seed: 1, troubledMs: 8_000, trace: (line) => each.push(line) });
+  for (const each of lines) await runSeed({ seed: 1, faultsMs: 8_000, trace: (line) => each.push(line) });
   expect(lines[0]?.length).toBeGreaterThan(1_000);
   expect(lines[1]).toEqual(lines[0]);
 });

@@ -1,15 +1,15 @@
 /**
- * `make simulate SEEDS=n`: that many ordeals, one thread a core. Says each violation with its seed, and at the end what
- * was simulated and how fast. `KIND=lone` takes the seeds of that course alone. Every hundredth seed is played twice: its traces must be the same, byte for byte.
+ * `make simulate SEEDS=n` runs that many seeds, on one thread per core. It prints each violation with its seed, and then a summary.
+ * `KIND=lone` selects only seeds of that kind. Every hundredth seed runs twice, and must give identical traces.
  */
 import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';
-import { ordeal, type Verdict } from './support/fault-run.ts';
-import { courseNameOf, courseNames } from './support/run-profiles.ts';
+import { runSeed, type Verdict } from './support/fault-run.ts';
+import { runKindOf, runKinds } from './support/run-profiles.ts';
 
 const TWICE_EVERY = 100;
-const SAY_EVERY = 100;
+const PRINT_EVERY = 100;
 const print = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 if (isMainThread) process.exitCode = await simulate();
@@ -22,9 +22,9 @@ interface Played {
 }
 
 async function play(seed: number): Promise<Played> {
-  const verdict = await ordeal({ seed });
+  const verdict = await runSeed({ seed });
   if (seed % TWICE_EVERY !== 1) return { verdict, differs: false };
-  const again = await ordeal({ seed });
+  const again = await runSeed({ seed });
   return { verdict, differs: again.hash !== verdict.hash };
 }
 
@@ -40,7 +40,7 @@ async function simulate(): Promise<number> {
   const hear = (end: Played): void => {
     played.push(end);
     for (const problem of problemsOf(end)) print(problem);
-    if (played.length % SAY_EVERY === 0 && played.length < count) print(`${played.length} played`);
+    if (played.length % PRINT_EVERY === 0 && played.length < count) print(`${played.length} done`);
   };
   await Promise.all(Array.from({ length: threads }, () => work(seeds, hear)));
   const realMs = performance.now() - startedAt;
@@ -52,12 +52,12 @@ async function simulate(): Promise<number> {
 
 function seedsFrom(first: number, count: number): number[] {
   const wanted = process.env['KIND'] ?? '';
-  const names: readonly string[] = courseNames;
+  const names: readonly string[] = runKinds;
   if (wanted !== '' && !names.includes(wanted))
     throw new Error(`KIND must be one of ${names.join(', ')}, not ${wanted}`);
   const seeds: number[] = [];
   for (let seed = first; seeds.length < count; seed++)
-    if (wanted === '' || courseNameOf(seed) === wanted) seeds.push(seed);
+    if (wanted === '' || runKindOf(seed) === wanted) seeds.push(seed);
   return seeds;
 }
 
@@ -88,19 +88,19 @@ function problemsOf({ verdict, differs }: Played): string[] {
 }
 
 function summaryOf(played: readonly Played[], realMs: number): string[] {
-  const lines = courseNames.map((name) => {
-    const of = played.filter(({ verdict }) => verdict.course === name).map(({ verdict }) => verdict);
+  const lines = runKinds.map((name) => {
+    const of = played.filter(({ verdict }) => verdict.profile === name).map(({ verdict }) => verdict);
     const sum = (what: 'virtualMs' | 'steps' | 'strikes' | 'entries'): number =>
       of.reduce((total, verdict) => total + verdict[what], 0);
     return (
-      `${name.padEnd(8)} ${of.length} seeds, ${(sum('virtualMs') / 1_000).toFixed(0)} s of fleets, ` +
-      `${sum('strikes')} strikes, ${sum('entries')} entries, ${sum('steps')} steps`
+      `${name.padEnd(8)} ${of.length} seeds, ${(sum('virtualMs') / 1_000).toFixed(0)} s simulated, ` +
+      `${sum('strikes')} faults, ${sum('entries')} entries, ${sum('steps')} steps`
     );
   });
   const virtualMs = played.reduce((total, { verdict }) => total + verdict.virtualMs, 0);
   const rate = (virtualMs / realMs).toFixed(0);
   lines.push(
-    `${(virtualMs / 1_000).toFixed(0)} s of fleets in ${(realMs / 1_000).toFixed(1)} s: ${rate} times real time`,
+    `${(virtualMs / 1_000).toFixed(0)} s simulated in ${(realMs / 1_000).toFixed(1)} s: ${rate} times real time`,
   );
   // A refactoring that changes no behaviour leaves this digest as it is.
   const traces = played.map(({ verdict }) => `${verdict.seed}:${verdict.hash}`).sort();

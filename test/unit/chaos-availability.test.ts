@@ -96,7 +96,7 @@ test('reports the longest recovery, measured from the end of each round', async 
   for (const ms of [300, 700, 200]) {
     recovery.struck();
     pass(5_000);
-    recovery.relieved();
+    recovery.healed();
     pass(ms);
     await answer();
   }
@@ -105,14 +105,14 @@ test('reports the longest recovery, measured from the end of each round', async 
 
 test('an interrupted recovery continues after the next round and through calm periods, with one probe', async () => {
   const { recovery, pass, answer, asked } = recovering();
-  recovery.relieved();
+  recovery.healed();
   pass(1_000);
   recovery.struck();
   pass(5_000);
-  recovery.relieved();
+  recovery.healed();
   pass(2_000);
   // A calm is over.
-  recovery.relieved();
+  recovery.healed();
   pass(4_000);
   expect([recovery.longestMs, asked()]).toEqual([null, 1]);
   await answer();

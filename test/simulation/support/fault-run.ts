@@ -9,7 +9,7 @@ import {
   type StrikeKind,
   type TraceSink,
 } from '../../../src/simulation/index.ts';
-import { courseOf, type CourseName } from './run-profiles.ts';
+import { runProfileOf, type RunKind } from './run-profiles.ts';
 import { instanceHandlers, keepMessaging } from './instance-workload.ts';
 import { logsTo, type Logged } from './trace-lines.ts';
 import { keepScheduling } from './schedule-workload.ts';
@@ -17,10 +17,10 @@ import { Witness, type EntrySink } from './invariant-checker.ts';
 import { Workflows } from './workflow-workload.ts';
 import { handlerOn, keepAsking, type Workload } from './workload.ts';
 
-export interface OrdealOptions {
+export interface RunOptions {
   readonly seed: number;
-  /** Default: what the course of that seed says. */
-  readonly troubledMs?: number;
+  /** Default: the duration in the seed's profile. */
+  readonly faultsMs?: number;
   /** Everything that happens in the world, a line each. */
   readonly trace?: TraceSink;
   /** What each process logs. */
@@ -31,7 +31,7 @@ export interface OrdealOptions {
 
 export interface Verdict {
   readonly seed: number;
-  readonly course: CourseName;
+  readonly profile: RunKind;
   readonly problems: readonly string[];
   readonly virtualMs: number;
   readonly steps: number;
@@ -43,15 +43,15 @@ export interface Verdict {
 }
 
 /**
- * After the world is whole again everything must have ended within this long. A lone agent that some of its tasks end again and
- * again needs more than three minutes for a full queue.
+ * After the faults are healed, all work must end within this time. A lone agent whose tasks repeatedly crash it
+ * needs more than three minutes for a full queue.
  */
 const CONVERGES_WITHIN_MS = 300_000;
 const POLL_MS = 250;
-/** What was begun before the end of the trouble may still strike for so long. */
-const AFTERMATH_MS = 10_000;
+/** Faults that began before the end of the fault period may last this much longer. */
+const LATE_FAULTS_MS = 10_000;
 
-export async function ordeal(options: OrdealOptions): Promise<Verdict> {
+export async function runSeed(options: RunOptions): Promise<Verdict> {
   const { seed } = options;
   const world = new SimulatedWorld({
     seed,
@@ -59,29 +59,32 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
     ...(options.trace === undefined ? {} : { trace: options.trace }),
   });
   const random = world.random('ordeal');
-  const course = courseOf(seed, random);
-  const { troubledMs = course.troubledMs } = options;
+  const profile = runProfileOf(seed, random);
+  const { faultsMs = profile.faultsMs } = options;
   const { log } = options;
   const firstFormat = firstFormatOf(seed);
   const isUpgraded = firstFormat < FORMAT_LATEST;
   const fleet = new SimulatedFleet(world, {
     ...(log === undefined ? {} : { log: logsTo((logged) => log(logged, world.now)) }),
-    settings: { ...course.settings, ...(isUpgraded ? { formatMax: firstFormat, formatDelayMs: 1_000 } : {}) },
+    settings: {
+      ...profile.settings,
+      ...(isUpgraded ? { formatMax: firstFormat, formatDelayMs: 1_000 } : {}),
+    },
   });
   // All nodes share this object, so they start to announce the latest format in the middle of the faults.
   if (isUpgraded)
-    world.after(troubledMs / 2, () => Object.assign(fleet.settings, { formatMax: FORMAT_LATEST }));
+    world.after(faultsMs / 2, () => Object.assign(fleet.settings, { formatMax: FORMAT_LATEST }));
   const witness = new Witness(fleet, charts, options.onEntry);
   const work = {
     fleet,
     witness,
     random,
-    untilMs: troubledMs,
-    askMs: course.askMs,
+    untilMs: faultsMs,
+    askMs: profile.askMs,
     hasLimits: hasLimits(seed),
   };
   const workflows = new Workflows(work);
-  const hosts = Array.from({ length: course.agents }, (_, i) => `agent-${i + 1}`);
+  const hosts = Array.from({ length: profile.agents }, (_, i) => `agent-${i + 1}`);
   for (const [i, id] of hosts.entries()) {
     fleet.join(id, {
       priority: random.below(3),
@@ -91,7 +94,7 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
       vote: () => (['approve', 'approve', 'reject', 'abstain'] as const)[random.below(4)] ?? 'abstain',
     });
   }
-  const clients = Array.from({ length: course.clients }, (_, i) => `client-${i + 1}`);
+  const clients = Array.from({ length: profile.clients }, (_, i) => `client-${i + 1}`);
   const workloads = clients.map((id) => keepAsking(fleet.client(id, 120_000), id, work));
   if (hasSchedules(seed)) workloads.push(keepScheduling(fleet.client('scheduler', 120_000), work));
   if (hasWorkflows(seed)) workloads.push(workflows.keepStarting(fleet.client('workflows', 120_000)));
@@ -101,14 +104,14 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
     strikes += 1;
     options.onStrike?.(kind, hostId, world.now);
   };
-  unleash(fleet, { ...course, random: random.fork('nemesis'), untilMs: troubledMs, hosts, onStrike });
+  unleash(fleet, { ...profile, random: random.fork('nemesis'), untilMs: faultsMs, hosts, onStrike });
 
   const look = async (): Promise<void> => {
     await world.advance(POLL_MS);
     witness.inspect();
   };
   try {
-    while (world.now < troubledMs + AFTERMATH_MS && witness.problems.length === 0) await look();
+    while (world.now < faultsMs + LATE_FAULTS_MS && witness.problems.length === 0) await look();
     // The world is healed for good.
     world.heal();
     for (const host of hosts) if (!fleet.nodes.has(host)) fleet.revive(host);
@@ -116,7 +119,7 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
     while (witness.problems.length === 0 && missing(fleet, witness, workloads) !== null) {
       await look();
       if (world.now - healedAt > CONVERGES_WITHIN_MS) {
-        witness.note(`not whole again in time: ${missing(fleet, witness, workloads) ?? ''}`);
+        witness.note(`did not converge in time: ${missing(fleet, witness, workloads) ?? ''}`);
       }
     }
     if (witness.problems.length === 0) witness.conclude();
@@ -126,14 +129,14 @@ export async function ordeal(options: OrdealOptions): Promise<Verdict> {
   const { term, counts, sequence } = witness.state;
   return {
     seed,
-    course: course.name,
+    profile: profile.name,
     problems: witness.problems,
     virtualMs: world.now,
     steps: world.steps,
     strikes,
     entries: sequence,
     hash: world.trace.hash,
-    summary: `${course.name}: ${hosts.length} agents, ${sequence} entries, ${term} terms, ${counts.deaths} deaths, ${strikes} strikes, ${JSON.stringify(counts.outcomes)}`,
+    summary: `${profile.name}: ${hosts.length} agents, ${sequence} entries, ${term} terms, ${counts.deaths} deaths, ${strikes} strikes, ${JSON.stringify(counts.outcomes)}`,
   };
 }
 
@@ -155,10 +158,10 @@ const hasWorkflows = (seed: number): boolean => seed % 7 !== 0;
 /** A third of the fleets have instances of statecharts that send each other messages. */
 const hasInstances = (seed: number): boolean => seed % 3 === 1;
 
-/** Two thirds of the worlds have three copies of the ledger, and the longer patience that comes with them. */
+/** Two thirds of the worlds have three ledger replicas, and therefore longer timeouts. */
 const replicasOf = (seed: number): number => (seed % 3 === 0 ? 1 : 3);
 
-/** What keeps the fleet from being whole; null: nothing. */
+/** What keeps the fleet from converging, or null. */
 function missing(fleet: SimulatedFleet, witness: Witness, workloads: readonly Workload[]): string | null {
   const { tasks, proposals } = witness.state;
   if (fleet.leaders().length !== 1) return `${fleet.leaders().length} leaders`;

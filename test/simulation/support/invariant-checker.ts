@@ -15,8 +15,8 @@ import {
 import type { Charts } from '../../../src/domain/base/transitions.ts';
 import type { SimulatedFleet, StoredEntry } from '../../../src/simulation/index.ts';
 import { decodeEntry, hashOf } from '../../../src/wire/encoding/entry.ts';
-import { Blame } from './lost-attempt-check.ts';
-import { Copies } from './replica-check.ts';
+import { LostAttemptCheck } from './lost-attempt-check.ts';
+import { ReplicaCheck } from './replica-check.ts';
 import { unpacked } from '../../../src/wire/encoding/packed.ts';
 import { watchPurges } from './purges.ts';
 
@@ -27,8 +27,8 @@ export class Witness {
   readonly #fleet: SimulatedFleet;
   readonly #onEntry: EntrySink | undefined;
   readonly #history: HistoryChecker;
-  readonly #copies = new Copies(() => this.state);
-  readonly #blame = new Blame();
+  readonly #copies = new ReplicaCheck(() => this.state);
+  readonly #lostAttempts = new LostAttemptCheck();
   /** Term → its term-starts. */
   readonly #starts = new Map<number, number>();
   /** Every submitted task → its end status, or null while it is open. */
@@ -137,7 +137,7 @@ export class Witness {
     }
     if (entry === null) return;
     this.#onEntry?.(sequence, entry, this.#fleet.world.now);
-    for (const problem of this.#blame.hear(entry.events)) this.note(problem);
+    for (const problem of this.#lostAttempts.hear(entry.events)) this.note(problem);
     for (const event of entry.events) this.#heard(event, entry.term);
   }
 

@@ -15,7 +15,7 @@ import {
 } from '../../../src/simulation/index.ts';
 import { Witness } from './invariant-checker.ts';
 
-export interface CrowdReport {
+export interface LargeFleetReport {
   /** The violations that were found. */
   readonly problems: readonly string[];
   readonly terms: number;
@@ -37,8 +37,8 @@ const BROKER_AWAY_MS = 15_000;
 const CHURN_SECONDS = 20;
 const POLL_MS = 50;
 
-export async function crowd(seed: number, agents: number): Promise<CrowdReport> {
-  const stage = new Crowd(seed);
+export async function runLargeFleet(seed: number, agents: number): Promise<LargeFleetReport> {
+  const stage = new LargeFleet(seed);
   const joinedMs = await stage.start(agents);
   await stage.submit(TASKS);
   stage.world.broker.restart(BROKER_AWAY_MS);
@@ -54,7 +54,7 @@ export async function crowd(seed: number, agents: number): Promise<CrowdReport> 
   return { problems, terms: term, deaths: counts.deaths, killed: stage.killed, joinedMs, backMs };
 }
 
-export class Crowd {
+export class LargeFleet {
   readonly world: SimulatedWorld;
   readonly witness: Witness;
   killed = 0;

@@ -4,7 +4,7 @@
  */
 import type { LedgerEvent } from '../../../src/domain/base/events.ts';
 
-export class Blame {
+export class LostAttemptCheck {
   /** Task → the agent of its current attempt. */
   readonly #agents = new Map<string, string>();
   /** Agent → tasks that have started and not ended there. */

@@ -12,7 +12,7 @@ import { touchedBy } from './touched.ts';
 /** The number of entries between full comparisons of a copy. */
 const WHOLE_EVERY_ENTRIES = 50;
 
-export class Copies {
+export class ReplicaCheck {
   readonly #ledger: () => FleetState;
   /** The events of each entry, indexed by sequence. */
   readonly #entries: (readonly LedgerEvent[])[] = [[]];

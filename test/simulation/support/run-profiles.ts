@@ -13,15 +13,15 @@ import {
   type StrikeKind,
 } from '../../../src/simulation/index.ts';
 
-export const courseNames = ['restless', 'long', 'large', 'lone'] as const;
-export type CourseName = (typeof courseNames)[number];
+export const runKinds = ['restless', 'long', 'large', 'lone'] as const;
+export type RunKind = (typeof runKinds)[number];
 
-export interface Course {
-  readonly name: CourseName;
+export interface RunProfile {
+  readonly name: RunKind;
   readonly agents: number;
   readonly clients: number;
   /** The virtual time during which faults are injected. */
-  readonly troubledMs: number;
+  readonly faultsMs: number;
   readonly pace: Pace;
   /** The kinds of fault to inject. Default: all. */
   readonly kinds?: readonly StrikeKind[];
@@ -43,19 +43,19 @@ const comingsAndGoings: readonly StrikeKind[] = [
 ];
 
 /** Of eight consecutive seeds, one is large, one is lone, and two are restless. */
-export function courseNameOf(seed: number): CourseName {
+export function runKindOf(seed: number): RunKind {
   return (['large', 'restless', 'restless', 'lone'] as const)[seed % 8] ?? 'long';
 }
 
-export function courseOf(seed: number, random: SeededRandom): Course {
-  const name = courseNameOf(seed);
+export function runProfileOf(seed: number, random: SeededRandom): RunProfile {
+  const name = runKindOf(seed);
   switch (name) {
     case 'large':
       return {
         name,
         agents: 9 + random.below(52),
         clients: 2,
-        troubledMs: 30_000,
+        faultsMs: 30_000,
         pace: restlessPace,
         askMs: { min: 10, max: 1_500 },
         settings: { ...knobs(seed), heartbeatsPerSecondMax: 20 },
@@ -65,7 +65,7 @@ export function courseOf(seed: number, random: SeededRandom): Course {
         name,
         agents: 3 + random.below(6),
         clients: 1 + random.below(2),
-        troubledMs: 40_000,
+        faultsMs: 40_000,
         pace: restlessPace,
         askMs: { min: 10, max: 1_500 },
         settings: knobs(seed),
@@ -75,7 +75,7 @@ export function courseOf(seed: number, random: SeededRandom): Course {
         name,
         agents: 1 + random.below(2),
         clients: 1 + random.below(2),
-        troubledMs: 120_000,
+        faultsMs: 120_000,
         pace: restlessPace,
         kinds: comingsAndGoings,
         askMs: { min: 10, max: 1_500 },
@@ -86,7 +86,7 @@ export function courseOf(seed: number, random: SeededRandom): Course {
         name,
         agents: 3 + random.below(4),
         clients: 1,
-        troubledMs: 1_200_000,
+        faultsMs: 1_200_000,
         pace: longPace,
         askMs: { min: 200, max: 20_000 },
         settings: { ...knobs(seed), ...slowKnobs(random) },

@@ -2,7 +2,7 @@
  * Workflows under faults. Each follows a random script of steps and waits, while its client sends it numbered messages. Checks that a
  * saved step never runs again, that no message is read twice, that those of one type are read in order, and that each child is
  * submitted once (by its mark, which the witness counts). Also that a caught failure and the winner of a race stay the same, and that a
- * cancelled workflow cleans up. The ordeal itself checks that every task ends.
+ * cancelled workflow cleans up. The run itself checks that every task ends.
  */
 import type {
   ChildOutcome,

@@ -26,7 +26,7 @@ export interface WorkloadOptions {
 }
 
 /** The errors that a caller may get during faults. */
-const excuses = new Set(['NO_LEADER', 'TIMEOUT', 'NO_NATS', 'LIMIT_REACHED']);
+const expectedErrors = new Set(['NO_LEADER', 'TIMEOUT', 'NO_NATS', 'LIMIT_REACHED']);
 
 /** The errors for an agent that has left or died meanwhile. */
 const gone = new Set(['NOT_FOUND', 'CONFLICT', 'NOT_A_MEMBER']);
@@ -111,7 +111,7 @@ export function keepAsking(client: Fleet, clientId: string, options: WorkloadOpt
       () => (workload.pending -= 1),
       (error: unknown) => {
         workload.pending -= 1;
-        if (!isExcused(error)) witness.note(`${what} was answered with ${String(error)}`);
+        if (!isExpected(error)) witness.note(`${what} was answered with ${String(error)}`);
       },
     );
   };
@@ -151,9 +151,12 @@ export function keepAsking(client: Fleet, clientId: string, options: WorkloadOpt
   return workload;
 }
 
-function isExcused(error: unknown): boolean {
+function isExpected(error: unknown): boolean {
   const { code = '', message } = error as { code?: string; message: string };
-  return excuses.has(code) || (code === 'CONFLICT' && /no member is alive|needs ledger format/.test(message));
+  return (
+    expectedErrors.has(code) ||
+    (code === 'CONFLICT' && /no member is alive|needs ledger format/.test(message))
+  );
 }
 
 function taskFor(mark: string, random: SeededRandom, fleet: SimulatedFleet): TaskInput {
@@ -230,7 +233,7 @@ async function drainAndResume(
   { world }: SimulatedFleet,
 ): Promise<void> {
   const unlessGone = (error: unknown): void => {
-    if (!isExcused(error) && !gone.has((error as { code?: string }).code ?? '')) throw error;
+    if (!isExpected(error) && !gone.has((error as { code?: string }).code ?? '')) throw error;
   };
   await client.drain(id).catch(unlessGone);
   await new Promise<void>((resolve) => world.after(restMs, resolve));
