@@ -48,7 +48,7 @@ for (const viewers of [0, 1, 10]) {
   await delay(MEASURED_MS);
   const { cpuMs, stallMsMax } = await http.usage();
   const share = Math.round((cpuMs / MEASURED_MS) * 1_000) / 10;
-  console.log(`${viewers} look: ${share} % of a core, longest stall ${Math.round(stallMsMax)} ms`);
+  console.log(`${viewers} viewers: ${share} % of a core, longest stall ${Math.round(stallMsMax)} ms`);
 }
 for (const socket of sockets) socket.close();
 
@@ -63,7 +63,7 @@ else {
     const { perSecond, longestMs } = await scrolled(page);
     const answeredMs = await typed(page, text);
     console.log(
-      `${at}: ${perSecond} frames a second, the longest ${longestMs} ms; a key shows after ${answeredMs} ms`,
+      `${at}: ${perSecond} frames per second, longest frame ${longestMs} ms, input latency ${answeredMs} ms`,
     );
   }
   await browser.close();

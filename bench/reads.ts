@@ -88,8 +88,8 @@ function measured(tasks: number): Record<string, number> {
     'first page with a text': page({ text: 'host-' }),
     status: microsecondsOf(() => queries.status()),
     'building, each task': building / tasks,
-    'keeping the catalog in step': (feeding(events, (queries) => queries.tasks()) - silent) / events.length,
-    'keeping the figures in step': (feeding(events, (queries) => queries.status()) - silent) / events.length,
+    'updating the catalog': (feeding(events, (queries) => queries.tasks()) - silent) / events.length,
+    'updating the statistics': (feeding(events, (queries) => queries.status()) - silent) / events.length,
   };
 }
 

@@ -83,9 +83,7 @@ for (const { ended, agents, entries, tasks, snapshotAfter } of shapes) {
     const where = { servers, fleet: `kept_${ended}` };
     const link = `?at=${Math.round(places[0] * fleet.state.sequence)}`;
     const [now, then] = [await openedIn(where, ''), await openedIn(where, link)];
-    console.log(
-      `${ended} kept tasks: a page opens in ${now} ms, and one that a link opens in the past in ${then} ms`,
-    );
+    console.log(`${ended} retained tasks: the page opens in ${now} ms, and a link to the past in ${then} ms`);
   }
   await fleet.close();
 }

@@ -160,7 +160,7 @@ async function untilItListens(port: number, hasEnded: () => boolean): Promise<vo
     });
     socket.destroy();
     if (isOpen) return;
-    if (hasEnded()) throw new Error('it ended at once');
+    if (hasEnded()) throw new Error('it exited at once');
     await delay(20);
   }
 }
@@ -175,6 +175,6 @@ function pathOf(name: string): string {
     ...(existsSync(debian) ? readdirSync(debian).map((version) => join(debian, version, 'bin')) : []),
   ];
   const found = folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
-  if (found === undefined) throw new Missing(`there is no ${name}`);
+  if (found === undefined) throw new Missing(`${name} is not installed`);
   return found;
 }

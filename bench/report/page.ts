@@ -43,7 +43,7 @@ export function profilesOf(findings: readonly Finding[]): readonly string[] {
     const text = list(reasons);
     measures.set(text, (measures.get(text) ?? new Set()).add(result.measure));
   }
-  return [...measures].flatMap(([text, names]) => [`What holds back ${[...names].join(', and ')}:`, text]);
+  return [...measures].flatMap(([text, names]) => [`Bottlenecks of ${[...names].join(', and ')}:`, text]);
 }
 
 function rowOf({ result, spread }: Finding): readonly string[] {

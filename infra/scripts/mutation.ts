@@ -105,7 +105,7 @@ export class Copy {
       ...results,
       isGreen: exitCode === 0,
       hasTimedOut: timedOut,
-      trouble: timedOut ? `no end within ${withinMs / 1_000} s` : troubleOf(exitCode, results.failed),
+      trouble: timedOut ? `timed out after ${withinMs / 1_000} s` : troubleOf(exitCode, results.failed),
     };
   }
 

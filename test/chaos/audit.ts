@@ -64,9 +64,9 @@ export class Audit {
   readonly #unended = new Finding('tasks of the ledger that have not ended');
   readonly #again = new Finding('tasks with two outcomes');
   readonly #twice = new Finding('tasks that are in the ledger twice');
-  readonly #swapped = new Finding('results that are not those of their tasks');
+  readonly #swapped = new Finding('results that belong to another task');
   readonly #redecided = new Finding('proposals with two decisions');
-  readonly #differently = new Finding('outcomes and decisions told otherwise than the ledger has them');
+  readonly #differently = new Finding('reported outcomes and decisions that differ from the ledger');
   readonly #lostProposals = new Finding('acknowledged proposals that the ledger does not have');
   readonly #unclosed = new Finding('proposals that have not closed');
   readonly #oldTerms = new Finding('entries of an old term after a newer term-start');
@@ -133,14 +133,14 @@ export class Audit {
   report(): readonly Check[] {
     for (const [id, { mark, acceptedMark, end, toldEnd }] of this.#tasks) {
       if (end === undefined && toldEnd !== undefined)
-        this.#differently.note(`task ${id} was told ${toldEnd} and has not ended`);
+        this.#differently.note(`task ${id} was reported as ${toldEnd} but has not ended`);
       if (mark === undefined && acceptedMark !== undefined)
         this.#lost.note(`task ${id}, mark ${acceptedMark}`);
       else if (mark !== undefined && end === undefined) this.#unended.note(`task ${id}, mark ${mark}`);
     }
     for (const [id, { isOpened, outcome, toldOutcome }] of this.#proposals) {
       if (outcome === undefined && toldOutcome !== undefined)
-        this.#differently.note(`proposal ${id} was told ${toldOutcome} and is not decided`);
+        this.#differently.note(`proposal ${id} was reported as ${toldOutcome} but is not decided`);
       if (!isOpened) this.#lostProposals.note(`proposal ${id}`);
       else if (outcome === undefined) this.#unclosed.note(`proposal ${id}`);
     }

@@ -14,8 +14,8 @@ export const faultEnds: readonly string[] = ['NO_NATS before it joined'];
 
 export function judge(load: LoadFigures, agentEnds: Readonly<Record<string, number>>): readonly Check[] {
   return [
-    unexplained('calls refused for a reason that no fault gives', load.refused, faultRefusals),
-    unexplained('agents that ended for a reason that no fault gives', agentEnds, faultEnds),
+    unexplained('calls refused for a reason that no fault explains', load.refused, faultRefusals),
+    unexplained('agents that ended for a reason that no fault explains', agentEnds, faultEnds),
     unanswered(load),
   ];
 }
@@ -42,7 +42,7 @@ function unanswered({ calls }: LoadFigures): Check {
     ['ids of proposals', proposals.answered - decisions.asked] as const,
   ].filter(([, count]) => count !== 0);
   return {
-    name: 'tasks and proposals, and ends of both, that a client was told nothing of',
+    name: 'submits and outcomes that never got a reply',
     found: open.reduce((sum, [, count]) => sum + Math.abs(count), 0),
     evidence: open.map(([what, count]) => `${what}: ${count}`),
   };

@@ -4,7 +4,7 @@ import type { ReplicaCopy, Slot } from './replicas.ts';
 
 /** Compares every entry of every replica with the first replica. */
 export function compareReplicas(copies: readonly ReplicaCopy[]): Check {
-  const finding = new Finding('slots of the ledger that differ between its replicas');
+  const finding = new Finding('ledger entries that differ between replicas');
   const [reference, ...others] = copies;
   for (const copy of others) {
     if (reference === undefined) break;
@@ -28,7 +28,7 @@ const isSame = (a: Slot | undefined, b: Slot | undefined): boolean =>
 
 /** Compares a replica with the entries that were read live. `read` maps sequences to hashes. */
 export function compareWithRead(copy: ReplicaCopy, read: ReadonlyMap<number, string>): Check {
-  const finding = new Finding('entries that are not what was read when they were written');
+  const finding = new Finding('entries that changed after they were written');
   for (const [sequence, { hash }] of copy.slots)
     if (read.get(sequence) !== hash) finding.note(`entry ${sequence} on ${copy.server}`);
   return finding.check();

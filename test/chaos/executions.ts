@@ -32,12 +32,10 @@ export class Executions {
   readonly #tasks = new Map<string, TaskAttempts>();
   /** Starts whose assignment has not been read yet, or does not exist. */
   readonly #early = new Map<string, Start[]>();
-  readonly #baseless = new Finding('starts of attempts that the ledger has not, or has ended');
-  readonly #elsewhere = new Finding(
-    'starts by another agent, or with another fencing token, than the ledger has',
-  );
+  readonly #baseless = new Finding('starts of attempts that are unknown to the ledger or have ended');
+  readonly #elsewhere = new Finding('starts whose agent or fencing token differs from the ledger');
   readonly #again = new Finding('attempts that one process started twice');
-  readonly #unseen = new Finding('attempts that completed and that nobody was heard to start');
+  readonly #unseen = new Finding('completed attempts without a reported start');
   readonly #deaths = new Map<string, number>();
   #fencingToken = 0;
   #heard = 0;

@@ -34,7 +34,7 @@ const POLL_MS = 100;
 /** Ends the agents. */
 export async function settle(options: FinalChecksOptions): Promise<FinalChecks> {
   const { load, recorder, supervisor, fleet, servers, say } = options;
-  const unrest = new Finding('steps towards rest that took too long');
+  const unrest = new Finding('final steps that timed out');
   const step = async (what: string, run: () => Promise<unknown>): Promise<number | null> => {
     const ms = await timed(run);
     say(`${what}: ${ms === null ? 'not in time' : `${(ms / 1_000).toFixed(1)} s`}`);
@@ -43,7 +43,7 @@ export async function settle(options: FinalChecksOptions): Promise<FinalChecks> 
   };
   const leaderAfterMs = await step('a request is acknowledged', () => load.untilAcknowledged());
   await step('the schedule is removed', () => fleet.schedule(SCHEDULE, null));
-  const answeredMs = await step('all that was asked is answered', () => load.stop());
+  const answeredMs = await step('every request is answered', () => load.stop());
   const endedMs = await step('nothing is open any more', () => untilNothingIsOpen(fleet));
   let states: Awaited<ReturnType<typeof statesAtRest>> = new Map();
   const sameMs = await step('all agents have every entry', async () => {

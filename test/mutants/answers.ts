@@ -25,7 +25,7 @@ export const answers: readonly Mutant[] = [
   {
     rule: '3, answers',
     breaksAlso: [6],
-    breaks: 'refusals do not wait for a fresh append: a thawed old leader speaks',
+    breaks: 'refusals do not wait for a fresh append, so a thawed old leader can send them',
     file: 'src/runtime/leader/committer.ts',
     find: 'if (this.#isFinished) this.afterCommit(run);',
     replace: 'if (run !== null) this.afterCommit(run);',

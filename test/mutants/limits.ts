@@ -5,7 +5,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '3, the stream',
     breaksAlso: [14],
-    breaks: "a stream of any configuration is taken for the fleet's ledger",
+    breaks: 'a stream with any configuration is accepted as the ledger',
     file: 'src/nats/streams/stream-config.ts',
     find: '  return wrong;\n',
     replace: '  return wrong.slice(wrong.length);\n',
@@ -14,7 +14,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '3, the stream',
     breaksAlso: [14, 15],
-    breaks: 'a stream that acknowledges before it stores is taken',
+    breaks: 'a stream that acknowledges before it stores is accepted',
     file: 'src/nats/streams/stream-config.ts',
     find: 'persist_mode: undefined,',
     replace: '',
@@ -23,7 +23,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '3, the stream',
     breaksAlso: [14],
-    breaks: 'a stream into which the broker copies others is taken',
+    breaks: 'a stream that has sources is accepted',
     file: 'src/nats/streams/stream-config.ts',
     find: 'sources: undefined,',
     replace: '',
@@ -32,7 +32,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '3, the stream',
     breaksAlso: [19],
-    breaks: 'a stream of which the broker tells others, on any subject, is taken',
+    breaks: 'a stream that republishes its messages is accepted',
     file: 'src/nats/streams/stream-config.ts',
     find: 'republish: undefined,',
     replace: '',
@@ -53,7 +53,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '3, the stream',
     breaksAlso: [14],
-    breaks: 'a stream that is changed while it is used is not looked at again',
+    breaks: "a stream's configuration is not checked again at runtime",
     file: 'src/nats/ledger/ledger-connection.ts',
     find: "if (outcome.kind === 'answer') this.#onConfig(objectAt(outcome.body, 'config'));",
     replace: '',
@@ -65,7 +65,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '7, durability',
     breaksAlso: [15],
-    breaks: 'a server that lacks what the ledger needs is worked with',
+    breaks: 'a server that lacks required features is accepted',
     file: 'src/nats/server/server-version.ts',
     find: 'if (isAtLeast({ version, floor: oldestVersion })) return null;',
     replace: 'if (oldestVersion !== version) return null;',
@@ -74,7 +74,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '7, durability',
     breaksAlso: [15],
-    breaks: 'a server that may lose what it acknowledged is worked with in silence',
+    breaks: 'a server that may lose acknowledged writes gives no warning',
     file: 'src/nats/ledger/broker.ts',
     find: 'return isDurableVersion(version);',
     replace: 'return isDurableVersion(version) || version !== "";',
@@ -83,7 +83,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '7, durability',
     breaksAlso: [15],
-    breaks: 'what nobody knows of the server is promised',
+    breaks: 'unknown durability is reported as guaranteed',
     file: 'src/domain/health/durability.ts',
     find: "const word = risks.length > 0 ? 'at_risk' : gaps.length > 0 ? 'unknown' : 'durable';",
     replace: "const word = risks.length > 0 ? 'at_risk' : 'durable';",
@@ -92,7 +92,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '7, durability',
     breaksAlso: [15],
-    breaks: 'a server that writes to disk later is worked with in silence',
+    breaks: 'a server with delayed fsync gives no warning',
     file: 'src/domain/health/durability.ts',
     find: "if (fsync?.policy === 'lazy')",
     replace: "if (fsync?.policy === 'lazy' && faults.length > 0)",
@@ -101,7 +101,7 @@ export const limits: readonly Mutant[] = [
   {
     rule: '7, durability',
     breaksAlso: [15],
-    breaks: 'the private server of one machine writes to disk when it likes',
+    breaks: 'the private server does not sync every write',
     file: 'src/nats/server/private-server.ts',
     find: "...(options.syncAlways === false ? [] : ['  sync_interval: always']),",
     replace: '',
@@ -120,7 +120,7 @@ export const limits: readonly Mutant[] = [
   },
   {
     rule: '7, limits',
-    breaks: 'what is waiting for the ledger has no bound',
+    breaks: 'the queue for the ledger is unbounded',
     file: 'src/runtime/leader/committer.ts',
     find: 'return this.#queue.length >= QUEUED_ENTRIES_MAX;',
     replace: 'return this.#queue.length < 0;',

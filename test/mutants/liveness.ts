@@ -6,7 +6,7 @@ const massDeath = fleet('a leader that loses most of its members at once hands o
 export const liveness: readonly Mutant[] = [
   {
     rule: '6, probes',
-    breaks: 'a standby looks at its leader three times a minute',
+    breaks: 'a standby probes its leader only three times a minute',
     file: 'src/runtime/election/leader-watch.ts',
     find: 'settings.probeIntervalMs / (this.isNamed ? ASKED_TIMES : 1),',
     replace: '80 * settings.probeIntervalMs,',
@@ -14,7 +14,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, probes',
-    breaks: 'a standby waits for the answer to a probe for as long as it takes',
+    breaks: "a standby's probe has no timeout",
     file: 'src/runtime/election/leader-watch.ts',
     find: 'timeoutMs: settings.probeIntervalMs,',
     replace: 'timeoutMs: 80 * settings.probeIntervalMs,',
@@ -33,7 +33,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, gone',
-    breaks: 'standbys do not heed that nobody is there',
+    breaks: 'standbys ignore no-responders replies',
     file: 'src/runtime/election/leader-watch.ts',
     find: `case 'noResponders':
         this.#missing('leader.gone');
@@ -44,7 +44,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, gone',
-    breaks: 'standbys do not heed a leader that says it leads no more',
+    breaks: "standbys ignore a leader's reply that it has stepped down",
     file: 'src/runtime/election/leader-watch.ts',
     find: "else if (!reply.isLeading) this.#missing('leader.resigned');\n        else",
     replace: 'else',
@@ -52,7 +52,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, gone',
-    breaks: 'a watcher of everything hides that nobody is there',
+    breaks: "a wildcard subscriber hides a leader's absence",
     file: 'src/runtime/messaging/inbox-call.ts',
     find: "if (presence !== 'gone') return;",
     replace: "if (presence !== 'there') return;",
@@ -63,7 +63,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, silence',
-    breaks: 'one probe that is not answered in time is a reason to stand',
+    breaks: 'a single probe timeout starts an election',
     file: 'src/runtime/election/leader-watch.ts',
     find: "if (this.#silenceMs() >= settings.leaderSilenceMs) this.#missing('leader.silent');",
     replace: "if (this.#silenceMs() >= 0) this.#missing('leader.silent');",
@@ -71,7 +71,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, gone',
-    breaks: 'an entry that was under way when the leader died proves it alive',
+    breaks: 'an entry that was in flight when the leader died counts as a sign of life',
     file: 'src/runtime/election/leader-watch.ts',
     find: 'if (this.#missingSince !== null && now - this.#missingSince < AFTERLIFE_MS) return;',
     replace: '',
@@ -82,7 +82,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, replaced',
-    breaks: 'an old leader that has nothing to append never learns that it is one',
+    breaks: 'an idle old leader never learns that it was replaced',
     file: 'src/runtime/leader/watches/member-watch.ts',
     find: 'if (heartbeat.term > options.author.term) this.#leader.verify();',
     replace: '',
@@ -91,7 +91,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, order',
     breaksAlso: [1],
-    breaks: 'all candidates stand at the same moment',
+    breaks: 'all candidates campaign at the same moment',
     file: 'src/runtime/election/candidacy.ts',
     find: 'return patience + this.#rank() * STEP_MS;',
     replace: 'return patience;',
@@ -99,7 +99,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, back-off',
-    breaks: 'claims out of suspicion follow each other as fast as they can',
+    breaks: 'claims on suspicion do not back off',
     file: 'src/runtime/election/candidacy.ts',
     find: 'this.#nextClaimAt = now + this.#backoffMs;',
     replace: '',
@@ -108,7 +108,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, late',
     breaksAlso: [17],
-    breaks: 'who beats slowly, as it was told, is dead before its second beat',
+    breaks: 'an agent that was told to send slower heartbeats is declared dead before its second one',
     file: 'src/domain/members/failure-detector.ts',
     find: "if (silence >= settings.deadAfterIntervals * hearing.intervalMs) return 'silent';",
     replace: "if (silence >= settings.deadAfterIntervals * 1_000) return 'silent';",
@@ -116,7 +116,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, late',
-    breaks: 'nobody is suspect before it is dead',
+    breaks: 'agents are declared dead without being suspect first',
     file: 'src/domain/members/failure-detector.ts',
     find: "return silence >= settings.suspectAfterIntervals * hearing.intervalMs ? 'late' : 'fresh';",
     replace: "return silence >= settings.deadAfterIntervals * hearing.intervalMs ? 'late' : 'fresh';",
@@ -124,7 +124,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, late',
-    breaks: 'one beat that is late makes suspect',
+    breaks: 'one late heartbeat makes an agent suspect',
     file: 'src/domain/members/failure-detector.ts',
     find: "return silence >= settings.suspectAfterIntervals * hearing.intervalMs ? 'late' : 'fresh';",
     replace: "return silence > hearing.intervalMs ? 'late' : 'fresh';",
@@ -141,7 +141,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, late',
     breaksAlso: [9],
-    breaks: 'the silence of an agent is measured by the wall clock: one that goes back hides who is dead',
+    breaks: "an agent's silence is measured by the wall clock, so a backward jump hides a death",
     file: 'src/runtime/leader/watches/liveness.ts',
     find: `this.#options = options;
     this.#lastCheckAt = options.`,
@@ -152,8 +152,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, unreachable',
     breaksAlso: [17],
-    breaks:
-      'an agent is dead as soon as the broker says that it is not there: a broker that restarts kills a fleet',
+    breaks: 'one no-responders reply marks an agent dead, so a broker restart kills the fleet',
     file: 'src/domain/members/failure-detector.ts',
     find: "return now - hearing.unreachableSince >= settings.unreachableMs ? 'silent' : 'late';",
     replace: "return 'silent';",
@@ -161,7 +160,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, unreachable',
-    breaks: 'who has just joined is dead when its process is too busy to read so for two seconds',
+    breaks: 'a newly joined agent is declared dead if it takes two seconds to read the reply',
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (watched === undefined || watched.isArriving) return;',
     replace: 'if (watched === undefined) return;',
@@ -172,7 +171,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, unreachable',
-    breaks: 'who has just joined is dead when the answer takes longer than the timeout to reach it',
+    breaks: 'a newly joined agent is declared dead if the reply takes longer than the timeout',
     file: 'src/runtime/leader/endpoints/agent-endpoints.ts',
     find: 'if (leader.state.members.get(id)?.incarnation === incarnation) leader.liveness.asksAgain(id);',
     replace: '',
@@ -180,7 +179,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, full timeout',
-    breaks: 'a leader whose own event loop stood still blames the others',
+    breaks: 'a leader blames agents for a stall of its own event loop',
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (gap > settings.heartbeatIntervalMs || !isReceiving()) this.graceForAll();',
     replace: 'if (!isReceiving()) this.graceForAll();',
@@ -188,7 +187,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, full timeout',
-    breaks: 'a leader that could hear nobody blames the others',
+    breaks: 'a leader that was cut off blames the agents',
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (gap > settings.heartbeatIntervalMs || !isReceiving()) this.graceForAll();',
     replace: 'if (gap > settings.heartbeatIntervalMs) this.graceForAll();',
@@ -196,7 +195,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, full timeout',
-    breaks: 'a leader that comes back after an outage blames those who are still on their way',
+    breaks: 'after an outage, a leader blames agents that are still reconnecting',
     file: 'src/runtime/leader/watches/liveness.ts',
     find: 'if (this.#isReturning) this.graceForAll();',
     replace: '',
@@ -231,7 +230,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, suspects',
-    breaks: 'who is late is suspected, and not asked whether it is there',
+    breaks: 'a late agent is suspected but not probed',
     file: 'src/runtime/leader/watches/liveness.ts',
     find: "if (verdict === 'late' || this.#isToBeAsked(id, watched)) this.#send(id, watched, 'missed');",
     replace: "if (this.#isToBeAsked(id, watched)) this.#send(id, watched, 'missed');",
@@ -239,7 +238,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, suspects',
-    breaks: 'who is no member and beats is told nothing',
+    breaks: "a non-member's heartbeats get no reply",
     file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: 'leader.dispatch.tellUnknown(heartbeat.id, heartbeat.incarnation);',
     replace: '',
@@ -247,7 +246,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, an inbox',
-    breaks: 'an agent that beats is well, though nothing reaches it',
+    breaks: 'an agent with heartbeats counts as healthy although its inbox is dead',
     file: 'src/runtime/leader/watches/liveness.ts',
     find: "if (watched.unansweredSince === null) this.#send(heartbeat.id, watched, 'answered');",
     replace: "this.#send(heartbeat.id, watched, 'answered');",
@@ -255,7 +254,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, an inbox',
-    breaks: 'what a deaf agent was not given waits for it',
+    breaks: 'tasks that never reached a deaf agent keep waiting for it',
     file: 'src/runtime/leader/watches/liveness.ts',
     find: "if (this.#isUnresponsive(watched) && this.stateOf(id) !== 'alive') this.#options.onUnresponsive(member);",
     replace: '',
@@ -263,7 +262,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, an inbox',
-    breaks: 'what a deaf agent has confirmed is taken from it, too',
+    breaks: 'a deaf agent also loses the tasks that it has confirmed',
     file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: "if (task?.status !== 'assigned' || !leader.dispatch.isUndelivered(member.id, id) || !isMeant(task))",
     replace: 'if (task === undefined || !isMeant(task))',
@@ -285,7 +284,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, effects',
-    breaks: 'a new leader does not send again what the one before may not have sent',
+    breaks: 'a new leader does not resend effects that its predecessor may not have sent',
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: 'for (const member of options.state.members.values()) this.#derive(member);',
     replace: '',
@@ -296,7 +295,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, effects',
-    breaks: 'what was cancelled under the leader before goes on',
+    breaks: 'attempts that were cancelled under the previous leader keep running',
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: "if (task?.status === 'cancelling') this.#abortCurrent(id, 'cancelled');",
     replace: '',
@@ -318,7 +317,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, effects',
-    breaks: 'the stop of an attempt that ran too long strikes the attempt after it',
+    breaks: 'the abort of a timed-out attempt hits the next attempt',
     file: 'src/runtime/leader/dispatch/dispatch.ts',
     find: 'if (event.lingers) this.#abortEnded(event.id, event.end);',
     replace: "if (event.lingers) this.#abortCurrent(event.id, 'ran too long');",
@@ -327,7 +326,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaksAlso: [8],
-    breaks: 'an assignment that comes twice is done twice',
+    breaks: 'a duplicate assignment runs twice',
     file: 'src/runtime/agent/attempts.ts',
     find: 'if (this.#running.has(key) || this.#ended.has(key)) continue;',
     replace: '',
@@ -336,7 +335,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaksAlso: [8],
-    breaks: 'a copy of an assignment that comes when the attempt has ended is done',
+    breaks: 'a duplicate assignment that arrives after the attempt has ended runs',
     file: 'src/runtime/agent/attempts.ts',
     find: ' || this.#ended.has(key)',
     replace: '',
@@ -345,7 +344,7 @@ export const liveness: readonly Mutant[] = [
   {
     rule: '6, effects',
     breaksAlso: [8],
-    breaks: 'an assignment that is sent again has the fencing token of whoever sends it',
+    breaks: 'a resent assignment gets the fencing token of the current term',
     file: 'src/runtime/leader/dispatch/work-message.ts',
     find: 'assignmentOf(task, attempt, draft)',
     replace: 'assignmentOf(task, { ...attempt, fencingToken: draft.state.fencingToken }, draft)',
@@ -367,7 +366,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, reconciliation',
-    breaks: 'what an agent does not know of any more is waited for',
+    breaks: 'attempts that an agent has forgotten are never marked lost',
     file: 'src/runtime/leader/dispatch/reconcile.ts',
     find: '  loseMissing(leader, member, heartbeat, missed);\n',
     replace: '',
@@ -408,7 +407,7 @@ export const liveness: readonly Mutant[] = [
   },
   {
     rule: '6, reports',
-    breaks: 'a refusal that makes a handler stop leaves at once: a thawed old leader kills current work',
+    breaks: 'a refusal that aborts a handler is sent at once, so a thawed old leader kills current work',
     file: 'src/runtime/leader/endpoints/report-endpoint.ts',
     find: "isRefusal: (answers) => answers.some((each) => each !== 'recorded'),",
     replace: '',

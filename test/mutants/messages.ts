@@ -10,7 +10,7 @@ const watched = of('simulation/stale-messages', 'broadcasts of agents and leader
 export const messages: readonly Mutant[] = [
   {
     rule: '4, roots',
-    breaks: 'inboxes lie where watchers listen: who is gone is taken for one that is silent',
+    breaks: 'inboxes are on watchable subjects, so a dead agent looks merely silent',
     file: 'src/wire/subjects.ts',
     find: 'inbox: (id: AgentId) => `_conclave.${fleet}.inbox.${id}`,',
     replace: 'inbox: (id: AgentId) => `conclave.${fleet}.inbox.${id}`,',
@@ -21,7 +21,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, roots',
-    breaks: 'a client relies on being told that nobody is there: with a watcher around it gives up',
+    breaks: 'a client relies on no-responders replies, and gives up when there is a wildcard subscriber',
     file: 'src/sdk/requests/caller.ts',
     find: 'else if (isOver) this.#giveUp',
     replace: "else if (outcome.kind === 'timeout' || isOver) this.#giveUp",
@@ -32,7 +32,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, roots',
-    breaks: 'nobody notices a stranger that listens on the private root',
+    breaks: 'a foreign subscriber on the private root goes unnoticed',
     file: 'src/cli/doctor/check-broker.ts',
     find: "if (kind !== 'noResponders') {",
     replace: "if (kind === 'offline') {",
@@ -44,7 +44,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, sender',
     breaksAlso: [19],
-    breaks: 'who beats is what the body says, and not the subject',
+    breaks: "a heartbeat's sender is read from the body instead of the subject",
     file: 'src/runtime/messaging/agent-subscription.ts',
     find: 'onMessage(admitted, from);',
     replace: 'onMessage(admitted, (admitted as { id?: AgentId }).id ?? from);',
@@ -80,7 +80,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, permissions',
     breaksAlso: [19],
-    breaks: 'a viewer may listen on the private root, and hides who is gone',
+    breaks: 'a viewer may subscribe to the private root, which hides dead agents',
     file: 'infra/nats/permissions/viewer.conf',
     find: '  subscribe { allow: [\n',
     replace: '  subscribe { allow: [\n    "_conclave.<fleet>.inbox.*"\n',
@@ -92,7 +92,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, permissions',
     breaksAlso: [19],
-    breaks: 'one verb is missing in the permissions of who may lead, and nobody can ask it',
+    breaks: 'a verb is missing from the permissions of electable agents, so it cannot be called',
     file: 'infra/nats/permissions/electable-agent.conf',
     find: '    "conclave.<fleet>.api.explain"\n',
     replace: '',
@@ -100,7 +100,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, names',
-    breaks: 'who leads is found under the service name of another protocol',
+    breaks: 'the leader registers under the service name of another protocol',
     file: 'src/runtime/leader/endpoints/service.ts',
     find: 'name: subjects.services.api,',
     replace: "name: 'agents',",
@@ -136,7 +136,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, terms',
     breaksAlso: [7],
-    breaks: 'a client believes a leader of the past',
+    breaks: 'a client accepts replies from a past term',
     file: 'src/sdk/requests/caller.ts',
     find: 'if (term < this.#term && now - this.#termAt < TERM_REMEMBERED_MS) return true;',
     replace: '',
@@ -154,7 +154,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, terms',
     breaksAlso: [7],
-    breaks: 'an agent says of itself that it knows of no term: an old leader never learns that it is one',
+    breaks: "an agent's replies carry no term, so an old leader never learns that it was replaced",
     file: 'src/runtime/agent/inbox.ts',
     find: 'const position = { term: term(), sequence };',
     replace: 'const position = { term: 0 * term(), sequence };',
@@ -163,7 +163,7 @@ export const messages: readonly Mutant[] = [
   {
     rule: '4, terms',
     breaksAlso: [7],
-    breaks: 'a candidacy of an election that is long over is heard as if it were of today',
+    breaks: 'a candidacy from an old election is treated as current',
     file: 'src/runtime/election/election-messages.ts',
     find: 'if (from === id || message.term < this.#term) return;',
     replace: 'if (from === id) return;',
@@ -221,7 +221,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, content',
-    breaks: 'who sends JSON without headers is answered in MessagePack',
+    breaks: 'a JSON request without headers is answered in MessagePack',
     file: 'src/runtime/messaging/respond.ts',
     find: "return message.data.length === 0 ? 'json' : formatOf(message.data, message.headers);",
     replace:
@@ -238,7 +238,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, encoding',
-    breaks: 'an integer of 64 bits arrives as another one',
+    breaks: 'a 64-bit integer arrives changed',
     file: 'src/wire/encoding/plain.ts',
     find: 'if (Number.isSafeInteger(number) || String(number) === String(value)) return number;',
     replace: 'if (typeof number === "number") return number;',
@@ -246,7 +246,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, encoding',
-    breaks: 'an integer in JSON arrives as another one',
+    breaks: 'an integer in JSON arrives changed',
     file: 'src/wire/encoding/json.ts',
     find: 'if (!longInteger.test(text)) return value;',
     replace: 'if (text !== null) return value;',
@@ -262,7 +262,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, watchable',
-    breaks: 'agents beat in MessagePack',
+    breaks: 'agents send heartbeats in MessagePack',
     file: 'src/runtime/agent/worker.ts',
     find: "encode(heartbeat, 'json')",
     replace: "encode(heartbeat, 'msgpack')",
@@ -305,7 +305,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, errors',
-    breaks: "an error does not say its number where the micro service's clients look for it",
+    breaks: 'an error lacks the status header that micro service clients read',
     file: 'src/runtime/messaging/respond.ts',
     find: "'Nats-Service-Error-Code': String(errorKinds[problem.code].status),",
     replace: '',
@@ -313,7 +313,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, errors',
-    breaks: 'the body of an error is its message, and no problem',
+    breaks: "an error's body is only its message, not a problem document",
     file: 'src/runtime/messaging/respond.ts',
     find: "message.respond(encode(problem, 'json'), {",
     replace: "message.respond(encode({ message: problem.message }, 'json'), {",
@@ -353,7 +353,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, validation',
-    breaks: 'whatever can be decoded is let in',
+    breaks: 'any decodable message is accepted',
     file: 'src/wire/validation/validator.ts',
     find: 'if (validator.Check(value)) return',
     replace: 'if (validator.Check(value) || value !== undefined) return',
@@ -361,7 +361,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, validation',
-    breaks: 'messages may nest as deep as they like',
+    breaks: 'message depth is unlimited',
     file: 'src/wire/encoding/plain.ts',
     find: 'if (this.#holders.length === this.#depthMax)',
     replace: 'if (this.#holders.length === Infinity)',
@@ -401,7 +401,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, brought connections',
-    breaks: 'a connection that was brought is closed with the bus',
+    breaks: "a caller's connection is closed with the bus",
     file: 'src/nats/bus/bus.ts',
     find: 'if (this.#isBrought) this.#takeLeave();',
     replace: 'if (this.#isBrought && this.#open.size < 0) this.#takeLeave();',
@@ -412,7 +412,7 @@ export const messages: readonly Mutant[] = [
   },
   {
     rule: '4, brought connections',
-    breaks: 'who brings a connection need not say how the ledger gets one',
+    breaks: "a caller's connection is accepted without a way to open one for the ledger",
     file: 'src/sdk/options/options.ts',
     find: 'if (connection === undefined || connect !== undefined) return;',
     replace: 'if (connection === undefined || connection !== null) return;',

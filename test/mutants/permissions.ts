@@ -70,7 +70,7 @@ export const permissions: readonly Mutant[] = [
   },
   {
     ...permission,
-    breaks: 'a client may order agents about',
+    breaks: 'a client may control agents',
     ...added('client', 'conclave.<fleet>.api.submit', 'conclave.<fleet>.api.remove'),
     tests: mute,
   },

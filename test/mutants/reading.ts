@@ -35,7 +35,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.6',
     breaksAlso: [10, 11],
-    breaks: 'what cannot be read is skipped, as if it had never been there',
+    breaks: 'an unreadable entry is skipped',
     file: 'src/runtime/ledger/replica.ts',
     find: 'this.#break(`ledger entry ${sequence} ${wrong}`);\n      return;',
     replace: 'return;',
@@ -44,7 +44,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.6',
     breaksAlso: [11],
-    breaks: 'an entry of a version that nobody knows is taken for one of today',
+    breaks: 'an entry of an unknown version is read as the current one',
     file: 'src/wire/encoding/entry.ts',
     find: 'v === 1 &&',
     replace: 'v !== undefined &&',
@@ -53,7 +53,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.6',
     breaksAlso: [11],
-    breaks: 'a ledger that ends before what was in it is led on',
+    breaks: 'an agent leads on a ledger that has lost its newest entries',
     file: 'src/runtime/ledger/replica.ts',
     find: 'if (last >= committed) {',
     replace: 'if (last >= committed || last >= 0) {',
@@ -84,7 +84,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.6',
     breaksAlso: [11],
-    breaks: 'a ledger that was cut and written anew is followed after a replay',
+    breaks: 'a ledger that was truncated and rewritten is followed after a replay',
     file: 'src/runtime/ledger/replica.ts',
     find: 'if (sequence === anchor.sequence && hash !== anchor.hash)',
     replace: 'if (sequence === anchor.sequence && hash === "")',
@@ -93,7 +93,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.6',
     breaksAlso: [11],
-    breaks: 'all ledgers have the same name: one that was made anew is taken for the old one',
+    breaks: 'all ledgers have the same id, so a recreated one passes for the old one',
     file: 'src/runtime/election/coordinator.ts',
     find: "genesis: state.genesis === '' ? random.id() : state.genesis,",
     replace: "genesis: 'genesis',",
@@ -111,7 +111,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.6',
     breaksAlso: [10],
-    breaks: 'whoever lacks the beginning of the ledger waits for it for ever, and says nothing',
+    breaks: 'a replica that lacks the start of the ledger waits for ever, silently',
     file: 'src/runtime/ledger/replica.ts',
     find: 'if (this.#adoptTries < ADOPT_TRIES_MAX) this.#followLater();',
     replace: 'if (this.#adoptTries > 0) this.#followLater();',
@@ -120,7 +120,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.7',
     breaksAlso: [10],
-    breaks: 'a replica that was passed by a purge looks for no snapshot',
+    breaks: 'a replica that fell behind a purge looks for no snapshot',
     file: 'src/runtime/ledger/replica.ts',
     find: 'if (sequence > state.sequence + 1) {',
     replace: 'if (sequence < 0) {',
@@ -129,7 +129,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.7',
     breaksAlso: [12],
-    breaks: 'a snapshotter shortens a ledger that its snapshots are not of',
+    breaks: 'a snapshotter compacts a ledger that its snapshots do not belong to',
     file: 'src/runtime/ledger/snapshotter.ts',
     find: 'if (isOurs) return bounds;',
     replace: 'if (isOurs || !isOurs) return bounds;',
@@ -203,8 +203,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.7',
     breaksAlso: [12],
-    breaks:
-      'a writer that does not hear that its snapshot is whole removes it, though another process counts on it',
+    breaks: 'a writer removes its unacknowledged snapshot, although another process relies on it',
     file: 'src/snapshots/protocol.ts',
     find: 'if (unshown === undefined) return',
     replace: 'if (unshown !== undefined) yield* this.#dropUnseen(name);\n    else return',
@@ -213,7 +212,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.7',
     breaksAlso: [12],
-    breaks: 'a purge counts from the end there is when it arrives, and removes what was written since',
+    breaks: "a purge counts from the ledger's end on arrival, and removes newer entries",
     file: 'src/nats/streams/stream-bounds.ts',
     find: 'body: { seq: upTo + 1 }',
     replace: 'body: { keep: bounds.last - upTo }',
@@ -222,7 +221,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.7',
     breaksAlso: [12],
-    breaks: 'a snapshot is used without a look at its hash',
+    breaks: "a snapshot's hash is not checked",
     file: 'src/snapshots/protocol.ts',
     find: 'if ((yield* contentHash(data, clock)) === manifest.hash)',
     replace: 'if ((yield* contentHash(data, clock)) !== null)',
@@ -231,7 +230,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.7',
     breaksAlso: [12],
-    breaks: 'a snapshot of another entry than its name says is used',
+    breaks: 'a snapshot whose content does not match its name is used',
     file: 'src/runtime/ledger/snapshot-loader.ts',
     find: 'if (restored.state.sequence === sequence) return restored;',
     replace: 'if (restored.state.sequence >= 0) return restored;',
@@ -243,7 +242,7 @@ export const reading: readonly Mutant[] = [
   {
     rule: '3.7',
     breaksAlso: [11, 12],
-    breaks: 'a snapshot of a ledger that is no more is used',
+    breaks: 'a snapshot of a deleted ledger is used',
     file: 'src/runtime/ledger/snapshot-loader.ts',
     find: 'if (read?.state.genesis === wanted.genesis)',
     replace: 'if (read !== null)',
@@ -271,7 +270,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3.7',
-    breaks: 'a full ledger that lets nobody lead is shortened by nobody',
+    breaks: 'a ledger that is too full for a new term is never compacted',
     file: 'src/runtime/ledger/snapshotter.ts',
     find: 'const isStuck = this.#vacantPolls >= VACANT_POLLS;',
     replace: 'const isStuck = this.#vacantPolls < 0;',
@@ -279,7 +278,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3.7',
-    breaks: 'a leader that is alone leaves the ledger as long as it is',
+    breaks: 'a lone leader never compacts the ledger',
     file: 'src/runtime/ledger/snapshot-schedule.ts',
     find: 'return isLeader() ? others.length : others.filter((each) => each.id < id).length;',
     replace: 'return isLeader() ? Infinity : others.filter((each) => each.id < id).length;',
@@ -295,7 +294,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, apply',
-    breaks: 'weights are what health and priority make them, fractions and all',
+    breaks: 'vote weights are not rounded to thousandths',
     file: 'src/domain/votes/quorum.ts',
     find: 'return Math.round(voter.health * 1_000);',
     replace: 'return voter.health * 1_000;',
@@ -311,7 +310,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, apply',
-    breaks: 'the hash of a state says nothing of its tasks',
+    breaks: 'the hash of a state omits its tasks',
     file: 'src/domain/checks/state-hash.ts',
     find: 'return JSON.stringify(plain(state));',
     replace: 'return JSON.stringify(plain({ ...state, tasks: null }));',
@@ -336,7 +335,8 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, ledger time',
-    breaks: 'who was offline since it started has listened all the while, and looks at its own wall clock',
+    breaks:
+      'an agent that has been offline since its start counts that time as listening, and trusts its own wall clock',
     file: 'src/runtime/heartbeats/roster.ts',
     find: 'this.#startedAt = options.clock.now();',
     replace: '',
@@ -355,7 +355,7 @@ export const reading: readonly Mutant[] = [
     rule: '3, ledger time',
     breaksAlso: [9],
     breaks:
-      'a cold start goes on at the time of the last entry, and every deadline waits for as long as all were off',
+      'a cold start resumes at the time of the last entry, so every deadline is delayed by the downtime',
     file: 'src/runtime/ledger/ledger-time.ts',
     find: 'if (isLive) this.#anchor',
     replace: 'if (isLive || at > 0) this.#anchor',
@@ -371,7 +371,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, soft state',
-    breaks: 'everybody who may lead follows the ledger',
+    breaks: 'every electable agent follows the ledger',
     file: 'src/runtime/heartbeats/directives.ts',
     find: 'return chooseStandbys(eligible, this.#places);',
     replace: 'return chooseStandbys(eligible, 1_000);',
@@ -379,7 +379,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, soft state',
-    breaks: 'who sleeps does not wake when nobody orders anything any more',
+    breaks: 'a sleeping agent does not wake when orders stop',
     file: 'src/runtime/election/dormancy.ts',
     find: 'this.#alarm.set(directives.patienceMs + spread,',
     replace: 'this.#alarm.set(1e9 + spread,',
@@ -387,7 +387,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, soft state',
-    breaks: 'orders of anybody send others to sleep',
+    breaks: 'orders from any sender put agents to sleep',
     file: 'src/runtime/election/elector.ts',
     find: 'directives.term === term && from === leader?.id',
     replace: "directives.term >= term && from !== '' && leader !== undefined",
@@ -395,7 +395,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, soft state',
-    breaks: 'a wish for an election is not heard by those who sleep, though nobody else is there',
+    breaks: 'sleeping agents ignore an election request although no other agent is there',
     file: 'src/runtime/election/dormancy.ts',
     find: "bus.subscribe(subjects.api('trigger'), () => this.nobodyLeads())",
     replace: "bus.subscribe(subjects.api('trigger'), () => undefined)",
@@ -403,7 +403,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, soft state',
-    breaks: 'when nobody leads, all who sleep wake, however many have woken',
+    breaks: 'without a leader, all sleeping agents wake, however many are already awake',
     file: 'src/runtime/election/dormancy.ts',
     find: 'if (this.#awake.size >= ENOUGH) this.#sleepOn();',
     replace: '',
@@ -411,7 +411,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, soft state',
-    breaks: 'who starts follows the ledger before anybody wants it to',
+    breaks: 'a starting agent follows the ledger before it is chosen as a standby',
     file: 'actors/election.ts',
     find: "initial: 'dormant',",
     replace: "initial: 'follower',",
@@ -419,7 +419,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, soft state',
-    breaks: 'who shows what it heard does not say how old that is',
+    breaks: 'heartbeat data is shown without its age',
     file: 'src/runtime/reads/views.ts',
     find: 'heardMsAgo: heartbeat === undefined ? null : Math.round(now - heartbeat.heardAt),',
     replace: 'heardMsAgo: heartbeat === undefined ? null : Math.round((now - heartbeat.heardAt) * 0),',
@@ -443,7 +443,7 @@ export const reading: readonly Mutant[] = [
   },
   {
     rule: '3, removal',
-    breaks: 'a leader that is removed leads on',
+    breaks: 'a removed leader keeps leading',
     file: 'src/runtime/leader/leader.ts',
     find: 'if (events.some(isRemoval)) onRemoved();',
     replace: 'if (events.some(isRemoval) && events.length === 0) onRemoved();',

@@ -43,7 +43,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.1',
     breaksAlso: [1, 2],
-    breaks: 'whoever reads its own id in a term-start leads, acknowledged or not',
+    breaks: 'an agent leads on reading its own id in a term-start, even without an acknowledgement',
     file: 'src/runtime/election/coordinator.ts',
     find: `    this.#options.replica.pause();
     const sequence = state.sequence + 1;`,
@@ -76,7 +76,7 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.1',
-    breaks: 'who is no member, or drains, stands while somebody leads',
+    breaks: 'a non-member or draining agent campaigns while there is a leader',
     file: 'src/runtime/election/candidacy.ts',
     find: "return !isLeaderAlive || (this.#isMember() && state().members.get(id)?.status === 'alive');",
     replace: "return !isLeaderAlive || id !== '';",
@@ -87,7 +87,7 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.1',
-    breaks: 'a term-start does not say who stood',
+    breaks: 'a term-start omits the candidates',
     file: 'src/runtime/election/coordinator.ts',
     find: 'candidates: claim.candidates,',
     replace: 'candidates: [],',
@@ -98,7 +98,7 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.1',
-    breaks: 'a term-start does not say what it was for',
+    breaks: 'a term-start omits its cause',
     file: 'src/runtime/election/coordinator.ts',
     find: 'cause: state.handover === null ? claim.cause : causeOf(state.handover),',
     replace: "cause: 'start',",
@@ -121,7 +121,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.2',
     breaksAlso: [3],
-    breaks: 'a leader whose slot is taken goes on in the next one: compare-and-set becomes a plain append',
+    breaks: 'a leader whose sequence is taken continues at the next: compare-and-set becomes a plain append',
     file: 'src/runtime/ledger/appender.ts',
     find: "this.#finish(sameBytes(outcome.data, write.data) ? 'committed' : 'foreign');",
     replace: `if (sameBytes(outcome.data, write.data)) this.#finish('committed');
@@ -160,7 +160,7 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.3',
-    breaks: 'an entry takes whatever comes while it waits',
+    breaks: 'an entry has no size limit',
     file: 'src/runtime/leader/committer.ts',
     find: 'if (size > entryBytesMax || entry.events.length >= entryEventsMax) this.#open();',
     replace: '',
@@ -169,7 +169,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.4',
     breaksAlso: [4],
-    breaks: 'a refused append is taken for foreign without reading the slot',
+    breaks: 'a refused append is treated as foreign without reading its sequence',
     file: 'src/runtime/ledger/appender.ts',
     find: `case 'refused':
         this.#inspect(write);`,
@@ -180,7 +180,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.4',
     breaksAlso: [4],
-    breaks: 'whatever the slot holds is taken for ours',
+    breaks: 'any entry at the sequence is treated as our own',
     file: 'src/runtime/ledger/appender.ts',
     find: "sameBytes(outcome.data, write.data) ? 'committed' : 'foreign'",
     replace: "'committed'",
@@ -192,7 +192,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.4',
     breaksAlso: [4],
-    breaks: 'a slot that was purged is taken for ours',
+    breaks: 'a purged sequence is treated as our own',
     file: 'src/runtime/ledger/appender.ts',
     find: `case 'compacted':
         this.#finish('foreign');`,
@@ -202,7 +202,7 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.4',
-    breaks: 'a slot is read from whichever copy is at hand, which may not have it yet',
+    breaks: 'an entry is read from any replica, which may not have it yet',
     file: 'src/nats/ledger/ledger-connection.ts',
     find: 'verb: `STREAM.MSG.GET.${this.#stream}`',
     replace: 'verb: `DIRECT.GET.${this.#stream}`',
@@ -221,7 +221,7 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.4',
-    breaks: 'a leader whose slot is foreign keeps what it had made up',
+    breaks: 'a leader that finds a foreign entry keeps its uncommitted state',
     file: 'src/runtime/election/coordinator.ts',
     find: 'else this.#options.replica.restart();',
     replace: 'else this.#options.replica.follow();',
@@ -239,7 +239,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.5',
     breaksAlso: [5],
-    breaks: 'an append without an answer is taken for stored',
+    breaks: 'an unanswered append is treated as stored',
     file: 'src/runtime/ledger/appender.ts',
     find: noAnswer,
     replace: noAnswer.replace(
@@ -252,7 +252,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.5',
     breaksAlso: [5],
-    breaks: 'an append without an answer is sent again into the next slot',
+    breaks: 'an unanswered append is resent at the next sequence',
     file: 'src/runtime/ledger/appender.ts',
     find: noAnswer,
     replace: noAnswer.replace(
@@ -266,7 +266,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.5',
     breaksAlso: [5],
-    breaks: 'what could not be resolved is written anew, with whatever has come since, into the same slot',
+    breaks: 'an unresolved append is rewritten at the same sequence with newer events',
     file: 'src/runtime/leader/committer.ts',
     find: 'else this.#options.onOutcome(outcome);',
     replace: `else {
@@ -282,7 +282,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.5',
     breaksAlso: [5],
-    breaks: 'an answer that proves nothing counts as "not stored"',
+    breaks: 'an inconclusive reply counts as "not stored"',
     file: 'src/nats/ledger/ledger-connection.ts',
     find: `: { kind: 'unknown', reason: answer.reason };
     case 'answer'`,
@@ -325,7 +325,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.8',
     breaksAlso: [16],
-    breaks: 'a leader that cannot resolve a slot goes on for ever',
+    breaks: 'a leader that cannot resolve an append keeps leading for ever',
     file: 'src/runtime/ledger/appender.ts',
     find: "this.#finish('unresolved'), this.patienceMs);",
     replace: 'undefined, this.patienceMs);',
@@ -334,8 +334,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.8',
     breaksAlso: [16],
-    breaks:
-      "the ledger's connection reconnects by itself, and what was written before lands behind what came since",
+    breaks: "the ledger's connection reconnects by itself, so older writes land after newer ones",
     file: 'src/nats/ledger/ledger.ts',
     find: 'connectNats(address, null,',
     replace: 'connectNats(address, new Redial(this.#options),',
@@ -347,7 +346,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.8',
     breaksAlso: [16],
-    breaks: 'nobody pings: a link that is silently dead is found out by nobody',
+    breaks: 'there are no pings, so a silently dead link goes undetected',
     file: 'src/nats/connection/connection.ts',
     find: 'const pingIntervalMs = 1_000;',
     replace: 'const pingIntervalMs = 120_000;',
@@ -359,7 +358,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.8',
     breaksAlso: [16],
-    breaks: 'a leader that has nothing to append, and no connection to append on, leads on',
+    breaks: 'an idle leader without a ledger connection keeps leading',
     file: 'src/runtime/leader/watches/member-watch.ts',
     find: "if (this.#leader.phase !== 'over' && appender.disconnectedMs() > appender.patienceMs)\n      onOver('unresolved');",
     replace: "if (appender.disconnectedMs() < 0) onOver('unresolved');",
@@ -368,8 +367,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.8',
     breaksAlso: [17],
-    breaks:
-      "with three copies an append may wait no longer than with one: a fail-over of the broker's ends the term",
+    breaks: 'three replicas get no longer append timeout than one, so a broker fail-over ends the term',
     file: 'src/runtime/ledger/appender.ts',
     find: 'return this.#replicas > 1 ? settings.appendResignReplicatedMs : TIMEOUTS_MAX * settings.appendTimeoutMs;',
     replace: 'return TIMEOUTS_MAX * settings.appendTimeoutMs;',
@@ -377,7 +375,7 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.8',
-    breaks: 'who leads and has no connection to append on says that it leads',
+    breaks: 'a leader without a ledger connection reports that it leads',
     file: 'src/runtime/election/coordinator.ts',
     find: 'return this.#appender.mayFailOver || this.#appender.disconnectedMs() < UNFIT_MS;',
     replace: 'return true;',
@@ -416,7 +414,7 @@ export const writing: readonly Mutant[] = [
   {
     rule: '3.9',
     breaksAlso: [7],
-    breaks: 'orders of a leader of the past send agents to sleep',
+    breaks: 'orders from a past leader put agents to sleep',
     file: 'src/runtime/heartbeats/directive-watch.ts',
     find: 'if (directives.term < term() || this.#isOutdone(directives)) return;',
     replace: '',
@@ -435,7 +433,7 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.10',
-    breaks: 'a leader that gave way stands at once against those to whom it gave it',
+    breaks: 'a leader that handed over campaigns at once against its successors',
     file: 'src/runtime/election/candidacy.ts',
     find: "return shouldNot || members.get(id)?.status === 'draining';",
     replace: 'return false;',
@@ -443,7 +441,7 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.10',
-    breaks: 'a leader that gave way never stands again, though nobody else claims',
+    breaks: 'a leader that handed over never campaigns again, even if no other agent claims',
     file: 'src/runtime/election/candidacy.ts',
     find: 'const patience = this.#isReluctant() ? HANDOVER_PATIENCE_MS : 0;',
     replace: 'const patience = this.#isReluctant() ? 1e9 : 0;',
@@ -451,7 +449,7 @@ export const writing: readonly Mutant[] = [
   },
   {
     rule: '3.10',
-    breaks: 'a better one that joins later deposes a healthy leader, though nobody asked for that',
+    breaks: 'a better agent that joins later deposes a healthy leader although preemption is off',
     file: 'src/domain/leadership/preemption.ts',
     find: 'const isOutscored = preemptMargin > 0 && best !== null && best - own > preemptMargin;',
     replace: 'const isOutscored = best !== null && best - own > preemptMargin;',

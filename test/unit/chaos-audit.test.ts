@@ -113,7 +113,7 @@ const wrong: readonly (readonly [name: string, steps: readonly Step[], findings:
         ofTerm(2, submitted('d', 4), completed('d', { mark: 4 })),
         toldCompleted('d', { mark: 5 }),
       ],
-      { 'outcomes and decisions told otherwise than the ledger has them': 1 },
+      { 'reported outcomes and decisions that differ from the ledger': 1 },
     ],
     [
       "another task's result, even if the client got the same",
@@ -123,7 +123,7 @@ const wrong: readonly (readonly [name: string, steps: readonly Step[], findings:
         ofTerm(2, submitted('d', 4), completed('d', { mark: 2 })),
         toldCompleted('d', { mark: 2 }),
       ],
-      { 'results that are not those of their tasks': 1 },
+      { 'results that belong to another task': 1 },
     ],
     [
       'a second decision, even if the client got that one',
@@ -134,19 +134,19 @@ const wrong: readonly (readonly [name: string, steps: readonly Step[], findings:
       'a reported outcome that is not in the ledger',
       [...whole, accepted('d', 4), ofTerm(2, submitted('d', 4)), toldCompleted('d', { mark: 4 })],
       {
-        'outcomes and decisions told otherwise than the ledger has them': 1,
+        'reported outcomes and decisions that differ from the ledger': 1,
         'tasks of the ledger that have not ended': 1,
       },
     ],
     [
       'a task that differs from the acknowledged one',
       [...whole, accepted('d', 5), ofTerm(2, submitted('d', 4), failed('d'))],
-      { 'outcomes and decisions told otherwise than the ledger has them': 2 },
+      { 'reported outcomes and decisions that differ from the ledger': 2 },
     ],
     [
       'a decision that differs from the reported one',
       [...whole, ofTerm(2, opened('q'), decided('q', 'rejected')), toldDecided('q', 'approved')],
-      { 'outcomes and decisions told otherwise than the ledger has them': 1 },
+      { 'reported outcomes and decisions that differ from the ledger': 1 },
     ],
     [
       'a lost acknowledged proposal',
@@ -170,10 +170,10 @@ test.each(wrong)('the audit finds %s', (_, steps, expected) => {
   expect(audited(steps)).toEqual(expected);
 });
 
-const baseless = 'starts of attempts that the ledger has not, or has ended';
-const elsewhere = 'starts by another agent, or with another fencing token, than the ledger has';
+const baseless = 'starts of attempts that are unknown to the ledger or have ended';
+const elsewhere = 'starts whose agent or fencing token differs from the ledger';
 const again = 'attempts that one process started twice';
-const unseen = 'attempts that completed and that nobody was heard to start';
+const unseen = 'completed attempts without a reported start';
 
 /** A task that one agent could not start, and that another did in the next term, whose start is told late. */
 const moved = [
@@ -238,7 +238,7 @@ const copy = (server: ReplicaCopy['server'], slots: Record<number, string>, abou
   };
 };
 const slots = { 3: 'x', 4: 'y', 5: 'z' };
-const differing = 'slots of the ledger that differ between its replicas';
+const differing = 'ledger entries that differ between replicas';
 
 test.each([
   ['the same on all three', copy('three', slots), {}],

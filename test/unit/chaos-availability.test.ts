@@ -22,9 +22,9 @@ const found = (load: LoadFigures, ends: Readonly<Record<string, number>> = {}): 
     judge(load, ends).flatMap(({ name, found: count }) => (count === 0 ? [] : [[name, count] as const])),
   );
 
-const refused = 'calls refused for a reason that no fault gives';
-const ended = 'agents that ended for a reason that no fault gives';
-const unanswered = 'tasks and proposals, and ends of both, that a client was told nothing of';
+const refused = 'calls refused for a reason that no fault explains';
+const ended = 'agents that ended for a reason that no fault explains';
+const unanswered = 'submits and outcomes that never got a reply';
 
 test('a fully answered workload has no findings', () => {
   expect(found(good)).toEqual({});

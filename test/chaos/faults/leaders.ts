@@ -5,9 +5,9 @@ export const leaders: readonly Fault[] = [
   {
     number: 1,
     fault:
-      'a leader is killed with -9: before it sends an append, after that, after it is stored, after the acknowledgement, before it dispatches',
+      'a leader is killed with SIGKILL at each stage of an append: unsent, sent, stored, acknowledged, not yet dispatched',
     invariant:
-      'what was acknowledged survives; what was not appears at most once; nothing is dispatched without its entry',
+      'acknowledged writes survive; others appear at most once; nothing is dispatched without its entry',
     parts: [
       {
         when: 'before it is sent; stored; acknowledged and not dispatched',
@@ -22,7 +22,7 @@ export const leaders: readonly Fault[] = [
         ),
       },
       {
-        when: 'again and again, with votes open and posts over HTTP',
+        when: 'repeatedly, with open votes and HTTP posts',
         tests: [
           ...of(
             'test/integration/leader-kills.test.ts',
@@ -38,7 +38,7 @@ export const leaders: readonly Fault[] = [
   },
   {
     number: 2,
-    fault: 'a leader is stopped (SIGSTOP) until another leads and works, then goes on',
+    fault: 'a leader is stopped (SIGSTOP) until another leads and works, then resumes',
     invariant:
       'no entry of the old term after the new term-start; the old leader steps down at the first refusal; no effect with the old term is accepted',
     parts: [
@@ -54,18 +54,18 @@ export const leaders: readonly Fault[] = [
   },
   {
     number: 3,
-    fault: 'an append is held on its way, and let go much later',
-    invariant: 'it lands only if its slot is still free; histories agree',
+    fault: 'an append is delayed in transit, and released much later',
+    invariant: 'it is stored only if its sequence is still free; histories agree',
     parts: [
       {
-        when: 'its leader is stopped, and another term has the slot',
+        when: 'its leader is stopped, and another term has taken the sequence',
         tests: scenario(
           'delayed-appends',
           'a delayed append is refused and has no effects once another term has taken its sequence',
         ),
       },
       {
-        when: 'its leader is killed, and the slot is free',
+        when: 'its leader is killed, and the sequence is free',
         tests: scenario(
           'delayed-appends',
           'the next leader builds on an append that lands after its leader was killed',
@@ -86,7 +86,7 @@ export const leaders: readonly Fault[] = [
     invariant: 'it stops leading by its own monotonic deadline; one new term',
     parts: [
       {
-        when: 'its connections end, or nothing passes any more',
+        when: 'its connections are closed or stalled',
         tests: scenario('cuts', 'an unreachable leader (%s) steps down, and exactly one new term begins'),
       },
       {
@@ -100,11 +100,11 @@ export const leaders: readonly Fault[] = [
   },
   {
     number: 5,
-    fault: 'a cut in one direction: a leader can send, and hears nothing',
-    invariant: 'what became of its appends is found out without a second content in any slot',
+    fault: 'a one-way cut: a leader can send but not receive',
+    invariant: 'the outcome of its appends is resolved, and no sequence gets a second content',
     parts: [
       {
-        when: 'its append is stored, and nobody tells it',
+        when: 'its append is stored but not acknowledged',
         tests: scenario('cuts', 'appends of a leader that can send but not receive are stored exactly once'),
       },
     ],
@@ -112,7 +112,7 @@ export const leaders: readonly Fault[] = [
   {
     number: 10,
     fault: 'the wall clock of a leader is an hour wrong, or jumps back',
-    invariant: 'safety does not hang on it; reconnects and heartbeats go on',
+    invariant: 'safety does not depend on it; reconnects and heartbeats continue',
     parts: [
       {
         when: 'ahead or behind, over a fail-over',
@@ -124,7 +124,7 @@ export const leaders: readonly Fault[] = [
         ],
       },
       {
-        when: 'put right while it leads',
+        when: 'corrected while it leads',
         tests: of(
           'test/simulation/clocks.test.ts',
           'expires nothing early and hangs nothing when the clock is corrected during its term',
@@ -139,7 +139,7 @@ export const leaders: readonly Fault[] = [
   {
     number: 11,
     fault: 'a lease expires early, or never, by the clock of the server',
-    invariant: 'safety is untouched; how long a fail-over takes is bound by suspicion alone',
+    invariant: 'safety is unaffected; fail-over time depends only on failure detection',
     parts: [
       {
         when: 'there is no lease, and nothing in the streams expires by a clock of the server',
@@ -152,7 +152,7 @@ export const leaders: readonly Fault[] = [
         ],
       },
       {
-        when: 'a leader that is silent is replaced though nobody took anything from it',
+        when: 'a silent leader is replaced without any lease expiring',
         tests: [
           ...faulty('a frozen leader disrupts nothing when it thaws after being replaced'),
           ...simulated('a frozen leader is replaced, learns of it when it thaws, and can lead again'),
@@ -161,14 +161,14 @@ export const leaders: readonly Fault[] = [
       {
         when: 'the clock of a running server jumps',
         notHere:
-          'a machine has one wall clock for all its processes, and nats-server, linked statically, cannot be shown another one',
+          'a machine has one wall clock for all its processes, and the statically linked nats-server cannot be given a fake one',
       },
     ],
   },
   {
     number: 13,
-    fault: 'acknowledgements are lost, one to twenty in a hundred, at random',
-    invariant: 'each entry is there once; then the fleet is as fast as before',
+    fault: '1 % to 20 % of acknowledgements are lost at random',
+    invariant: 'each entry is stored once, and throughput recovers afterwards',
     parts: [
       {
         when: 'one in five, on a real server',
@@ -188,7 +188,7 @@ export const leaders: readonly Fault[] = [
   },
   {
     number: 19,
-    fault: 'a hundred candidates at once; a leader whose health goes up and down',
+    fault: 'a hundred simultaneous candidates; a leader with flapping health',
     invariant: 'a bounded number of terms; nobody starves',
     parts: [
       {
@@ -199,11 +199,11 @@ export const leaders: readonly Fault[] = [
         ),
       },
       {
-        when: 'processes that all think themselves the best',
+        when: 'processes that each consider themselves the best',
         tests: faulty('two processes that claim at once never start the same term'),
       },
       {
-        when: 'health up and down',
+        when: 'flapping health',
         tests: [
           ...scenario('candidates', 'a leader with flapping health stays leader'),
           ...of(

@@ -4,26 +4,26 @@ import { adapter, faulty, permissions, scenario, snapshots, of, type Fault } fro
 export const others: readonly Fault[] = [
   {
     number: 14,
-    fault: 'ballots and heartbeats are lost, doubled, late, or said again after a reconnect',
+    fault: 'ballots and heartbeats are lost, duplicated, late, or replayed after a reconnect',
     invariant: 'none counts for another election, term or attempt than its own',
     parts: [
       {
-        when: 'said again, twice, after elections, a death and a new process of the same name',
+        when: 'replayed twice, after elections, a death and a new process with the same id',
         tests: scenario(
           'stale-messages',
           'replayed ballots, reports, heartbeats and candidacies are ignored after elections and deaths',
         ),
       },
       {
-        when: 'said again by somebody else who may say it',
+        when: 'replayed by another permitted user',
         tests: permissions('permissions-forged', 'a message replayed by a permitted user changes nothing'),
       },
       {
-        when: 'a beat that is overtaken',
+        when: 'an out-of-order heartbeat',
         tests: of('test/unit/roster.test.ts', 'ignores an out-of-order heartbeat of the same process'),
       },
       {
-        when: 'lost, doubled, late and out of order at random, simulated',
+        when: 'lost, duplicated, delayed and reordered at random, simulated',
         tests: of('test/simulation/seeds.test.ts', 'seed %i'),
       },
     ],
@@ -31,11 +31,11 @@ export const others: readonly Fault[] = [
   {
     number: 15,
     fault:
-      'the ledger is shortened: a follower lags, somebody joins, a writer dies at any step, an old leader purges late',
+      'the ledger is compacted: a follower lags, an agent joins, a writer dies at any step, an old leader purges late',
     invariant: 'every copy of the state is the same; nothing newer than the snapshot is removed',
     parts: [
       {
-        when: 'while servers die, and whoever comes later goes on from a snapshot',
+        when: 'while servers die, and later agents start from a snapshot',
         tests: of(
           'test/integration/cluster.test.ts',
           'a three-replica ledger is compacted while servers are killed, and later agents start from a snapshot',
@@ -69,7 +69,7 @@ export const others: readonly Fault[] = [
         ],
       },
       {
-        when: 'a purge comes late, or again',
+        when: 'a purge is late or repeated',
         tests: [
           ...of(
             'test/conformance/nats.test.ts',
@@ -96,7 +96,7 @@ export const others: readonly Fault[] = [
     invariant: 'one result is accepted; older attempts are refused, and on record',
     parts: [
       {
-        when: 'it wakes, done, when another has begun them',
+        when: 'it wakes with results after another agent has started the tasks',
         tests: scenario(
           'stale-messages',
           'late reports of a frozen agent are refused, and another agent completes each task once',
@@ -124,18 +124,18 @@ export const others: readonly Fault[] = [
   },
   {
     number: 18,
-    fault: 'a follower stands still while a flood is written',
+    fault: 'a follower is frozen during a flood of writes',
     invariant: 'its memory is bounded, and it catches up without a gap',
     parts: [
       {
-        when: 'a real process, and what it would read next is gone by then',
+        when: 'a real process whose next entries have been purged meanwhile',
         tests: scenario(
           'frozen-standby',
           'a standby frozen during a flood catches up without buffering the backlog in memory',
         ),
       },
       {
-        when: 'a backlog larger than what the server sends ahead; a message lost on the way',
+        when: 'a backlog larger than the flow control window; a message lost in transit',
         tests: adapter(
           'keeps up with a backlog larger than its flow control window, in order',
           'misses nothing when a message is lost in transit',
@@ -170,7 +170,7 @@ export const others: readonly Fault[] = [
         ],
       },
       {
-        when: 'too large, too deep, or plain nonsense',
+        when: 'too large, too deep, or malformed',
         tests: permissions(
           'permissions-forged',
           'under floods of permitted messages the fleet works within its memory, and logs once a second',

@@ -33,10 +33,10 @@ export const servers: readonly Fault[] = [
   {
     number: 7,
     fault: 'a leader is left with the minority of the servers',
-    invariant: 'nothing is acknowledged there; what is read there is marked as old; the majority elects',
+    invariant: 'the minority acknowledges nothing and marks its reads as stale; the majority elects a leader',
     parts: [
       {
-        when: 'the routes between the servers pass nothing any more',
+        when: 'the routes between the servers are stalled',
         tests: scenario(
           'minority',
           'a leader on the minority side commits nothing and reports it, while the majority elects another',
@@ -47,7 +47,7 @@ export const servers: readonly Fault[] = [
   {
     number: 8,
     fault: 'all servers are killed with -9 and started again',
-    invariant: 'the ledger is what it was; the fleet goes on without a human',
+    invariant: 'the ledger is unchanged; the fleet recovers unaided',
     parts: [
       {
         when: 'three servers',
@@ -72,17 +72,17 @@ export const servers: readonly Fault[] = [
   {
     number: 9,
     fault: 'servers lose their power, and what they had not synced',
-    invariant: 'with `sync_interval: always` nothing is lost; with the default what is lost is noticed',
+    invariant: 'with `sync_interval: always` nothing is lost; with the default, any loss is detected',
     parts: [
       {
-        when: 'the only server, always',
+        when: 'a single server that syncs every write',
         tests: scenario(
           'power',
           'a power cut loses no acknowledged write on a server that syncs every write',
         ),
       },
       {
-        when: 'one of three, then all of them, always',
+        when: 'one of three servers that sync every write, then all of them',
         tests: scenario(
           'power',
           'power cuts on one and then all three syncing servers lose no acknowledged write',
@@ -96,7 +96,7 @@ export const servers: readonly Fault[] = [
         ),
       },
       {
-        when: 'the tail of the ledger is gone, whatever took it',
+        when: 'the tail of the ledger is lost, for any reason',
         tests: scenario(
           'power',
           'agents detect a server restored from an older store, and exit without writing',
@@ -134,25 +134,25 @@ export const servers: readonly Fault[] = [
   },
   {
     number: 16,
-    fault: 'the stream is deleted, made anew, or put back from an old backup',
-    invariant: 'it is noticed; nobody goes on in silence',
+    fault: 'the stream is deleted, recreated, or restored from an old backup',
+    invariant: 'it is detected; no agent continues silently',
     parts: [
       {
-        when: 'deleted; made anew; put back to an older copy; another ledger; an entry of a stranger',
+        when: 'deleted; recreated; restored from an older copy; another ledger; a foreign entry',
         tests: of(
           'test/integration/broken-stream.test.ts',
           '%s: the agent reports it, stops writing and exits with code 1',
         ),
       },
       {
-        when: 'the whole store of the server is an older one',
+        when: "the server's whole store is replaced by an older one",
         tests: scenario(
           'power',
           'agents detect a server restored from an older store, and exit without writing',
         ),
       },
       {
-        when: 'made anew, or put back, while nobody runs, and its snapshots stay',
+        when: 'recreated or restored while no agent runs, and its snapshots remain',
         tests: [
           ...snapshots(
             'no agent leads a ledger that was recreated offline, and the old snapshots are kept',
@@ -165,12 +165,12 @@ export const servers: readonly Fault[] = [
         ],
       },
       {
-        when: 'put back together with its snapshots, while nobody runs who has read what is gone',
+        when: 'restored together with its snapshots, while no running agent has read the lost entries',
         notHere:
-          'what a fleet knows is in its two streams: whoever starts then takes the older copies for the whole, as their operator wished',
+          "a fleet's whole state is in its two streams, so a starting agent accepts the older copies as complete, as the operator intended",
       },
       {
-        when: 'shortened by somebody else',
+        when: 'truncated by another program',
         tests: of(
           'test/integration/broken-stream.test.ts',
           'was truncated, and no snapshot covers the missing entries',
@@ -181,7 +181,7 @@ export const servers: readonly Fault[] = [
   {
     number: 20,
     fault: 'servers and agents are upgraded one by one',
-    invariant: 'who cannot read an entry stops safely; nothing is lost',
+    invariant: 'an agent that cannot read an entry stops safely; nothing is lost',
     parts: [
       {
         when: 'an entry of a newer release',
@@ -205,7 +205,10 @@ export const servers: readonly Fault[] = [
       },
       {
         when: 'agents of two releases',
-        notHere: 'there is no release before the first',
+        tests: of(
+          'test/compat/rolling-upgrade.test.ts',
+          'a fleet of 0.2.0 is upgraded, rolled back and upgraded again without loss',
+        ),
       },
     ],
   },

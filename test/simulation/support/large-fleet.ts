@@ -142,7 +142,7 @@ export class LargeFleet {
     if (event.type !== 'member.died') return;
     const isAlive =
       this.#fleet.nodes.get(event.id)?.incarnation === this.witness.state.members.get(event.id)?.incarnation;
-    if (isAlive) this.witness.note(`${event.id} lives and was declared dead: it ${event.reason}`);
+    if (isAlive) this.witness.note(`${event.id} is alive but was declared dead: it ${event.reason}`);
   }
 
   #handlerOn(host: string): AttemptHandler {

@@ -20,7 +20,9 @@ export class LostAttemptCheck {
       const agent = this.#agents.get(event.id) ?? '';
       const others = [...(this.#atWork.get(agent) ?? [])].filter((id) => id !== event.id);
       if (removed.has(agent)) return [`task ${event.id} failed because ${agent} was removed`];
-      return others.length === 0 ? [] : [`task ${event.id} failed by what ran beside it: ${others.join()}`];
+      return others.length === 0
+        ? []
+        : [`task ${event.id} failed because of the tasks beside it: ${others.join()}`];
     });
     for (const event of events) this.#note(event);
     return problems;
