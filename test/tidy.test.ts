@@ -1,4 +1,4 @@
-/** Holds the rules of test/support/tidy.ts over the whole repository, and shows that each of them can fail. */
+/** Applies the rules of test/support/tidy.ts to the repository, and shows that each of them can fail. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -22,7 +22,7 @@ test(
     if (report.loopbackBecause !== null)
       process.stdout.write(`SKIPPED: cuts between servers and full disks: ${report.loopbackBecause}\n`);
     expect(problemsOf(report)).toEqual([]);
-    // A busy machine says nothing about how long it takes.
+    // Timings mean nothing on a busy machine, so only the long run checks them.
     if (isLong) expect([isLeaderInTime(report), isMostlyAtWork(report)]).toEqual([true, true]);
   },
   minutes * 60_000 + 1_500_000,

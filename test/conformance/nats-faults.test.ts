@@ -1,4 +1,4 @@
-/** What only a real broker and a real link can do to the adapter. */
+/** Faults of the NATS adapter that need a real broker and a real link. */
 import { once } from 'node:events';
 import { createServer, connect as connectTo, type AddressInfo } from 'node:net';
 import { connect, type NatsConnection } from 'nats';

@@ -1,4 +1,4 @@
-/** The store of snapshots on a real broker: its stream, its parts, and what only a broker can do to them. */
+/** The snapshot store on a real broker: its stream, its chunks, and faults that need a real broker. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { LedgerConnection, SaveOutcome, Snapshots, Unavailable } from '../../src/ports.ts';
 import type { SendRequest } from '../../src/nats/streams/jetstream-api.ts';

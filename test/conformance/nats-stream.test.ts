@@ -1,4 +1,4 @@
-/** Opening the ledger on a broker that is not as it should be: each time an error that says what to change. */
+/** Opening the ledger on a misconfigured broker gives an error that says what to change. */
 import { connect, type StreamConfig } from 'nats';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { ConclaveError } from '../../src/domain/base/errors.ts';
@@ -163,7 +163,7 @@ describe('the stream', () => {
         connection.append({ data: new Uint8Array([last]), expectedLast: last, timeoutMs: 2_000 }, resolve),
       );
     for (let last = 0; last < 4; last += 1) await append(last);
-    // Between the look at the stream's end and the purge itself.
+    // Runs between the read of the stream's end and the purge.
     const request: SendRequest = (message, done) => {
       if (!message.subject.includes('.PURGE.')) return connection.request(message, done);
       void append(4).then(() => connection.request(message, done));

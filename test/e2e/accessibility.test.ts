@@ -1,7 +1,4 @@
-/**
- * The page is for everybody: who sees little, who has a phone, and whom motion makes ill. Somebody with a token looks at every
- * view of the night that `test/night` tells.
- */
+/** Checks every view of the scripted night in `test/night` for accessibility, phone screens and reduced motion. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { makeToken } from '../../src/http/access/tokens.ts';
@@ -10,7 +7,7 @@ import { stage, type Stage } from '../night/stage.ts';
 import { faultsOn } from './accessibility.ts';
 import { hasNoBrowser, withReader } from './console-session.ts';
 
-/** At what moves, one after the other. */
+/** The number of samples to take of moving elements. */
 const LOOKS = 6;
 
 const story = perimeter();
@@ -86,7 +83,7 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
   async function show(page: Page, [address, text]: View): Promise<void> {
     await page.goto(new URL(address, `${shown?.http.url ?? ''}/`).href);
     await page.getByText(text).or(page.getByLabel(text)).locator('visible=true').first().waitFor();
-    // What is still of another moment is dim until the right one has come.
+    // Content of the previous moment is dimmed until the requested one has loaded.
     await page.locator('html:not([data-moving])').waitFor({ state: 'attached' });
   }
 
@@ -185,7 +182,7 @@ describe.skipIf(hasNoBrowser)('console accessibility', () => {
         seen.add((await page.locator('.map canvas').screenshot()).toString('base64'));
       return seen.size;
     };
-    // It may be drawn anew once, when the page has found its size.
+    // It may be redrawn once, after the page has measured its size.
     expect(await pictures('reduce')).toBeLessThanOrEqual(2);
     expect(await pictures('no-preference')).toBeGreaterThan(2);
   });

@@ -1,4 +1,4 @@
-/** Somebody works with a fleet in the browser: logs in, submits, votes, cancels, and finds out why something waits. */
+/** Everyday work in the browser: logging in, submitting, voting, cancelling, and finding out why a task waits. */
 import { writeFile } from 'node:fs/promises';
 import { join as pathOf } from 'node:path';
 import type { Locator, Page } from 'playwright-core';

@@ -1,4 +1,4 @@
-/** Somebody looks on while things break: the fleet's leader, and the server that the page is from. */
+/** The console while the fleet's leader or the console's own server fails. */
 import type { Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import { freePort } from '../support/free-port.ts';

@@ -1,4 +1,4 @@
-/** Who may call: tokens and scopes, and, without tokens, this machine alone and no foreign page. */
+/** Access control: tokens and scopes, and without tokens, only local clients and no foreign pages. */
 import { request } from 'node:http';
 import { expect, test } from 'vitest';
 import { makeToken, type Scope } from '../../src/http/access/tokens.ts';

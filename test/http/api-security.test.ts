@@ -33,7 +33,7 @@ async function tasksTotal(): Promise<unknown> {
   return (await site().call(`${root}/tasks?consistent=true`, { as: 'all' })).body['total'];
 }
 
-/** Operations that ask nobody who they are. */
+/** Operations that need no authentication. */
 const open = ['isAlive', 'isReady', 'whoAmI', 'logIn', 'logOut'];
 
 describe('API1, object level', () => {

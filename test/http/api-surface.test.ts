@@ -1,7 +1,7 @@
 /**
- * Negative tests of the HTTP API, by the lines of the OWASP API Security Top Ten of 2023: what the server shows, what
- * passes through it, and what can be hidden in a request. Line 7 (server-side request forgery) has no test: no field of
- * a request is an address, and nothing here calls out but to the NATS servers that it was started with.
+ * Negative tests of the HTTP API, following the OWASP API Security Top Ten of 2023: information exposure, forwarded content and
+ * injection. Item 7 (server-side request forgery) has no test, because no request field is an address and the server connects
+ * only to its configured NATS servers.
  */
 import { describe, expect, test } from 'vitest';
 import { openRaw, rawExchange, requestText } from './fuzz-raw.ts';

@@ -1,4 +1,4 @@
-/** The OpenAPI document: it is true of what is answered, its examples work, and its page is served as it should be. */
+/** The OpenAPI document matches the responses, its examples work, and its page is served correctly. */
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { execa } from 'execa';
 import { expect, test } from 'vitest';
@@ -173,7 +173,7 @@ test('problems are documented for every route below /coordination', async () => 
     if (!name.includes('/coordination/')) continue;
     const isSocket = /^follow/.test(operationId ?? '');
     expect.soft(Object.keys(responses).includes('101'), name).toBe(isSocket);
-    // What asks nobody who they are asks no fleet either.
+    // Operations without authentication do not call the fleet either.
     const isOpen = security?.length === 0;
     for (const status of isOpen || isSocket ? ['400', '403', '429'] : ['400', '401', '403', '429', '503']) {
       expect

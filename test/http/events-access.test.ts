@@ -1,4 +1,4 @@
-/** The event stream and the metrics of the whole server, with its checks in front of them. */
+/** The event stream and the metrics behind the full server's access checks. */
 import { createHash } from 'node:crypto';
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';

@@ -40,7 +40,7 @@ async function serve(
   return server;
 }
 
-/** Every event of the ledger, as one that reads it from the start tells it: id → text. */
+/** Every event of the ledger as a reader from the start renders it: id → text. */
 async function ledgerOf(fleet: string): Promise<Map<string, string>> {
   const told = new Map<string, string>();
   const state = emptyState();

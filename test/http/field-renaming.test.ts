@@ -1,4 +1,4 @@
-/** The renaming between the wire and HTTP: along the schema, there and back, and never inside what users put in. */
+/** Field renaming between the wire and HTTP follows the schema, is reversible, and never touches user data. */
 import fc from 'fast-check';
 import Type from 'typebox';
 import { describe, expect, test } from 'vitest';

@@ -56,7 +56,7 @@ test('with every agent process frozen, tasks, status and election are still answ
   expect((await fetch(`${url}/coordination/tasks/${written}`)).status).toBe(200);
 });
 
-/** Posts until somebody leads again; the id of the task. */
+/** Posts until there is a leader again, and returns the task's id. */
 async function untilTaken(url: string): Promise<string> {
   for (;;) {
     const answer = await fetch(`${url}/coordination/tasks`, {

@@ -37,7 +37,7 @@ const agents = new Map<string, Agent>();
 let isOver = false;
 let http: HttpServer;
 
-/** Some handlers end at once, some fail with hostile words, some wait to be told to stop. */
+/** Some handlers return at once, some fail with hostile text, and some wait for their abort signal. */
 const work: NonNullable<JoinOptions['tasks']> = {
   '*': async ({ type, payload }, { signal }) => {
     if (type === 'failing') throw new DoNotRetry('<script>alert(1)</script>\r\nSet-Cookie: a=b\u0000');
@@ -94,7 +94,7 @@ test(
   },
 );
 
-/** Everybody works again, what nobody can do is cancelled, and the fleet says that it is well. */
+/** Resumes all agents, cancels unplaceable tasks, and waits until the fleet is healthy. */
 async function settle(): Promise<void> {
   for (const id of ids) await call(`agents/${id}/resume`, 'POST');
   await vi.waitFor(

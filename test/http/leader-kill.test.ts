@@ -14,7 +14,7 @@ const SECONDS = sample({ usual: 20, small: 6 });
 const KILL_AFTER = (PER_SECOND * SECONDS * 3) / 8;
 /** Posts that wait for their answer at once: on a slow machine the client becomes slower, not its queue longer. */
 const IN_FLIGHT_MAX = 40;
-/** A client that is told 503 asks again; so often it gives up, and the test fails. */
+/** The number of retries after a 503, before the test fails. */
 const TRIES_MAX = 100;
 
 /** Far less than the server's default, which rides over a fail-over: here the client sees it. */
@@ -47,7 +47,7 @@ test('a leader killed under 200 posts a second: every 201 is listed once, and re
   // The first leads from when it is there.
   const leader = await start('a');
   await Promise.all(['b', 'c'].map(start));
-  // What was due while the machine was busy comes at once afterwards, and is not too much.
+  // High enough for the burst that follows a stall of the machine.
   const requestsPerSecond = 100_000;
   http = await startHttpServer({ servers, fleet, port: 0, timeoutMs: PATIENCE_MS, requestsPerSecond });
   const { url } = http;

@@ -1,4 +1,4 @@
-/** What a server of HTTP shows and logs while NATS, or the ledger, is away. */
+/** What an HTTP server shows and logs while NATS or the ledger is unavailable. */
 import { afterEach, expect, test } from 'vitest';
 import { joinFleet, startHttpServer, type HttpServer, type JoinOptions } from '../../src/index.ts';
 import { startPrivateServer, type PrivateServer } from '../../src/nats/server/private-server.ts';

@@ -1,4 +1,4 @@
-/** The console's files, from a server of this process: it runs from the sources, and the page is what was built of them. */
+/** The console's files, served by an in-process server that runs from the sources and serves the built page. */
 import { expect, test } from 'vitest';
 import { withSites } from './site.ts';
 

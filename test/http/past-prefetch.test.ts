@@ -1,4 +1,4 @@
-/** A page that opens in the past: what it will ask for is made while it loads. */
+/** When a page opens in the past, the server prepares that state while the page loads. */
 import { expect, onTestFinished, test } from 'vitest';
 import { PastThread } from '../../src/http/past/thread.ts';
 import { realClock } from '../../src/nats/clock.ts';

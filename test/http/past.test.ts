@@ -1,6 +1,6 @@
 /**
- * The fleet as it was: every read of the API with `at`, of a real agent on a real nats-server. Few tests, as each starts a
- * thread, which reads the sources anew.
+ * Reads of past states with `at`, on a real agent and nats-server. There are few tests, because each starts a thread that loads
+ * the sources again.
  */
 import { expect, test, vi } from 'vitest';
 import { problemLike, root, withSites, type Site } from './site.ts';
@@ -13,7 +13,7 @@ const timeout = 90_000;
 const site = (): Promise<Site> =>
   open({ agents: [{ id: 'ada', labels: { kind: 'cook' }, tasks: { boil: () => 'soft' } }] });
 
-/** Submits a task and waits for its end: the entries that told of both. */
+/** Submits a task, waits for its end, and returns the sequences of both entries. */
 async function boiled({ call }: Site): Promise<{ id: string; submitted: number; completed: number }> {
   const created = await call(`${root}/tasks`, { json: { task_type: 'boil', target: 'egg' } });
   const id = String(created.body['task_id']);

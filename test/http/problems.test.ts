@@ -1,4 +1,4 @@
-/** What is refused, how it is said, and at which limits; request ids. */
+/** Refusals, their problem documents and their limits, and request ids. */
 import { connect as dial } from 'node:net';
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
@@ -9,7 +9,7 @@ import { problemLike, root, withSites, type Site } from './site.ts';
 
 const open = withSites();
 const tasks = `${root}/tasks`;
-/** What is answered, once the connection is ended from there. */
+/** Returns the response once the server has closed the connection. */
 function exchange(port: number, text: string): Promise<string> {
   return new Promise((resolve) => {
     let heard = '';

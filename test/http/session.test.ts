@@ -1,4 +1,4 @@
-/** Logging a browser in: a token is given once, a cookie stands for it, and only this server's own page can use that. */
+/** Browser login: a token is exchanged once for a cookie, which only this server's own page can use. */
 import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { SESSION_MS } from '../../src/http/requests/limits.ts';

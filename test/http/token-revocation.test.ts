@@ -1,4 +1,4 @@
-/** A token that is revoked while the server runs opens nothing any more, and what it had opened ends. */
+/** A token that is revoked at runtime stops working, and its connections are closed. */
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

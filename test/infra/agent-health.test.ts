@@ -1,4 +1,4 @@
-/** What `conclave agent --health` tells whoever supervises the process, against a real nats-server. */
+/** The health probes of `conclave agent --health`, against a real nats-server. */
 import { expect, test } from 'vitest';
 import type { StatusView } from '../../src/index.ts';
 import { answerOf, conclave, startConclave, type Running } from '../support/command.ts';
@@ -43,7 +43,7 @@ async function start(id: string, words: readonly string[] = []): Promise<Probed>
 
 test('an agent is alive from its start, and ready once it has joined', async () => {
   count += 1;
-  // Nobody may lead: it waits for a fleet.
+  // No agent is electable, so it waits for a leader.
   const waiting = await start('waiting', ['--no-electable']);
   await waiting.until(503);
   expect(await waiting.probe('/readyz')).toEqual({
@@ -92,7 +92,7 @@ test('an agent that was replaced while frozen stops being ready and exits', asyn
   const first = await start('twin', ['--no-electable']);
   await first.until(200);
   first.agent.signal('SIGSTOP');
-  // Refused while the first may still answer; it is let in once the fleet has found that one dead.
+  // Refused while the first may still answer, and admitted once the fleet has declared that one dead.
   const second = await start('twin', ['--no-electable']);
   await second.until(200);
   first.agent.signal('SIGCONT');

@@ -112,7 +112,7 @@ describe('a terminating agent', () => {
   const agent = pods.find(({ name }) => name === 'agent');
   const [shell, option, script = ''] = agent?.container.lifecycle?.preStop?.exec?.command ?? [];
   const env = agent === undefined ? {} : environmentOf(agent.container, { 'metadata.name': 'agent-0' });
-  // What no kubelet expands there, the shell does.
+  // The shell expands what the kubelet does not.
   const [name, ...words] = script.replaceAll('"$POD_NAME"', env['POD_NAME'] ?? '').split(' ');
 
   test('is drained first, by a valid command with a short enough timeout', async () => {

@@ -1,4 +1,4 @@
-/** The nats-server configurations of infra/nats: each is accepted, needs what it says it needs, and carries a fleet. */
+/** Each nats-server configuration in infra/nats is accepted, requires its documented values, and can run a fleet. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * The configurations of infra/nats/secured: with TLS and nkeys, with certificates of the clients too, and with credentials.
- * Each role comes in with a key file of its own, does what it is for, and is kept from the rest.
+ * The configurations of infra/nats/secured: TLS with nkeys, with client certificates, and with credentials. Each role logs in
+ * with its own key file, can do its job, and is denied the rest.
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -101,7 +101,7 @@ describe.skipIf(!hasOpenssl())('a server (skipped where there is no openssl to m
       expect({ stdout, exitCode }).toEqual({ stdout: expect.stringContaining('entries'), exitCode: 0 });
     });
 
-    /** What only others may say. */
+    /** Subjects that only other roles may publish on. */
     const forbidden: Readonly<Record<string, readonly string[]>> = {
       ada: [`conclave.${fleet}.agent.report.cas`, '$JS.API.STREAM.DELETE.CONCLAVE_guarded'],
       cas: [
@@ -254,7 +254,7 @@ describe('the scripts', () => {
   });
 });
 
-/** Resolves with so many refusals of the broker, sorted. */
+/** Resolves with this many permission violations, sorted. */
 async function refusalsOf(nc: NatsConnection, count: number): Promise<string[]> {
   const refused: string[] = [];
   for await (const { type, permissionContext } of nc.status()) {

@@ -1,4 +1,4 @@
-/** The units of infra/systemd: what systemd says of them, and whether our command understands their command lines. */
+/** Checks that systemd accepts the units of infra/systemd, and that our command accepts their command lines. */
 import { execa } from 'execa';
 import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

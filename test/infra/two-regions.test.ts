@@ -14,7 +14,7 @@ import {
 import { login, startTwoRegions, type TwoRegions } from '../support/configured-servers.ts';
 import { until } from '../support/until.ts';
 
-/** Servers elect among themselves, and a fleet waits for what is silent, on a machine that may be busy. */
+/** Allows for server elections and failure timeouts on a busy machine. */
 
 const silent = {
   debug: () => undefined,
@@ -22,7 +22,7 @@ const silent = {
   warn: () => undefined,
   error: () => undefined,
 };
-/** Less patience with a ledger that is out of reach than NATS's own fail-over needs: here it never fails over. */
+/** These timeouts are shorter than a JetStream fail-over, which never happens here. */
 const settings = { appendTimeoutMs: 1_000, appendResignReplicatedMs: 4_000 };
 const ledgerPlacement = { cluster: 'west', tags: ['region:west'] };
 

@@ -1,6 +1,6 @@
 /**
- * A service says who may connect (NATS's auth callout): while it is down, slow or wrong nobody comes in, and who is in goes
- * on. On a real server, with the permissions of infra/nats/permissions in the JWTs that the service gives.
+ * NATS auth callout on a real server, with the permissions of infra/nats/permissions in the issued JWTs. While the service is
+ * down, slow or wrong, new logins fail and existing connections keep working.
  */
 import { connect } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -65,7 +65,7 @@ async function expectClosed(): Promise<void> {
   expect(refusal.message).toContain(callout.server.url);
   expect(refusal.message).not.toContain(callout.login('dot').pass);
   expect(callout.asked.length - asked).toBeLessThanOrEqual(1);
-  // Nor anybody who says less.
+  // Incomplete credentials are refused too.
   const { servers } = callout.login('dot');
   for (const login of [{}, { user: 'dot' }, { token: 'callout' }, { user: 'callout', pass: 'no' }])
     await expect(connect({ servers, ...login, reconnect: false })).rejects.toThrow();

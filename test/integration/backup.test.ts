@@ -1,4 +1,4 @@
-/** What docs/guides/backup.md says: a fleet that lost its NATS server goes on from a backup on another one. */
+/** Follows docs/guides/backup.md: a fleet that lost its NATS server continues from a backup on another. */
 import { execa } from 'execa';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

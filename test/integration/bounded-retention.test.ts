@@ -1,6 +1,6 @@
 /**
- * Far more work than a fleet keeps: what is kept, of tasks and of the ledger, stays bounded while 30,000 of them go
- * through. `bench/million.ts` is the long form, and looks at memory too.
+ * The retained tasks and the ledger stay bounded while 30,000 tasks run. `bench/million.ts` is the long form, and also checks
+ * memory.
  */
 import { afterEach, expect, test } from 'vitest';
 import { openLedgerGauge, type LedgerGauge } from '../../bench/ledger-size.ts';
@@ -38,7 +38,7 @@ interface Sample {
   readonly entries: number;
 }
 
-/** Submits all, at most so many at once, and looks now and then. */
+/** Submits all tasks with bounded concurrency, and takes samples periodically. */
 async function work(fleet: Fleet, ledger: LedgerGauge): Promise<readonly Sample[]> {
   const samples: Sample[] = [];
   let submitted = 0;

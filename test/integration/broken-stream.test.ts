@@ -1,4 +1,4 @@
-/** A stream that is not the fleet's ledger, or not any more: refused in one line at the start, and while an agent runs. */
+/** A stream that is not the fleet's ledger, or no longer is, gives a one-line error at startup and at runtime. */
 import { connect, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { joinFleet } from '../../src/index.ts';
@@ -142,7 +142,7 @@ test('was deleted while no agent ran: a starting agent finds its snapshots, give
   const said = stderr.trim().split('\n').at(-1) ?? '';
   expect(said).toMatch(/^conclave: .*the ledger is empty, but there is a snapshot of its entry \d+/);
   expect(said).toContain(`nats stream rm ${snapshots}`);
-  // As it says: then the fleet starts over.
+  // Follow the error's advice, so that the fleet starts over.
   await jsm.streams.delete(snapshots);
   const over = startConclave(words);
   await over.line(/ada has joined/);
@@ -151,7 +151,7 @@ test('was deleted while no agent ran: a starting agent finds its snapshots, give
 });
 
 describe('while an agent runs, its stream', () => {
-  /** What happens to it, and how the agent's last words begin. */
+  /** Each fault of the stream, and the start of the agent's final error. */
   const fates: readonly (readonly [string, (stream: string) => Promise<void>, RegExp])[] = [
     [
       'is deleted',
@@ -218,7 +218,7 @@ describe('while an agent runs, its stream', () => {
       expect((await conclave(['submit', 'x', '--wait', ...at])).exitCode).toBe(0);
       await change(stream);
       const before = await lastOf(stream);
-      // Whoever asks is not answered as if it had been stored.
+      // A submit must not be acknowledged.
       const refused = await conclave(['--timeout', '1000', 'submit', 'x', ...at]);
       expect(refused.exitCode).toBe(3);
       const { exitCode, stderr } = await agent.ended;

@@ -1,4 +1,4 @@
-/** Completion: what the shells offer after a word, asked of the shells themselves where they are there. */
+/** Shell completion, tested in the real shells where they are installed. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

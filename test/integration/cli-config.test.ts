@@ -1,4 +1,4 @@
-/** The configuration as the command takes it: from all places, and what it says to mistakes in each. */
+/** The command's configuration sources, and its errors for each. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';

@@ -151,7 +151,7 @@ test('remove takes an agent out at once: its process ends, and its tasks go to o
     id: document.leader,
     state: 'removed',
   });
-  // Until another leads, the status is that nobody does, with exit code 1.
+  // Until there is a new leader, status reports none and exits with code 1.
   await vi.waitFor(async () => {
     const { leader, term } = await answerOf<StatusView>(['status', ...at]);
     expect(leader).not.toBe(document.leader);

@@ -1,7 +1,6 @@
 /**
- * Everything that can be wrong around the command, against real servers: each is answered in one line that says what is
- * wrong and what to do, with the exit code that scripts can act on. Bad words on the command line are in
- * `cli-input.test.ts`, streams that are not as they must be in `broken-stream.test.ts`.
+ * Problems in the command's environment, against real servers. Each gives one line with the cause and the fix, and an exit code
+ * for scripts. Bad arguments are in `cli-input.test.ts`, and misconfigured streams in `broken-stream.test.ts`.
  */
 import { connect, type JetStreamManager, type NatsConnection } from 'nats';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

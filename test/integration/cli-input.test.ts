@@ -1,4 +1,4 @@
-/** What the command says to bad input, and when there is nobody to talk to: one clear line and the right exit code. */
+/** Bad input and an unreachable fleet each give one clear line and the right exit code. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

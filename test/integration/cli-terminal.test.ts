@@ -1,4 +1,4 @@
-/** What the command does on a terminal and nowhere else: colours, and bars while something is waited for. */
+/** The command's terminal-only features: colours and progress bars. */
 import { execa } from 'execa';
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
@@ -17,7 +17,7 @@ if (!hasScript)
   );
 
 const onTerminal = { NO_COLOR: undefined, FORCE_COLOR: undefined, CI: undefined, TERM: 'xterm' };
-/** In place of the shell: some shells would hear Ctrl-C too, and end with a code of their own. */
+/** Replace the shell, because some shells also handle Ctrl-C and exit with their own code. */
 const lineOf = (words: readonly string[]): string =>
   `exec ${[process.execPath, program, ...words].map((word) => `'${word}'`).join(' ')}`;
 const ESCAPE = '\u001b[';

@@ -1,6 +1,6 @@
 /**
- * A ledger of three copies that is shortened while its fleet works and its servers die: three nats-servers, agents in
- * processes of their own. What begins later goes on from a snapshot, and has what the others have.
+ * A three-replica ledger is compacted while its fleet works and its servers are killed. Agents that start later load a snapshot,
+ * and reach the same state as the others.
  */
 import { afterEach, expect, test } from 'vitest';
 import { openLedgerGauge, type LedgerGauge } from '../../bench/ledger-size.ts';
@@ -28,7 +28,7 @@ async function start(id: string, priority: number): Promise<void> {
   agents.set(id, await startAgent(options));
 }
 
-/** Again and again while a server is away and nobody answers. */
+/** Retries while a server is down and requests go unanswered. */
 async function until<T>(look: () => Promise<T | false>): Promise<T> {
   for (;;) {
     const found = await look().catch(() => false as const);
@@ -37,7 +37,7 @@ async function until<T>(look: () => Promise<T | false>): Promise<T> {
   }
 }
 
-/** Tasks without end, one after the other, until it is told to stop; then those that it submitted. */
+/** Submits tasks one after another until it is stopped, and then returns them. */
 function keepWorking(fleet: Fleet): {
   readonly done: () => number;
   readonly stop: () => Promise<TaskHandle[]>;
@@ -107,7 +107,7 @@ test('a three-replica ledger is compacted while servers are killed, and later ag
   await cluster().restart(leader ?? 'one');
   await until(async () => (await cluster().standing(stream)).isWhole);
 
-  // Who has never seen the purged entries leads.
+  // An agent that has never seen the purged entries becomes leader.
   for (const id of ['a', 'b']) {
     agents.get(id)?.signal('SIGKILL');
     agents.delete(id);

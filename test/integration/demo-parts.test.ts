@@ -1,4 +1,4 @@
-/** The parts of the demo that must not go wrong on somebody's files, on real files. */
+/** The parts of the demo that must be safe on a user's files, tested on real files. */
 import {
   existsSync,
   mkdirSync,

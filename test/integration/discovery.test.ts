@@ -1,4 +1,4 @@
-/** What `nats micro` finds of a fleet: asked with the micro client of the NATS library, which checks what it is answered. */
+/** A fleet as `nats micro` discovers it, using the NATS library's micro client, which validates the replies. */
 import { connect, JSONCodec, type NatsConnection, type ServiceInfo, type ServiceStats } from 'nats';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';

@@ -1,4 +1,4 @@
-/** What the doctor finds on real servers: nothing on a healthy one, and on each sick one what is wrong and what to do. */
+/** `conclave doctor` on real servers: no findings on a healthy one, and the cause and the fix on each faulty one. */
 import { connect, type ConnectionOptions, type NatsConnection, type StreamConfig } from 'nats';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Finding } from '../../src/cli/doctor/finding.ts';
@@ -55,7 +55,7 @@ function newFleet(): string {
   return `fleet_${count}`;
 }
 
-/** Short: what a fleet that is small and new beats in. */
+/** Short, but longer than the heartbeat interval of a small fleet. */
 const listenMs = 1_500;
 
 function one(findings: readonly Finding[], check: string): Finding {

@@ -1,4 +1,4 @@
-/** What an acknowledgement means on a real server: what the status says of it, and the log where it is bad. */
+/** The durability of acknowledgements on a real server, as the status and the log report it. */
 import { connect } from 'nats';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Log } from '../../src/runtime/messaging/log.ts';
@@ -22,7 +22,7 @@ afterEach(async () => {
 // Its agents leave before the proxy goes.
 const { join, client, freshName } = withFleets(server);
 
-/** Keeps what is worth a warning. */
+/** Collects warnings. */
 function listening(): Log {
   const quiet = (): void => undefined;
   const hear = (_: object, message: string): void => {

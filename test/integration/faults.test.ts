@@ -1,4 +1,4 @@
-/** What happens to real processes on a real nats-server when they die, freeze, or lose their broker. */
+/** Real processes on a real nats-server that die, freeze or lose their broker. */
 import { connect } from 'nats';
 import { afterEach, expect, test } from 'vitest';
 import type { EventType, LedgerEvent } from '../../src/domain/base/events.ts';
@@ -31,7 +31,7 @@ interface Running {
   readonly fleet: string;
   readonly client: Fleet;
   readonly agents: Map<string, AgentProcess>;
-  /** What their handlers began. */
+  /** The handler starts that they reported. */
   readonly starts: readonly Start[];
   start(options: Omit<AgentProcessOptions, 'servers' | 'fleet'>): Promise<AgentProcess>;
 }
@@ -210,7 +210,7 @@ test('a removed agent that was frozen does no harm when it thaws, and ends', asy
 /** By hand: KILLS=50. */
 const kills = Number(process.env['KILLS'] ?? 5);
 
-/** Everybody has been heard by the leader lately, and could lead. */
+/** Waits until the leader has a recent heartbeat from every agent, and each could lead. */
 async function untilAllAreHeard(client: Fleet): Promise<void> {
   for (;;) {
     const agents = await client.agents({ state: 'alive' });

@@ -1,7 +1,7 @@
 /**
- * One agent, or one client, sends all that it may at 50,000 messages a second, fewer where the machine is busy: the others'
- * tasks go on, about as fast as before, nobody else leads, the leader's memory stays bounded, and it says how many messages it
- * turned away. The flood, the leader and the worker are processes of their own.
+ * One agent or client floods the fleet with permitted messages, at up to 50,000 a second. Other tasks keep about their speed,
+ * the leader stays, its memory is bounded, and it reports how many messages it refused. The flood, the leader and the worker are
+ * separate processes.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,7 +20,7 @@ const fleet = 'guarded';
 const PER_SECOND_MAX = 50_000;
 /** Looked at one after the other, in the calm and in the flood. */
 const TASKS = 60;
-/** What a median task may take in the flood, of what it takes in the calm; without bounds it is hundreds of times that. */
+/** The allowed slowdown of the median task during the flood. Without rate limits it is several hundred times. */
 const SLOWER_MAX = 40;
 const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
 /** Messages per second of which a leader must turn some away; fewer, from a busy machine, it may well take. */
@@ -122,7 +122,7 @@ test.skipIf(process.platform !== 'linux').each(floods)('%s floods %s', async (na
   const isFlood = (sent * 1_000) / (performance.now() - startedAt) > FLOOD;
   expect(flooded / calm).toBeLessThan(SLOWER_MAX);
   expect(memory - memoryBefore).toBeLessThan(MEMORY_BYTES_MAX);
-  // What is neither looked at nor under way is counted.
+  // Every message that was neither processed nor in flight is counted.
   await vi.waitFor(async () => {
     expect((await refusedByLeader()) - refusedBefore).toBeGreaterThanOrEqual(isFlood ? sent / 100 : 0);
   }, PATIENCE_MS);

@@ -1,6 +1,6 @@
 /**
- * Texts that were written to do harm to whoever looks at them or handles them: escape sequences for terminals, lines for logs,
- * names of prototypes, patterns for regular expressions; in every field that takes text, over NATS, as the command shows them.
+ * Sends hostile text in every text field over NATS, and checks the command's output: terminal escapes, forged log lines,
+ * prototype names and regular expression syntax.
  */
 import { connect, StringCodec, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';

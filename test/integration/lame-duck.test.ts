@@ -1,4 +1,4 @@
-/** A nats-server that says that it is going: its leader hands over before the connection is gone. */
+/** When a nats-server enters lame duck mode, its leader hands over before it is disconnected. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { connect } from 'nats';

@@ -20,7 +20,7 @@ const fleetName = 'kills';
 const priorities: Readonly<Record<string, number>> = { a: 4, b: 3, c: 2, d: 1 };
 const everybody = Object.keys(priorities);
 const outsiders = ['ann', 'bob', 'cyd', 'dan'] as const;
-/** Nobody may be missing: a ballot that is lost, or counted twice, shows in the result. */
+/** Every voter is required, so a lost or duplicated ballot shows in the result. */
 const policy = { type: 'policy', voters: outsiders, quorum: 1, timeoutMs: 120_000 };
 
 const server = withServer();
@@ -61,7 +61,7 @@ async function round(fleet: Fleet, agents: Map<string, AgentProcess>): Promise<R
   const onTheirWay = [vote('cyd', 'abstain'), fleet.submitMany([{ type: 'echo', payload: 1 }])] as const;
   agents.get(leader ?? '')?.signal('SIGKILL');
   const [, more] = await Promise.all(onTheirWay);
-  // Said again to whoever leads now, also something else.
+  // Repeat the ballot to the current leader, and also try a different one.
   await vote('ann', 'approve');
   await expect(vote('bob', 'approve')).rejects.toMatchObject({ code: 'ALREADY_VOTED' });
 

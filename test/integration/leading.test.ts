@@ -1,4 +1,4 @@
-/** Who leads, how often agents beat, and attempts that take too long: on a real nats-server, through the public API. */
+/** Leadership, heartbeat intervals and run timeouts on a real nats-server, through the public API. */
 import { JSONCodec } from 'nats';
 import { expect, test, vi } from 'vitest';
 import type { Agent } from '../../src/index.ts';
@@ -12,7 +12,7 @@ const json = JSONCodec<Heartbeat>();
 const patience = { timeout: PATIENCE_MS, interval: 25 };
 const { join, stranger, freshName } = withFleets(server);
 
-/** Its beats, from now on. */
+/** The agent's heartbeats from now on. */
 async function* beatsOf(fleet: string, id: string): AsyncGenerator<Heartbeat> {
   const nc = await stranger();
   for await (const message of nc.subscribe(`conclave.${fleet}.agent.heartbeat.${id}`))
@@ -70,7 +70,7 @@ test('the leader stretches the interval so that heartbeats stay under the cap', 
   const settings = { heartbeatIntervalMs: 200, heartbeatsPerSecondMax: 5 };
   const ids = ['ada', 'bob', 'cyd', 'dan'];
   const [leader] = await Promise.all(ids.map((id) => join({ fleet, id, settings })));
-  // Four agents at five beats a second: no fewer than 800 ms each. The leader is watched, and beats as it did.
+  // Four agents at five heartbeats a second gives at least 800 ms each. The leader keeps its own interval.
   const followers = (await leader?.fleet.agents())?.flatMap(({ id, isLeader }) => (isLeader ? [] : id)) ?? [];
   expect(followers).toHaveLength(3);
   await Promise.all(

@@ -1,7 +1,4 @@
-/**
- * A ledger that somebody takes from a fleet while it runs and has nothing to do: everybody names the cause, nobody blames
- * an agent, and the fleet goes on by itself when it has its ledger back.
- */
+/** An idle fleet loses access to its ledger: every process names the cause, none blames an agent, and the fleet recovers unaided. */
 import { connect, type JetStreamManager } from 'nats';
 import { test } from 'vitest';
 import { joinFleet, startHttpServer } from '../../src/index.ts';
@@ -20,7 +17,7 @@ interface Fate {
   readonly mend: (ground: Ground) => Promise<unknown>;
   /** The first reason of every status. */
   readonly says: RegExp;
-  /** The logs are read, too, which takes some seconds: they leave out what does not last. */
+  /** Also check the logs, which takes a few seconds because they omit brief faults. */
   readonly isLogged?: true;
 }
 

@@ -1,4 +1,4 @@
-/** Every way to log in to NATS, on a real server: an agent and a client come in, do their work, and nobody else does. */
+/** Every way to log in to NATS, on a real server: valid logins can work, and others are refused. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -37,7 +37,7 @@ async function serverWith(config: string): Promise<RawServer> {
 
 type Login = Omit<ConnectOptions & JoinOptions, 'id' | 'inboxPrefix'>;
 
-/** A fleet of one agent and one client: joined, led, a task done, its result told. */
+/** Runs one task through a fleet of one agent and one client. */
 async function work(login: Login): Promise<unknown> {
   const options = { log: silentLog, timeoutMs: 20_000, ...login };
   const agent = await joinFleet({
@@ -120,7 +120,7 @@ describe.skipIf(!hasOpenssl())('TLS (skipped where there is no openssl to make c
     return `tls { cert_file: "${server.cert}", key_file: "${server.key}", ca_file: "${ca}"${more} }`;
   };
 
-  /** The reset of the connection may be faster than what the server says before it. */
+  /** The connection reset may arrive before the server's error message. */
   const cutOffOr = ({ source }: RegExp): RegExp =>
     new RegExp(
       `${source}|the server closed it; check tls\\.certFile: .* asks for one, and whether it has expired`,
@@ -239,7 +239,7 @@ describe('unusable options are refused before connecting, naming the option and 
   });
 });
 
-/** Says it without TLS, and hears what the server answers until it hangs up. */
+/** Sends plaintext, and returns the server's response up to the disconnect. */
 function plainTalk(port: number, text: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = createConnection(port, '127.0.0.1');

@@ -1,4 +1,4 @@
-/** Agents as members of a fleet on a real nats-server: let in, refused, removed, and out of reach. */
+/** Membership on a real nats-server: agents that join, are refused, are removed or are unreachable. */
 import { afterEach, expect, test } from 'vitest';
 import type { JoinOptions } from '../../src/index.ts';
 import { elsewhere, withFleets } from '../support/fleets.ts';

@@ -72,9 +72,9 @@ test('every command does what is recorded beside it, and nothing reaches another
 
 const id = /\b01[0-9A-Z]{24}\b/g;
 
-/** The document, with each recorded output replaced that is not what comes now. */
+/** Returns the document with its outdated outputs replaced. */
 async function played(document: string, folder: string): Promise<string> {
-  /** An id of the document → the one that stands for it now. */
+  /** An id in the document → the corresponding id in this run. */
   const real = new Map<string, string>();
   let replayed = document;
   for (const [block, commands = '', recorded = ''] of document.matchAll(
@@ -111,7 +111,7 @@ async function run(commands: string, folder: string): Promise<string> {
     });
   }
   const { stdout } = await ended;
-  // An election leaves nobody to ask for a moment, and a start is reported a moment after it.
+  // There is briefly no leader after an election request, and a start is reported slightly late.
   await until(async () => {
     const { hasLeader, tasks } = await fleet.status();
     return hasLeader && tasks.byStatus.assigned === 0;

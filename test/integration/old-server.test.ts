@@ -1,4 +1,4 @@
-/** A real nats-server that is older than what Conclave works on is refused, in words that say what to do. */
+/** A real nats-server below the minimum version is refused with advice. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connectFleet, joinFleet } from '../../src/index.ts';
 import { oldestVersion, durableVersions } from '../../src/nats/server/server-version.ts';

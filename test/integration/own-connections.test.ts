@@ -91,7 +91,7 @@ test('after a link failure the owner reconnects, the ledger gets a new connectio
   const agent = await joinFleet(
     echoing({
       connection,
-      // Against what it is told, it asks the library to reconnect: a link that is lost is closed even so.
+      // This ignores the requested options and enables reconnects. A lost link must still be closed.
       connect: async (needed) => {
         const nc = await bring({ ...needed, servers: proxy.url, reconnect: true });
         ledgers.push(nc);

@@ -1,7 +1,4 @@
-/**
- * A person's word on a real nats-server, whose permissions say who is who. Whoever tries to speak for her,
- * by whichever way, does not.
- */
+/** A person's ballot on a real nats-server with permissions. No other user can vote for that person, by any route. */
 import { connect } from 'nats';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
@@ -54,7 +51,7 @@ afterAll(async () => {
   await server.stop();
 });
 
-/** As a plain `nats req` has it; null: nobody answered. */
+/** Like a plain `nats req`. Returns null if there is no reply. */
 async function ask(user: string, subject: string, body: object): Promise<unknown> {
   const nc = await connect({ ...server.login(user), inboxPrefix: prefixOf(user) });
   try {

@@ -1,6 +1,6 @@
 /**
- * What somebody who is logged in as an agent or a client can do to a fleet by sending what it may send: forged reply
- * subjects, names in bodies, headers of JetStream, repeats of what was said, a login that was taken away, and floods.
+ * Attacks by a logged-in agent or client within its permissions: forged reply subjects, names in bodies, JetStream headers,
+ * replays, a revoked login, and floods.
  */
 import { connect, headers, nuid, StringCodec, type MsgHdrs, type NatsConnection } from 'nats';
 import { setFlagsFromString } from 'node:v8';
@@ -97,7 +97,7 @@ async function expectSoundLedger(): Promise<void> {
   expect({ ok, problems }).toEqual({ ok: true, problems: [] });
 }
 
-/** An answer that says everything of what came of a request. */
+/** Returns the full outcome of a request. */
 async function answerTo(
   nc: NatsConnection,
   subject: string,
@@ -135,13 +135,13 @@ test('a forged reply subject gets no reply, for any role and permitted request',
   for (const [name, subjects] of attempts) {
     const nc = await connectAs(name);
     for (const target of targets) {
-      // A client's answers may go to any reply subject that is nobody's secret: to one of an agent they are noise.
+      // A client may name any non-private reply subject. On an agent's, the replies are only noise.
       if (name === 'mal' && target.startsWith('_INBOX')) continue;
       for (const subject of subjects)
         for (const body of ['{}', 'no message', ''])
           nc.publish(subject, text.encode(body), { reply: target });
     }
-    // Heard in order, so all of the above has been looked at.
+    // Messages are handled in order, so all of the above have been processed.
     if (name === 'mal') await answerTo(nc, 'api.status', '{}');
     else await answerTo(nc, 'agent.ballot.cas', '{}');
   }
@@ -268,7 +268,7 @@ test('under floods of permitted messages the fleet works within its memory, and 
     if (round % 10 === 0) await works();
   }
   await works();
-  // The last of them has been dealt with. Who sent too much within a second is not answered in it.
+  // Wait until the last is processed. A sender over its rate limit gets no reply in that second.
   await vi.waitFor(() => answerTo(cas, 'agent.join.cas', '{}'), PATIENCE_MS);
   await vi.waitFor(() => answerTo(mal, 'api.submit', '{}'), PATIENCE_MS);
   const { hasLeader, term } = await client.election();

@@ -1,6 +1,6 @@
 /**
- * What the broker keeps each role from, with the permissions of infra/nats/permissions: every subject of another, the
- * private root, and JetStream. The broker's own word is asked for: a refusal for each attempt.
+ * What the permissions of infra/nats/permissions deny to each role: other users' subjects, the private root, and JetStream. Each
+ * attempt must get a permission violation from the broker.
  */
 import { randomUUID } from 'node:crypto';
 import { execa } from 'execa';
@@ -53,7 +53,7 @@ async function connectAs(name: string): Promise<NatsConnection> {
   return nc;
 }
 
-/** Everything that an agent may say, as somebody says it. */
+/** Every operation that an agent may publish. */
 const operations: readonly AgentOperation[] = ['heartbeat', 'orders', 'election', 'join', 'report', 'ballot'];
 const agentSubjects = (id: string): string[] => [
   ...operations.map((operation) => subjects.agent(operation, id as AgentId)),
@@ -254,7 +254,7 @@ const requests = operations
   .map((operation) => subjects.agent(operation, '*'));
 const answered = (['join', 'report', 'ballot'] as const).map((operation) => subjects.agent(operation, '*'));
 
-/** By user: what it may not hear. */
+/** By user: the subjects that it may not subscribe to. */
 const deaf: Readonly<Record<string, readonly string[]>> = {
   cas: [...private_, 'conclave.>', ...requests, ...asking, subjects.event('>'), subjects.inspect(ada)],
   bob: [...private_, 'conclave.>', subjects.event('>'), subjects.inspect(ada)],

@@ -18,7 +18,7 @@ const example = join(root, 'examples/agent.py');
 const missing = await install();
 if (missing !== null) process.stdout.write(`SKIPPED: ${missing}\n`);
 
-/** Null: what the agent needs is there. */
+/** Returns null if the agent's dependencies are installed. */
 async function install(): Promise<string | null> {
   const check = ['-c', 'import asyncio, nats; asyncio.TaskGroup'];
   if (existsSync(python) && !(await execa(python, check, { reject: false })).failed) return null;

@@ -1,4 +1,4 @@
-/** Agents whose NATS server is away or refuses them: how often they knock, what they say, and that they come back. */
+/** Agents whose NATS server is down or refuses them: their redial rate, their logs and their recovery. */
 import { connect } from 'nats';
 import { afterEach, expect, test } from 'vitest';
 import { joinFleet, type Agent, type Log } from '../../src/index.ts';

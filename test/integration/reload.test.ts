@@ -1,4 +1,4 @@
-/** A program that is loaded anew without ending, as development servers do: its module is evaluated a second time. */
+/** A program that is hot-reloaded, as in development servers: its module is evaluated a second time. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';

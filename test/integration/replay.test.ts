@@ -1,4 +1,4 @@
-/** The fleet as it was: states and entries of a real ledger, also of one that was shortened, and what is not there. */
+/** Past states and entries of a real ledger, including a compacted one, and requests for missing ones. */
 import { connect } from 'nats';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { connectFleet, joinFleet, replayLedger, type Agent, type TaskView } from '../../src/index.ts';

@@ -1,6 +1,6 @@
 /**
- * What was captured, and is sent once more: by the same agent, by another, or in the name of one whose login was taken away
- * and who was removed. Real messages of real agents, on a server with permissions.
+ * Real agent messages that are captured and replayed on a server with permissions: by the same agent, by another, or as a
+ * revoked and removed agent.
  */
 import { connect, headers, StringCodec, type MsgHdrs, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -59,7 +59,7 @@ async function join(id: string): Promise<Agent> {
     arePrefixesPinned: true,
     settings: { heartbeatIntervalMs: 200, leaveGraceMs: 100, retryBackoffMs: 1 },
     slots: 4,
-    // Who thinks for ever has not voted.
+    // A vote handler that never returns casts no ballot.
     vote: ({ type }) => (type === 'hold' ? new Promise(() => undefined) : 'approve'),
     tasks: {
       echo: ({ payload }) => payload,
@@ -79,7 +79,7 @@ async function join(id: string): Promise<Agent> {
   return agent;
 }
 
-/** Everything that the leader was told before has been looked at. */
+/** Resolves when the leader has processed all earlier messages. */
 async function barrier(): Promise<void> {
   await root.request(`conclave.${fleet}.api.barrier`, undefined, { timeout: PATIENCE_MS });
 }
@@ -91,7 +91,7 @@ async function connectAs(name: string): Promise<NatsConnection> {
   return nc;
 }
 
-/** What is said to an agent when its message is sent once more; `as`: on whose subject. */
+/** Replays a message and returns the reply. `as` selects the agent whose subject is used. */
 async function answerTo(nc: NatsConnection, message: Captured, as: string): Promise<Record<string, unknown>> {
   const subject = message.subject.replace(/[^.]+$/, as);
   const reply = `_INBOX_agent.${fleet}.${as}.${String(performance.now()).replace('.', '')}`;
@@ -180,7 +180,7 @@ test("a replayed report ends neither a later attempt nor another agent's attempt
   );
   const failure = one('report', 'cas', 'the first try');
   const [cas, dot] = [await connectAs('cas'), await connectAs('dot')];
-  // What is recorded is recorded; what it says of that attempt now is too late.
+  // The recorded outcome stands, and a later report of that attempt is stale.
   expect(await answerTo(cas, failure, 'cas')).toMatchObject({ answers: ['recorded'] });
   const { incarnation } = decode(failure.data) as { incarnation: string };
   const reports = [{ kind: 'completed', id: task.id, attempt: 1, result: 'after all' }];

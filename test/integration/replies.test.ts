@@ -1,4 +1,4 @@
-/** Where answers go, and what they say of when they were given: on a real nats-server, asked by hand. */
+/** Reply subjects, and the term and sequence in replies, tested with raw requests on a real nats-server. */
 import { connect, headers as natsHeaders, StringCodec, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectFleet, joinFleet, type Agent, type Fleet } from '../../src/index.ts';
@@ -58,7 +58,7 @@ test('no request is answered on a forged reply subject', async () => {
     hand.publish('conclave.default.api.submit', text.encode('{"type":"forged"}'), { reply: target });
   }
   await hand.flush();
-  // Answered after all of the above was looked at: the leader hears its requests in order.
+  // The leader handles requests in order, so this reply comes after all of the above.
   const answer = await hand.request('conclave.default.api.status', text.encode('{}'));
   await hand.flush();
   expect(heard).toEqual([]);

@@ -1,6 +1,6 @@
 /**
- * What logs in stays a secret: passwords, tokens, seeds, JWTs, credentials and HTTP tokens are in no log (also at debug), no
- * finding of the doctor, no error, no metric and no entry of the ledger, whether the login is taken or refused.
+ * Passwords, tokens, seeds, JWTs, credentials and HTTP tokens appear in no log (even at debug), doctor finding, error, metric or
+ * ledger entry, whether the login succeeds or fails.
  */
 import { createUser } from 'nkeys.js';
 import { connect, type ConnectionOptions, jwtAuthenticator, nkeyAuthenticator } from 'nats';
@@ -88,7 +88,7 @@ const ways: readonly Way[] = [
     name: 'a JWT and its seed',
     ...ofJwt,
     env: (url) => ({ NATS_URL: url, CONCLAVE_NATS_JWT: ada.jwt, CONCLAVE_NATS_SEED: ada.seed }),
-    // The text itself, where mostly a path stands.
+    // The credentials themselves, where a path is usual.
     wrong: (url) => ({ NATS_URL: url, NATS_CREDS: eve.creds }),
     secrets: jwtSecrets,
   },

@@ -22,7 +22,7 @@ let fleets = 0;
 const NEVER_MS = 600_000;
 /** Fifteen agents, three to a process. */
 const trios = Array.from({ length: 5 }, (_, i) => ['a', 'b', 'c'].map((each) => `${each}${i}`));
-/** So many of them run what does not stop. */
+/** The number of agents with a handler that never stops. */
 const BUSY = 5;
 /** Makes a program the first process of its own, whom no signal ends that it does not listen to. */
 const alone = ['unshare', '--user', '--map-root-user', '--pid', '--fork', '--kill-child', '--mount-proc'];

@@ -1,4 +1,4 @@
-/** A ledger that is shortened while its fleet works, on a real nats-server: what comes later goes on from a snapshot. */
+/** A ledger is compacted under load on a real nats-server, and later processes start from a snapshot. */
 import { connect, type NatsConnection } from 'nats';
 import { afterEach, expect, test } from 'vitest';
 import {

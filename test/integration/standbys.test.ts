@@ -1,4 +1,4 @@
-/** Who stands by, and who is let go, of real processes on a real nats-server: the broker counts who reads the ledger. */
+/** The choice of standbys among real processes, checked by counting the ledger's consumers on the broker. */
 import { connect, type NatsConnection } from 'nats';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { connectFleet, verifyLedger, type Fleet } from '../../src/index.ts';
@@ -35,7 +35,7 @@ async function start(fleet: string): Promise<{ client: Fleet; agents: Map<string
   return { client, agents };
 }
 
-/** Consumers on the ledger: everybody who follows it has one, and a leader needs none. */
+/** Each follower has one consumer on the ledger, and the leader needs none. */
 async function readers(fleet: string): Promise<number> {
   const manager = await operator.jetstreamManager();
   return (await manager.streams.info(`CONCLAVE_${fleet}`)).state.consumer_count;

@@ -1,7 +1,7 @@
 /**
- * The same sequence gives the same state everywhere: a fleet of real processes works through a random mix while its
- * leaders are killed and its ledger is shortened all the time. What each process has is compared, by hash, with a
- * replay of every entry that was ever written; what snapshots hold, too. `SEED=n` chooses another mix.
+ * The same sequence gives the same state everywhere. Real processes run a random workload while leaders are killed and the
+ * ledger is compacted. The hash of each process's state, and of each snapshot, is compared with a full replay. `SEED=n` selects
+ * another workload.
  */
 import { createHash } from 'node:crypto';
 import { afterEach, expect, test } from 'vitest';
@@ -52,7 +52,7 @@ interface Sample {
 
 const hashOf = (state: FleetState): string => createHash('sha256').update(canonical(state)).digest('hex');
 
-/** The processes, by id, and what they were seen to have. */
+/** The processes by id, and the states sampled from them. */
 class Crew {
   readonly agents = new Map<string, AgentProcess>();
   readonly samples: Sample[] = [];
@@ -189,7 +189,7 @@ test('the leader, standbys, a full replay and a snapshot replay agree on the sta
   }
   const last = await untilAtRest(client, crew);
 
-  // The ledger goes on by itself, since what has ended is dropped by age: what was seen is compared, no more.
+  // The ledger keeps growing as ended tasks expire, so compare only what was sampled.
   const snapshots = await record.snapshots();
   const seen = [...crew.samples, ...snapshots.map(({ state }) => state)];
   const entries = await recorded(record, Math.max(...seen.map(({ sequence }) => sequence)));
@@ -202,7 +202,7 @@ test('the leader, standbys, a full replay and a snapshot replay agree on the sta
   expect(crew.samples.filter(({ isLeader }) => !isLeader).length).toBeGreaterThan(steps);
 
   expect(snapshots.length).toBeGreaterThan(0);
-  // Something must follow the oldest, or nothing is said of what comes after a snapshot.
+  // Entries must follow the oldest snapshot, or replay after a snapshot is not tested.
   expect(entries.length).toBeGreaterThan(snapshots[0]?.state.sequence ?? Infinity);
   for (const { state } of snapshots) {
     const { sequence } = state;
@@ -213,7 +213,7 @@ test('the leader, standbys, a full replay and a snapshot replay agree on the sta
   expect(mix.filter((type) => !types.has(type))).toEqual([]);
 });
 
-/** Without these the mix would prove less than it says. */
+/** The workload must include these to be meaningful. */
 const mix = [
   'ballot.cast',
   'member.died',

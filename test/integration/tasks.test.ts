@@ -29,7 +29,7 @@ test('an oversized payload is refused with the limit, before sending if NATS cou
     message: expect.stringContaining(`the limit is ${payloadBytesMax}`) as string,
   });
   const silent = await fleets.client('nobody_is_here', { timeoutMs: 60_000 });
-  // Nobody there could answer: it is refused before anything is sent.
+  // No leader could answer here, so the refusal must come before sending.
   await expect(silent.submit({ type: 'echo', payload: 'x'.repeat(1_100_000) })).rejects.toMatchObject({
     code: 'TOO_LARGE',
     message: expect.stringMatching(/has 11\d{5} bytes; the NATS limit is 1048576/) as string,
@@ -62,7 +62,7 @@ test('a batch that does not fit into one entry is refused as a whole', async () 
 
 test('a full key store refuses new keys, evicts none, and still resolves existing keys', async () => {
   const caller = await fleetOf({ tasks: { echo: () => 1 }, settings: { requestKeysMax: 4 } });
-  // Without the client, which goes on trying what may pass.
+  // Bypass the client, which would retry a temporary refusal.
   const connection = await fleets.stranger();
   const submit = async (
     idempotencyKey: string,

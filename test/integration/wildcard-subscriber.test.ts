@@ -22,7 +22,7 @@ function start(id: string): Promise<AgentProcess> {
   return startAgent({ servers: server().url, fleet: fleetName, id, priority: priorities[id] ?? 0 });
 }
 
-/** Who hears everything that anybody says. */
+/** Subscribes to every subject. */
 async function watch(): Promise<NatsConnection> {
   const watcher = await connect({ servers: server().url });
   watcher.subscribe('>', { callback: () => undefined });
@@ -61,7 +61,7 @@ test('a subscriber to all subjects delays a fail-over by at most 0.3 s', async (
     differences.push(watchedMs - aloneMs);
     shown.push(`${Math.round(aloneMs)} → ${Math.round(watchedMs)} ms`);
   }
-  // The machine may be busy with something else: the median of the better ones says what the watcher costs.
+  // The machine may be busy, so use the median of the better runs.
   const better = differences.sort((a, b) => a - b).slice(0, 3);
   expect(better[1], shown.join(', ')).toBeLessThanOrEqual(300);
 });

@@ -1,6 +1,6 @@
 /**
- * The messages of test/support/wire-fuzz.ts on a real nats-server, from somebody whom no permissions hold, with forged reply
- * subjects among them. The long run is simulated: see test/simulation/wire-fuzz.test.ts.
+ * Sends the messages of test/support/wire-fuzz.ts, including forged reply subjects, to a real nats-server without permissions.
+ * The long run is simulated in test/simulation/wire-fuzz.test.ts.
  */
 import { connect, createInbox, headers, type MsgHdrs } from 'nats';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -80,7 +80,7 @@ test(`a real fleet survives ${MESSAGES} malformed messages (FUZZ_SEED=${SEED})`,
     const options = { ...withHeaders(message.headers), ...(reply === undefined ? {} : { reply }) };
     nc.publish(message.subject, message.data, options);
     if (message.isBad && message.kind !== 'inbox') bad += 1;
-    // Not more than the leader, which runs in this process too, has looked at.
+    // Do not get ahead of the leader, which runs in this process too.
     if (sent % AT_ONCE === 0) {
       await nc.flush();
       await client.status();

@@ -1,4 +1,4 @@
-/** Whoever calls a fleet that nobody leads for want of JetStream hears of that, and not of agents. */
+/** If a fleet has no leader because JetStream is unavailable, callers are told that cause. */
 import { afterEach, expect, test } from 'vitest';
 import { connectFleet, joinFleet } from '../../src/index.ts';
 import { freePort } from '../support/free-port.ts';

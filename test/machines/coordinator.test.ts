@@ -1,4 +1,4 @@
-/** The leader's life: only what the ledger says moves it. */
+/** The coordinator chart, which only the ledger's outcomes drive. */
 import { expect, it } from 'vitest';
 import { coordinatorMachine, type Claim } from '../../actors/coordinator.ts';
 import type { AgentId } from '../../src/domain/base/ids.ts';

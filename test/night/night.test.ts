@@ -1,4 +1,4 @@
-/** The night that tests and pictures look at: it is the same each time, and a real server shows what the story says. */
+/** The scripted night of the tests and screenshots is deterministic, and a real server shows it correctly. */
 import { expect, test } from 'vitest';
 import { hashOf } from '../../src/wire/encoding/entry.ts';
 import { perimeter } from './perimeter.ts';

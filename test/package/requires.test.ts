@@ -1,4 +1,4 @@
-/** What the packed package looks for when it runs: other people's bundlers look for all of it. */
+/** The modules that the packed package requires, all of which users' bundlers must resolve. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';

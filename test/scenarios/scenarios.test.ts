@@ -1,6 +1,6 @@
 /**
- * Scenarios with all that comes of them, one for each bug that a simulated fleet can show, and for each fault that users
- * ask about first. `make scenarios-update` writes what comes of them now; what has changed is then looked at.
+ * Runs each scenario and compares its transcript. There is one for each bug that the simulation can show, and for each fault
+ * that users commonly ask about. `make scenarios-update` rewrites the transcripts; review the diff afterwards.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** What becomes of bytes for a slot: ledger rules 2 to 5 in docs/internals/design.md, on a simulated ledger. */
+/** The outcomes of appends on a simulated ledger: ledger rules 2 to 5 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import type { Ledger } from '../../src/ports.ts';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
@@ -21,7 +21,7 @@ function writerOn(world: SimulatedWorld, host: string): Appender {
   return appender;
 }
 
-/** Writes and lets time pass until it is known what became of it. */
+/** Appends, and advances time until the outcome is known. */
 function write(world: SimulatedWorld, appender: Appender, text: string, slot: number): WriteOutcome {
   let outcome: WriteOutcome | null = null;
   appender.write(bytes(text), slot, (known) => {

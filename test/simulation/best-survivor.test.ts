@@ -17,7 +17,7 @@ function bestFollows(seed: number, rankIn?: (world: SimulatedWorld) => Rank): nu
   let hits = 0;
   for (let i = 0; i < KILLS; i++) {
     world.runUntil(() => isSettled(fleet), { withinMs: 60_000 });
-    // Two beats later everybody knows everybody's score.
+    // After two heartbeats, every agent knows every score.
     world.runFor(2_500);
     const killed = fleet.leader()?.id ?? '';
     fleet.kill(killed);

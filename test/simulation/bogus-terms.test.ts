@@ -1,4 +1,4 @@
-/** One stray message with a term that nobody has: what is heard later of the leader counts all the same. */
+/** A stray message with a nonexistent term must not make later messages of the real leader look stale. */
 import { expect, test } from 'vitest';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';

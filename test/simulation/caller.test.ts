@@ -1,4 +1,4 @@
-/** How a client asks whoever leads, when more than one process thinks that it does. */
+/** How a client calls the leader when more than one process believes that it leads. */
 import { expect, test } from 'vitest';
 import type { Incoming } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -16,9 +16,9 @@ const json = { 'Content-Type': 'application/json' };
 interface Played {
   readonly world: SimulatedWorld;
   readonly caller: Caller;
-  /** Answers every `barrier` of the client with what comes of it. */
+  /** Answers the client's `barrier` requests with `handle`. */
   serve(handle: (message: Incoming) => void): { close(): void };
-  /** What a call came to. */
+  /** Makes a call and returns its outcome. */
   asked(timeoutMs?: number): Promise<unknown>;
 }
 

@@ -1,4 +1,4 @@
-/** Whoever calls on a connection that has ended is told so at once, and why: not after a time, and not that NATS is down. */
+/** A call on an ended connection fails at once with the reason, not with a timeout or a NATS error. */
 import { expect, test } from 'vitest';
 import type { Agent, Fleet, JoinOptions } from '../../src/index.ts';
 import { simulateFleet, type Simulation } from '../../src/simulation/index.ts';

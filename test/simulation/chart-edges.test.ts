@@ -1,6 +1,6 @@
 /**
- * Every edge of every chart matters to a whole fleet: without it, some behaviour is lost. The behaviours that take
- * the edge are played without it, quickest first, until one fails.
+ * Every transition of every chart is needed: for each, the behaviours that take it run without it, quickest first, until one
+ * fails.
  */
 import { beforeAll, expect, test } from 'vitest';
 import { behaviours } from './behaviours/all.ts';

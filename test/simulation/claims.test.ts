@@ -1,4 +1,4 @@
-/** Claims of those who have not read everything: ledger rule 1 in docs/internals/design.md. */
+/** Claims by agents that have not read the whole ledger: ledger rule 1 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import type { Entry } from '../../src/domain/base/events.ts';
 import type { AgentId, Incarnation } from '../../src/domain/base/ids.ts';

@@ -1,4 +1,4 @@
-/** How a client waits: for as long as it was told to, and no longer than somebody could still answer. */
+/** A client waits until its timeout, but no longer than a reply is still possible. */
 import { expect, test } from 'vitest';
 import { problem, type ErrorCode } from '../../src/domain/base/errors.ts';
 import type { Incoming } from '../../src/ports.ts';
@@ -16,9 +16,9 @@ const mark = { term: 1, sequence: 5 };
 interface Played {
   readonly world: SimulatedWorld;
   readonly fleet: Fleet;
-  /** Whoever leads answers this verb so. */
+  /** Sets the leader's handler for this operation. */
   readonly serve: (operation: OperationName, handle: (message: Incoming) => void) => void;
-  /** What came of it: a value or an error. */
+  /** The call's value or error. */
   readonly outcome: (call: Promise<unknown>) => Promise<unknown>;
 }
 
@@ -115,7 +115,7 @@ test('a wait survives temporary refusals and timeouts', async () => {
   expect(await played.outcome(waiting)).toBe(7);
 });
 
-/** Agents stand by that could lead, and the first leader comes so much later. */
+/** Electable standbys exist, and the first leader appears after this delay. */
 function slowStart({ world, serve }: Played, ms: number): void {
   const status = { ...(soundAnswers.status as object), hasLeader: false, reasons: ['nobody leads'] };
   serve('status', (message) => answer(message, status, { term: 0, sequence: 0 }));

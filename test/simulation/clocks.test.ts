@@ -1,6 +1,6 @@
 /**
- * Wall clocks that are an hour off: whoever leads next, whatever its clock says, lets everything with a deadline end
- * when it should, neither early nor never. Each deadline is watched in the virtual time of the world.
+ * Wall clocks that are an hour off: under the next leader, every deadline must expire on time in virtual time, neither early nor
+ * never.
  */
 import { describe, expect, test } from 'vitest';
 import type { AgentId, ProposalId, TaskId } from '../../src/domain/base/ids.ts';
@@ -17,7 +17,7 @@ const settings = {
 };
 /** Kept beyond their time until a drop begins: a twentieth. */
 const DROP_SLACK_MS = 1_000;
-/** Between the moment that a deadline comes and the entry that says so. */
+/** The allowed delay from a deadline to its entry. */
 const LATE_MS = 300;
 
 /** Something with a deadline, from when it was asked for. */
@@ -108,7 +108,7 @@ async function begin(stage: Stage): Promise<readonly Deadline[]> {
   ];
 }
 
-/** Until all have come; what came early or late, by how much. */
+/** Waits for all deadlines, and returns those that were early or late, with their offsets. */
 async function misses(stage: Stage, deadlines: readonly Deadline[]): Promise<readonly string[]> {
   const cameAt = new Map<string, number>();
   const look = (): boolean => {
@@ -119,14 +119,14 @@ async function misses(stage: Stage, deadlines: readonly Deadline[]): Promise<rea
   await stage.until('every deadline has come', look, 60_000).catch(() => undefined);
   return deadlines.flatMap(({ what, dueAt, lateMs }) => {
     const offMs = (cameAt.get(what) ?? Infinity) - dueAt;
-    // What was measured from is when it was seen here, some milliseconds after it stood in the ledger.
+    // The start time was observed here a few milliseconds after its entry.
     return offMs < -LATE_MS || offMs > lateMs + LATE_MS ? [`${what}: ${offMs.toFixed(0)} ms off`] : [];
   });
 }
 
 const key = { idempotencyKey: 'once' };
 
-/** The same task once more, at that time of the world; who is given which id is known later. */
+/** Repeats the submit at this virtual time. Its id becomes available later. */
 function submitAt(stage: Stage, atMs: number): { readonly id: string | null } {
   const answer: { id: string | null } = { id: null };
   const ask = async (): Promise<void> => {
@@ -219,7 +219,7 @@ test('an agent that starts with a wrong clock during a broker outage gets the ti
   await stage.run(500);
   fleet.revive('b');
   await stage.run(2_000);
-  // Who leads never comes back, and the other one that knows the time is the last to be back.
+  // The leader never returns, and the only other agent that knows the time reconnects last.
   fleet.kill('a');
   world.host('c').cut();
   const began = stage.ledger.at;
@@ -229,7 +229,7 @@ test('an agent that starts with a wrong clock during a broker outage gets the ti
   expect(stage.ledger.at - began).toBeLessThan(60_000);
 });
 
-/** A leader that does not hear who asks to be let in: not even itself. */
+/** A leader that receives no join requests, not even its own. */
 async function deafToJoins(ids: readonly string[]): Promise<Stage> {
   const stage = new Stage(defaultCharts, 1);
   const { broker } = stage.world;

@@ -1,4 +1,4 @@
-/** What stands in one entry, and what waits for it: ledger rule 3 in docs/internals/design.md, in a whole fleet. */
+/** The contents of an entry, and what waits for its commit: ledger rule 3 in docs/internals/design.md, in a whole fleet. */
 import { expect, test } from 'vitest';
 import type { Entry } from '../../src/domain/base/events.ts';
 import type { Settings } from '../../src/domain/settings/settings.ts';
@@ -31,7 +31,7 @@ interface Asking {
   readonly heard: readonly string[];
 }
 
-/** Asks whoever leads, once each. */
+/** Sends each request to the leader once, without retries. */
 function asking(stage: Stage): Asking {
   const { bus } = stage.world.host('client').ports(stage.fleet.name);
   const subjects = subjectsOf(stage.fleet.name);
@@ -65,7 +65,7 @@ test('an entry is limited in bytes and in events', async () => {
   await stage.until('all were answered', () => heard.length === 60);
   expect(new Set(heard)).toEqual(new Set(['answered']));
   for (const { entry, bytes } of storedIn(stage)) {
-    // What came last is decided on as a whole: a submit is two events.
+    // The last request is not split, and a submit has two events.
     expect(entry.events.length).toBeLessThanOrEqual(limits.entryBytesMax / 200 + 2);
     expect(bytes).toBeLessThanOrEqual(limits.entryBytesMax + 1_000);
   }

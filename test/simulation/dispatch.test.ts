@@ -1,4 +1,4 @@
-/** What the leader sends when its state is ahead of what is committed, and has dropped what the entry speaks of. */
+/** What the leader sends when its state is ahead of the commit and has already dropped the entry's task. */
 import { expect, test } from 'vitest';
 import { decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';

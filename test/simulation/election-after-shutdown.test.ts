@@ -1,6 +1,6 @@
 /**
- * How soon an agent leads that comes to a fleet where nobody is: at once if all have left in order, else only after it
- * has listened for somebody who knows the fleet's time. `COMEBACKS=1000` plays so many seeds.
+ * The time until a new agent leads an empty fleet: at once if all agents left cleanly, and otherwise after it has listened for a
+ * peer that knows the fleet's time. `COMEBACKS=1000` sets the number of seeds.
  */
 import { expect, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
@@ -9,7 +9,7 @@ import { Stage } from './behaviours/stage.ts';
 
 const SEEDS = Number(process.env['COMEBACKS'] ?? 20);
 const listeningMs = 1.5 * defaultSettings.heartbeatIntervalMs;
-/** Elections of new fleets differ by what messages take. */
+/** Allows for the variation in message latency between elections. */
 const AT_ONCE_MS = 500;
 
 /** How the agents `a` and `b`, of which `a` leads, come to an end. */

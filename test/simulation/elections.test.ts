@@ -1,4 +1,4 @@
-/** Who may lead, who is asked, and what everybody can know of it. */
+/** Eligibility, requested elections, and the election status. */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { decode } from '../../src/wire/encoding/codec.ts';

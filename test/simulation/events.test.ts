@@ -1,6 +1,6 @@
 /**
- * What a leader tells on NATS and what a process tells that looks on are the same events under the same names, also
- * through the deaths of leaders: every leader begins to tell where the one before has ended.
+ * The leader's events on NATS equal those of a read replica, even across leader deaths: each leader continues where its
+ * predecessor ended.
  */
 import { describe, expect, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
@@ -96,7 +96,7 @@ describe.each([1, 2, 3, 4, 5, 6])('under seed %i', (seed) => {
         'task.attemptLost',
       ]),
     );
-    // What a leader that was killed had committed and not told yet is on NATS never.
+    // Events that a killed leader had committed but not yet published never appear on NATS.
     const told = new Set(onNats.map(({ id }) => id));
     expect([...onNats].sort(byId)).toEqual(expected.filter(({ id }) => told.has(id)));
     expect(told.size).toBe(onNats.length);

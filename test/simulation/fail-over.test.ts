@@ -1,4 +1,4 @@
-/** A ledger of three copies whose servers elect among themselves: nobody can append for a while, and nothing else is wrong. */
+/** A JetStream fail-over on a three-replica ledger: appends fail for a while, and nothing else is wrong. */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';

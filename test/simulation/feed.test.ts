@@ -1,4 +1,4 @@
-/** The leader does not encode the events of large entries for nobody. */
+/** The leader does not encode the events of large entries when there is no subscriber. */
 import { expect, test } from 'vitest';
 import type { Entry } from '../../src/domain/base/events.ts';
 import type { Bus } from '../../src/ports.ts';

@@ -1,4 +1,4 @@
-/** How a whole fleet behaves, played in the simulated world. Each is a sentence; together they use every chart. */
+/** Runs the fleet behaviours in the simulation. Together they exercise every chart. */
 import { describe, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { topics } from './behaviours/all.ts';

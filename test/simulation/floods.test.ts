@@ -1,4 +1,4 @@
-/** One sender says far more than it should: what is above its rate limit is counted and turned away, others are heard. */
+/** One sender floods the leader: its excess messages are counted and refused, and other senders are still served. */
 import { expect, test } from 'vitest';
 import type { RequestOutcome } from '../../src/ports.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
@@ -17,7 +17,7 @@ async function led() {
   const client = fleet.client();
   await world.settle(client.elect());
   await world.advance(2_000);
-  /** Sends the same request so often at one moment, and says what came of it: an error's code, `answered`, or silence. */
+  /** Sends the same request many times at once, and returns the outcomes: an error code, `answered`, or silence. */
   const ask = async (host: string, subject: string, body: object, times: number): Promise<string[]> => {
     const { bus } = world.host(host).ports('default');
     const outcomes: string[] = [];
@@ -57,7 +57,7 @@ test("an agent's ballots over its rate limit are refused, then ignored, while an
   await world.advance(1_000);
   expect(await ask('mal', 'agent.ballot.mal', ballot, 2_001)).toContain('LIMIT_REACHED');
   await world.advance(1_000);
-  // All that were turned away, whether they were told so or not.
+  // Counts all refusals, whether or not they got a reply.
   await ask('mal', 'agent.ballot.mal', {}, 1);
   expect(refused.total).toBe(1_400 + 1 + 1);
 });

@@ -1,4 +1,4 @@
-/** Silence that says nothing of those who are silent. */
+/** Grace periods: silence that is not the agent's fault must not count against it. */
 import { expect, test } from 'vitest';
 import { memberMachine } from '../../actors/member.ts';
 import { decideLeave } from '../../src/domain/members/decide-members.ts';
@@ -21,7 +21,7 @@ class Gallery extends Inspector {
   }
 }
 
-/** `w` is silent from the beginning; its timeout is 5 s. `left`: so many others have been there. */
+/** `w` is silent from the start, with a timeout of 5 s. `left` is the number of other agents that have left. */
 function stage(left = 0) {
   const world = worldOf();
   const host = world.host('leader');

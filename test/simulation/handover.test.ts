@@ -1,7 +1,4 @@
-/**
- * The last entry of a term: ledger rule 10 in docs/internals/design.md. Whatever is asked of a leader that hands over,
- * nothing follows it.
- */
+/** A handover is the last entry of its term, whatever is requested meanwhile: ledger rule 10 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';

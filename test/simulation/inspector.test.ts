@@ -1,4 +1,4 @@
-/** Live statecharts of a fleet, shown to whoever watches, and to nobody else. */
+/** A fleet publishes its live statecharts only while they are watched. */
 import { expect, test } from 'vitest';
 import { SimulatedFleet, SimulatedWorld } from '../../src/simulation/index.ts';
 import { decode, encode } from '../../src/wire/encoding/codec.ts';

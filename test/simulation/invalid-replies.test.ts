@@ -1,6 +1,6 @@
 /**
- * Answers and events that are none: whoever gives them, an agent or a client asks on, counts them, and works with the
- * next that is sound. The simulated world fails a test whose process throws.
+ * Malformed replies and events: an agent or client counts them, retries, and accepts the next valid one. The simulation fails a
+ * test whose process throws.
  */
 import { expect, test } from 'vitest';
 import type { AgentId, Incarnation, TaskId } from '../../src/domain/base/ids.ts';
@@ -57,7 +57,7 @@ function say(message: Incoming, { body, headers = {} }: Said): void {
   message.respond(data, { ...json, ...headers });
 }
 
-/** Whoever answers on the subject: so at first, then as `sound` says. */
+/** Answers on the subject with malformed replies first, and then with `sound`. */
 function answering(world: SimulatedWorld, subject: string, bad: Said, sound: object, badTimes = 3) {
   let heard = 0;
   portsOf(world, 'leader').bus.subscribe(subject, (message) => {
@@ -174,7 +174,7 @@ test.each(names)('a ballot that is answered with %s is sent again', async (name)
   expect([heard(), rejections.total]).toEqual([4, 3]);
 });
 
-/** A client, and somebody who answers what it asks. */
+/** A client and a fake responder. */
 function clientOf() {
   const world = worldOf();
   const lines: object[] = [];

@@ -1,4 +1,4 @@
-/** Who waits for a fleet to be led: how often it asks, and how soon it is in once there is a leader. */
+/** An agent that waits for a leader: how often it retries, and how soon it joins once there is one. */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';

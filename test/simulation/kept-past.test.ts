@@ -1,4 +1,4 @@
-/** Ledgers that are kept for those who look at the past. What must hold of any purge is in snapshotter.test.ts. */
+/** Ledger retention for viewing the past. The invariants of every purge are in snapshotter.test.ts. */
 import { expect, test } from 'vitest';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { settingsFrom, type Settings } from '../../src/domain/settings/settings.ts';
@@ -46,7 +46,7 @@ test('the ledger keeps the configured span of history and purges older entries',
   await work(stage, 20);
   await stage.run(1_000);
   expect(ledger.first).toBeGreaterThan(1);
-  // What is to be kept can be shown, from a snapshot that the ledger goes on from.
+  // The whole retained span can be shown, starting from a snapshot that the ledger continues.
   const oldest = ledger.snapshots.complete.find(({ sequence }) => sequence + 1 >= ledger.first);
   expect(oldest?.sequence).toBeLessThanOrEqual(old);
   expect(asked.filter(({ upTo, covered }) => upTo > covered)).toEqual([]);
@@ -109,7 +109,7 @@ test('an agent starts from a snapshot when a short ledger holds very many tasks'
   expect(await entriesRead(stage, settings)).toBeLessThan(stage.ledger.sequence / 2);
 });
 
-/** By somebody who begins now, until it has the same state as the ledger. */
+/** The number of entries that a new process reads to catch up. */
 async function entriesRead(stage: Stage, settings: Partial<Settings>): Promise<number> {
   const readReplica = new ReadReplica({
     ...stage.world.host('viewer').ports(stage.fleet.name),

@@ -30,7 +30,7 @@ test('only a few agents of a large fleet wake when there is no leader', async ()
   const fleet = new SimulatedFleet(world);
   const awake = (): string[] =>
     [...fleet.nodes].flatMap(([host, { elector }]) => (elector?.states.election === 'dormant' ? [] : host));
-  /** Until somebody leads: so many are awake at the most. */
+  /** The most agents that are awake before there is a leader. */
   const wake = async (): Promise<number> => {
     let most = 0;
     while (fleet.leaders().length === 0 && world.now < 30_000) {

@@ -1,4 +1,4 @@
-/** What the leader has taken, it must be able to pass on. NATS drops a message that is too long, and whoever asked waits in vain. */
+/** The leader must be able to send whatever it has accepted. NATS drops an oversized message, and the caller would time out. */
 import { describe, expect, test } from 'vitest';
 import { rendered } from '../../src/cli/output/styled.ts';
 import { proposalText } from '../../src/cli/output/proposal-text.ts';

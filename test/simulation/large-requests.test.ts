@@ -6,7 +6,7 @@ import { foreignAgent } from './support/foreign-agent.ts';
 
 const many = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
 const longName = (i: number): string => String(i).padEnd(63, 'n');
-/** Short in a message, which says once what neighbours have in common. */
+/** Small on the wire, where neighbouring tasks share their common fields. */
 const wordy: TaskInput = {
   type: longName(0),
   target: '€'.repeat(64),

@@ -1,4 +1,4 @@
-/** What a standby concludes of its leader's answers, its silence, and the entries that come. */
+/** What a standby concludes from its leader's replies, its silence and new entries. */
 import { expect, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { LeaderWatch } from '../../src/runtime/election/leader-watch.ts';
@@ -13,7 +13,7 @@ import { portsOf, worldOf } from './support/bus-fixture.ts';
 
 const leads: InboxReply = { incarnation: 'a-1', isLeading: true, term: 2, sequence: 0 };
 
-/** `a` leads, and its inbox answers so: null, not at all; undefined: nobody is there. `isWatched`: somebody hears everything. */
+/** `a` leads, and its inbox gives `reply`: null for silence, undefined for no responders. `isWatched` adds a wildcard subscriber. */
 function stage(reply: InboxReply | null | undefined, { isWatched = false, serverId = SERVER_ID } = {}) {
   const world = worldOf();
   if (isWatched) portsOf(world, 'watcher').bus.subscribe('>', () => undefined);

@@ -1,4 +1,4 @@
-/** What the simulated ledger can do to connections, reads and followers. */
+/** Faults of the simulated ledger's connections, reads and followers. */
 import { describe, expect, it } from 'vitest';
 import type { OpenOutcome } from '../../src/ports.ts';
 import { SimulatedWorld } from '../../src/simulation/index.ts';

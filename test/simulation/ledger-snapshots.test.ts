@@ -1,4 +1,4 @@
-/** What the simulated world can do to snapshots and to a purge: each trap once, then all at once. */
+/** Faults of simulated snapshots and purges: each alone, then all together. */
 import { describe, expect, it } from 'vitest';
 import type { LedgerConnection, SaveOutcome, StoredSnapshot } from '../../src/ports.ts';
 import { SimulatedWorld, type FaultRates } from '../../src/simulation/index.ts';
@@ -178,7 +178,7 @@ describe('any seed', () => {
     const random = world.random('keepers');
     const hosts = ['a', 'b', 'c'];
     let [sequence, saves] = [0, 0];
-    // A snapshotter may see a snapshot, and drop it, before its writer hears that it is saved.
+    // A snapshotter may see and drop a snapshot before its writer gets the acknowledgement.
     const [said, dropped] = [new Set<string>(), new Set<string>()];
     const keep = (id: string): void => {
       const { clock, ledger } = world.host(id).ports('f');

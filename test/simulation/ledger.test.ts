@@ -1,4 +1,4 @@
-/** What the simulated ledger can do to an append: each trap once, by hand or by rate, then all at once. */
+/** Faults of simulated appends: each alone, triggered or at random, then all together. */
 import { describe, expect, it } from 'vitest';
 import { SimulatedWorld } from '../../src/simulation/index.ts';
 import { connect, setUp, slot, words } from './support/ledger-writer.ts';

@@ -1,4 +1,4 @@
-/** A fleet's figures through the calls of the SDK, and whole flows that end in them. */
+/** A fleet's metrics through the SDK, alone and after end-to-end flows. */
 import { expect, test } from 'vitest';
 import { DoNotRetry, type Decision, type Fleet, type JoinOptions } from '../../src/index.ts';
 import { simulateFleet, type Simulation } from '../../src/simulation/index.ts';

@@ -1,4 +1,4 @@
-/** Misspelt options: the compiler finds them, and a program without types hears of each, with the right word. */
+/** Misspelt options are compile errors, and an untyped program gets an error with the right spelling. */
 import { expect, test } from 'vitest';
 import {
   connectFleet,
@@ -15,7 +15,7 @@ import {
 } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 
-/** What a program without types gives. */
+/** Bypasses the type check. */
 const any = (options: object): never => options as never;
 const world = simulateFleet({ seed: 1 });
 const agent = world.joinFleet({ id: 'ada', tasks: { echo: ({ payload }) => payload } });
@@ -48,7 +48,7 @@ test.each<[misspelt: string, meant: string, call: () => unknown]>([
     'quorum',
     () => onFleet((fleet) => fleet.submit(any({ type: 'echo', approval: { quorun: 1 } }))),
   ],
-  // Half of the name is no slip of the fingers, and says what was meant.
+  // A partial name is not a typo, but still gets a suggestion.
   ['retries', 'maxRetries', () => onFleet((fleet) => fleet.submit(any({ type: 'echo', retries: 1 })))],
   ['staus', 'status', () => onFleet((fleet) => fleet.tasks(any({ staus: 'failed' })))],
   ['dryrun', 'dryRun', () => onFleet((fleet) => fleet.cancelMany({ all: true }, any({ dryrun: true })))],

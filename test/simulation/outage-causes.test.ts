@@ -7,7 +7,7 @@ import { ReadReplica } from '../../src/runtime/reads/read-replica.ts';
 import { subjectsOf } from '../../src/wire/subjects.ts';
 import { Stage } from './behaviours/stage.ts';
 
-/** A fleet of three that is healthy, and somebody who looks on. */
+/** A healthy fleet of three, and a read replica. */
 async function stageOf(): Promise<{ stage: Stage; readReplica: ReadReplica }> {
   const stage = new Stage(defaultCharts, 1);
   stage.join({ a: { priority: 3 }, b: {}, c: {} });

@@ -1,4 +1,4 @@
-/** A fleet is shown the same by its leader, by a process that looks on, and, while nobody leads, by its standbys. */
+/** The leader, a read replica and, without a leader, the standbys all give the same reads. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { AgentId } from '../../src/domain/base/ids.ts';
 import { defaultCharts } from '../../src/runtime/node.ts';
@@ -129,7 +129,7 @@ test('a read replica shows no leader while the ledger refuses writes, although t
   void stage.client.submit({ type: 'work' }).catch(() => undefined);
   await stage.until('nobody leads', () => !looking.hasLeader);
   expect(looking.queries.status()).toMatchObject({ leader: null, agents: { alive: 2 } });
-  // The cause before what came of it.
+  // The cause is listed before its consequence.
   expect(looking.queries.status().reasons).toEqual([
     'the ledger cannot be followed: the stream has no leader',
     'nobody leads',
@@ -162,7 +162,7 @@ test('a read replica shows an agent with heartbeats but a dead inbox as suspect,
 });
 
 test('a standby that waits for a better candidate reports no leader', async () => {
-  // Somebody ranks before everybody and never stands.
+  // An absent agent outranks all others and never campaigns.
   stage = new Stage(defaultCharts, seed, {
     rank: (candidates) => [
       ...Array.from({ length: 30 }, () => ({ id: 'nobody' as AgentId, score: 99 })),
@@ -214,7 +214,7 @@ test('an electable agent answers no reads until it has caught up with the ledger
   stage.join({ cyd: {} });
   const leaders: (string | null)[] = [];
   for (let i = 0; i < 30; i += 1) {
-    // Each hears of the fleet for the first time: it knows of no term that an answer could be too old for.
+    // Each client is new, so it knows no term that would make a reply stale.
     const { leader } = await stage.ask(stage.fleet.client(`stranger-${i}`).status());
     leaders.push(leader);
   }

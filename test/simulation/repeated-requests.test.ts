@@ -1,4 +1,4 @@
-/** Requests whose first answer is lost: their repeat is answered as the first was, not refused for what it did. */
+/** A request whose first reply is lost gets the same reply when it is repeated. */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import type { RequestQueue } from '../../src/runtime/leader/requests/request-queue.ts';

@@ -1,4 +1,4 @@
-/** What a replica makes of a ledger that is not what it should be: ledger rules 6 and 7 in docs/internals/design.md. */
+/** How a replica handles a corrupt or replaced ledger: ledger rules 6 and 7 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import type { Entry } from '../../src/domain/base/events.ts';
@@ -26,7 +26,7 @@ const first: Entry = {
   events: [{ type: 'term.started', cause: 'start', candidates: [], durationMs: 0, vacancyMs: 0 }],
 };
 
-/** As the leader of the term would go on. */
+/** The next entry, as the term's leader would write it. */
 function after(before: Entry, change: Partial<Entry> = {}): Entry {
   return { ...before, previous: hashOf(encodeEntry(before)), events: [], ...change };
 }

@@ -1,8 +1,6 @@
 /**
- * Answers, events and stored bytes that nobody should give, to those who asked for them: nobody crashes or is wedged, each
- * refusal is counted, and afterwards agents and clients work. A tenth of
- * FUZZ_MESSAGES of each, under FUZZ_SEED. The simulated world
- * fails the test when a process throws.
+ * Fuzzes replies, events and stored bytes: no process crashes or hangs, each refusal is counted, and agents and clients work
+ * afterwards. Each test uses a tenth of FUZZ_MESSAGES, seeded by FUZZ_SEED. The simulation fails the test when a process throws.
  */
 import { expect, test } from 'vitest';
 import { snapshotOf } from '../../src/domain/fleet/snapshot.ts';
@@ -207,7 +205,7 @@ test(
     await world.settle(client.elect());
     const { bus } = world.host('hostile').ports('default');
     let isNoisy = true;
-    // Sometimes silent, so that the leader is heard too.
+    // Stays silent sometimes, so that the real leader's replies get through.
     const noise = (validator: MessageValidator<unknown>, example: unknown) => (): Body | null =>
       isNoisy && random.next() < 0.8 ? badAnswer(random, validator, example) : null;
     const workers = ['dot', 'eve'];
@@ -220,14 +218,14 @@ test(
         ),
       ),
     );
-    // Somebody who listens at an inbox, as no permission lets him.
+    // An impostor on an inbox, which permissions would forbid.
     const inbox = noise(validatorFor(InboxReplySchema), soundReplies.inbox);
     counts.push(answerBadly(bus, subjects.inbox('dot' as AgentId), inbox));
     await world.advance(100);
     for (const id of workers) fleet.join(id, { ...work, electable: false, slots: 8 });
     const said = (): number => counts.reduce((sum, each) => sum + each.said, 0);
     const tasks: Promise<unknown>[] = [];
-    // What answers take is virtual time: a part of the others' number is enough.
+    // Replies take virtual time, so a fraction of the usual count is enough.
     const wanted = Math.min(MESSAGES / 5, 20_000);
     for (let round = 0; said() < wanted; round += 1) {
       if (round % 10 === 0) {

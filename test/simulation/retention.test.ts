@@ -1,6 +1,6 @@
 /**
- * Fleets that do far more than they may keep, while their agents are killed: what is kept stays within the limits,
- * nothing goes that has not ended, and whoever replays the ledger has what the living have.
+ * Fleets that run far more than they retain, while agents are killed: retention stays within its limits, no open record is
+ * dropped, and a replay matches the live state.
  */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';

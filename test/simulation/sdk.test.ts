@@ -1,4 +1,4 @@
-/** The SDK on a simulated world: what a user's own tests stand on. */
+/** The SDK on a simulated world, which users' own tests rely on. */
 import { expect, test, vi } from 'vitest';
 import { ConclaveError, type Agent, type JoinOptions } from '../../src/index.ts';
 import { simulateFleet, type Simulation } from '../../src/simulation/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Who is told to leave is gone within `leaveGraceMs`, whatever it was at and whatever the broker does. The
- * clock is a simulated one, so the bound is exact.
+ * An agent that is told to leave ends within `leaveGraceMs`, whatever its state and whatever the broker does. The clock is
+ * simulated, so the bound is exact.
  */
 import { describe, expect, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
@@ -11,7 +11,7 @@ const { leaveGraceMs } = defaultSettings;
 const LONG_MS = 3_600_000;
 const deaf = { ms: LONG_MS, isUnresponsive: true };
 
-/** What `w` is at when it is told. */
+/** The state of `w` when it is told to leave. */
 const lives: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   'is waiting to join': async (stage) => {
     stage.join({ w: { electable: false } });

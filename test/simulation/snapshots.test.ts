@@ -1,7 +1,4 @@
-/**
- * Ledgers that are shortened while the fleet works: ledger rule 7 in docs/internals/design.md. Whoever comes later goes on
- * from a snapshot.
- */
+/** Compaction under load: ledger rule 7 in docs/internals/design.md. Later processes start from a snapshot. */
 import { expect, test } from 'vitest';
 import { canonical } from '../../src/domain/checks/state-hash.ts';
 import { settingsFrom, type Settings } from '../../src/domain/settings/settings.ts';
@@ -70,7 +67,7 @@ test('the ledger stays short under load, and two snapshots are kept', async () =
   const ledger = ledgerOf(stage);
   expect(stage.ledger.sequence).toBeGreaterThan(150);
   expect(ledger.first).toBeGreaterThan(100);
-  // Two spans of 20 entries, each with what came before the next look.
+  // Two spans of 20 entries, each plus those written before the next check.
   expect(ledger.last - ledger.first).toBeLessThan(130);
   expectTwoKept(ledger.snapshots.complete);
   expectSame(stage, ['a', 'b', 'c']);
@@ -145,7 +142,7 @@ test('a nearly full ledger refuses new work until it is compacted, and loses not
   const { bytes, first } = ledgerOf(stage);
   expect(first).toBeGreaterThan(1);
   expect(bytes).toBeLessThan(120_000);
-  // A fifth is left for what is under way.
+  // A fifth is reserved for work in flight.
   expect(most).toBeLessThan(100_000);
   expect(stage.ledger.counts.outcomes.completed).toBe(120 - refused.length);
   expect(refused).toEqual([]);
@@ -266,7 +263,7 @@ test('agents wait out a long outage of the snapshot store', async () => {
 });
 
 test('a standby does not compact a stream that was recreated without its knowledge', async () => {
-  // So patient that it is still there when it would shorten.
+  // Long enough that it is still running when it would compact.
   const patient = { appendResignReplicatedMs: 3_600_000 };
   const stage = await played({ snapshotEntries: 60, snapshotLookMs: 60_000, ...patient }, ['a', 'b']);
   await work(stage, 40);
@@ -274,7 +271,7 @@ test('a standby does not compact a stream that was recreated without its knowled
   await work(stage, 40);
   stage.fleet.kill('a');
   ledgerOf(stage).stream.recreate();
-  // Whoever did that removed the snapshots as well: nobody starts beside them.
+  // The operator removed the snapshots too, or no agent would start.
   for (const name of ledgerOf(stage).snapshots.names) ledgerOf(stage).snapshots.remove(name);
   const anew = new SimulatedFleet(stage.world, { settings: { snapshotEntries: 100_000 } });
   anew.join('z', { slots: 4, handlers: { work: () => 'done' } });
@@ -324,7 +321,7 @@ test.each([
   snapshotter.close();
 });
 
-/** A fleet that shortened its ledger, and of which nobody runs any more. */
+/** A stopped fleet with a compacted ledger. */
 async function ended(): Promise<{ stage: Stage; old: readonly string[] }> {
   const stage = await played(often, ['a']);
   await work(stage, 40);
@@ -354,7 +351,7 @@ test('no agent leads a ledger that was recreated offline, and the old snapshots 
   expect(fleet.nodes.size).toBe(0);
   expect([...fleet.ended.values()]).toEqual(['LEDGER_BROKEN', 'LEDGER_BROKEN']);
   expect([ledger.last, ledger.snapshots.complete.map(({ name }) => name)]).toEqual([0, old]);
-  // Whoever means to start over removes them.
+  // To start over, an operator removes them.
   for (const name of old) ledger.snapshots.remove(name);
   const over = anew(stage, ['x']);
   await stage.world.advance(8_000);
@@ -373,7 +370,7 @@ test('no agent leads a ledger that was restored offline from an older copy', asy
   expect(fleet.nodes.size).toBe(0);
   expect([...fleet.ended.values()]).toEqual(['LEDGER_BROKEN', 'LEDGER_BROKEN']);
   expect([ledger.last, ledger.snapshots.complete.map(({ name }) => name)]).toEqual([last, old]);
-  // Whoever goes on without what is gone removes that one.
+  // To continue without the lost entries, an operator removes that snapshot.
   ledger.snapshots.remove(newest?.name ?? '');
   const left = anew(stage, ['x']);
   await stage.world.advance(28_000);
@@ -444,7 +441,7 @@ test('work that was held for a state capture resumes even if the capture fails',
   await work(stage, 1);
 });
 
-/** Takes everything, and says nothing. */
+/** Accepts everything and never replies. */
 function deafSocket() {
   const sent: string[] = [];
   const closed: number[] = [];

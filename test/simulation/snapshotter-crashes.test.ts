@@ -1,7 +1,6 @@
 /**
- * The writer of a snapshot dies at each of its steps in turn: before its first chunk, between two, before its manifest
- * and after it, before it drops what is older, before the purge and after it. Whoever comes next goes on from what is
- * there.
+ * Kills a snapshot's writer at each step in turn: before its first chunk, between chunks, before and after its manifest, before
+ * dropping older snapshots, and before and after the purge. The next snapshotter must recover.
  */
 import { expect, test } from 'vitest';
 import { settingsFrom } from '../../src/domain/settings/settings.ts';
@@ -130,7 +129,7 @@ function intercept(ledger: SimulatedLedger, mayPass: (step: string) => boolean):
   };
 }
 
-/** Two good snapshots cover what was purged; who starts now has the state of the ledger; and the next snapshotter does its work. */
+/** Checks that two valid snapshots cover the purged entries, a new process gets the right state, and the next snapshotter works. */
 async function expectWhole(stage: Stage): Promise<void> {
   const ledger = ledgerOf(stage);
   const covered = (): number => ledger.snapshots.complete.at(-2)?.sequence ?? 0;

@@ -52,7 +52,7 @@ test('without a leader, only a full ledger is compacted', async () => {
   const stage = await worked(10);
   const ledger = stage.world.ledger(stage.fleet.name);
   const snapshotter = snapshotterOf(stage, { settings: patient, isVacant: () => true });
-  // Nobody leads, and nobody else can do anything about it.
+  // There is no leader, and no other process can compact.
   stage.fleet.kill('a');
   stage.world.host('b').pause();
   snapshotter.start();
@@ -111,7 +111,7 @@ test.each([1, 2, 3, 4, 5])(
   },
 );
 
-/** What a store does to what it takes, and says nothing of. Each returns how to mend it. */
+/** Ways in which a store silently corrupts a snapshot. Each returns a function that undoes it. */
 const breakages: readonly (readonly [string, (shelf: SnapshotShelf) => () => void])[] = [
   [
     'changes a byte',

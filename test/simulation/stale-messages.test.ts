@@ -1,4 +1,4 @@
-/** Messages that are late, of another process, or of nobody: ledger rule 9 in docs/internals/design.md. */
+/** Messages that are late, or come from the wrong process: ledger rule 9 in docs/internals/design.md. */
 import { expect, test } from 'vitest';
 import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import type { AgentId, TaskId } from '../../src/domain/base/ids.ts';
@@ -53,7 +53,7 @@ function strangerOf(stage: Stage, host = 'stranger') {
   return { bus, subjects, ask, beat };
 }
 
-/** One that nobody has decided on. */
+/** An assignment that no leader has made. */
 function workOf(stage: Stage, change: Partial<WorkMessage> = {}, ms = 0): WorkMessage {
   const task = {
     id: 'forged',
@@ -110,7 +110,7 @@ test('a duplicate assignment runs once', async () => {
   expect(stage.started).toEqual(['w forged/1']);
 });
 
-/** `w` is a process that speaks the wire by hand: a member that answers its inbox, beats as it is told, and runs nothing. */
+/** `w` sends hand-written wire messages: it answers its inbox, sends heartbeats on command, and runs nothing. */
 async function withHand() {
   const stage = new Stage(defaultCharts, 1);
   stage.join({ a: { handlers: {} } });
@@ -414,7 +414,7 @@ test('a report is resent until it is answered', () => {
   expect(new Set(heard.map((each) => JSON.stringify(each))).size).toBe(1);
 });
 
-/** The bus of a process of `b`, and what others say on it. */
+/** The bus of a process of `b`, and a way to send it messages. */
 function ears() {
   const world = worldOf();
   const { clock, bus } = portsOf(world, 'b');

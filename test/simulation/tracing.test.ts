@@ -1,4 +1,4 @@
-/** A trace goes on from whoever submits a task, through the ledger, to whoever handles it. */
+/** A trace propagates from a task's submitter through the ledger to its handler. */
 import * as openTelemetry from '@opentelemetry/api';
 import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
 import { afterAll, beforeAll, expect, test } from 'vitest';

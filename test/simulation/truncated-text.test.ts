@@ -1,4 +1,4 @@
-/** A message with half of a character in it is refused as a whole, so no cut may leave one. */
+/** A message with a broken surrogate pair is refused, so truncation must never split one. */
 import { expect, test } from 'vitest';
 import { simulateFleet } from '../../src/simulation/index.ts';
 

@@ -1,4 +1,4 @@
-/** What a committer does when the ledger does not say what became of an entry. */
+/** What the committer does when the outcome of an append stays unknown. */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import type { AgentId, Incarnation } from '../../src/domain/base/ids.ts';

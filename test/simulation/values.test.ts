@@ -1,4 +1,4 @@
-/** What a program gives arrives at whoever it is for, or is refused where it was given: docs/reference/values.md, through the SDK. */
+/** Values arrive unchanged or are refused at their source: docs/reference/values.md, through the SDK. */
 import { runInThisContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { ConclaveError, DoNotRetry, type Fleet, type TaskInput } from '../../src/index.ts';

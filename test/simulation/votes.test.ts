@@ -242,7 +242,7 @@ test('V6: ballots cast before and after the death of the leader count under the 
   await vote('x');
   const { term } = await fleet.election();
   hostOf('a').crash();
-  // Sent again to the new leader, as somebody does who was not answered.
+  // Resend to the new leader, as a client without a reply would.
   await vote('x');
   await vote('y');
   expect(await fleet.decision(proposal)).toMatchObject({ approved: true, approve: 3, notVoted: 1 });

@@ -1,4 +1,4 @@
-/** Somebody who watches everything takes the broker's "nobody there" away: who died is found out as soon all the same. */
+/** A wildcard subscriber suppresses no-responders replies, but deaths must still be detected quickly. */
 import { expect, test } from 'vitest';
 import { defaultCharts } from '../../src/runtime/node.ts';
 import { Stage } from './behaviours/stage.ts';

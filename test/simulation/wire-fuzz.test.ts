@@ -16,8 +16,8 @@ import { sample } from '../support/sample.ts';
 const MESSAGES = Number(process.env['FUZZ_MESSAGES'] ?? sample({ usual: 10_000, small: 3_000 }));
 const SEED = Number(process.env['FUZZ_SEED'] ?? Math.floor(Math.random() * 2 ** 31));
 /**
- * How much the heap may grow after the first quarter of the messages: what was let in is in the simulated ledger, about 60
- * bytes for each message of all. Something that keeps as little as 200 bytes of each would be found in a long run.
+ * The allowed heap growth after the first quarter of the messages. Accepted messages stay in the simulated ledger, at about 60
+ * bytes per message overall. A long run would detect a leak of 200 bytes per message.
  */
 const GROWTH = { bytes: 4 * 1024 * 1024, bytesPerMessage: 100 };
 const QUARTER = Math.floor(MESSAGES / 4);
@@ -28,7 +28,7 @@ const PAUSE_MS = 20;
 const electable = ['ada', 'bob', 'cyd'];
 const agents = [...electable, 'dot', 'eve'];
 const cast = { fleet: 'default', agents, strangers: ['stranger', 'unknown'] };
-/** So that what is let in does not pile up. */
+/** Short retention, so that accepted messages do not accumulate. */
 const settings = {
   endedTasksMax: 100,
   idempotencyWindowMs: 1_000,

@@ -10,7 +10,7 @@ import {
 } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 
-/** What a program without types gives. */
+/** Bypasses the type check. */
 const any = (value: unknown): never => value as never;
 const join = (options: object) => () => joinFleet(any({ id: 'ada', ...options }));
 const world = simulateFleet({ seed: 1 });

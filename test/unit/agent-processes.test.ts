@@ -15,7 +15,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** A member that does not heed that it is told to leave. */
+/** A member that ignores the request to leave. */
 const deaf = `
 process.on('SIGTERM', () => undefined);
 process.on('disconnect', () => process.exit(1));

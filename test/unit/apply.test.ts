@@ -1,4 +1,4 @@
-/** What only the ledger itself can say: terms, order of entries, ledger time, and events that fit no edge. */
+/** The ledger's own rules: terms, the order of entries, ledger time, and events that match no transition. */
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { applyEntry, beginEntry } from '../../src/domain/fleet/apply.ts';

@@ -1,4 +1,4 @@
-/** What `make bench` makes of what it has measured. */
+/** How `make bench` evaluates and reports its measurements. */
 import { expect, it } from 'vitest';
 import { inTurns, quantile } from '../../bench/measures/figures.ts';
 import { findingOf, type Target } from '../../bench/measures/finding.ts';

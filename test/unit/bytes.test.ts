@@ -1,4 +1,4 @@
-/** How much is kept, in bytes: near what it takes in a snapshot, on every replica alike, and bounded. */
+/** The estimate of retained bytes is close to the snapshot size, equal on every replica, and bounded. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { valueBytes } from '../../src/domain/base/bytes.ts';

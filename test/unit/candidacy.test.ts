@@ -1,4 +1,4 @@
-/** Who may stand, when, and after whom: on a simulated clock, with beats that were heard. */
+/** Which agents may campaign, when and in what order, on a simulated clock with recorded heartbeats. */
 import { expect, test } from 'vitest';
 import {
   decideDeath,

@@ -1,4 +1,4 @@
-/** Lists of tasks and proposals, beside a filter that looks at every one. */
+/** Compares lists of tasks and proposals with a brute-force filter. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { TaskId } from '../../src/domain/base/ids.ts';

@@ -1,4 +1,4 @@
-/** The checks of a chaos run find what is wrong with a history: each is fed one that is, beside one that is not. */
+/** Each check of a chaos run is given a faulty history and a correct one. */
 import { expect, test } from 'vitest';
 import type { Entry, LedgerEvent } from '../../src/domain/base/events.ts';
 import { Audit, type PublicEvent } from '../chaos/audit.ts';
@@ -175,7 +175,7 @@ const elsewhere = 'starts whose agent or fencing token differs from the ledger';
 const again = 'attempts that one process started twice';
 const unseen = 'completed attempts without a reported start';
 
-/** A task that one agent could not start, and that another did in the next term, whose start is told late. */
+/** One agent could not start the task. Another ran it in the next term, and its start is reported late. */
 const moved = [
   ofTerm(1, started),
   entry(submitted('a', 1), assigned('a', 1, 'x')),

@@ -1,4 +1,4 @@
-/** The figures of a chaos run are judged: what no fault gives is found, what one gives is not. */
+/** The availability checks of a chaos run report only what no fault explains. */
 import { expect, test } from 'vitest';
 import { judge } from '../chaos/availability.ts';
 import type { LoadFigures, Tally } from '../chaos/load.ts';
@@ -69,7 +69,7 @@ test('reports a fleet that is available less than half of the time', () => {
   ]);
 });
 
-/** A recovery at a clock of its own; `answer` acknowledges what was asked first and is open. */
+/** A recovery with its own clock. `answer` acknowledges the oldest open request. */
 function recovering() {
   let at = 0;
   const open: (() => void)[] = [];

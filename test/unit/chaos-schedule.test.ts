@@ -1,4 +1,4 @@
-/** What a chaos run does to its fleet is drawn from its seed, and is as mixed as it should be. */
+/** A chaos schedule is determined by its seed, and has the intended mix of faults. */
 import { expect, test } from 'vitest';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 import { scheduleOf, type Round } from '../chaos/schedule.ts';

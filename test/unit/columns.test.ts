@@ -1,4 +1,4 @@
-/** Lists of like objects as columns: the same rows come back, whatever they are, in fewer bytes. */
+/** Column encoding of similar objects: any rows survive a round trip, in fewer bytes. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeTrusted, encode } from '../../src/wire/encoding/codec.ts';

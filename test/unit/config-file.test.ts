@@ -1,4 +1,4 @@
-/** The configuration file: mistakes are named with file, line, key, what is allowed, and what was perhaps meant. */
+/** Errors in the configuration file name the file, line, key, allowed values and a suggestion. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

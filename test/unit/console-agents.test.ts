@@ -1,4 +1,4 @@
-/** What the page says of agents: how they are, what several share, and what ran in their slots. */
+/** How the console describes agents: their state, what a selection shares, and what ran in their slots. */
 import { expect, it } from 'vitest';
 import type { Agent, Task } from '../../src/console/api/shapes.ts';
 import { isLost, lanesOf, runsOf, sumOf } from '../../src/console/views/agents/slots.ts';

@@ -1,4 +1,4 @@
-/** What the page says of leaders: who led when, how long nobody did, and one election from near. */
+/** How the console shows leaders: terms, vacancies, and the detail of one election. */
 import { describe, expect, it } from 'vitest';
 import type { Line, Term } from '../../src/console/api/shapes.ts';
 import { marksOf, placeIn, ticksOf } from '../../src/console/parts/axis.ts';

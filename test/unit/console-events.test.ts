@@ -1,4 +1,4 @@
-/** The page's list of events: rows that come and grow, what a filter leaves, and what belongs to one of them. */
+/** The console's event list: new and growing rows, filters, and related events. */
 import { describe, expect, it } from 'vitest';
 import type { Line } from '../../src/console/api/shapes.ts';
 import {

@@ -1,4 +1,4 @@
-/** The logic below the page's long lists: what stays when rows come and go, what is ticked, how pages fit together. */
+/** The logic of the console's long lists: stable rows, selection and paging. */
 import { describe, expect, it } from 'vitest';
 import { CLOSE_WAIT_MS, movedBy, settle, type Settled } from '../../src/console/parts/settled.ts';
 import { allTicks, isTicked, noTicks, turn } from '../../src/console/parts/ticks.ts';

@@ -1,4 +1,4 @@
-/** The time rail without a page: its span, the moments on it, and which entry stands below the handle. */
+/** The logic of the time rail: its span, its markers, and the entry under the handle. */
 import { describe, expect, it } from 'vitest';
 import type { Line, Term } from '../../src/console/api/shapes.ts';
 import { hoursOf, marksOf, termSpansOf } from '../../src/console/shell/marks.ts';

@@ -1,4 +1,4 @@
-/** What the page's view of tasks says and asks for: filters, questions, the time axis, forms. */
+/** The logic of the console's task view: filters, confirmations, the time axis and forms. */
 import { describe, expect, it } from 'vitest';
 import type { Task, Term } from '../../src/console/api/shapes.ts';
 import { piecesOf } from '../../src/console/parts/json-text.ts';

@@ -1,4 +1,4 @@
-/** Credentials in files: read again at every connect; where to and as whom an address says. */
+/** Credential files are reread at every connect, and addresses are split into host and login. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -26,7 +26,7 @@ function fleetOf(...names: string[]): Harness {
   return fleet;
 }
 
-/** On the door that is the voter's: that of agents, or that of clients for who is outside. */
+/** Casts the ballot by the voter's own route: as an agent, or as a client for an outside voter. */
 const cast = (fleet: Harness, proposal: ProposalId, voter: string, decision: Decision = 'approve') => {
   const isOutside = fleet.state.proposals.get(proposal)?.spec.outsiders.includes(voter) === true;
   return decideBallot(fleet, {

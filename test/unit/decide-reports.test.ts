@@ -1,4 +1,4 @@
-/** What agents say of their attempts. */
+/** Decisions on agents' reports of their attempts. */
 import { describe, expect, it } from 'vitest';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
 import { decideRetry } from '../../src/domain/tasks/decide-retry.ts';

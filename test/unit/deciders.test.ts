@@ -1,4 +1,4 @@
-/** Who is to decide, as a request says it: what does not go together is named, in words that help. */
+/** Validation of who decides a vote: incompatible fields get a helpful error. */
 import { expect, it, test } from 'vitest';
 import { defaultSettings } from '../../src/domain/settings/settings.ts';
 import { decidersOf, wrongDeciders } from '../../src/runtime/leader/requests/deciders.ts';

@@ -1,4 +1,4 @@
-/** The ports that `conclave up` takes if none is asked for: the usual ones, unless somebody is there first. */
+/** The default ports of `conclave up`, and the fallback when they are taken. */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-/** What is shown live: made once for all who look, never queued, and nothing at all while nobody looks. */
+/** The live digest is built once for all viewers, never queued, and not built without viewers. */
 import { EventEmitter } from 'node:events';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Digest } from '../../src/http/live/digest.ts';

@@ -1,4 +1,4 @@
-/** What an acknowledgement is worth, by what is known of the broker. */
+/** The durability of an acknowledgement, derived from what is known of the broker. */
 import { expect, test } from 'vitest';
 import { durabilityOf, type Broker } from '../../src/domain/health/durability.ts';
 import { isSound } from '../../src/nats/ledger/broker.ts';

@@ -1,4 +1,4 @@
-/** What people are told of elections before they are decided. */
+/** The events that announce an election before it is decided. */
 import { describe, expect, it } from 'vitest';
 import type { AgentId } from '../../src/domain/base/ids.ts';
 import { ElectionWatch, type ElectionNews } from '../../src/runtime/reads/election-watch.ts';

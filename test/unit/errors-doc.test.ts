@@ -1,4 +1,4 @@
-/** docs/reference/errors.md says what the table of errors says, of every code and of no other. */
+/** docs/reference/errors.md matches the table of errors exactly. */
 import { expect, test } from 'vitest';
 import { errorKinds } from '../../src/domain/base/errors.ts';
 import { codeIn, tableRows, textOf } from '../support/docs.ts';

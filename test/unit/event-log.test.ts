@@ -7,7 +7,7 @@ import { emptyState } from '../../src/domain/fleet/empty-state.ts';
 import { snakeKeys } from '../../src/http/events/event-json.ts';
 import { EventLog, type EventLogOptions, type Position } from '../../src/http/events/event-log.ts';
 
-/** A ledger that says what the test wants: `n` events in an entry. */
+/** A fake ledger that produces entries of `n` events. */
 class Source {
   readonly state = emptyState();
   startedBehind: number | null = 0;
@@ -78,7 +78,7 @@ describe('the event log', () => {
     source.add(1);
     const before = log.end;
     source.jump(50);
-    // Whoever stood at the end is behind what begins now.
+    // A reader that was at the end is now behind the new start.
     expect([log.first, log.end, log.bytes, log.oldest]).toEqual([before + 1, before + 1, 0, '51.0']);
     expect(log.after({ sequence: 2, index: Infinity })).toBeNull();
     expect(log.after({ sequence: 50, index: Infinity })).toBe(before + 1);

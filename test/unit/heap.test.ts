@@ -1,4 +1,4 @@
-/** Both heaps against the slow obvious twin: an array that is sorted whenever somebody looks. */
+/** Compares both heaps with a reference: an array that is sorted on every access. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Heap, KeyedHeap } from '../../src/lib/heap.ts';

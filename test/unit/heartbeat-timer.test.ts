@@ -1,4 +1,4 @@
-/** When an agent beats. */
+/** The timing of an agent's heartbeats. */
 import { expect, it } from 'vitest';
 import { agentMachine } from '../../actors/agent.ts';
 import { AgentChart } from '../../src/runtime/agent/agent-chart.ts';

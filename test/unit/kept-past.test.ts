@@ -1,4 +1,4 @@
-/** Which snapshots stay for those who look at the past. */
+/** Which snapshots are kept for viewing the past. */
 import { expect, it } from 'vitest';
 import type { StoredSnapshot } from '../../src/ports.ts';
 import { heldForPast } from '../../src/runtime/ledger/kept-past.ts';

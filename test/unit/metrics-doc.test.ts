@@ -10,7 +10,7 @@ const scraped = new Set(['job', 'instance']);
 
 /** The metric that a sample belongs to, and the labels that it has. */
 function sampleOf(name: string): { readonly labels: ReadonlySet<string> } | null {
-  // Prometheus says by itself whether it was answered.
+  // Prometheus generates `up` itself.
   if (name === 'up') return { labels: scraped };
   const plain = list[name];
   if (plain !== undefined && plain.type !== 'histogram')

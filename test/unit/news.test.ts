@@ -1,4 +1,4 @@
-/** What mattered lately: what belongs together is one story, and what happens all the time is none. */
+/** The news groups related events into one item, and omits routine ones. */
 import { expect, test } from 'vitest';
 import { charts } from '../../actors/table.ts';
 import { applyEntry } from '../../src/domain/fleet/apply.ts';

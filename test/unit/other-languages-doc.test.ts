@@ -1,4 +1,4 @@
-/** docs/guides/other-languages.md: an agent that is written from it is told what is true. */
+/** docs/guides/other-languages.md matches the protocol. */
 import { expect, test } from 'vitest';
 import { errorKinds } from '../../src/domain/base/errors.ts';
 import { JoinReplySchema, ProblemSchema, ReportReplySchema } from '../../src/wire/messages/answers.ts';

@@ -1,4 +1,4 @@
-/** Payloads and results as they are stored, and what somebody could store in their place. */
+/** The stored form of payloads and results, including malformed values. */
 import { expect, test } from 'vitest';
 import { packed, encodedFor, storedFrom, unpacked } from '../../src/wire/encoding/packed.ts';
 

@@ -1,4 +1,4 @@
-/** The fleet's past, made from a ledger on paper. */
+/** Past states, rebuilt from an in-memory ledger. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
@@ -70,7 +70,7 @@ describe('the state at a past entry', () => {
         const within = (place: number): number => 1 + (place % entries.length);
         const snapshots = [...new Set(taken.map(within))].sort((a, b) => a - b);
         const source = paperLedger(entries, { snapshots });
-        // Every second time somebody has read the ledger before.
+        // In half of the cases, the ledger has been read before.
         const milestones = new Milestones(4);
         if (asked.length % 2 === 0) await new Chronicle(source, milestones).history({});
         const pastStates = new PastStates({ source, fleet: 'test', milestones });

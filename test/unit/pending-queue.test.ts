@@ -1,4 +1,4 @@
-/** Tasks that wait, by what they ask for. */
+/** Pending tasks, queued by their requirements. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { TaskSpec } from '../../src/domain/base/events.ts';

@@ -1,4 +1,4 @@
-/** People whom a proposal asks by name, and who speaks for them. */
+/** Proposals that name people as approvers, and who may cast their ballots. */
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
 import { decideDeath } from '../../src/domain/members/decide-members.ts';
@@ -24,7 +24,7 @@ function fleetOf(...names: string[]): Harness {
   return fleet;
 }
 
-/** `alice` is the agent or the person of that name, by the door. */
+/** `alice` is an agent or a person, depending on the route. */
 const cast = (fleet: Harness, proposal: ProposalId, by: By, voter: string, decision: Decision = 'approve') =>
   decideBallot(fleet, { proposal, voter, by, decision, reason: null });
 

@@ -1,4 +1,4 @@
-/** The permissions of each role name every subject that the code has: one that is forgotten stops a whole service. */
+/** Each role's permissions cover every subject in the code, because one missing subject stops a whole service. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

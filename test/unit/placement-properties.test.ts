@@ -1,7 +1,6 @@
 /**
- * The guarantees of placement, as properties of any course of submits, completions, and changes of slots,
- * capabilities and drains in between. Each is said of what was chosen and of the state alone: it knows no index, and
- * not how a choice is made.
+ * The guarantees of placement, as properties of any sequence of submits, completions, drains and changes of slots and
+ * capabilities. Each depends only on the choices and the state, not on the index.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

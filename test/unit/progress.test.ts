@@ -1,4 +1,4 @@
-/** Progress of running attempts: what of it a beat carries, and whose word is shown. */
+/** The progress of running attempts: what a heartbeat carries, and which report is shown. */
 import { describe, expect, it } from 'vitest';
 import type { TaskId } from '../../src/domain/base/ids.ts';
 import { encode } from '../../src/wire/encoding/codec.ts';

@@ -1,4 +1,4 @@
-/** What is told of the ledger: the same by whoever follows it, wherever they begin. */
+/** Public events are the same for every reader of the ledger, wherever it starts. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { charts } from '../../actors/table.ts';
@@ -19,7 +19,7 @@ import { PublicEvents, type PublicEvent } from '../../src/runtime/reads/public-e
 import { accept, agent, goneHolder, Harness, life, profileOf, proposalOf } from './harness.ts';
 import { act, histories, placeSome, SoftState, type Step } from './random-history.ts';
 
-/** Each entry when it is applied, as a read replica tells it. */
+/** The events of each entry, as a read replica publishes them. */
 function toldOf(entries: readonly Entry[]): PublicEvent[][] {
   const state = emptyState();
   const publicEvents = new PublicEvents(() => state);
@@ -31,7 +31,7 @@ function toldOf(entries: readonly Entry[]): PublicEvent[][] {
 
 const kindsOf = (told: readonly PublicEvent[]): string[] => told.map(({ kind }) => kind);
 
-/** What was told of all that `run` did. */
+/** The events published for everything that `run` did. */
 function during(fleet: Harness, run: () => void): PublicEvent[] {
   fleet.wait(1);
   const before = fleet.entries.length;

@@ -19,7 +19,7 @@ import { QueriesStage } from './queries-fixture.ts';
 
 const many = (count: number): object[] => Array.from({ length: count }, () => ({}));
 const idsOf = (items: readonly { readonly id: string }[]): string[] => items.map(({ id }) => id);
-/** The first so many. */
+/** The first `count` items. */
 const keep =
   (count: number) =>
   <T>(items: readonly T[]): readonly T[] =>

@@ -137,7 +137,7 @@ describe('closing early', () => {
   });
 });
 
-/** Every way in which those who have not voted still may, or may not. */
+/** Every possible combination of the missing ballots. */
 function completions(votes: string): string[] {
   const open = votes.indexOf('.');
   if (open === -1) return [votes];

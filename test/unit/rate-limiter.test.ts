@@ -1,4 +1,4 @@
-/** How many messages of one sender are looked at within a second, and for how long. */
+/** Per-sender limits on messages and processing time within a second. */
 import { expect, it } from 'vitest';
 import { RateLimiter, type RateLimits, type RateVerdict } from '../../src/runtime/messaging/rate-limiter.ts';
 
@@ -10,7 +10,7 @@ function stage(limits: RateLimits) {
       at += ms;
     },
     take: (from: string | null): RateVerdict => rateLimiter.take(from),
-    /** As often as it is let in, up to that many times; each takes so long. */
+    /** Sends up to this many messages while they are admitted. Each takes the given time. */
     hearAll: (from: string | null, times: number, eachMs: number): number => {
       for (let i = 0; i < times; i += 1) {
         if (rateLimiter.take(from) !== 'hear') return i;

@@ -1,4 +1,4 @@
-/** What is told of the latest events, in words: each of them while little happens, exact counts when it is much. */
+/** Recent events as text: individually at a low rate, and as exact counts at a high rate. */
 import { expect, it } from 'vitest';
 import { RecentLines } from '../../src/runtime/reads/recent-lines.ts';
 import type { RecentView } from '../../src/wire/views/history.ts';

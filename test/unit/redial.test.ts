@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { delayBefore, Redial } from '../../src/nats/connection/redial.ts';
 import { SeededRandom } from '../../src/simulation/engine/random.ts';
 
-/** What a dial comes to; `broken`: it opens, and breaks at once. */
+/** The outcome of a dial. `broken` opens and drops at once. */
 type Fate = 'silence' | 'refusal' | 'broken' | 'open';
 
 const refusalMs = 5;
@@ -16,7 +16,7 @@ class Time {
   readonly wallNow = (): number => Math.floor(this.ms) + this.stepMs;
 }
 
-/** Loses a connection that has held, and looks for a server as nats.js 2.29 does until it is open. Returns when it dialled. */
+/** Drops a stable connection, and redials as nats.js 2.29 does until it connects. Returns the dial times. */
 function dialsOf(
   { time, redial, fateAt }: { time: Time; redial: Redial; fateAt: (ms: number) => Fate },
   forMs: number,

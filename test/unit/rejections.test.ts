@@ -1,4 +1,4 @@
-/** Messages that were refused at the door. */
+/** Messages that failed validation. */
 import { expect, it } from 'vitest';
 import { silentLog } from '../../src/runtime/messaging/log.ts';
 import { Rejections } from '../../src/runtime/messaging/rejections.ts';

@@ -1,4 +1,4 @@
-/** What is dropped in any history, against a list of ends; and that lists and figures follow whole entries. */
+/** Compares the drops in any history with a reference, and checks that lists and statistics follow whole entries. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';
@@ -13,7 +13,7 @@ import { accept, Harness } from './harness.ts';
 import { act, histories, placeSome, SoftState } from './random-history.ts';
 import { tell } from './queries-fixture.ts';
 
-/** Keeps a list of ends, and says what must be gone: the slow obvious version. */
+/** The reference: keeps a list of ended records, and computes which must be dropped. */
 class Ends {
   readonly list: { readonly id: string; readonly at: number }[] = [];
 

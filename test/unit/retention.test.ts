@@ -1,4 +1,4 @@
-/** What has ended is kept by number and by age, and then dropped. What is told of it stays true. */
+/** Ended records are retained by count and by age, and then dropped. Totals and keys stay correct. */
 import { describe, expect, it } from 'vitest';
 import { InvariantBroken } from '../../src/lib/assert.ts';
 import { decideProposalsDrop, decideTasksDrop } from '../../src/domain/retention/decide-drops.ts';

@@ -1,4 +1,4 @@
-/** Whose beats are remembered. */
+/** Which agents' heartbeats are remembered. */
 import { expect, it, vi } from 'vitest';
 import type { AgentId } from '../../src/domain/base/ids.ts';
 import { silentLog } from '../../src/runtime/messaging/log.ts';

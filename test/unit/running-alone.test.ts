@@ -1,4 +1,4 @@
-/** A task fails only by what it did itself: what a loss says about it, and what becomes of one that is lost again and again. */
+/** A task fails only for crashes that it caused: how losses are attributed, and what happens to a task that is lost repeatedly. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideJoin, decideRemove } from '../../src/domain/members/decide-members.ts';
@@ -15,7 +15,7 @@ import { placeSome } from './random-history.ts';
 
 const nobodyKnown = { loadOf: () => 0, isEligible: () => true };
 
-/** As a leader does it that has just begun. Returns who was given something. */
+/** Places tasks as a new leader would, and returns the agents that got one. */
 function place(fleet: Harness): string[] {
   const before = fleet.events('task.assigned').length;
   placeSome(fleet, nobodyKnown, 1_000);

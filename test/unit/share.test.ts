@@ -1,4 +1,4 @@
-/** What users give for a share, and what is taken. */
+/** How user-supplied fractions are normalised. */
 import { expect, it } from 'vitest';
 import { shareOf } from '../../src/domain/base/share.ts';
 

@@ -247,7 +247,7 @@ describe('an invalid snapshot is refused:', () => {
   });
 });
 
-/** Every place at which a value stands. */
+/** Every position in a value. */
 function placesIn(value: unknown): [Record<string, unknown>, string][] {
   if (typeof value !== 'object' || value === null) return [];
   const holder = value as Record<string, unknown>;

@@ -1,4 +1,4 @@
-/** Who stands by, as the leader chooses: the best, and no change without need. */
+/** The leader chooses the best agents as standbys, and avoids needless changes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { AgentId } from '../../src/domain/base/ids.ts';

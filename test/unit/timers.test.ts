@@ -1,4 +1,4 @@
-/** What the passing of time will do: the index over the timers that are data in the state. */
+/** The timer index, which is derived from the deadlines in the state. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decideDeath, decideLeave } from '../../src/domain/members/decide-members.ts';

@@ -1,4 +1,4 @@
-/** The page of `conclave watch`: what matters stands on it, within the width and height of the terminal. */
+/** The screen of `conclave watch` shows the essentials, and fits the terminal. */
 import { expect, test } from 'vitest';
 import { rendered } from '../../src/cli/output/styled.ts';
 import { widthOf } from '../../src/cli/output/width.ts';

@@ -12,7 +12,7 @@ import { expectEachOnce, keepWorking, leadersOf, withStage } from './stage.ts';
 const server = withServer();
 const stage = withStage('candidates');
 
-/** In virtual time: so many processes are too much for a small machine. */
+/** Runs in virtual time, because this many processes would overload a small machine. */
 test("a leader's death among a hundred electable agents causes exactly one new term", async () => {
   const world = new SimulatedWorld({ seed: 1 });
   const fleet = new SimulatedFleet(world, { settings: { standbysMax: 100, heartbeatIntervalMs: 5_000 } });
@@ -59,7 +59,7 @@ test('a leader with flapping health stays leader', async () => {
   await join('bob');
   const nc = await connect({ servers: server().url });
   stage.ending({ stop: () => nc.close() });
-  /** How many of its latest beats in a row said the same health. */
+  /** The number of consecutive heartbeats with the same health. */
   const said = { health: NaN, times: 0 };
   nc.subscribe(`conclave.${fleet}.agent.heartbeat.ada`, {
     callback: (_, message) => {
@@ -71,7 +71,7 @@ test('a leader with flapping health stays leader', async () => {
   const work = keepWorking(client);
   for (const health of [0, 1, 0, 1, 0]) {
     ada.health = health;
-    // Longer than a leader that may give way looks before it does.
+    // Longer than a leader observes before preemption.
     await until(() => said.health === health && said.times >= 10);
     await work.goesOn(5);
   }

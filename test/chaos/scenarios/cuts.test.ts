@@ -1,4 +1,4 @@
-/** A leader whose way to the broker is cut, in both directions or in one, while everybody else goes on. */
+/** A leader whose link to the broker is cut in one or both directions, while the other agents keep working. */
 import { expect, test } from 'vitest';
 import { startHoldingProxy } from '../../support/holding-proxy.ts';
 import { withServer } from '../../support/nats-server.ts';
@@ -32,7 +32,7 @@ test.each(['cut', 'stall'] as const)(
     const next = await untilLeads(scene, (leader) => leader !== 'first');
     expect(next).toMatch(/^(?:second|third)$/);
     handles.push(...(await echoes(scene.client, 20)));
-    // Nobody can have told it.
+    // No message can have reached it.
     await until(async () => (await first.copy())?.isLeader === false);
     proxy.heal();
     await untilSame(all);

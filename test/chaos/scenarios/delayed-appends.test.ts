@@ -1,6 +1,6 @@
 /**
- * Appends that the network keeps back, or whose acknowledgements it loses: an entry lands in the slot that it was
- * written for, or nowhere. The leader's way to the broker goes through a proxy, that of the others does not.
+ * Delayed appends and lost acknowledgements: an entry is stored at its expected sequence or not at all. Only the leader connects
+ * through a proxy.
  */
 import { expect, test } from 'vitest';
 import { startHoldingProxy } from '../../support/holding-proxy.ts';
@@ -66,7 +66,7 @@ test('the next leader builds on an append that lands after its leader was killed
   const held = proxy.holdNext(isAppend);
   const submitted = echoes(scene.client, 20);
   await held.taken;
-  // Nobody takes the slot meanwhile.
+  // No other agent takes the sequence meanwhile.
   for (const standby of [second, third]) standby.signal('SIGSTOP');
   first.signal('SIGKILL');
   await first.ended;

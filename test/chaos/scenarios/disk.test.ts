@@ -1,4 +1,4 @@
-/** Disks that are full: of one server of three, then of all. The broker refuses writes there; nobody pretends otherwise. */
+/** Full disks, on one server of three and then on all. The broker refuses writes, and the fleet reports that. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ import { expectEachOnce, isLong, keepWorking, untilSame, withStage } from './sta
 const why = whyNoPoweredDisk();
 const stage = withStage('disk');
 
-/** Not a byte is left for anybody else. */
+/** Fills the disk completely. */
 function fill({ folder }: PoweredDisk): void {
   const { bfree, bsize } = statfsSync(folder);
   let bytes = bfree * bsize;
@@ -53,7 +53,7 @@ test.runIf(isLong)(
         () => 'stored',
         (error: unknown) => (error as { code: string }).code,
       );
-    // At first nobody knows what became of it; then nobody leads, and says so.
+    // At first the outcome is unknown. Later the fleet reports that it has no leader.
     await until(async () => (await ask()) === 'NO_LEADER');
     expect(await hasty.status()).toMatchObject({ health: 'unhealthy', leader: null });
     await hasty.close();

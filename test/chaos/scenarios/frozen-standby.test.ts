@@ -1,4 +1,4 @@
-/** A standby whose process stands still while far more is written than it could keep in mind. */
+/** A standby that is frozen while far more is written than it could buffer. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { openLedgerGauge } from '../../../bench/ledger-size.ts';
@@ -9,7 +9,7 @@ import { untilSame, withStage } from './stage.ts';
 
 const server = withServer();
 const stage = withStage('blocked');
-/** What ended is soon forgotten, so that what a process keeps is small. */
+/** Short retention keeps the state small. */
 const settings = { endedTasksMax: 20, snapshotEntries: 60, snapshotLookMs: 100, ledgerKeptMs: 0 };
 const payload = 'x'.repeat(200_000);
 const MiB = 1024 ** 2;
@@ -45,7 +45,7 @@ test('a standby frozen during a flood catches up without buffering the backlog i
   second.signal('SIGSTOP');
   await flood(scene.client, 100 * MiB);
   const gauge = await openLedgerGauge(server().url, scene.fleet);
-  // What it would read next is not there any more.
+  // Its next entries have been purged.
   await until(async () => (await gauge.read()).first > read + 1);
   await gauge.close();
   second.signal('SIGCONT');

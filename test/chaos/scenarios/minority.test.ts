@@ -59,7 +59,7 @@ test.runIf(isLong)(
     await refused;
     await until(async () => (await first.copy())?.isLeader === false);
     const { sequence } = await scene.client.status();
-    // What is read there is old, and says so.
+    // Reads on the minority side are marked as stale.
     await until(async () => (await asOf()).leader === null);
     expect((await asOf()).sequence).toBeLessThan(sequence);
     expect((await fetch(`${http.url}/coordination/tasks?consistent=true`)).status).toBe(503);

@@ -1,6 +1,6 @@
 /**
- * Servers that lose their power: what they had not synced is gone. With `sync_interval: always` nothing is lost that was
- * acknowledged; with NATS's default it is, and the fleet says so instead of going on.
+ * Power cuts, which lose unsynced writes. With `sync_interval: always` no acknowledged write is lost. With the NATS default some
+ * are, and the fleet stops and reports it.
  */
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ async function pair(scene: Scene, replicas: 1 | 3): Promise<readonly AgentProces
   return [first, await scene.start({ id: 'second', replicas })];
 }
 
-/** Every agent ends by itself and says why; what is there is as it was found. */
+/** Checks that every agent exits with the reason, and leaves the ledger unchanged. */
 async function expectDetected(
   agents: readonly AgentProcess[],
   { found, ...of }: { readonly fleet: string; readonly servers: string; readonly found: HistoryReport },

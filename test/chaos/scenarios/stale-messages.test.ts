@@ -1,4 +1,4 @@
-/** What is said too late, twice, or by somebody who was given up: it counts for nothing that has begun since. */
+/** Late and duplicate messages, and those of agents that were declared dead, do not affect newer work. */
 import { connect, type Msg, type NatsConnection } from 'nats';
 import { expect, test } from 'vitest';
 import { verifyLedger } from '../../../src/index.ts';
@@ -11,9 +11,9 @@ const stage = withStage('late');
 const settings = { heartbeatIntervalMs: 200, leaderSilenceMs: 1_000 };
 
 interface Tape {
-  /** What agents said, of these verbs. */
+  /** The captured agent messages of these operations. */
   readonly said: (...operations: readonly string[]) => readonly Msg[];
-  /** Says it all again, as often as it was said; resolves when the leader has heard it, and has answered what is answered. */
+  /** Replays all the messages. Resolves when the leader has processed and answered them. */
   readonly replay: (messages: readonly Msg[]) => Promise<void>;
 }
 
@@ -92,7 +92,8 @@ test('replayed ballots, reports, heartbeats and candidacies are ignored after el
 });
 
 test('late reports of a frozen agent are refused, and another agent completes each task once', async () => {
-  // It is given up later than its handlers take: they are done when it wakes, before it can hear that nobody waits.
+  // The handlers take less than the failure timeout, so they finish as it thaws, before it learns that its tasks were
+  // reassigned.
   const scene = await stage.scene(server().url, { ...settings, deadAfterIntervals: 12 });
   const { client } = scene;
   await scene.start({ id: 'first', priority: 3, handles: ['echo'] });

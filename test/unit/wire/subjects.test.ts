@@ -1,4 +1,4 @@
-/** Every subject, and who speaks on it. */
+/** Every subject and its sender. */
 import { describe, expect, it } from 'vitest';
 import { ConclaveError } from '../../../src/domain/base/errors.ts';
 import { subjectsOf, type AgentOperation } from '../../../src/wire/subjects.ts';
