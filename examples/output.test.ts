@@ -3,7 +3,7 @@ import type { Handler, ValuePiece } from 'conclave';
 import { simulateFleet } from 'conclave/testing';
 import { expect, test } from 'vitest';
 
-test('an answer is streamed, and is not doubled by a retry', async () => {
+test('a streamed answer is not duplicated by a retry', async () => {
   const { joinFleet, sleep } = simulateFleet({ seed: 1 });
   let calls = 0;
   const model = {

@@ -40,7 +40,7 @@ async function openVote(roleOfGrace: Role, folder: string) {
   };
 }
 
-test('under the permissions of 0.1.0, by the command and over HTTP', async () => {
+test('ballots work under the permissions of 0.1.0, by the command and over HTTP', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-permissions-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(join(import.meta.dirname, 'permissions-0-1'), folder, { recursive: true });
@@ -66,7 +66,7 @@ test('under the permissions of 0.1.0, by the command and over HTTP', async () =>
   expect(await approvers()).toEqual(['grace', 'hal']);
 });
 
-test('with the role person of 0.2.0, which may not use api.vote', async () => {
+test('ballots work with the role person of 0.2.0, which may not use api.vote', async () => {
   const { voteAsGrace, approvers } = await openVote('person', permissionsFolder);
   expect(await voteAsGrace()).toMatchObject({ exitCode: 0 });
   expect(await approvers()).toEqual(['grace']);

@@ -27,7 +27,7 @@ function entriesOf(world: SimulatedWorld): Entry[] {
 }
 
 describe('limits', () => {
-  test('submitTasksMax, below and above its default', async () => {
+  test('submitTasksMax applies below and above its default', async () => {
     const { fleet } = await fleetWith({ submitTasksMax: 2 });
     await expect(fleet.submitMany([echo, echo, echo])).rejects.toMatchObject({ code: 'TOO_LARGE' });
     // Single submits travel together, and are not refused for that.
@@ -38,7 +38,7 @@ describe('limits', () => {
     ).toHaveLength(1_200);
   });
 
-  test('votersMax', async () => {
+  test('votersMax still applies', async () => {
     const { fleet } = await fleetWith({ votersMax: 2 });
     await fleet.openProposal({ type: 'change', voters: ['a'] });
     await expect(fleet.openProposal({ type: 'change', voters: ['a', 'b'] })).rejects.toMatchObject({
@@ -46,21 +46,21 @@ describe('limits', () => {
     });
   });
 
-  test('clientRequestsPerSecondMax', async () => {
+  test('clientRequestsPerSecondMax still applies', async () => {
     const { fleet, world } = await fleetWith({ clientRequestsPerSecondMax: 5 });
     const start = world.now;
     for (let i = 0; i < 20; i += 1) await fleet.status();
     expect(world.now - start).toBeGreaterThan(2_000);
   });
 
-  test('agentRequestsPerSecondMax', async () => {
+  test('agentRequestsPerSecondMax still applies', async () => {
     const { fleet, world } = await fleetWith({ agentRequestsPerSecondMax: 5 });
     const start = world.now;
     for (let i = 0; i < 20; i += 1) await fleet.propose({ type: 'change' });
     expect(world.now - start).toBeGreaterThan(2_000);
   });
 
-  test('entryEventsMax', async () => {
+  test('entryEventsMax still applies', async () => {
     const { fleet, world } = await fleetWith({ entryEventsMax: 4 });
     await Promise.all(
       Array.from({ length: 20 }, () => fleet.openProposal({ type: 'change', voters: ['a', 'b'] })),
@@ -69,7 +69,7 @@ describe('limits', () => {
     expect(Math.max(...entries.map(({ events }) => events.length))).toBe(4);
   });
 
-  test('ledgerFullShare', async () => {
+  test('ledgerFullShare still applies', async () => {
     const { connectFleet, world, pass } = await fleetWith({ ledgerFullShare: 0.01 });
     world.ledger('default').limitBytes(1_000_000);
     await pass(6_000);
@@ -79,14 +79,14 @@ describe('limits', () => {
     await expect(fleet.submit(echo)).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
   });
 
-  test('retryBackoffMsMax', async () => {
+  test('retryBackoffMsMax still applies', async () => {
     const { fleet, world } = await fleetWith({ retryBackoffMs: 100, retryBackoffMsMax: 100 });
     const start = world.now;
     await (await fleet.submit({ type: 'fail', maxRetries: 10 })).outcome();
     expect(world.now - start).toBeLessThan(2_000);
   });
 
-  test('suspectAfterIntervals', async () => {
+  test('suspectAfterIntervals still applies', async () => {
     const settings = { suspectAfterIntervals: 6, deadAfterIntervals: 9, unreachableMs: 60_000 };
     const { fleet, joinFleet, hostOf, pass } = await fleetWith(settings);
     await joinFleet({ id: 'bob', electable: false });
@@ -119,7 +119,7 @@ describe('retention', () => {
     expect([(await fleet.tasks()).total, (await fleet.proposals()).total]).toEqual([0, 1]);
   });
 
-  test('endedTasksBytesMax', async () => {
+  test('endedTasksBytesMax still applies', async () => {
     const { fleet, pass } = await fleetWith({ ...small, endedTasksBytesMax: 40_000 });
     for (let i = 0; i < 20; i += 1)
       await (await fleet.submit({ ...echo, payload: 'x'.repeat(5_000) })).result();
@@ -128,7 +128,7 @@ describe('retention', () => {
     expect((await fleet.tasks()).total).toBeLessThanOrEqual(8);
   });
 
-  test('requestWindowMs and refuseRemovedMs', async () => {
+  test('requestWindowMs and refuseRemovedMs still apply', async () => {
     const { fleet, joinFleet, world } = await fleetWith({ requestWindowMs: 7_000, refuseRemovedMs: 9_000 });
     await joinFleet({ id: 'bob', electable: false });
     await fleet.submit(echo);
@@ -143,7 +143,7 @@ describe('retention', () => {
     expect(new Set(lifetimes.map(Math.round))).toEqual(new Set([7_000, 9_000]));
   });
 
-  test('snapshotBytes', async () => {
+  test('snapshotBytes still applies', async () => {
     const { fleet, world, pass } = await fleetWith({ snapshotBytes: 10_000 });
     await fleet.submit({ ...echo, payload: 'x'.repeat(50_000) });
     await pass(20_000);
@@ -190,7 +190,7 @@ describe('combinations', () => {
   });
 });
 
-test('the command reads their variables, and warns of those without effect', async () => {
+test('the command reads the variables of old settings, and warns about those without effect', async () => {
   const env = { CONCLAVE_SETTINGS_RESEND_MS: '250', CONCLAVE_SETTINGS_VOTERS_MAX: '12' };
   const { exitCode, stdout, stderr } = await conclave(['config'], { env });
   expect(exitCode).toBe(0);

@@ -30,7 +30,7 @@ async function runOld<T>(fleet: string, body: string): Promise<T> {
 }
 
 test.skipIf(release === null)(
-  'clients, HTTP servers and agents refuse its leader, and store nothing',
+  'clients, HTTP servers and agents refuse a format 1 leader, and store nothing',
   async () => {
     await runOld('led', 'return true');
     const refusal = { code: 'CONFLICT', message: expect.stringContaining('release 0.1.0') as string };
@@ -60,7 +60,7 @@ test.skipIf(release === null)(
 );
 
 test.skipIf(release === null)(
-  'its values arrive as JSON, and a leftover agent stops at the new format',
+  'format 1 values arrive as JSON, and a leftover old agent stops at the new format',
   async () => {
     const ids = await runOld<string[]>(
       'values',

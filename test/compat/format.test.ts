@@ -50,7 +50,7 @@ test('formatMax holds the fleet back, and the format is raised a minute after th
   expect(simulation.report().problems).toEqual([]);
 });
 
-test('an old electable agent restarts the minute; a dead one and a non-electable one do not count', async () => {
+test('an old electable agent restarts the delay before a raise; dead and non-electable agents do not', async () => {
   const { simulation, first, format } = await fleetAtFormat2();
   foreignAgent(simulation.world, 'worker', {});
   await first.leave();
@@ -78,7 +78,7 @@ test('an agent below the format is never made a standby, and the status names it
   });
 });
 
-test('a request that needs the next format is refused with the obstacle, or raises it at once', () => {
+test('a request that needs the next format raises it at once, or is refused with the reason', () => {
   const world = new SimulatedWorld({ seed: 1 });
   const held = new SimulatedFleet(world, { settings: { formatMax: 2 } });
   const upgraded = new SimulatedFleet(world);

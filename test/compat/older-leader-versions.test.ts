@@ -28,7 +28,7 @@ const boss = defineMachine(
 );
 
 test.skipIf(release === null)(
-  'machines keep their versions, and a task type with one names the upgrade',
+  'under an older leader, machines keep their versions, and a versioned task type asks for an upgrade',
   async () => {
     const old = createRequire(import.meta.url)(release?.index ?? '') as typeof current;
     const address = { servers: server().url, log: silentLog };

@@ -42,7 +42,7 @@ test('a client reads the output of both kinds of agents', async () => {
   expect(server.refused()).toEqual([]);
 });
 
-test('without its subjects, a reader is refused and an agent causes a gap', async () => {
+test('without permissions for output, a reader is refused and an agent causes a gap', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-permissions-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(permissionsFolder, folder, { recursive: true });

@@ -101,7 +101,7 @@ describe.each(['0-1', '0-2', '0-3'])('release %s', (release) => {
     expect(missing(surface[kind] ?? '', offered[kind])).toEqual([]);
   });
 
-  test('commands and their flags', () => {
+  test('keeps its commands and their flags', () => {
     const { commands } = programOf(false);
     expect(
       missing(

@@ -23,7 +23,7 @@ import { simulateFleet } from '../../src/simulation/index.ts';
 const count = defineTask('count', { payload: z.string(), result: z.number() });
 const counter = count.handle(({ payload }) => payload.length);
 
-test('tasks, contexts and handles that a unit test builds by hand', async () => {
+test('hand-built tasks, contexts and handles still work', async () => {
   const task: RunningTask<string> = {
     id: 'a',
     type: 'count',
@@ -74,7 +74,7 @@ test('tasks, contexts and handles that a unit test builds by hand', async () => 
   expectTypeOf(handle).toExtend<TaskHandle>();
 });
 
-test('a workflow with every kind of wait', async () => {
+test('a workflow with every kind of wait still works', async () => {
   class NotFound extends DoNotRetry {
     override readonly name = 'NotFound';
   }
@@ -109,7 +109,7 @@ test('a workflow with every kind of wait', async () => {
   expect(await task.result()).toEqual([stored, [1, 2], 'completed', true, 'hello', null]);
 });
 
-test('a machine with a task as its actor', async () => {
+test('a machine with a task as its actor still works', async () => {
   const machine = setup({
     types: {} as {
       input: string;

@@ -20,7 +20,7 @@ import {
 } from '../../src/index.ts';
 import { simulateFleet } from '../../src/simulation/index.ts';
 
-test('a program for 0.1.0', async () => {
+test('a program for 0.1.0 still works', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const all: Settings = { ...defaultSettings, resendMs: defaultSettings.resendMs * 2 };
   const settings: Partial<Settings> = { ...all, submitTasksMax: 10 };
@@ -54,7 +54,7 @@ test('a program for 0.1.0', async () => {
   expect(heard).toEqual(['task.completed']);
 });
 
-test('a program for 0.2.0', async () => {
+test('a program for 0.2.0 still works', async () => {
   const simulation = simulateFleet({ seed: 1 });
   const number = {
     '~standard': {

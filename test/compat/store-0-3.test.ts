@@ -150,7 +150,7 @@ describe.each(['whole', 'purged'])('fleet %s', (name) => {
     expect(await result('frozen')).toBe('opened');
   });
 
-  test('ends sleeps and timeouts; a message that came in time wins', async () => {
+  test('ends sleeps and timeouts, and prefers a message that arrived in time', async () => {
     expect(await result('sleepSoon')).toEqual(['made', 'made', 'opened']);
     expect(await result('timeoutSoon')).toEqual(['made', null]);
     expect([await result('heard'), await result('unheard')]).toEqual([

@@ -279,7 +279,7 @@ describe('API5, function level', () => {
 });
 
 describe('API6, flows: repeated requests take effect once', () => {
-  test('a task', async () => {
+  test('a repeated task is stored once', async () => {
     const before = Number(await tasksTotal());
     const again = keyed('once only', { task_type: 'echo', payload: 1 });
     const answers = await Promise.all(Array.from({ length: 20 }, () => site().call(`${root}/tasks`, again)));
@@ -290,7 +290,7 @@ describe('API6, flows: repeated requests take effect once', () => {
     expect(await site().statusOf(`${root}/tasks`, other)).toBe(409);
   });
 
-  test('a proposal, and a ballot', async () => {
+  test('a repeated proposal and ballot are stored once', async () => {
     const again = keyed('one vote', {
       proposal_type: 'who',
       voters: ['linus'],

@@ -6,7 +6,7 @@ import { root, withSites } from './site.ts';
 
 const open = withSites();
 
-test('an approval names type, target, payload and submitter', async () => {
+test('the approval command shows the type, target, payload and submitter', async () => {
   const bob = makeToken('bob', ['read', 'operate']);
   const { call, servers, fleet } = await open({ agents: [{ id: 'ada' }], http: { tokens: [bob.entry] } });
   const run = (...words: string[]) => conclave([...words, '--servers', servers, '--fleet', fleet]);

@@ -96,7 +96,7 @@ test('names in snake_case', () => {
   expect(['a', 'runTimeoutMs', 'byStatus'].map(snakeCase)).toEqual(['a', 'run_timeout_ms', 'by_status']);
 });
 
-test('seconds are milliseconds on the wire', () => {
+test('seconds are converted to milliseconds on the wire', () => {
   const given = { proposal_type: 'x', timeout_seconds: 1.5 };
   expect(shapes.proposalInput.inward(given)).toEqual({ type: 'x', timeoutMs: 1_500 });
   expect(shapes.proposalInput.outward({ type: 'x', timeoutMs: 1_500 })).toEqual(given);

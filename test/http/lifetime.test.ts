@@ -28,7 +28,7 @@ async function start(http: Partial<HttpOptions> = {}) {
   return { ...here, fleet, run, rented, continued };
 }
 
-test('over HTTP, an earlier id gives the last result, and force ends a cleanup', async () => {
+test("over HTTP, a predecessor's id returns the last successor's result, and force ends a cleanup", async () => {
   const { call, rented, continued } = await start();
   const first = await continued();
   expect((await call(`${root}/tasks/${first}?consistent=true`)).body).toMatchObject({ result: 'liftoff' });
@@ -51,7 +51,7 @@ test('over HTTP, an earlier id gives the last result, and force ends a cleanup',
   });
 });
 
-test('once starts no second task, over HTTP and in the command', async () => {
+test('the option once prevents a second task, over HTTP and in the command', async () => {
   const { call, run, fleet } = await start();
   const json = { task_type: 'countdown', name: 'n', message: 1, or_start: { payload: 0 }, once: true };
   expect((await call(`${root}/tasks/messages`, { json })).status).toBe(201);
@@ -84,7 +84,7 @@ test('the command names the successor, says that a task is cleaning up, and forc
   expect((await run('cancel', id, '--force')).stdout).toContain('is cancelled');
 });
 
-test('an assistant gets the last result, and a person confirms that a cleanup is skipped', async () => {
+test("an MCP client gets the last successor's result, and skipping a cleanup needs a person's confirmation", async () => {
   const { token, entry } = makeToken('grace', ['read', 'operate']);
   const { http, rented, continued } = await start({ tokens: [entry] });
   const requestInit = { headers: { Authorization: `Bearer ${token}` } };

@@ -24,7 +24,7 @@ async function clients({ servers, fleet: name }: Site) {
   return { fleet, nc, ask, subjects: subjectsOf(name) };
 }
 
-test('people and types with wide names', async () => {
+test('accepts the extended syntax for names of people and types', async () => {
   const alice = makeToken('alice@example.com', scopes);
   const jose = makeToken('Jose\u0301', scopes);
   const here = await site({
@@ -124,7 +124,7 @@ test('an agent gets such tasks only once it announces the features', async () =>
   await Promise.all([wide.assigned(), keyed.assigned()]);
 });
 
-test('a fleet in format 2 refuses them with the advice', async () => {
+test('a fleet in format 2 refuses such names with advice', async () => {
   const { fleet } = await clients(await site({ agents: [{ id: 'ada', settings: { formatMax: 2 } }] }));
   for (const request of [
     () => fleet.submit({ type: 'email.send' }),

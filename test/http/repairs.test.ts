@@ -29,7 +29,7 @@ async function start() {
   return { ...here, fleet, run, ended };
 }
 
-test('a task that a stored failure ended shows its step, and is retried from one', async () => {
+test('a task that failed on a stored failure shows the step, and can be retried from a step', async () => {
   const { call, fleet, run, ended, http } = await start();
   const first = await ended('saga');
   const path = `${root}/tasks/${first}`;
@@ -56,7 +56,7 @@ test('a task that a stored failure ended shows its step, and is retried from one
   expect(await fleet.handle(second).result()).toBe(4);
 });
 
-test('a child whose parent has ended is counted as skipped, and its own retry warns', async () => {
+test('a bulk retry skips a child whose parent has ended, and retrying the child alone warns', async () => {
   const { call, fleet, run, ended } = await start();
   await ended('tolerant');
   const id = (await fleet.tasks({ type: 'pay' })).tasks[0]?.id ?? '';

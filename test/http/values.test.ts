@@ -31,7 +31,7 @@ async function asker({ servers, fleet }: Site): Promise<(body: Uint8Array | stri
   };
 }
 
-test('JSON arrives as the table says, or is refused with the field', async () => {
+test('JSON values arrive as documented, or are refused naming the field', async () => {
   const here = await site({ agents });
   const ask = await asker(here);
   for (const [text, arrives] of valueRows('As JSON')) {
@@ -50,7 +50,7 @@ test('JSON arrives as the table says, or is refused with the field', async () =>
   }
 });
 
-test('MessagePack arrives as the table says, or is refused with the field', async () => {
+test('MessagePack values arrive as documented, or are refused naming the field', async () => {
   const ask = await asker(await site({ agents }));
   for (const [what, arrives, hex] of valueRows('As MessagePack')) {
     // {"type":"echo","payload":…}
@@ -62,7 +62,7 @@ test('MessagePack arrives as the table says, or is refused with the field', asyn
   }
 });
 
-test('no body answers 500, however wide, deep or long its parts are', async () => {
+test('no request body causes a 500, however wide, deep or long it is', async () => {
   const { call } = await site({ agents });
   const wide = (keys: number): object =>
     Object.fromEntries(Array.from({ length: keys }, (_, i) => [i.toString(36), 0]));

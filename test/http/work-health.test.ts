@@ -11,7 +11,7 @@ async function reasonsOf(site: Site): Promise<unknown> {
   return (await site.call(`${root}/status`)).body['reasons'];
 }
 
-test('a failing type has the same reason everywhere', async () => {
+test('a failing task type gets the same reason on every interface', async () => {
   const mail = (): never => {
     throw new Error('refused');
   };

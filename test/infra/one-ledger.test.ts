@@ -111,7 +111,7 @@ test.concurrent('with createLedger false an agent waits for the ledger', async (
   t.expect((await waiting).id).toBe('waits');
 });
 
-test.concurrent('when a link returns the later ledger stops and is kept, and the guide recovers its tasks', async (t) => {
+test.concurrent("when a link returns, the newer of two ledgers stops but is kept, and the guide's steps recover its tasks", async (t) => {
   const servers = await network(t);
   const { hub, leaf } = servers;
   await servers.cut();
@@ -244,7 +244,7 @@ test.concurrent('doctor does not take the id in a heartbeat for a second ledger'
   t.expect(finding).toMatchObject({ verdict: 'ok' });
 });
 
-test.concurrent('without domains or the permission to move its stream, the later ledger stops, is reported, and can be recovered', async (t) => {
+test.concurrent('a newer duplicate ledger stops, is reported and can be recovered, even without domains or permission to move it', async (t) => {
   const hub = await startRawServer(
     'jetstream { store_dir: "$FOLDER" }\nleafnodes { listen: "127.0.0.1:-1", no_advertise: true }',
   );

@@ -12,7 +12,7 @@ const server = withServer();
 const capped = { NODE_OPTIONS: '--max-old-space-size=256' };
 
 test.each([['submit', 'a', '--payload', '-'], ['submit', 'a', '--jsonl', '-'], ['decode']])(
-  '200 MB on standard input under a heap of 256 MB: %s %s %s',
+  'handles 200 MB on standard input with a heap of 256 MB: %s %s %s',
   async (...words) => {
     const env = { ...capped, NATS_URL: server().url };
     const { exitCode, stderr } = await conclave([...words, '--json'], {
@@ -27,7 +27,7 @@ test.each([['submit', 'a', '--payload', '-'], ['submit', 'a', '--jsonl', '-'], [
   },
 );
 
-test('millions of empty objects within the size limit are refused under the same heap', async () => {
+test('refuses millions of empty objects within the size limit, with a heap of 256 MB', async () => {
   const input = `[${'{},'.repeat(2_700_000)}{}]`;
   const { exitCode, stderr } = await conclave(['submit', 'a', '--payload', '-'], { env: capped, input });
   expect(stderr).toContain('payload has more than 500000 arrays and objects');

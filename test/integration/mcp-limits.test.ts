@@ -100,7 +100,7 @@ test('a session that starts before NATS works once NATS is up', async () => {
   );
 });
 
-test('an answer with thousands of items is cut to the budget, and says so', () => {
+test('an answer with thousands of items is truncated to the size budget, and says so', () => {
   const names = Array.from({ length: 5_000 }, (_, i) => `type_${i}`);
   const status = {
     pauses: names.map((name) => ({ name })),
@@ -113,7 +113,7 @@ test('an answer with thousands of items is cut to the budget, and says so', () =
 test.each([
   [`{"id":7,"params":${'['.repeat(500_000)}${']'.repeat(500_000)}}`, 'nested too deeply'],
   ['{"params":{"id":1234567890123456789},"jsonrpc":"2.0","id":7}', 'would arrive as'],
-])('input %# is refused under its id, and the next line passes', (line, cause) => {
+])('invalid input %# is refused under its request id, and the next line still works', (line, cause) => {
   const refused: Refused[] = [];
   const guard = inputGuard((reply) => refused.push(reply));
   guard.write(`${line}\n{"id":8}\n`);

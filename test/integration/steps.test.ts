@@ -6,7 +6,7 @@ import { withServer } from '../support/nats-server.ts';
 
 const server = withServer();
 
-test('a workflow runs each step once on one slot, and gets back more than one message can hold', async () => {
+test('a workflow runs each step once on one slot, and can reload more data than one message holds', async () => {
   const ran: number[] = [];
   const large = (i: number): string => String(i).repeat(250_000);
   const flow: Handler = async (_, { step, call, sleep, receive }) => {

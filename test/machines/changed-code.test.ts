@@ -27,7 +27,7 @@ describe('changed code', () => {
     ['no transition for a raised event', chart({ on: {} }), 'a transition for remind'],
     ['no invoke', chart({ invoke: [] }), 'the invoke 0.m.a'],
     ['another actor', chart({ invoke: { src: 'vote' } }), 'the invoke 0.m.a of the actor job'],
-  ])('%s leaves the stored state untouched, for the old code', async (_, config, what) => {
+  ])('%s leaves the stored state untouched, so that the old code can continue', async (_, config, what) => {
     const task = await start(chart());
     const { text, chart: old } = task;
     task.chart = chartFor(machineOf(config));
@@ -72,7 +72,7 @@ describe('changed code', () => {
     ]);
   });
 
-  test('what migrate removes starts again, and what it overlooks is an error', async () => {
+  test('timers and actors that migrate removes start again, and ones that it overlooks are an error', async () => {
     const task = await start(chart());
     const [key, text] = [onlyChild(task), task.text];
     const machine = machineOf(chart({ after: { 90: 'late' } }, 'b'));

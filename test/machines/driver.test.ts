@@ -28,14 +28,17 @@ describe('timers', () => {
     [50, 'ok'],
     [60, 'late'],
     [70, 'late'],
-  ])('an event at %i ms against a deadline at 60, with no agent until 5,000', async (at, state) => {
-    const task = await start(deadline);
-    task.now = at;
-    task.send({ type: 'paid' }).now = 5_000;
-    expect(valueOf(await task.settle())).toBe(state);
-  });
+  ])(
+    'orders an event at %i ms against a deadline at 60 ms, when no agent runs until 5,000 ms',
+    async (at, state) => {
+      const task = await start(deadline);
+      task.now = at;
+      task.send({ type: 'paid' }).now = 5_000;
+      expect(valueOf(await task.settle())).toBe(state);
+    },
+  );
 
-  test('a timer that is due only after the assignment waits, since an earlier event may be stored', async () => {
+  test('a timer that comes due after the assignment waits, because an earlier event may still be stored', async () => {
     const task = await start(deadline);
     task.now = 50;
     task.clockAhead = 20;
@@ -43,7 +46,7 @@ describe('timers', () => {
     expect([valueOf(task), task.wakeAt]).toEqual(['due', 60]);
   });
 
-  test('a long outage causes one tick, and no flood', async () => {
+  test('a long outage causes one tick, not a flood', async () => {
     const task = await start({
       initial: 'a',
       states: { a: { after: { 10: { target: 'a', reenter: true, actions: count } } } },
@@ -101,13 +104,13 @@ describe('actors', () => {
       'bad',
       { error: { code: 'NOT_APPROVED', status: 'expired' } },
     ],
-  ])('the end of a %s: %o', async (src, end, value, context) => {
+  ])('handles the end of a %s: %o', async (src, end, value, context) => {
     const task = await start(working(src));
     await task.endChild(onlyChild(task), end).settle();
     expect(task.stored.snapshot).toMatchObject({ value, context });
   });
 
-  test('the end of an earlier visit is ignored', async () => {
+  test('the end of an actor from an earlier visit to the state is ignored', async () => {
     const task = await start(working('job'));
     const first = onlyChild(task);
     await task.send({ type: 'again' }).endChild(first, { status: 'completed', result: 1 }).settle();
@@ -359,7 +362,7 @@ describe('events', () => {
     ['context is not a value', assign({ n: () => () => 1 }), 'context.n is a function'],
     ['the leader refuses its message', sendTo(named('nobody', 'x'), { type: 'hi' }), 'refused'],
     ['the leader refuses its context', assign({ text: 'x'.repeat(300_000) }), 'refused'],
-  ])('those before a bad one are stored: %s', async (_, actions, message) => {
+  ])('before a bad one are stored: %s', async (_, actions, message) => {
     const task = await start({ on: { add: { actions: count }, bad: { actions } } });
     task.check = (changes) => {
       if (changes.sends !== undefined || JSON.stringify(changes).length > 262_144) throw new Error('refused');
@@ -369,7 +372,7 @@ describe('events', () => {
     expect([contextOf(task).n, task.messages.map((each: any) => each.type)]).toEqual([2, ['bad', 'add']]);
   });
 
-  test('those that fail the schema, or imitate XState, are dropped and logged', async () => {
+  test("that fail the schema or imitate XState's own are dropped and logged", async () => {
     const events = z.object({ type: z.string(), by: z.coerce.number() });
     const task = await start(
       {
@@ -398,7 +401,7 @@ describe('events', () => {
     ]);
   });
 
-  test('those after the end stay unread', async () => {
+  test("after the machine's end stay unread", async () => {
     const task = await start({
       initial: 'a',
       states: { a: { on: { end: 'b' } }, b: { type: 'final' } },

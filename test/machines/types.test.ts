@@ -41,7 +41,7 @@ const machine = setup({
 });
 const incident = defineMachine('incident', machine);
 
-test('an instance', () => {
+test('an instance is typed', () => {
   const use = async (fleet: Fleet): Promise<void> => {
     const instance = fleet.named(incident, 'host-7');
     await instance.send({ type: 'alarm', level: 3 }, { orStart: { host: 'host-7' } });
@@ -72,7 +72,7 @@ test('an instance', () => {
   expect(use).toBeTypeOf('function');
 });
 
-test('the input of an actor', () => {
+test('the input of an actor is typed', () => {
   const wrong = setup({ actors: { scan: fromTask(scan), vote: fromVote() } }).createMachine({
     type: 'parallel',
     states: {
@@ -85,7 +85,7 @@ test('the input of an actor', () => {
   expect(Object.keys(wrong.states)).toHaveLength(2);
 });
 
-test('a machine as an actor, and as a target', () => {
+test('a machine is typed as an actor and as a target', () => {
   const site = setup({ actors: { incident: fromTask(incident) } }).createMachine({
     entry: [
       sendTo(named(incident, 'a', { orStart: { host: 'a' } }), { type: 'close' }),

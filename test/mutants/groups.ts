@@ -3,7 +3,7 @@ import { of, type Mutant } from './mutant.ts';
 
 const reference = of(
   'unit/limits-properties',
-  'placement with groups and limits chooses what the reference chooses, and exceeds no limit',
+  'placement with groups and limits matches the reference, and exceeds no limit',
 );
 
 export const groups: readonly Mutant[] = [
@@ -13,7 +13,7 @@ export const groups: readonly Mutant[] = [
     file: 'src/domain/placement/limiter.ts',
     find: '?? 0) >= running;',
     replace: '?? 0) > running;',
-    tests: of('unit/limits', 'of a group does not replace that of its kind'),
+    tests: of('unit/limits', 'on a group does not replace the limit on its kind'),
   },
   {
     rule: 'limits, running',
@@ -50,7 +50,7 @@ export const groups: readonly Mutant[] = [
     replace: '',
     tests: of(
       'unit/limits-properties',
-      'a window never counts less than an exact log, and frees a start at most a 64th of the period late',
+      'a rate window never undercounts, and frees a start at most 1/64 of its period late',
     ),
   },
   {
@@ -86,7 +86,7 @@ export const groups: readonly Mutant[] = [
     file: 'src/domain/placement/queues.ts',
     find: '    bucket.turn = this.#turn;\n',
     replace: '',
-    tests: of('unit/limits', '1,000 tasks against 1, and tasks without a group share one turn'),
+    tests: of('unit/limits', 'with 1,000 tasks against 1, and ungrouped tasks share one turn'),
   },
   {
     rule: 'health',

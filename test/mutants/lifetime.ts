@@ -10,7 +10,7 @@ export const lifetime: readonly Mutant[] = [
     file: 'src/domain/fleet/apply-task.ts',
     find: 'if (isContinued) abandonChildren(state, task);\n  else if',
     replace: 'if',
-    tests: of(file, "a parent gets only the last one's end, and cancels the latest"),
+    tests: of(file, 'report only the last end to a parent, whose cancellation reaches the latest one'),
   },
   {
     rule: 'successors',
@@ -18,7 +18,7 @@ export const lifetime: readonly Mutant[] = [
     file: 'src/domain/fleet/apply-successor.ts',
     find: 'previous.retriedAt ?? previous.submittedAt',
     replace: 'state.at',
-    tests: of(file, 'the expiry counts from the first submission'),
+    tests: of(file, 'count their expiry from the first submission'),
   },
   {
     rule: 'cleanup',

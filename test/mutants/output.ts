@@ -37,7 +37,10 @@ export const output: readonly Mutant[] = [
     file: 'src/runtime/output/tries.ts',
     find: 'if (first <= pieces) unsaved.push(first);',
     replace: '',
-    tests: of('simulation/output-tries', 'loses its pieces, and a step that was saved between them does not'),
+    tests: of(
+      'simulation/output-tries',
+      'loses its pieces, but a step that was saved between them keeps its own',
+    ),
   },
   {
     rule,
@@ -45,6 +48,9 @@ export const output: readonly Mutant[] = [
     file: 'src/runtime/output/sequencer.ts',
     find: 'if (isInterleaved) this.#rewind',
     replace: 'if (false) this.#rewind',
-    tests: of('simulation/output-tries', 'loses its pieces, and a step that was saved between them does not'),
+    tests: of(
+      'simulation/output-tries',
+      'loses its pieces, but a step that was saved between them keeps its own',
+    ),
   },
 ];

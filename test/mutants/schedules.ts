@@ -37,7 +37,7 @@ export const schedules: readonly Mutant[] = [
     file: 'src/domain/schedules/apply-schedule.ts',
     find: 'if (format < 4) pauses.delete',
     replace: 'pauses.delete',
-    tests: guards('a pause outlasts removing and setting its schedule'),
+    tests: guards('a pause survives removing and recreating its schedule'),
   },
   {
     rule,
@@ -61,7 +61,7 @@ export const schedules: readonly Mutant[] = [
     file: 'src/domain/schedules/decide-clock.ts',
     find: 'wentBackMs <= STEP_BACK_MS_MAX',
     replace: 'wentBackMs <= 0',
-    tests: fleet('a little, no tick time runs twice'),
+    tests: fleet('slightly, no tick runs twice'),
   },
   {
     rule,

@@ -18,7 +18,7 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/journal.ts',
     find: 'await this.ending.unlessOwnCondition(refusal.error);',
     replace: '',
-    tests: of('simulation/steps', 'of a stale attempt ends it where no catch sees that'),
+    tests: of('simulation/steps', 'by a stale attempt ends the attempt without reaching a catch block'),
   },
   {
     rule: 'waiting, suspending',
@@ -26,7 +26,10 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/delivery.ts',
     find: 'else if (isBusy) this.#watch(',
     replace: 'else if (isBusy && waits.length === 0) this.#watch(',
-    tests: of('simulation/steps', 'beside a wait is finished and saved first, with the steps that follow it'),
+    tests: of(
+      'simulation/steps',
+      'that runs beside a wait is finished and saved first, with the steps that follow it',
+    ),
   },
   {
     rule: 'waiting, saving',
@@ -53,7 +56,7 @@ export const steps: readonly Mutant[] = [
     file: 'src/sdk/steps/journal.ts',
     find: 'saved !== undefined || !this.isAstray',
     replace: 'true',
-    tests: of('workflows/failures', 'of a class that is not listed fails a replay that takes another way %s'),
+    tests: of('workflows/failures', 'of an unlisted class fails a replay that takes a different path %s'),
   },
   {
     rule: 'workflows, order',

@@ -18,7 +18,7 @@ export const tasks: readonly Mutant[] = [
     replace: '',
     tests: of(
       'unit/interruptions',
-      'only the first false deaths are refunded, and a manual retry starts the count again',
+      'only the first few false deaths are refunded, and a manual retry resets the count',
     ),
   },
   {

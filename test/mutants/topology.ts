@@ -32,7 +32,7 @@ export const topology: readonly Mutant[] = [
     replace: 'return a.createdUs > b.createdUs;',
     tests: of(
       'infra/one-ledger',
-      'when a link returns the later ledger stops and is kept, and the guide recovers its tasks',
+      "when a link returns, the newer of two ledgers stops but is kept, and the guide's steps recover its tasks",
     ),
   },
   {
@@ -41,7 +41,7 @@ export const topology: readonly Mutant[] = [
     file: 'src/runtime/ledger/ledger-guard.ts',
     find: "if (isDuplicated && sender !== 'agent')",
     replace: 'if (isDuplicated)',
-    tests: of('unit/ledger-guard', 'beside a second stream, an older id in %s stops the ledger: %s'),
+    tests: of('unit/ledger-guard', 'with a second stream present, an older id in %s stops the ledger: %s'),
   },
   {
     rule: '3.8',

@@ -24,7 +24,7 @@ export const waiting: readonly Mutant[] = [
     file: 'src/domain/workflows/apply-workflow.ts',
     find: 'task.failures = task.interruptions',
     replace: 'task.interruptions',
-    tests: of('unit/workflow-decisions', 'forgets failures and losses, and keeps ten attempts'),
+    tests: of('unit/workflow-decisions', 'resets failures and losses, and keeps ten attempts'),
   },
   {
     rule: 'waiting, suspending',
@@ -77,7 +77,7 @@ export const waiting: readonly Mutant[] = [
     replace: 'suspended >= 0 ? 1 : CLIENTS_SHARE',
     tests: of(
       'unit/workflow-decisions',
-      'new tasks are refused at 80 % only while a task is suspended, and messages are not',
+      'new tasks are refused at 80 % only while a task is suspended, and messages are still accepted',
     ),
   },
   {

@@ -31,14 +31,14 @@ async function ballotsOf(reasons: Readonly<Record<string, string | undefined>>):
   return (await task.result()) as AskBallot[];
 }
 
-test('name their voters and reasons, and outlive the proposal', async () => {
+test('ballots name their voters and reasons, and outlive the proposal', async () => {
   expect(await ballotsOf({ bob: 'within budget', alice: undefined })).toEqual([
     { voter: 'bob', decision: 'approve', reason: 'within budget', isPerson: true },
     { voter: 'alice', decision: 'approve', reason: null, isPerson: true },
   ]);
 });
 
-test('take at most 16 KiB, because the last reasons are shortened', async () => {
+test('ballots take at most 16 KiB, because the last reasons are shortened', async () => {
   const reason = 'x'.repeat(1_000);
   const ballots = await ballotsOf(
     Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`p${i}`, reason])),
@@ -48,7 +48,7 @@ test('take at most 16 KiB, because the last reasons are shortened', async () => 
   expect(JSON.stringify(ballots).length).toBeLessThan(17_000);
 });
 
-test('are returned by ask, also in a replay and in a fleet that has just started', async () => {
+test('ask returns the ballots, also in a replay and in a fleet that has just started', async () => {
   const { fleet, pass } = await stage({
     job: async (_, { ask, sleep }) => {
       const { ballots } = await ask('may', { type: 'go', people: ['alice'] });

@@ -158,7 +158,7 @@ describe.each([
   ['ahead', HOUR_MS],
   ['behind', -HOUR_MS],
 ])('a fail-over to a node whose clock is an hour %s', (_, offMs) => {
-  test.each(Object.entries(ways))('%s, expires nothing early and hangs nothing', async (__, begun) => {
+  test.each(Object.entries(ways))('%s: no deadline expires early or never', async (__, begun) => {
     const stage = await begun(offMs);
     const deadlines = await begin(stage);
     if (!stage.fleet.nodes.has('s')) await joined(stage);
@@ -183,7 +183,7 @@ describe.each([
     stage.over();
   });
 
-  test('expires nothing early and hangs nothing when the clock is corrected during its term', async () => {
+  test('and is corrected during its term: no deadline expires early or never', async () => {
     const stage = await played({ s: offMs });
     await joined(stage);
     const deadlines = await begin(stage);

@@ -97,7 +97,7 @@ describe('a handler that blocks its event loop for 8 s', () => {
     expect(task.attempt).toBeLessThan(10);
   });
 
-  test('is run again and again in format 2, as in 0.2.0, and ends once the format is raised', async () => {
+  test('is rerun without limit in format 2, as in 0.2.0, and ends once the format is raised', async () => {
     const stage = await fleetOf([1], 1, { settings: { formatMax: 2 } });
     const id = await submit(stage, { does: 'block', blockMs: 8_000 });
     await stage.run(60_000);

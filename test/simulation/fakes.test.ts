@@ -63,7 +63,7 @@ test('continueAsNew returns a value that a test can compare', async () => {
   expect(returned).not.toEqual(context.continueAsNew(3));
 });
 
-test('a wait that was not given rejects with its name, and a misspelt member is refused', async () => {
+test('an unstubbed wait rejects with its name, and a misspelt member is refused', async () => {
   await expect(fakeContext().ask('may', { type: 'go' })).rejects.toThrow(
     "ask('may'): pass ask to fakeContext",
   );

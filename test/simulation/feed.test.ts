@@ -7,7 +7,7 @@ import { subjectsOf } from '../../src/wire/subjects.ts';
 import { Harness } from '../unit/harness.ts';
 import { portsOf, worldOf } from './support/bus-fixture.ts';
 
-test('a few long results without a subscriber are skipped for a while, but never in a small entry', () => {
+test('the feed briefly skips long results that have no subscriber, but never in a small entry', () => {
   const world = worldOf();
   const { bus, clock } = portsOf(world, 'leader');
   const sent: string[] = [];

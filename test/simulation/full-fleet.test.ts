@@ -292,7 +292,7 @@ describe('before anything is refused', () => {
     await receive('bye');
   };
 
-  test('the fleet is degraded, its results are dropped, and its failures are kept', async () => {
+  test('the fleet is degraded, drops its results and keeps its failures', async () => {
     const { fleet, pass, count, outcome } = await fullStage({
       keeper,
       echo: () => large,
@@ -315,7 +315,7 @@ describe('before anything is refused', () => {
     expect((await fleet.task(failed.id)).status).toBe('failed');
   });
 
-  test('results give way to new tasks at tasksMax', async () => {
+  test('results are dropped to make room for new tasks at tasksMax', async () => {
     const { fleet, outcome } = await fullStage(
       { echo: () => 1 },
       { settings: { tasksMax: 50, endedTasksMax: 40 } },

@@ -13,7 +13,7 @@ const daily: Handler = async (_, { step, sleep }) => {
   return sum;
 };
 
-test('a week takes few steps, and nobody is suspected or elected', async () => {
+test('an idle week takes few simulation steps, with no suspicion or election', async () => {
   const { outcome, world, joinFleet, report } = await stage({ daily });
   await joinFleet({ id: 'standby' });
   expect((await outcome('daily')).result).toBe(28);
@@ -22,7 +22,7 @@ test('a week takes few steps, and nobody is suspected or elected', async () => {
   expect(report()).toMatchObject({ ok: true, terms: [{ term: 1 }] });
 });
 
-test('timers, limits, schedules and the death of an agent come at the same times as without skipping', async () => {
+test('skipping idle time does not change when timers, limits, schedules and deaths occur', async () => {
   const story = async (skipsIdleTime: boolean) => {
     const seen: string[] = [];
     const note: Handler = ({ payload }) =>
@@ -75,7 +75,7 @@ test('a deadlock names the seed and what the tasks wait for', async () => {
   );
 });
 
-test.each([1, 2, 3])('crashes by seed %i change no result', async (seed) => {
+test.each([1, 2, 3])('crashes from seed %i change no result', async (seed) => {
   const crashed: string[] = [];
   const trace = (line: string) => line.endsWith(' crash') && crashed.push(line);
   const { outcome, report } = await stage({ daily }, { seed, crashes: 0.5, trace });
@@ -93,7 +93,7 @@ test('faults over several days come in bursts', async () => {
   expect(report().problems).toEqual([]);
 });
 
-test('a week of a nightly job takes few steps', async () => {
+test('a week of a nightly job takes few simulation steps', async () => {
   let runs = 0;
   const { fleet, world, pass } = await stage({ nightly: () => (runs += 1) });
   await fleet.schedule('nightly', { cron: '30 2 * * *', task: { type: 'nightly' } });

@@ -46,7 +46,7 @@ test('an observer receives every actor, and events and snapshots that serialize 
   expect(text).not.toContain(SECRET);
 });
 
-test('the charts take no step per task', async () => {
+test('the charts make no transition per task', async () => {
   let steps = 0;
   const { fleet } = await fleetWith({ inspect: ({ type }) => (steps += Number(type === '@xstate.event')) });
   steps = 0;

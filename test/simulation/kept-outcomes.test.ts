@@ -46,7 +46,7 @@ describe.each([
     stage.over();
   });
 
-  test(`young results use free room: ${isKept}`, async () => {
+  test(`recent results may use free room: ${isKept}`, async () => {
     const { stage, submit, completed } = await fleetWith({ formatMax });
     await submit('crawl', 40);
     await completed(40);
@@ -84,7 +84,7 @@ describe.each([
   });
 });
 
-test('young results yield to a burst of new work', async () => {
+test('recent results are dropped for a burst of new work', async () => {
   const { stage, submit, completed, peak } = await fleetWith();
   await submit('crawl', 52);
   await completed(52);

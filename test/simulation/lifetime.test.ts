@@ -29,7 +29,7 @@ describe('starts', () => {
     expect(await fleet.workflow(task.id)).toMatchObject({ messages: [], children: [] });
   });
 
-  test('a name or an idempotency key finds the existing task, and a key of another task is refused', async () => {
+  test("a name or an idempotency key finds the existing task, and another task's key is refused", async () => {
     const { fleet } = await waitingFleet({ starter, idle });
     const existing = [
       { type: 'idle', name: 'n' },
@@ -54,7 +54,7 @@ describe('starts', () => {
 });
 
 describe('successors', () => {
-  test('take the name, the options and the unread messages, and every earlier id gives the last result', async () => {
+  test('inherit the name, options and unread messages, and every earlier id gives the last result', async () => {
     const { fleet, pass } = await waitingFleet({ counter });
     const options = { name: 'c', priority: 8, idempotencyKey: 'k', delayMs: MINUTE };
     const task = await fleet.submit({ type: 'counter', payload: [], ...options });
@@ -84,7 +84,7 @@ describe('successors', () => {
     expect(await fleet.handle(task.id).result()).toEqual([1, 2, 3, 4]);
   });
 
-  test('a dropped id of any generation still addresses the latest, also under another leader', async () => {
+  test('are reached through the dropped id of any earlier generation, also under another leader', async () => {
     const { fleet, pass, events, killLeader } = await waitingFleet(
       {
         loop: (attempt, { payload }) =>
@@ -109,7 +109,7 @@ describe('successors', () => {
     await expect(fleet.send(ids[600]!, 'hello')).rejects.toThrow('has ended and was dropped');
   });
 
-  test("a parent gets only the last one's end, and cancels the latest", async () => {
+  test('report only the last end to a parent, whose cancellation reaches the latest one', async () => {
     const { fleet, pass } = await waitingFleet({ parent, counter });
     const payload = { type: 'counter', payload: [], name: 'c' };
     const child = fleet.named('counter', 'c');
@@ -127,7 +127,7 @@ describe('successors', () => {
     }
   });
 
-  test('the expiry counts from the first submission', async () => {
+  test('count their expiry from the first submission', async () => {
     const { fleet, pass } = await waitingFleet({ counter });
     const task = await fleet.submit({ type: 'counter', payload: [], expiresMs: HOUR });
     await pass(50 * MINUTE);
@@ -139,7 +139,7 @@ describe('successors', () => {
     expect(await task.result()).toEqual([1]);
   });
 
-  test('a schedule skips its ticks, and a replacement waits, until the latest successor has ended', async () => {
+  test("block a schedule's ticks and a replacement until the latest one has ended", async () => {
     const { fleet, pass } = await waitingFleet({ counter });
     await fleet.schedule('s', { everyMs: MINUTE, task: { type: 'counter', payload: [] } });
     const named = await fleet.submit({ type: 'counter', payload: [], name: 'c' });
@@ -158,7 +158,7 @@ describe('successors', () => {
     expect((await fleet.task(next.id)).attempt).toBe(1);
   });
 
-  test('lateMs does not bound the start of a successor', async () => {
+  test('are not bound by lateMs', async () => {
     const { fleet, pass } = await waitingFleet({ counter });
     await fleet.schedule('s', { everyMs: MINUTE, lateMs: SECOND, task: { type: 'counter', payload: [] } });
     await pass(MINUTE + 10 * SECOND);
@@ -168,7 +168,7 @@ describe('successors', () => {
     expect(await fleet.handle(first!.id).result()).toEqual([1]);
   });
 
-  test('a successor is accepted only with a result', async () => {
+  test('are accepted only with a result', async () => {
     const { fleet } = await waitingFleet({ job: (attempt) => attempt.commit({ successor: { payload: 1 } }) });
     const { error } = await (await fleet.submit({ type: 'job', maxRetries: 0 })).outcome();
     expect(error).toMatchObject({ code: 'INVALID', message: expect.stringContaining('changes.successor') });

@@ -75,7 +75,7 @@ describe('a rate limit', () => {
     expect(shortestSpan(starts, 3)).toBeGreaterThanOrEqual(60_000);
   });
 
-  test('fails a task that costs more at once; it can be retried under a higher limit', async () => {
+  test('fails a task whose cost exceeds it at once, and allows a retry under a higher limit', async () => {
     const { fleet } = await scene();
     await fleet.limit('type:quick', { starts: 100, perMs: 60_000 });
     const task = await fleet.submit({ type: 'quick', cost: 101 });

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { Occupancy, type Level } from '../../src/runtime/agent/occupancy.ts';
 import { portsOf, worldOf } from './support/bus-fixture.ts';
 
-test('short gaps between tasks cause no step, and a lasting one does', () => {
+test('short gaps between tasks cause no idle transition, but a lasting one does', () => {
   const world = worldOf();
   const levels: Level[] = ['idle'];
   let running = 0;

@@ -65,7 +65,7 @@ test('a restart keeps the pieces of saved steps, although their agent is dead', 
   expect(shown(await read(task))).toEqual(['gap', 'two']);
 });
 
-test('a live reader follows more suspensions than the ledger keeps, and a late one gets a gap', async () => {
+test('a live reader follows more suspensions than the ledger keeps, and a late reader gets a gap', async () => {
   const { fleet } = await fleetWith(async (_task, { write, sleep }) => {
     for (const i of range(50)) {
       write(i);

@@ -105,7 +105,7 @@ describe.each(['is tried again', 'fails', 'suspends', 'crashes'] as const)('a st
     await text.save();
   };
 
-  test('loses its pieces, and a step that was saved between them does not', async () => {
+  test('loses its pieces, but a step that was saved between them keeps its own', async () => {
     const { task, simulation, join } = await start(interleaved);
     const live = read(task);
     if (end === 'crashes') {
@@ -134,7 +134,7 @@ test('steps that are all saved cause no restart', async () => {
   expect(await read(task)).toMatchObject([{ value: 1 }, { value: 2 }, { kind: 'restart', kept: 2 }]);
 });
 
-test('a commit does not keep the pieces of a step whose commit waits behind it', async () => {
+test('a commit does not keep the pieces of a step whose own commit is still queued', async () => {
   const { task } = await start(async ({ attempt, begin, durable }) => {
     const step = begin('text');
     step.write(`text ${attempt}`);
@@ -185,7 +185,7 @@ test.each(range(sample({ usual: 8, small: 3 })))(
 );
 
 describe('output of a replay', () => {
-  test('is withheld, and then published or discarded; that of a try is never withheld', async () => {
+  test('is withheld and then published or discarded, unlike the output of a try', async () => {
     const { task } = await start(({ begin, durable, write }) => {
       durable.isReplaying = true;
       write('old');

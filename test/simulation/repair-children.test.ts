@@ -48,7 +48,7 @@ const ways: Record<string, (fleet: Fleet, type: string, ids: readonly string[]) 
 };
 
 test.each(orders.flatMap((order) => Object.keys(ways).map((way) => [order.join(', '), way])))(
-  'retrying %s %s completes every child once, at once or with pauses',
+  'retrying %s %s completes every child once, with or without pauses',
   async (order, way) => {
     for (const pauseMs of [0, MINUTE]) {
       const { fleet, bank, id, pass } = await outage(4, (i) =>

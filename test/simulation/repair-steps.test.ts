@@ -6,7 +6,7 @@ import { DoNotRetry } from '../../src/index.ts';
 import { defineMachine } from '../../src/machines/index.ts';
 import { DAY, MINUTE, stage } from './support/workflow-stage.ts';
 
-test('a saga that has refunded needs from or fresh, and its steps then get new keys', async () => {
+test('a saga that has refunded can be retried only with from or fresh, which give its steps new keys', async () => {
   let isDown = true;
   const effects: string[] = [];
   const charges = new Set<string>();
@@ -38,7 +38,7 @@ test('a saga that has refunded needs from or fresh, and its steps then get new k
   expect([effects, charges.size]).toEqual([['check', 'charge', 'refund', 'charge', 'ship'], 2]);
 });
 
-test('a step that saved nothing keeps its key in a plain retry, and gets a new one after from and fresh', async () => {
+test('a step that saved nothing keeps its key in a plain retry, and gets a new one with from or fresh', async () => {
   const keys: string[] = [];
   const { fleet, outcome } = await stage({
     once: (_, { step }) => step('only', ({ key }) => Promise.reject(new DoNotRetry(`${keys.push(key)}`))),
@@ -74,7 +74,7 @@ test('a suspended task continues from a step, reads its message again, and repla
   ]);
 });
 
-test('from keeps what another branch had finished before the step, and its open wait', async () => {
+test("a retry from a step keeps another branch's earlier work and its open wait", async () => {
   const ran: string[] = [];
   const {
     fleet,
@@ -118,7 +118,7 @@ test.each(['its schema', 'the handler', 'a step'])('skip drops the message that 
   expect(await fleet.handle(task.id).result()).toEqual([500, address]);
 });
 
-test("skip drops the event on which a machine failed, and none if a timer's action failed", async () => {
+test("skip drops the event on which a machine failed, but nothing if a timer's action failed", async () => {
   let isBroken = true;
   const fail = (): void => {
     if (isBroken) throw new Error('broken');

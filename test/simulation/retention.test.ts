@@ -51,7 +51,7 @@ class Bookkeeper {
   }
 }
 
-test.each([2, 3])('many short tasks under kills, format %i', async (formatMax) => {
+test.each([2, 3])('retention stays bounded over many short tasks and kills, format %i', async (formatMax) => {
   const stage = new Stage(defaultCharts, formatMax - 1, { settings: { ...settings, formatMax } });
   const { world, fleet, client } = stage;
   const books = new Bookkeeper();

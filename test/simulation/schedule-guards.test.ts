@@ -11,7 +11,7 @@ import { scheduleStreaks, scheduleView } from '../../src/runtime/reads/schedule-
 import { DAY, HOUR, MINUTE, minutely, replayed, series, start, task } from './support/schedule-fleet.ts';
 
 describe.each([3, 4])('with formatMax %d', (formatMax) => {
-  test('a pause outlasts removing and setting its schedule', async () => {
+  test('a pause survives removing and recreating its schedule', async () => {
     const { fleet, pass, ticks } = await start(['ada'], { formatMax });
     await fleet.schedule('s', { everyMs: 1_000, task });
     await fleet.pause('schedule:s', { reason: 'maintenance' });
@@ -163,8 +163,8 @@ describe('the health names a schedule', () => {
   });
 });
 
-describe('forms of other schedulers', () => {
-  test('are stored so that a leader of format 3 can evaluate them, or are refused', async () => {
+describe('cron syntax from other schedulers', () => {
+  test('is stored in a form that a format 3 leader can evaluate, or is refused', async () => {
     const { fleet } = await start(['ada'], { formatMax: 3 });
     expect(
       await fleet.schedule('s', { cron: 'CRON_TZ=Asia/Tokyo 0 30 22-2 * * friday-MON', task }),
@@ -215,7 +215,7 @@ test('an ambiguous zone is refused, but a stored schedule keeps it with a warnin
   );
 });
 
-test('ready tasks leave out what a pause or a limit holds', async () => {
+test('the count of ready tasks excludes those that a pause or a limit holds', async () => {
   const { fleet, pass, entries } = await start();
   const ready = () => {
     const { state } = replayed(entries());

@@ -132,7 +132,7 @@ describe('while the last task is open', () => {
     ]);
   });
 
-  test('overlap submits them', async () => {
+  test('ticks are submitted if overlap is allowed', async () => {
     const { fleet, pass, times, work } = await start();
     work.ms = 10_500;
     const { next } = await fleet.schedule('s', { everyMs: 1_000, overlap: true, task });
@@ -190,7 +190,7 @@ describe('after an outage', () => {
 });
 
 describe("when the server's clock goes back", () => {
-  test('a little, no tick time runs twice', async () => {
+  test('slightly, no tick runs twice', async () => {
     const { fleet, pass, times, ledger } = await start();
     const { next } = await fleet.schedule('s', minutely);
     await pass(2 * MINUTE + 10_000);

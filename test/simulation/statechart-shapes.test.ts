@@ -72,7 +72,7 @@ test.each([
   expect(await run({ version: 1, digest: 'a' })).toEqual(['a']);
 });
 
-test('shapes take a bounded share of the kept bytes; those of types without tasks give way', async () => {
+test('shapes use a bounded share of the kept bytes, and those of types without tasks are evicted first', async () => {
   const { run, shown, pass } = await storing({
     keptBytesMax: 2_000_000,
     entryBytesMax: 160_000,

@@ -75,7 +75,7 @@ test('throws the first failure, or returns the outcomes, and a retry of the pare
   expect((await fleet.tasks({ parent: failed.id })).total).toBe(2);
 });
 
-test('eight levels run on one slot, and a ninth fails with the limit', async () => {
+test('eight levels of nested calls run on one slot, and a ninth fails naming the limit', async () => {
   const nest: Handler = async ({ payload }, { call }) =>
     payload === 0
       ? 0
@@ -120,7 +120,7 @@ test('a list of thousands is submitted once each, under crashes', async () => {
   expect(report().problems).toEqual([]);
 });
 
-test('large payloads and results take several entries and values, and those past the limit are failures', async () => {
+test('large payloads and results are split across entries and values, and fail beyond the limit', async () => {
   const large = 'x'.repeat(262_142);
   const { outcome } = await stage({
     child: ({ payload }) => payload,
@@ -203,7 +203,7 @@ test('a child or vote that no NATS message can carry fails its task, and holds u
   ]);
 });
 
-test('a retry with skip runs the children of a list that failed again, and no others', async () => {
+test('a retry with skip reruns only the failed children of a list', async () => {
   const ran: unknown[] = [];
   const { outcome, fleet } = await stage({
     parent: (_, { call }) => call('a', list(4)),

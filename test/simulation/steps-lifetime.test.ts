@@ -62,7 +62,7 @@ describe('start and send', () => {
 });
 
 describe('continueAsNew', () => {
-  test("a call gets the last successor's result, and each generation has its own steps", async () => {
+  test("a call returns the last successor's result, and each generation has separate steps", async () => {
     const keys: string[] = [];
     const { outcome } = await stage({
       loop: async ({ payload }, { step, sleep, continueAsNew }) => {

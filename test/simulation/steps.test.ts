@@ -49,7 +49,7 @@ describe('save', () => {
     });
   });
 
-  test('of a stale attempt ends it where no catch sees that', async () => {
+  test('by a stale attempt ends the attempt without reaching a catch block', async () => {
     const ends: unknown[] = [];
     const { fleet, hostOf, worker, pass, sleep } = await stage({
       work: async ({ attempt }, { save, step }) => {
@@ -71,7 +71,7 @@ describe('save', () => {
     expect((await fleet.workflow(task.id)).saved).toEqual([]);
   });
 
-  test('in a fleet held at format 2 names the setting', async () => {
+  test('in a fleet held at format 2 fails naming the setting', async () => {
     const { outcome } = await stage(
       { saves: (_, { save }) => save('a', 1), sleeps: (_, { sleep }) => sleep('a', 1) },
       { settings: { formatMax: 2 } },
@@ -115,7 +115,7 @@ describe('step', () => {
     expect(await outcome('work')).toMatchObject({ result: 2, attempt: 1 });
   });
 
-  test('past the limit of saved values does not run', async () => {
+  test('does not run beyond the limit of saved values', async () => {
     let ran = 0;
     const { outcome } = await stage({
       work: async (_, { step }) => {
@@ -127,7 +127,7 @@ describe('step', () => {
     expect(ran).toBe(1_000);
   });
 
-  test('is one write without a new assignment, with bytes in proportion', async () => {
+  test('costs one write, proportional to its value, and no new assignment', async () => {
     const { outcome, world } = await stage({
       work: async ({ payload }, { step }) => {
         for (let i = 0; i < (payload as number); i += 1) await step(`step-${i}`, () => 'x'.repeat(100));
@@ -155,7 +155,7 @@ describe('step', () => {
     expect(world.ledger('default').last - before).toBeLessThan(15);
   });
 
-  test('beside a wait is finished and saved first, with the steps that follow it', async () => {
+  test('that runs beside a wait is finished and saved first, with the steps that follow it', async () => {
     const ran: string[] = [];
     const simulation = await stage({
       work: async (_, { step, sleep }) => {
@@ -167,7 +167,7 @@ describe('step', () => {
     expect(ran).toEqual(['a', 'b']);
   });
 
-  test('beside one that throws is saved, unless it takes too long', async () => {
+  test('that runs beside a throwing step is saved, unless it takes too long', async () => {
     const ran: string[] = [];
     const simulation = await stage({
       work: ({ attempt }, { step }) =>
@@ -364,7 +364,7 @@ test('ask returns the decision, and opens one vote', async () => {
 });
 
 describe('receive', () => {
-  test('takes the oldest of its type, and others neither wake it nor get lost', async () => {
+  test('takes the oldest message of its type, while other types neither wake it nor get lost', async () => {
     const { fleet, pass } = await stage({
       work: async (_, { receive }) => [
         await receive('a', { type: 'wanted' }),
@@ -388,7 +388,7 @@ describe('receive', () => {
     ['before', 59, 'message'],
     ['after', 61, null],
   ])(
-    'judges a message stored %s its timeout by ledger time, however late an agent comes',
+    'uses ledger time for a message stored %s its timeout, however late an agent runs',
     async (_name, minutes, result) => {
       const tasks: Record<string, Handler> = { work: (_, { receive }) => receive('a', { timeoutMs: HOUR }) };
       const { fleet, pass, agentOf, worker } = await stage(tasks);

@@ -44,7 +44,7 @@ async function fleetIn(formatMax: number, idempotencyWindowMs = WINDOW_MS) {
 }
 
 describe('in format 3', () => {
-  test('the delay may differ, and nothing else', async () => {
+  test('a repeated submit may differ only in its delay', async () => {
     const { plan, planBatch } = await fleetIn(3);
     const id = await plan(60_000);
     expect([await plan(59_950), await plan(), await plan(60_000, { priority: 9 })]).toEqual([

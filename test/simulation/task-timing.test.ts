@@ -40,7 +40,7 @@ describe('RetryLater', () => {
     expect(await waitsOf(fleet, task.id)).toEqual([about(30_000)]);
   });
 
-  test('1,000 tasks meet an hour of 429, and none fails', async () => {
+  test('1,000 tasks survive an hour of HTTP 429', async () => {
     let [isLimited, refusals] = [true, 0];
     const { fleet, pass, simulation } = await fleetWith(
       () => {

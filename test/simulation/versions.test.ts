@@ -92,7 +92,7 @@ describe('during a deployment', () => {
     expect(await task.result()).toBe(2);
   });
 
-  test('children ask for the version of their type, or for that of a parent of the same type', async () => {
+  test('children require the version of their type, or that of a parent of the same type', async () => {
     const { fleet, deploy, pass } = await deployedFleet();
     await deploy('boss', { boss: (_, { call }) => call('child', v2.task(null)) });
     const recursive = (type: Type) => [
@@ -107,7 +107,7 @@ describe('during a deployment', () => {
     expect([await boss.result(), await top.result()]).toEqual([2, 2]);
   });
 
-  test('a repeated key finds the task of the earlier version, and a schedule takes the new one', async () => {
+  test('a repeated key returns the task of the earlier version, while a schedule uses the new version', async () => {
     const { fleet } = await deployedFleet();
     const submit = async (type: Type) => (await fleet.submit(type, 1, { idempotencyKey: 'k' })).id;
     expect(await submit(v1)).toBe(await submit(v2));
@@ -135,7 +135,7 @@ describe('during a deployment', () => {
     expect(await fleet.agent('record')).toMatchObject({ versions: [{ type: 'work', version: 2 }] });
   });
 
-  test('an agent that announces no versions gets only what no higher version has run', async () => {
+  test('an agent that announces no versions gets only tasks that no higher version has run', async () => {
     const { fleet, deploy, pass, world, hostOf } = await deployedFleet();
     await deploy('new', [v2.handle(never)]);
     const begun = await fleet.submit(v2);
@@ -151,7 +151,7 @@ describe('during a deployment', () => {
 });
 
 describe('startVersion', () => {
-  test('is that of an agent which takes a waiting task as it joins a new fleet', async () => {
+  test('is the version of an agent that takes a waiting task as it joins a new fleet', async () => {
     const { fleet, deploy } = await deployedFleet();
     const task = await fleet.submit({ type: 'work' });
     await deploy('new', plain(v2), { electable: true });
@@ -211,7 +211,7 @@ describe('startVersion', () => {
   test.each([
     ['after a saved step', true],
     ['before any save', false],
-  ])('stays at a retry, and begins anew with fresh, for a failure %s', async (_, saves) => {
+  ])('is kept by a retry and reset by fresh, for a failure %s', async (_, saves) => {
     const { fleet, deploy } = await deployedFleet();
     const seen: number[] = [];
     const failing = (type: Type) => [

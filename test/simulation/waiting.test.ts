@@ -74,7 +74,7 @@ describe('saving', () => {
     expect(events('task.assigned')).toHaveLength(1);
   });
 
-  test('what does not fit into the assignment is fetched in pages, and is read in pages', async () => {
+  test('saved values that do not fit in the assignment are fetched and read in pages', async () => {
     const valueOf = (i: number): string => `${i}`.repeat(200_000);
     const { fleet, pass } = await waitingFleet({
       job: async (attempt) => {
@@ -238,7 +238,7 @@ describe('suspending', () => {
     expect(new Set(cancelling.map(({ term }) => term)).size).toBe(2);
   });
 
-  test('what children inherit counts towards the size of their entry', async () => {
+  test("inherited options count towards the size of the children's entry", async () => {
     // Neighbours of different shapes share nothing in an entry.
     const children = Array.from({ length: 1_000 }, (_, i) => ({
       key: `${i}`,
@@ -273,7 +273,7 @@ describe('suspending', () => {
     expect(await task.result()).toMatchObject({ kind: 'vote', key: 'may', id: vote!.id, approved: true });
   });
 
-  test('a fleet that is filled with parents refuses clients, and all of them end', async () => {
+  test('a fleet that is full of parents refuses new submits, and all the parents end', async () => {
     const text = 'x'.repeat(50_000);
     const { fleet, pass } = await waitingFleet(
       {
@@ -339,7 +339,7 @@ describe('messages and names', () => {
     ]);
   });
 
-  test('with orStart no message is lost as a task ends', async () => {
+  test('with orStart, no message is lost while a task is ending', async () => {
     const { fleet, pass } = await waitingFleet({ once });
     const named = fleet.named('once', 'a name');
     await expect(named.send(0)).rejects.toMatchObject({ code: 'NOT_FOUND' });
@@ -355,7 +355,7 @@ describe('messages and names', () => {
     expect(await named.result()).toBe(inOrder.at(-1)!.n);
   });
 
-  test('one name that always fails holds up no other, and a retry can skip its message', async () => {
+  test('a name that always fails blocks no other, and a retry can skip its message', async () => {
     const picky: Waiter = (attempt, task) => {
       if (dataOf(attempt)[0] === 'bad') throw new Error('bad');
       return collect(attempt, task);
@@ -375,7 +375,7 @@ describe('messages and names', () => {
     expect(await stuck.result()).toEqual([1, 2, 'stop']);
   });
 
-  test('concurrent messages share a request, and a refusal concerns only its own', async () => {
+  test('concurrent messages share a request, and a refusal affects only its own message', async () => {
     const { fleet, events } = await waitingFleet({ collect });
     const named = fleet.named('collect', 'a');
     await Promise.all([named.send(1, { orStart: null }), named.send(2), named.send(3)]);
@@ -385,7 +385,7 @@ describe('messages and names', () => {
     expect(await named.result()).toEqual([1, 2, 3, 'stop']);
   });
 
-  test('an idempotency key belongs to its address', async () => {
+  test('an idempotency key is scoped to its recipient', async () => {
     const { fleet } = await waitingFleet({ collect });
     const send = (name: string, message: unknown) =>
       fleet.named('collect', name).send(message, { orStart: null, idempotencyKey: 'k' });

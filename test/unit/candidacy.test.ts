@@ -89,20 +89,17 @@ test.each<[string, HandoverReason, (fleet: Harness) => unknown, boolean]>([
   ['another agent is there', 'leave', (fleet) => fleet.join('c'), false],
   ['another agent is taken for dead', 'leave', (fleet) => die(fleet, fleet.join('c')), false],
   ['the leader was cut off', 'cutOff', () => undefined, false],
-])(
-  'when %s, an agent that does not know the time is a candidate at once: %s',
-  (_, reason, others, isAtOnce) => {
-    const { world, fleet, candidacy } = stage({ knowsTheTime: false });
-    fleet.join('a');
-    others(fleet);
-    accept(decideLeave(fleet, { id: agent('a'), incarnation: life('a-1') }));
-    expect(candidacy.mayCampaign(false)).toBe(false);
-    fleet.emit({ type: 'term.handedOver', reason });
-    expect(candidacy.mayCampaign(false)).toBe(isAtOnce);
-    world.runFor(1_600);
-    expect(candidacy.mayCampaign(false)).toBe(true);
-  },
-);
+])("when %s, an agent without the fleet's time campaigns at once: %s", (_, reason, others, isAtOnce) => {
+  const { world, fleet, candidacy } = stage({ knowsTheTime: false });
+  fleet.join('a');
+  others(fleet);
+  accept(decideLeave(fleet, { id: agent('a'), incarnation: life('a-1') }));
+  expect(candidacy.mayCampaign(false)).toBe(false);
+  fleet.emit({ type: 'term.handedOver', reason });
+  expect(candidacy.mayCampaign(false)).toBe(isAtOnce);
+  world.runFor(1_600);
+  expect(candidacy.mayCampaign(false)).toBe(true);
+});
 
 function die(fleet: Harness, member: Member): void {
   decideDeath(fleet, member, 'was silent');

@@ -63,7 +63,7 @@ describe('ledger entries', () => {
   });
 });
 
-it('the live list is filtered by kind and text, and adds routine events to those found on the server', () => {
+it("the live list filters by kind and text, and adds routine events to the server's results", () => {
   const died = { id: '1.0', line: line(1, 'agent.died', 'ada is dead', { tone: 'bad' }), folded: null };
   const cast = { id: '1.1', line: line(1, 'ballot.cast', 'ada approves'), folded: null };
   const left = (kind: string, text = ''): string =>

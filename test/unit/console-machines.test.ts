@@ -37,7 +37,7 @@ test("an arrow's label describes its trigger without XState's internal names", (
   expect(labels.join()).not.toContain('xstate');
 });
 
-test('our own charts use their labels, and a task begins at a dot', () => {
+test('our own charts use their labels, and the task chart starts at an initial-state dot', () => {
   const task = diagramOf({ chart: ownChartOf(charts.task), isCounted: true, startsAbsent: true });
   expect(task.nodes.get('unborn')?.kind).toBe('start');
   expect(task.arrows.map(labelled)).toContain(

@@ -235,7 +235,7 @@ describe('a vote ends', () => {
     ['a+ b-', 'rejected'],
     ['ao bo', 'rejected'],
     ['a- bo', 'rejected'],
-  ])('at the deadline with %s: %s', (votes, outcome) => {
+  ])('at the deadline, with the ballots %s, as %s', (votes, outcome) => {
     const fleet = fleetOf('a', 'b', 'c', 'd');
     const id = fleet.propose();
     vote(fleet, id, votes);

@@ -218,7 +218,7 @@ describe('a task that needs approval', () => {
     expect(types).toEqual(['ballot.cast', 'proposal.decided', 'task.approved']);
   });
 
-  it('is still not started before its time', () => {
+  it('is still not started before its scheduled time', () => {
     const fleet = new Harness();
     fleet.join('a');
     const id = fleet.submit(gated({ delayMs: 100 }));

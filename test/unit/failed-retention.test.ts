@@ -70,7 +70,7 @@ test('under a low tasksMax, results make room for failed tasks and new work', ()
   }
 });
 
-test('young results use no more room than fits into a snapshot, however high keptBytesMax is', () => {
+test('recent results use no more room than fits in a snapshot, however high keptBytesMax is', () => {
   const { fleet } = failedBeforeRaise(
     settingsWithin({ ...defaultSettings, keptBytesMax: 1e9, endedTasksBytesMax: 1e7 }, undefined),
     0,

@@ -95,7 +95,7 @@ describe('failures', () => {
     expect(() => queries.failures({ since: 'soon' })).toThrow(/since must be a duration/);
   });
 
-  test('and type statistics are the same whether they followed the events or start from the state', () => {
+  test('and type statistics are the same whether built from events or from the state', () => {
     const stage = stageOf();
     const { fleet, queries } = stage;
     const ids = Array.from({ length: 60 }, (_, i) =>
@@ -121,7 +121,7 @@ describe('failures', () => {
     expect(queries.failures()).toEqual(stage.freshQueries().failures());
   });
 
-  test('keep a large group and the latest ones in sight among very many causes', () => {
+  test('keep a large group and the latest groups visible among very many causes', () => {
     const stage = stageOf();
     const word = (i: number): string =>
       String(i).replaceAll(/\d/g, (digit) => 'abcdefghij'[Number(digit)] ?? '');
@@ -171,7 +171,7 @@ describe('a text search', () => {
 });
 
 describe('task types', () => {
-  test('have rates and percentiles, and a retried attempt counts nowhere', () => {
+  test('have rates and percentiles that exclude retried attempts', () => {
     const stage = stageOf();
     const { fleet, queries } = stage;
     fleet.wait(10 * MINUTE);
@@ -276,7 +276,7 @@ test.each([
   ['1772366400', 1_772_366_400_000],
   ['5', null],
   ['2026-02-30', null],
-])('the time bound %s', (text, expected) => {
+])('parses the time bound %s', (text, expected) => {
   const parsed = parseTimeBound(text, 10_000_000);
   expect(parsed.ok ? parsed.value : null).toBe(expected);
 });

@@ -33,7 +33,7 @@ function holder() {
   return { held, sent, warnings };
 }
 
-test('offers commits in order, one at a time, and pauses at a refusal until it is asked again', () => {
+test('offers commits one at a time in order, and pauses after a refusal until it is asked again', () => {
   const { held, sent } = holder();
   const id = idOf(1);
   const report = held.keep(deferralOf(id), { commits: [stepOf('a'), stepOf('b')], number: 5 });

@@ -93,7 +93,7 @@ test.each<[string, (fleet: Harness, id: TaskId, name: string) => unknown]>([
   expect(fleet.task(repeat(fleet, end))).toMatchObject({ status: 'pending', interruptions: 0 });
 });
 
-test('only the first false deaths are refunded, and a manual retry starts the count again', () => {
+test('only the first few false deaths are refunded, and a manual retry resets the count', () => {
   const fleet = fleetIn(3);
   const id = fleet.submit({ maxRetries: 2 });
   for (let i = 0; fleet.task(id).status === 'pending' && i < 20; i += 1) {

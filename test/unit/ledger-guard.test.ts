@@ -8,7 +8,7 @@ test.each([
   ['a heartbeat', false, ['agent']],
   ['a candidacy', true, ['candidate']],
   ['orders that follow a heartbeat', true, ['agent', 'leader']],
-] as const)('beside a second stream, an older id in %s stops the ledger: %s', (_, stops, senders) => {
+] as const)('with a second stream present, an older id in %s stops the ledger: %s', (_, stops, senders) => {
   const censuses: ((isDuplicated: boolean) => void)[] = [];
   let hasStopped = false;
   const guard = new LedgerGuard({

@@ -13,7 +13,7 @@ import { decideCancel } from '../../src/domain/tasks/decide-tasks.ts';
 import { LimitedFleet } from './limited-fleet.ts';
 import { LimitedPlacementReference } from './limited-placement-reference.ts';
 
-test('a window never counts less than an exact log, and frees a start at most a 64th of the period late', () => {
+test('a rate window never undercounts, and frees a start at most 1/64 of its period late', () => {
   const starts = fc.array(fc.tuple(fc.nat(40), fc.integer({ min: 1, max: 5 })), {
     maxLength: 300,
     size: 'max',
@@ -112,7 +112,7 @@ function act(fleet: LimitedFleet, action: Exclude<Step, { kind: 'place' }>): voi
   }
 }
 
-test('placement with groups and limits chooses what the reference chooses, and exceeds no limit', () => {
+test('placement with groups and limits matches the reference, and exceeds no limit', () => {
   const seen = { assigned: 0, held: 0, overpriced: 0 };
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {

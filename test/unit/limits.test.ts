@@ -53,7 +53,7 @@ describe('a running limit', () => {
     expect(fleet.place()).toHaveLength(10 - expected);
   });
 
-  test('of a group does not replace that of its kind', () => {
+  test('on a group does not replace the limit on its kind', () => {
     const fleet = fleetOf(99);
     fleet.limit('tenant:*', { running: 2 });
     fleet.limit('tenant:a', { running: 5 });
@@ -122,7 +122,7 @@ describe('a rate limit', () => {
     expect(fleet.placement.roomAt).toBe(fleet.at + 2_000);
   });
 
-  test('has windows that are small, counted, saved, copied and removed when they expire', () => {
+  test('has small windows that are counted, saved, copied, and removed when they expire', () => {
     const fleet = fleetOf(99);
     fleet.limit('*', { starts: 400_000, perMs: 640 });
     fleet.limit('tenant:*', { starts: 9, perMs: 640 });
@@ -146,7 +146,7 @@ describe('a rate limit', () => {
 });
 
 describe('groups take turns', () => {
-  test('1,000 tasks against 1, and tasks without a group share one turn', () => {
+  test('with 1,000 tasks against 1, and ungrouped tasks share one turn', () => {
     const fleet = fleetOf(1);
     fleet.add({ group: 'tenant:big' }, 1_000);
     fleet.add({}, 500);
@@ -182,7 +182,7 @@ describe('groups take turns', () => {
     expect(fleet.groupsOf(rendered).filter((each) => each === 'tenant:busy')).toHaveLength(5);
   });
 
-  test('and one without room is not visited until it has some', () => {
+  test('and a group without room is skipped until it has some', () => {
     const fleet = fleetOf(999);
     fleet.limit('tenant:*', { running: 1 });
     for (let i = 0; i < 200; i += 1) fleet.add({ group: `tenant:${i}` }, 2);

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { PendingChanges } from '../../src/sdk/steps/pending-changes.ts';
 
-test('a try is saved with its own commit, not with one that waits before it', async () => {
+test('a try is saved with its own commit, not with an earlier queued one', async () => {
   const calls: string[] = [];
   const pending = new PendingChanges({
     attempt: {

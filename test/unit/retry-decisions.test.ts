@@ -93,7 +93,7 @@ describe('a retry from a step', () => {
     ['early', old],
     ['old 2', ['old 1', 'old call', 'old call (part 1)']],
     ['old call', ['old 1']],
-  ])('from %s forgets it and what ended after it', (from, kept) => {
+  ])('from %s forgets that step and everything that ended after it', (from, kept) => {
     const { fleet, id } = upToDateTask();
     fleet.save(id, { values: history });
     fail(fleet, id);
@@ -101,7 +101,7 @@ describe('a retry from a step', () => {
     expect(namesOf(fleet, id)).toEqual(kept);
   });
 
-  test('takes a suspended task, and gives up only the children and votes of forgotten waits', () => {
+  test('accepts a suspended task, and abandons only the children and votes of forgotten waits', () => {
     const { fleet, id } = upToDateTask();
     const values = [
       saved('kept', { after: 0 }, 'call'),
@@ -181,7 +181,7 @@ describe('a retry from a step', () => {
     },
   );
 
-  test('needs format 4, without which blame is ignored and a retry concerns one task', () => {
+  test('needs format 4; below it, blame is ignored and a retry affects only one task', () => {
     const { fleet, id, pay } = withFailedChild({}, { formatMax: 3 });
     fail(fleet, id, { step: 'pay', isStored: true }, childFailed);
     expect(fleet.task(id).attempts.at(-1)).not.toHaveProperty('blame');
@@ -234,7 +234,7 @@ describe('skip', () => {
     expect([namesOf(fleet, id), numbersOf(fleet, id)]).toEqual([['receive 1'], [3]]);
   });
 
-  test('after ChildFailed drops only the ends of children that cannot be retried', () => {
+  test('after ChildFailed drops only the results of children that cannot be retried', () => {
     const { fleet, id } = upToDateTask();
     fleet.suspend(id, { children: [child('done'), child('failed'), child('cancelled')] });
     fleet.runs(fleet.childOf(id, 'done'));
@@ -279,7 +279,7 @@ describe('a failed child', () => {
     expect(fleet.events('task.retried')).toHaveLength(2);
   });
 
-  test('is left alone by the retry of a parent that failed on a message', () => {
+  test('is not retried with a parent that failed on a message', () => {
     const { fleet, id, pay } = withFailedChild();
     fleet.send(id);
     fail(fleet, id, { message: 2 });
@@ -332,7 +332,7 @@ describe('a failed child', () => {
     expect(isInBulk(fleet, leaf)).toBe(false);
   });
 
-  test('of a parent with 1,000 open children replaces its end only when it ends again', () => {
+  test('of a parent with 1,000 open children replaces its result only when it ends again', () => {
     const { fleet, id, pay } = withFailedChild();
     fleet.followUp();
     fleet.assign(id, 'ada');

@@ -10,7 +10,7 @@ function addShapes(value: unknown, shapes: Set<string>): void {
   for (const each of Object.values(value)) addShapes(each, shapes);
 }
 
-test('each literal matches rows that a fleet sends for plain tasks', async () => {
+test('each object literal matches the rows that a fleet sends for plain tasks', async () => {
   const simulation = simulateFleet({ seed: 1 });
   await simulation.joinFleet({ id: 'ada', slots: 10, tasks: { work: () => 1 } });
   const fleet = await simulation.connectFleet();

@@ -67,7 +67,7 @@ describe('a lost attempt', () => {
       });
   });
 
-  it('whose start was not yet recorded counts only if its agent had accepted it', () => {
+  it('whose start was not yet recorded uses a retry only if its agent had accepted it', () => {
     for (const isAccepted of [true, false]) {
       const fleet = Object.assign(new Harness(), { isAccepted: () => isAccepted });
       fleet.join('a', { slots: 1 });
@@ -78,7 +78,7 @@ describe('a lost attempt', () => {
     }
   });
 
-  it('counts if it is lost at once on an agent that was emptied for it', () => {
+  it('uses a retry if it is lost at once on an agent that was emptied for it', () => {
     const fleet = Object.assign(new Harness(), { isAccepted: () => true });
     const id = suspect(fleet, { maxRetries: 0 });
     fleet.join('a', { slots: 2 });
@@ -121,7 +121,7 @@ describe('a lost attempt', () => {
     expect(fleet.task(id)).toMatchObject({ status: 'pending', failures: 0, attempts: [{ loss: 'beside' }] });
   });
 
-  it('counts when it began after all others had ended', () => {
+  it('uses a retry if it began after all others had ended', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 2 });
     const others = [fleet.running('a'), fleet.running('a')];
@@ -133,7 +133,7 @@ describe('a lost attempt', () => {
     expect(fleet.task(id)).toMatchObject({ failures: 1, attempts: [{ loss: 'alone' }] });
   });
 
-  it('counts if it ran alone, and the final error says how often its agents died', () => {
+  it('uses a retry if it ran alone, and the final error says how often its agents died', () => {
     const fleet = new Harness();
     fleet.join('a', { slots: 3 });
     const id = fleet.submit({ maxRetries: 2 });
@@ -148,7 +148,7 @@ describe('a lost attempt', () => {
     );
   });
 
-  it('never counts if an operator removed its agent', () => {
+  it('never uses a retry if an operator removed its agent', () => {
     const fleet = new Harness();
     const id = fleet.submit({ maxRetries: 0 });
     for (let i = 0; i < 12; i += 1) {

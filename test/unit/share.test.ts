@@ -10,6 +10,6 @@ it.each([
   [1.5, 1],
   [NaN, 0],
   [Infinity, 0],
-])('%s is taken as %s', (value, share) => {
+])('%s is normalised to %s', (value, share) => {
   expect(shareOf(value)).toBe(share);
 });

@@ -52,7 +52,7 @@ test('the interval grows to a quarter of the ledger at most, and never shrinks',
   expect([intervalOf(128), intervalOf(300)]).toEqual([256, 300]);
 });
 
-test('the second process gives the first time to save a large state, but not a small one', () => {
+test('the second process waits for the first to save a large state, but not a small one', () => {
   const [small, large] = [scheduleOf('b', 1), scheduleOf('b', 190)];
   for (const { replica } of [small, large]) replica.bytes = 400 * MIB;
   expect([small.schedule.isDue(), large.schedule.isDue()]).toEqual([true, false]);

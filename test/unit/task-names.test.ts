@@ -35,7 +35,7 @@ describe('a name', () => {
     ['its request key', ['r', 'r'], null],
     ['its idempotency key', ['r', 's'], 'once'],
   ])(
-    'a submit that returned the holder is recognised by %s after the holder has ended',
+    "a submit that returned the name's holder is still recognised by %s after the holder ends",
     (_, keys, idempotencyKey) => {
       const { fleet, id } = waitingTask(named('a'));
       const submit = (key = '') =>
@@ -46,7 +46,7 @@ describe('a name', () => {
     },
   );
 
-  test('cannot be replaced by a descendant of its holder, for which the holder waits', () => {
+  test('cannot be replaced by a descendant that its holder waits for', () => {
     const { fleet, id } = waitingTask(named('a'));
     expect(fleet.save(id, { children: [child('k', replacing)] })).toBe('CONFLICT');
     fleet.save(id, { children: [child('k')] });
@@ -68,7 +68,7 @@ describe('a name', () => {
     expect([fleet.state.names.size, refusalOf(submit())]).toEqual([0, 'accepted']);
   });
 
-  test('is not shared with a child, which may wait for one that is being cancelled', () => {
+  test('is not shared with a child, which may wait for a holder that is being cancelled', () => {
     const { fleet, id } = waitingTask();
     expect(fleet.save(id, { children: [child('1', named('a')), child('2', named('a'))] })).toBe('CONFLICT');
     fleet.save(id, { children: [child('1', named('a'))] });

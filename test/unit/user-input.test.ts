@@ -77,7 +77,7 @@ describe('the configuration file', () => {
     ['// note\n{}', /starts with a \/\/ comment/],
     ['agent.id: a\nagent: { id: b }', /agent.id is set twice/],
     [`#${' '.repeat(2 ** 18)}`, /larger than the limit of 256KiB/],
-  ])('error %#', async (content, message) => {
+  ])('reports invalid file %#', async (content, message) => {
     const error = await configured(content).catch(String);
     expect(error).toMatch(message);
     expect(error).not.toContain('123456');
@@ -103,7 +103,7 @@ describe('variables', () => {
       { a: 'node x.js --mode=fast', b: 'node y.js' },
     ],
     ['CONCLAVE_AGENT_RUN', 'a=./a x=y,*=cat', 'agent.run', { a: './a x=y', '*': 'cat' }],
-  ])('%s=%j', async (variable, text, path, value) => {
+  ])('parses %s=%j', async (variable, text, path, value) => {
     expect((await configured('fleet: default', { [variable]: text })).value(path)).toEqual(value);
   });
 
@@ -204,7 +204,7 @@ describe('flags and files', () => {
   test.each([
     ['h.cjs', 'module.exports = { tasks: { c: () => 1 } };'],
     ['h.mjs', 'export default { tasks: { c: () => 1 } };'],
-  ])('--module %s', async (base, source) => {
+  ])('parses --module %s', async (base, source) => {
     expect(Object.keys((await handlersOfModule(file(base, source))).tasks)).toEqual(['c']);
   });
 });
@@ -234,7 +234,7 @@ describe('HTTP', () => {
     ['{"payload":{"id":1234567890123456789}}', 'payload.id is the integer'],
     ['{"type":"a",}', 'body is not valid JSON: line 1, column 12: trailing comma'],
     ['['.repeat(1e6), 'the limit is 32 levels'],
-  ])('body %#', (body, message) => {
+  ])('parses request body %#', (body, message) => {
     expect(() => parseBody(Buffer.from(body))).toThrow(message);
   });
 });

@@ -45,7 +45,7 @@ describe('saving', () => {
     expect(fleet.save(cancelled, { children: [child('k')] })).toBe('stale');
   });
 
-  test('an attempt that was given up saves and suspends until another is assigned', () => {
+  test('an abandoned attempt can save and suspend until another is assigned', () => {
     const { fleet, id } = waitingTask();
     fleet.wait(1);
     decideDeath(fleet, fleet.member('ada'), 'fell silent');
@@ -65,7 +65,7 @@ describe('saving', () => {
     expect(fleet.save(id, { values: [value('0'), value('8', 10 * KIB)] })).toBe('recorded');
   });
 
-  test('it needs format 3, whose status a snapshot of format 2 does not count', () => {
+  test('requires format 3, and a format 2 snapshot does not count its status', () => {
     const fleet = new Harness({ formatMax: 2 });
     fleet.join('ada');
     const id = fleet.running('ada');
@@ -87,7 +87,7 @@ describe('suspending', () => {
     expect(fleet.task(id).status).toBe('running');
   });
 
-  test('forgets failures and losses, and keeps ten attempts', () => {
+  test('resets failures and losses, and keeps ten attempts', () => {
     const { fleet, id } = waitingTask({ maxRetries: 1 });
     for (let i = 0; i < 30; i += 1) {
       fleet.failed(id);
@@ -143,7 +143,7 @@ describe('suspending', () => {
     expect(fleet.events('task.woken').map(({ cause }) => cause)).toEqual(['child', 'message']);
   });
 
-  test('an attempt is shown the state at its assignment, however late it is sent', () => {
+  test('an attempt sees the state as of its assignment, however late that is sent', () => {
     const { fleet, id } = waitingTask();
     fleet.suspend(id, { children: [child('a'), child('b')] });
     fleet.runs(fleet.childOf(id, 'a'));
@@ -254,7 +254,7 @@ describe('children', () => {
     expect([fleet.statusOf(id), fleet.mailOf(id)]).toEqual(['suspended', []]);
   });
 
-  test('a fresh retry discards values and children, and keeps what was sent', () => {
+  test('a fresh retry discards values and children, and keeps sent messages', () => {
     const { fleet, id } = waitingTask();
     fleet.save(id, { values: [value('v')], children: [child('a'), child('b')], states: ['on'] });
     const b = fleet.childOf(id, 'b');
@@ -312,7 +312,7 @@ describe('keptBytesMax', () => {
   const submit = (fleet: Harness) =>
     refusalOf(decideSubmit(fleet, { key: `${fleet.state.tasksCreated}`, digest: '', tasks: [taskOf()] }));
 
-  test('new tasks are refused at 80 % only while a task is suspended, and messages are not', () => {
+  test('new tasks are refused at 80 % only while a task is suspended, and messages are still accepted', () => {
     const { fleet, id } = waitingTask({}, { keptBytesMax: 1_000_000 });
     fleet.save(id, { values: [value('a', 810_000)] });
     expect([submit(fleet), refusalOf(fleet.send(id))]).toEqual(['accepted', 'accepted']);
@@ -320,14 +320,14 @@ describe('keptBytesMax', () => {
     expect([submit(fleet), refusalOf(fleet.send(id))]).toEqual(['LIMIT_REACHED', 'accepted']);
   });
 
-  test('past 110 %, a task gets only the messages that it waits for, and in the end only small ones', () => {
+  test('past 110 %, a task gets only the messages that it waits for, and finally only small ones', () => {
     const { fleet, id } = waitingTask({}, { keptBytesMax: 1_000_000 });
     fleet.suspend(id, { values: [value('a', 1_400_000)] }, { messages: [] });
     const answers = ['x'.repeat(5_000), 'yes', 'again'].map((data) => refusalOf(fleet.send(id, { data })));
     expect(answers).toEqual(['LIMIT_REACHED', 'accepted', 'LIMIT_REACHED']);
   });
 
-  test('work that has begun goes first, may always shrink, and may always complete', () => {
+  test('started work has priority, and may always shrink or complete', () => {
     const { fleet, id } = waitingTask({}, { keptBytesMax: 1_000_000 });
     const [begun, fresh] = [fleet.running('ada'), fleet.running('ada')];
     fleet.save(begun, { values: [value('a')] });
@@ -339,7 +339,7 @@ describe('keptBytesMax', () => {
     expect(fleet.finish(begun, { values: [value('c', 200_000)] })).toBe('recorded');
   });
 
-  test('ended tasks give way to suspended ones', () => {
+  test('ended tasks are dropped to make room for suspended ones', () => {
     const { fleet, id } = waitingTask({}, { keptBytesMax: 1_000_000 });
     for (let i = 0; i < 30; i += 1) fleet.runs(fleet.submit(), 'x'.repeat(10_000));
     fleet.suspend(id, { values: [value('a', 600_000)] });

@@ -17,7 +17,7 @@ const saved = (
   value,
 });
 
-test('a wait that was saved with the next step ends where that step began', () => {
+test('a wait that was saved together with the next step ends when that step began', () => {
   const values = [
     saved('may', 'ask', 900, 100, { status: 'approved' }),
     saved('may (part 1)', 'part', 900, null),

@@ -63,7 +63,7 @@ describe('a race', () => {
     },
   );
 
-  test('lets its loser go on until the handler returns, and then cancels its children', async () => {
+  test("lets its loser run until the handler returns, and then cancels the loser's children", async () => {
     const ran: string[] = [];
     const { outcome, fleet, pass } = await stage({
       child: (_, { sleep }) => sleep('long', DAY),
@@ -99,7 +99,7 @@ describe('receive', () => {
     );
   });
 
-  test('that is withdrawn takes nothing, and a list of types takes the oldest of them', async () => {
+  test('that is withdrawn consumes nothing, and with several types takes the oldest message', async () => {
     const { fleet, pass } = await stage({ work: talk(true) });
     const task = await fleet.submit({ type: 'work' });
     await pass(MINUTE);
@@ -173,7 +173,7 @@ test('a call saves the outcomes of a round before it submits the next', async ()
 describe('beside a call that nearly reaches the limit of open children', () => {
   const tasks = (length: number, type: string) => Array.from({ length }, () => ({ type }));
 
-  test('another call does not use a saved value for each of its short rounds', async () => {
+  test('another call does not spend a saved value on each of its short rounds', async () => {
     const { outcome } = await stage({
       quick: () => 1,
       work: async (_, context) => {
@@ -289,7 +289,7 @@ describe('plain I/O beside a wait', () => {
   });
 });
 
-test('a suspension aborts the signal, and a wrapper that throws at that does not keep its task awake', async () => {
+test('a suspension aborts the signal, and a wrapper that then throws does not keep the task awake', async () => {
   const reasons: string[] = [];
   const { outcome } = await stage({
     work: (_, { signal, sleep }) =>

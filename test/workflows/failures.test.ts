@@ -128,7 +128,7 @@ test('a failure that nobody awaits fails the attempt before it suspends', async 
 });
 
 describe('RetryLater', () => {
-  test('from a step ends the attempt where no catch sees it', async () => {
+  test('from a step ends the attempt without reaching a catch block', async () => {
     const { outcome } = await stage({
       work: ({ attempt }, { step }) =>
         step('a', () => (attempt === 1 ? Promise.reject(new RetryLater({ afterMs: 1_000 })) : 'done')).catch(
@@ -261,7 +261,7 @@ describe('a stored error', () => {
   });
 
   test.each(['at once', 'after a wait'])(
-    'of a class that is not listed fails a replay that takes another way %s',
+    'of an unlisted class fails a replay that takes a different path %s',
     async (when) => {
       const ran: string[] = [];
       const { outcome } = await stage({
@@ -298,7 +298,7 @@ test.each<[string, () => unknown]>([
   expect(runs).toBe(1);
 });
 
-test('a leaving agent ends the attempt where no catch sees it', async () => {
+test('a leaving agent ends the attempt without reaching a catch block', async () => {
   const caught: unknown[] = [];
   const { fleet, pass, worker, agentOf } = await stage({
     work: ({ attempt }, { step }) =>

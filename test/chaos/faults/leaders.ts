@@ -120,14 +120,14 @@ export const leaders: readonly Fault[] = [
           ...faulty(
             'a fail-over to a process whose clock is an hour %s expires nothing early and hangs nothing',
           ),
-          ...of('test/simulation/clocks.test.ts', '%s, expires nothing early and hangs nothing'),
+          ...of('test/simulation/clocks.test.ts', '%s: no deadline expires early or never'),
         ],
       },
       {
         when: 'corrected while it leads',
         tests: of(
           'test/simulation/clocks.test.ts',
-          'expires nothing early and hangs nothing when the clock is corrected during its term',
+          'and is corrected during its term: no deadline expires early or never',
         ),
       },
       {
@@ -174,7 +174,7 @@ export const leaders: readonly Fault[] = [
         when: 'one in five, on a real server',
         tests: scenario(
           'delayed-appends',
-          'losing one acknowledgement in five duplicates no task, changes no term, and throughput recovers',
+          'losing one acknowledgement in five causes no duplicate task and no election, and throughput recovers',
         ),
       },
       {

@@ -92,7 +92,7 @@ test('a stalled append is resent at the same sequence, and the late copy changes
   expect(leadersOf(report)).toEqual(['1 first']);
 });
 
-test('losing one acknowledgement in five duplicates no task, changes no term, and throughput recovers', async () => {
+test('losing one acknowledgement in five causes no duplicate task and no election, and throughput recovers', async () => {
   const { scene, proxy } = await trio();
   const work = keepWorking(scene.client);
   // Processes are slow at first.
