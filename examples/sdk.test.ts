@@ -351,6 +351,18 @@ test('fleet.statecharts', async () => {
   await porter.leave();
 });
 
+test('fleet.check', async () => {
+  const gate = (state: string) =>
+    defineMachine('gate', createMachine({ initial: state, states: { [state]: {} } }));
+  const porter = await joinFleet({ id: 'porter', tasks: [gate('shut').handle()] });
+  const task = await fleet.submit(gate('shut'), undefined, { name: 'east' });
+  await fleet.named(gate('shut'), 'east').waitFor('shut');
+  const { states } = await fleet.check(gate('closed'));
+  expect(states).toMatchObject([{ states: ['shut'], count: 1, examples: [{ name: 'east' }] }]);
+  await task.cancel();
+  await porter.leave();
+});
+
 test('fleet.runSchedule', async () => {
   await fleet.schedule('sweep', { everyMs: 600_000, task: { type: 'sweep' } });
   const { id } = await fleet.runSchedule('sweep');

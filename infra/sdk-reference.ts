@@ -79,6 +79,7 @@ const given: readonly (readonly [heading: string, about: string, ...interfaces: 
   ['Snapshot of an instance', '', 'InstanceSnapshot', 'MachineInstanceSnapshot'],
   ['Observer of an instance', '`subscribe` takes this, or only the function `next`.', 'InstanceObserver'],
   ['Options of waitFor', '`request` takes these, and the options of `send`.', 'WaitForOptions'],
+  ['Result of check', '', 'CheckReport'],
   ['Handler argument: task', '', 'RunningTask'],
   [
     'Handler argument: context',

@@ -49,7 +49,7 @@ export type { HistoryReport, TermRecord } from './domain/checks/history.ts';
 export { Fleet } from './sdk/fleet.ts';
 export type { Tick } from './domain/base/request-fields.ts';
 export type { ScheduleFilter, ScheduleSpec } from './sdk/fleet/schedules.ts';
-export type { StatechartFilter } from './sdk/fleet/statecharts.ts';
+export type { CheckOptions, CheckReport, StatechartFilter, StuckInstance } from './sdk/fleet/statecharts.ts';
 export type { StatechartView } from './wire/views/statecharts.ts';
 export type { ScheduleView } from './wire/messages/schedules.ts';
 export type { AgentFilter, CallOptions, ElectionReport, OrderOptions } from './sdk/options/calls.ts';

@@ -3,6 +3,7 @@ import type { AnyEventObject, AnyStateMachine } from 'xstate';
 import { invalidFields, PROBLEMS_MAX } from '../domain/base/errors.ts';
 import type { StandardSchema } from '../sdk/tasks/standard-schema.ts';
 import type { StoredActor, PersistedState, StoredTimer } from './stored.ts';
+import { Cancelled } from '../sdk/steps/cancelled.ts';
 import type { ErrorClass } from '../sdk/steps/steps.ts';
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { ActorError } from './actors.ts';
@@ -29,6 +30,11 @@ export type Migrate = (
 ) => Partial<MigratedFields> | Promise<Partial<MigratedFields>>;
 type MigratedFields = Omit<OldInstance, 'context'> & { readonly context: object };
 
+export interface CleanupSettings {
+  readonly ms: number;
+  readonly event: AnyEventObject;
+}
+
 export interface ChartSettings {
   readonly version: number;
   readonly migrate: Migrate | null;
@@ -39,10 +45,18 @@ export interface ChartSettings {
   readonly actorType: string;
   readonly actors: Readonly<Record<string, ActorOptions>>;
   readonly errors: readonly ErrorClass[];
+  /** Absent if a cancellation ends an instance at once. */
+  readonly cleanup?: CleanupSettings | undefined;
 }
 
 /** The options of the task in which a promise, callback or observable runs. */
-export type ActorOptions = Pick<TaskOptions, (typeof actorOptionNames)[number]>;
+export type ActorOptions = Pick<TaskOptions, (typeof actorOptionNames)[number]> & {
+  /**
+   * Whether the actor is cancelled when the instance begins to clean up. It is the only option for a `fromTask` or `fromVote`. Default:
+   * true for those, and false for other actors.
+   */
+  readonly cancellable?: boolean | undefined;
+};
 
 export const actorOptionNames = [
   'maxRetries',
@@ -67,14 +81,14 @@ const MICROSTEPS_MAX = 10_000;
 /** Throws `INVALID` for actors that the machine names and does not have. */
 export function chartOf(machine: AnyStateMachine, settings: ChartSettings): CompiledChart {
   const sources = new Sources(machine);
-  const problems = sources.problems(Object.keys(settings.actors));
+  const problems = sources.problems(settings.actors);
   if (problems.length > 0) throw invalidFields(problems.slice(0, PROBLEMS_MAX));
   const { maxIterations = Infinity } =
     (machine.config as { options?: { maxIterations?: number } }).options ?? {};
   return {
     ...settings,
     ...tablesOf(machine),
-    errors: [...settings.errors, ActorError as ErrorClass],
+    errors: [...settings.errors, ActorError, Cancelled],
     sources,
     microstepsMax: Number.isFinite(maxIterations) ? maxIterations + 1 : MICROSTEPS_MAX,
   };

@@ -7,14 +7,24 @@ import { invalidField } from '../domain/base/errors.ts';
 import { given, isRecord } from '../domain/base/fields.ts';
 import { workflowOf } from '../runtime/agent/workflow-attempt.ts';
 import type { FleetSession } from '../sdk/fleet/session.ts';
+import { checkKey, type MachineCheck } from '../sdk/fleet/statecharts.ts';
 import type { Handler } from '../sdk/tasks/handler.ts';
 import { extendNamed, type NamedHandle, type NamingType } from '../sdk/tasks/named.ts';
-import { callback, wholeNumber } from '../sdk/options/option-values.ts';
+import { callback, flag, wholeNumber } from '../sdk/options/option-values.ts';
 import { isStandardSchema, type StandardSchema } from '../sdk/tasks/standard-schema.ts';
-import { defineTask, versionFieldsOf, type TaskHandler, type TaskType } from '../sdk/tasks/task-type.ts';
+import {
+  cleanupTime,
+  defineTask,
+  versionFieldsOf,
+  type TaskHandler,
+  type TaskType,
+} from '../sdk/tasks/task-type.ts';
 import type { TaskOptions } from '../sdk/tasks/task.ts';
 import { checkNames } from '../wire/validation/unknown-name.ts';
-import { actorOptionNames, chartOf, type ActorOptions, type Migrate } from './chart.ts';
+import { actorOptionNames, chartOf, type ActorOptions, type CompiledChart, type Migrate } from './chart.ts';
+import { checkInstances } from './check.ts';
+import { cleanupOf } from './cleanup.ts';
+import { tablesOf } from './sources.ts';
 import { runInstance } from './driver.ts';
 import { shapeOf, withShape } from './shape.ts';
 import { reportsActions } from './xstate-internals.ts';
@@ -46,6 +56,13 @@ export interface MachineOptions<Machine extends AnyStateMachine, Input, Event, O
   readonly actors?: Readonly<Record<string, ActorOptions>> | undefined;
   /** Classes of errors that `instanceof` must still find after they have been stored. Default: only the built-in ones. */
   readonly errors?: readonly ErrorClass[] | undefined;
+  /**
+   * Makes a cancellation or expiry graceful: the machine gets `cancelEvent`, and has this long to reach a final state, at most a year.
+   * Needs ledger format 4. Default: an instance ends at once.
+   */
+  readonly cleanupMs?: number | undefined;
+  /** With `cleanupMs`: the event, or only its type. The `events` schema does not apply to it. Default none. */
+  readonly cancelEvent?: EventFromLogic<Machine> | EventFromLogic<Machine>['type'] | undefined;
 }
 
 /** A task type whose tasks are instances of a machine, as returned by `defineMachine`. */
@@ -91,7 +108,18 @@ export function defineMachine<
   );
   const { actors = {}, errors = [] } = options;
   const actorType = actorTypeOf(type);
-  const chart = chartOf(machine, { version, migrate, input, events, output, actorType, actors, errors });
+  const cleanup = cleanupOf(tablesOf(machine), options);
+  const chart = chartOf(machine, {
+    version,
+    migrate,
+    input,
+    events,
+    output,
+    actorType,
+    actors,
+    errors,
+    cleanup,
+  });
   const shape = shapeOf(machine, version);
   const handler: Handler = (task, context) =>
     runInstance(chart, {
@@ -126,7 +154,23 @@ export function defineMachine<
         Output
       >,
   };
-  return definition;
+  charts.set(definition, chart);
+  const check: MachineCheck = (session, checkOptions) =>
+    checkInstances(session, chartsFrom(type, chart), checkOptions);
+  return Object.assign(definition, { [checkKey]: check });
+}
+
+const charts = new WeakMap<object, CompiledChart>();
+
+/** By task type: this chart, and those of the machines that it runs as tasks, at any depth. */
+function chartsFrom(type: string, chart: CompiledChart): Map<string, CompiledChart> {
+  const found = new Map([[type, chart]]);
+  for (const { sources } of found.values())
+    for (const each of sources.taskTypes) {
+      const child = charts.get(each);
+      if (child !== undefined && !found.has(each.type)) found.set(each.type, child);
+    }
+  return found;
 }
 
 const ACTOR_SUFFIX = ':actor';
@@ -157,13 +201,15 @@ function checkDefinition(machine: unknown, options: unknown): void {
     defaults: true,
     version: wholeNumber,
     migrate: callback,
+    cleanupMs: cleanupTime,
+    cancelEvent: true,
     actors: (value: unknown) => (isRecord(value) ? null : 'must be an object of options by actor'),
     errors: (value: unknown) =>
       Array.isArray(value) && value.every((each) => typeof each === 'function')
         ? null
         : 'must be a list of classes',
   });
-  const known = Object.fromEntries(actorOptionNames.map((name) => [name, true]));
+  const known = { ...Object.fromEntries(actorOptionNames.map((name) => [name, true])), cancellable: flag };
   for (const [name, each] of Object.entries((options as { actors?: object }).actors ?? {}))
     checkNames(each, known, `actors.${name}`);
 }

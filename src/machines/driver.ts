@@ -14,10 +14,11 @@ import { HAND_BACK_MS, NeedsVersion } from '../runtime/agent/versions.ts';
 import { RetryLater } from '../runtime/agent/retry-later.ts';
 import type { RunningTask } from '../runtime/agent/running-task.ts';
 import { received } from '../sdk/tasks/standard-schema.ts';
-import type { MailboxMessage } from '../wire/messages/workflows.ts';
+import type { Cancellation, Changes, MailboxMessage } from '../wire/messages/workflows.ts';
 import type { CompiledChart } from './chart.ts';
 import { ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
 import { changesOf, type ActorMessage, type MachineTransition } from './effects.ts';
+import { takeCancellation } from './cleanup.ts';
 import { checkedEvent } from './events.ts';
 import { checkKnown } from './known.ts';
 import { takeEnd, takeEvent, takeMessage, takeTimer, type Input } from './inputs.ts';
@@ -86,6 +87,9 @@ class Batch implements StepSite {
   readonly #chart: CompiledChart;
   readonly #attempt: InstanceAttempt;
   readonly #steps: MachineTransition[] = [];
+  /** Null also if it came after the assignment: earlier messages may be missing then, and the leader wakes the task again. */
+  readonly #cancellation: Cancellation | null;
+  #isCleaningUp = false;
   #childCount = 0;
   /** The latest dropped messages, and how many of them this attempt has dropped. */
   #dropped: readonly DroppedEvent[] = [];
@@ -99,6 +103,8 @@ class Batch implements StepSite {
     this.parent = attempt.task.parent;
     this.hasTreeFormat = attempt.durable.reachableFormat >= TREE_FORMAT;
     this.log = attempt.log;
+    const { cancellation, at } = attempt.durable;
+    this.#cancellation = cancellation !== null && cancellation.at <= at ? cancellation : null;
   }
 
   now(): number {
@@ -112,6 +118,7 @@ class Batch implements StepSite {
     const steps = this.#steps;
     let stored = durable.saved.get(MACHINE)?.value as StoredMachine | undefined;
     this.#dropped = stored?.dropped ?? [];
+    this.#isCleaningUp = stored?.isCleaningUp === true;
     if (stored?.version === this.#chart.version) checkKnown(this.#chart, stored);
     else stored = this.#add(await this.#begin(stored));
     let isCut: boolean;
@@ -130,17 +137,26 @@ class Batch implements StepSite {
       return last.output;
     }
     // Its parent has stopped it, and it has taken its last messages.
-    if (durable.cancellation !== null && !isCut) {
+    if (this.#cancellation !== null && this.#chart.cleanup === undefined && !isCut) {
       durable.completeWith(changesOf(steps));
       return null;
     }
     // Messages that this attempt was shown do not wake the task.
     const at = isCut ? durable.at : earliest((last?.stored ?? stored).timers)?.at;
-    return durable.suspend(changesOf(steps), at === undefined ? {} : { at });
+    const changes = this.#changesOf(steps);
+    const wake = at === undefined ? {} : { at };
+    return durable.suspend(this.#isCleaningUp ? { ...changes, isCancelSeen: true } : changes, wake);
+  }
+
+  /** The changes of an instance that goes on. */
+  #changesOf(steps: readonly MachineTransition[]): Changes {
+    const { cleanup } = this.#chart;
+    return cleanup === undefined ? changesOf(steps) : { ...changesOf(steps), cleanupMs: cleanup.ms };
   }
 
   #add(step: MachineTransition): StoredMachine {
-    const stored = forReaders(this.#chart, step.stored, this.#dropped);
+    const readable = forReaders(this.#chart, step.stored, this.#dropped);
+    const stored: StoredMachine = this.#isCleaningUp ? { ...readable, isCleaningUp: true } : readable;
     this.#steps.push({ ...step, stored });
     return stored;
   }
@@ -160,6 +176,8 @@ class Batch implements StepSite {
       });
     const { task, durable } = this.#attempt;
     const input = await received(chart.input, task.payload, 'input');
+    // From its first action on, the machine may have something to clean up.
+    if (chart.cleanup !== undefined) await durable.commit(this.#changesOf([]));
     const tree = new ActorTree(chart, this);
     await tree.step(() => tree.start(withoutStarts(input) ?? undefined));
     const step = await save(tree, []);
@@ -170,15 +188,18 @@ class Batch implements StepSite {
 
   /** Returns whether the batch ended before its last message or due timer. */
   async #takeAll(first: StoredMachine): Promise<boolean> {
-    const { messages, cancellation } = this.#attempt.durable;
-    const at = Math.min(this.#attempt.durable.at, cancellation?.at ?? Infinity);
+    const { messages, at: assignedAt } = this.#attempt.durable;
+    const { cleanup } = this.#chart;
+    const at = (cleanup === undefined ? this.#cancellation?.at : undefined) ?? assignedAt;
     let [stateSize, effectsSize, next] = [0, 0, 0];
     for (let stored = first; stored.snapshot.status === 'active';) {
       const message = messages[next];
+      const cancellation = this.#cancellationBefore(message);
       const timer = earliest(stored.timers);
       // A timer after `at` must wait, since an earlier message may have been stored since then.
-      const due = timer !== undefined && timer.at <= (message?.at ?? at) ? timer : undefined;
-      if (due === undefined && message === undefined) break;
+      const due =
+        timer !== undefined && timer.at <= ((cancellation ?? message)?.at ?? at) ? timer : undefined;
+      if ((due ?? cancellation ?? message) === undefined) break;
       const previous = this.#steps.at(-1);
       if (previous !== undefined) {
         stateSize += sizeOf(stored);
@@ -186,15 +207,30 @@ class Batch implements StepSite {
         if (stateSize > BATCH_STATE_MAX || effectsSize > BATCH_EFFECTS_MAX) return true;
         if (this.#dropCount >= DROPS_KEPT) return true;
       }
-      this.suspect = due === undefined ? message?.number : undefined;
+      this.suspect = (due ?? cancellation) === undefined ? message?.number : undefined;
       if (due !== undefined) {
         stored = this.#add(await this.#take(stored, takeTimer(due), due.at));
+      } else if (cancellation !== undefined) {
+        const step = await this.#take(stored, cancellation.input, cancellation.at);
+        this.#isCleaningUp = true;
+        stored = this.#add(step);
       } else if (message !== undefined) {
         stored = this.#add({ ...(await this.#read(stored, message)), read: message.number });
         next += 1;
       }
     }
     return false;
+  }
+
+  /** The `cancelEvent`, if the machine is yet to take it, and must do so before this message. */
+  #cancellationBefore(message: MailboxMessage | undefined): { at: number; input: Input } | undefined {
+    const [cancellation, { cleanup }] = [this.#cancellation, this.#chart];
+    if (cancellation === null || cleanup === undefined || this.#isCleaningUp) return undefined;
+    if (message !== undefined && message.at <= cancellation.at) return undefined;
+    return {
+      at: cancellation.at,
+      input: takeCancellation(cleanup, cancellation.isExpiry, this.#attempt.durable),
+    };
   }
 
   async #read(stored: StoredMachine, message: MailboxMessage): Promise<MachineTransition> {
@@ -234,13 +270,13 @@ class Batch implements StepSite {
     const { durable } = this.#attempt;
     this.#emit(steps);
     try {
-      await durable.commit(changesOf(steps));
+      await durable.commit(this.#changesOf(steps));
     } catch (error) {
       const { suspect } = this;
       for (const step of steps) {
         this.suspect = step.read;
         if (steps.length === 1) throw error;
-        await durable.commit(changesOf([step]));
+        await durable.commit(this.#changesOf([step]));
       }
       this.suspect = suspect;
     }

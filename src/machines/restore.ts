@@ -69,16 +69,13 @@ export function restoredSnapshot(
   stored: StoredMachine,
   taskId = '',
 ): AnyMachineSnapshot {
+  return restore(chart, readingSite(taskId), stored).snapshot;
+}
+
+/** For a tree that takes no events. */
+export function readingSite(taskId: string): StepSite {
   const none = (): string => '';
-  const site = {
-    taskId,
-    name: null,
-    hasTreeFormat: true,
-    now: () => 0,
-    nextSuffix: none,
-    log: none,
-  };
-  return restore(chart, site, stored).snapshot;
+  return { taskId, name: null, hasTreeFormat: true, now: () => 0, nextSuffix: none, log: none };
 }
 
 function childSnapshot(tree: ActorTree, node: TreeNode, record: StoredActor, children: Children): unknown {

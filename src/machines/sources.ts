@@ -5,6 +5,7 @@ import { isRecord } from '../domain/base/fields.ts';
 import { fullDuration } from '../lib/duration.ts';
 import { getOrMake } from '../lib/get-or-make.ts';
 import { unknownText } from '../wire/validation/unknown-name.ts';
+import type { TaskType } from '../sdk/tasks/task-type.ts';
 import { workOf } from './actors.ts';
 import type { StoredActor } from './stored.ts';
 import { isPromiseLogic, spawnedBy } from './xstate-internals.ts';
@@ -168,6 +169,11 @@ export class Sources {
     return [...this.#paths.keys()].some(runsAsActorTask);
   }
 
+  /** The types of all `fromTask` actors. */
+  get taskTypes(): TaskType[] {
+    return [...this.#paths.keys()].map(workOf).flatMap((work) => (work?.kind === 'task' ? [work.type] : []));
+  }
+
   at(path: readonly string[]): AnyActorLogic | undefined {
     let logic: AnyActorLogic | undefined = this.#root;
     for (const name of path) logic = tablesOfLogic(logic)?.logics.get(name);
@@ -189,9 +195,9 @@ export class Sources {
   }
 
   /** What is wrong with the machines' actors, and with the names in the option `actors`. */
-  problems(optionNames: readonly string[]): FieldProblem[] {
+  problems(options: Readonly<Record<string, object>>): FieldProblem[] {
     const problems: FieldProblem[] = [];
-    const names = new Set<string>();
+    const [names, taskNames] = [new Set<string>(), new Set<string>()];
     for (const { machine, logics, invokes } of this.#machines()) {
       const place = ['machine', ...(this.pathOf(machine) ?? []).flatMap((name) => ['actors', name])].join(
         '.',
@@ -202,15 +208,25 @@ export class Sources {
         else if (hasOnSnapshot === true && kindOf(logic) === 'task')
           problems.push({ field: `${place}.${field}.onSnapshot`, message: NO_SNAPSHOTS });
       }
-      const isTask = (src: string): boolean => runsAsActorTask(logics.get(src));
-      for (const name of logics.keys()) if (isTask(name) && !name.startsWith('xstate.')) names.add(name);
-      for (const [id, srcs] of invokes) if ([...srcs].some(isTask)) names.add(id);
+      const note = (name: string, src: string): void => {
+        if (runsAsActorTask(logics.get(src))) names.add(name);
+        else if (workOf(logics.get(src)) !== null) taskNames.add(name);
+      };
+      for (const name of logics.keys()) if (!name.startsWith('xstate.')) note(name, name);
+      for (const [id, srcs] of invokes) for (const src of srcs) note(id, src);
     }
-    for (const name of optionNames.filter((each) => !names.has(each)))
-      problems.push({
-        field: `actors.${name}`,
-        message: `must be the name or id of a promise, callback or observable, and ${unknownText(name, [...names])}`,
-      });
+    for (const [name, each] of Object.entries(options)) {
+      if (names.has(name)) continue;
+      const field = `actors.${name}`;
+      if (!taskNames.has(name)) {
+        const hint = unknownText(name, [...names, ...taskNames]);
+        problems.push({
+          field,
+          message: `must be the name or id of a promise, callback or observable, and ${hint}`,
+        });
+      } else if (Object.keys(each).some((option) => option !== 'cancellable'))
+        problems.push({ field, message: 'takes only cancellable: give other options to its fromTask' });
+    }
     return problems;
   }
 

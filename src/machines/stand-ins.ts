@@ -6,6 +6,7 @@ import { untyped, versionFieldsOf } from '../sdk/tasks/task-type.ts';
 import type { ActorPayload } from './actor-task.ts';
 import { workOf, type ActorWork } from './actors.ts';
 import { ACTOR_MESSAGE } from '../domain/base/actor-tasks.ts';
+import type { ActorOptions, CompiledChart } from './chart.ts';
 import { actorMessage, type StepEffect } from './effects.ts';
 import { isReserved } from './events.ts';
 import { taskSnapshot, type References } from './references.ts';
@@ -68,20 +69,38 @@ export function nameOf({ path, actor }: TreeNode): string {
   return name === undefined || name.startsWith('xstate.') ? actor.id : name;
 }
 
+function optionsOf({ actors }: CompiledChart, node: TreeNode): ActorOptions {
+  const [byName, byId] = [nameOf(node), node.actor.id].map((each) =>
+    Object.hasOwn(actors, each) ? given(actors[each] ?? {}) : {},
+  );
+  return { ...byName, ...byId };
+}
+
+/** A task or vote is like a workflow's child. A promise is like a step, whose result the cleanup may need. */
+export function isCancellable(chart: CompiledChart, node: TreeNode): boolean {
+  return optionsOf(chart, node).cancellable ?? node.kind === 'task';
+}
+
+/** The fields that any child has in a report. */
+function childOf({ chart }: Host, node: TreeNode): { key: string; cancellable?: false } {
+  const { key } = node;
+  return chart.cleanup === undefined || isCancellable(chart, node) ? { key } : { key, cancellable: false };
+}
+
 /** The runtime validates the task or proposal. */
 function fleetWork(tree: Host, node: TreeNode, work: ActorWork, input: unknown): StepEffect {
-  const { key } = node;
+  const child = childOf(tree, node);
   const payload = tree.references.sent(input, `${nameOf(node)}.input`);
-  if (work.kind === 'vote') return { kind: 'vote', child: { key, proposal: payload } } as StepEffect;
+  if (work.kind === 'vote') return { kind: 'vote', child: { ...child, proposal: payload } } as StepEffect;
   const task = { ...untyped(work.type.task(input, work.optionsFor(input))), payload };
   const isMachine = 'machine' in work.type && tree.site.hasTreeFormat;
-  return { kind: 'task', child: { key, task, ...(isMachine && { actor: 'machine' }) } } as StepEffect;
+  return { kind: 'task', child: { ...child, task, ...(isMachine && { actor: 'machine' }) } } as StepEffect;
 }
 
 function actorTask(tree: Host, node: TreeNode, input: unknown): StepEffect {
   const { key, path, actor, kind } = node;
   if (path === undefined) throw unsupported(`the actor ${actor.id} ${advice.madeAtRunTime}`);
-  const { actorType: type, actors, version } = tree.chart;
+  const { actorType: type, version } = tree.chart;
   const name = nameOf(node);
   const payload: ActorPayload = {
     path,
@@ -89,18 +108,15 @@ function actorTask(tree: Host, node: TreeNode, input: unknown): StepEffect {
     key,
     input: tree.references.pack(input, `${name}.input`),
   };
-  const [byName, byId] = [name, actor.id].map((each) =>
-    Object.hasOwn(actors, each) ? given(actors[each] ?? {}) : {},
-  );
+  const { cancellable: _, ...own } = optionsOf(tree.chart, node);
   const options = {
     maxRetries: 0,
-    ...byName,
-    ...byId,
+    ...own,
     ...(version > FIRST_VERSION && { minVersion: version }),
   };
   return {
     kind: 'task',
-    child: { key, actor: kind, task: { type, payload, target: name, ...options } },
+    child: { ...childOf(tree, node), actor: kind, task: { type, payload, target: name, ...options } },
   } as StepEffect;
 }
 

@@ -107,6 +107,8 @@ export interface StoredMachine extends ReadableState {
   readonly moves: readonly StoredMove[];
   /** XState's own list of the active states, by id, if the machine needs it (`CompiledChart.keepsNodes`). */
   readonly nodes?: readonly string[];
+  /** The machine has been given its `cancelEvent`. */
+  readonly isCleaningUp?: true;
 }
 
 /** Adds what clients cannot work out without the machine's code. An instance without tags or drops stores nothing for them. */

@@ -26,7 +26,7 @@ export async function migrated(
   site: StepSite,
   old: StoredMachine,
 ): Promise<MachineTransition> {
-  const converted = withoutOrphans(await convert(chart, site, old));
+  const converted = await convert(chart, site, old);
   checkKnown(chart, converted);
   const active = activeNodes(restore(chart, site, converted).snapshot);
   const invokes = active.flatMap((node) => node.invoke);
@@ -101,7 +101,12 @@ function opaqueReferences({ errors }: CompiledChart, { log }: StepSite): Packer 
   };
 }
 
-async function convert(chart: CompiledChart, site: StepSite, old: StoredMachine): Promise<StoredMachine> {
+/** Runs only `migrate`. */
+export async function convert(
+  chart: CompiledChart,
+  site: StepSite,
+  old: StoredMachine,
+): Promise<StoredMachine> {
   const { migrate } = chart;
   if (migrate === null) return old;
   const { snapshot, timers, actors, nodes: _, ...rest } = old;
@@ -121,7 +126,7 @@ async function convert(chart: CompiledChart, site: StepSite, old: StoredMachine)
   const packed = pack(newContext, 'migrate.context', references, chart.errors);
   const after = { ...before, ...(asSent(others, 'migrate') as Partial<OldInstance>), context: packed.value };
   checkShape(after);
-  return {
+  return withoutOrphans({
     ...rest,
     snapshot: {
       status: 'active',
@@ -132,7 +137,7 @@ async function convert(chart: CompiledChart, site: StepSite, old: StoredMachine)
     },
     timers: after.timers,
     actors: after.actors,
-  };
+  });
 }
 
 function checkShape({

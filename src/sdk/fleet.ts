@@ -56,7 +56,14 @@ import {
 } from './fleet/schedules.ts';
 import { namedHandle, readWorkflow } from './fleet/named.ts';
 import type { NamedHandle, NamingType, Workflow, WorkflowOptions } from './tasks/named.ts';
-import { listStatecharts, type StatechartFilter } from './fleet/statecharts.ts';
+import {
+  checkMachine,
+  listStatecharts,
+  type CheckedType,
+  type CheckOptions,
+  type CheckReport,
+  type StatechartFilter,
+} from './fleet/statecharts.ts';
 import type { StatechartView } from '../wire/views/statecharts.ts';
 
 /** Operations that have no `Fleet` method of their own name. */
@@ -272,6 +279,14 @@ export class Fleet {
   /** Returns the machines that have run in the fleet, sorted by type, with their numbers of instances. */
   statecharts(filter: StatechartFilter = {}): Promise<readonly StatechartView[]> {
     return listStatecharts(this.#session, filter);
+  }
+
+  /**
+   * Before a deployment, finds the open instances that this code of a machine could not continue. It covers child machines, and all
+   * instances of the machines in its `fromTask`. It runs `migrate` on a copy of each instance, runs no action, and changes nothing.
+   */
+  check(type: CheckedType, options: CheckOptions = {}): Promise<CheckReport> {
+    return checkMachine(this.#session, type, options);
   }
 
   /** Opens a proposal and waits for the decision. Throws what `openProposal` and `decision` throw. */

@@ -1,7 +1,9 @@
-/** The call that reads users' statecharts. */
+/** The calls that read users' statecharts. */
+import { invalidField } from '../../domain/base/errors.ts';
 import type { StatechartView } from '../../wire/views/statecharts.ts';
 import { checkNames } from '../../wire/validation/unknown-name.ts';
 import type { FleetSession } from './session.ts';
+import { signalIn } from './tasks.ts';
 
 export interface StatechartFilter {
   /** Only the machine of this task type, with its `shape` and its instances by state. */
@@ -17,4 +19,60 @@ export async function listStatecharts(
   checkNames<StatechartFilter>(filter, { type: true, version: true });
   const { statecharts } = await caller.call('statecharts', filter);
   return statecharts as readonly StatechartView[];
+}
+
+export interface CheckOptions {
+  /** Ends the check, which then throws the signal's reason. Default none. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** An instance that the checked code could not continue. */
+export interface StuckInstance {
+  /** Id of its task. */
+  readonly id: string;
+  readonly name: string | null;
+  /** The `version` that stored it, or null if it has not started. */
+  readonly version: number | null;
+  readonly reason: string;
+}
+
+/** What `fleet.check` found. */
+export interface CheckReport {
+  /** Number of open instances. */
+  readonly checked: number;
+  /** Number of those that the code could not continue. */
+  readonly stuck: number;
+  /**
+   * Those instances in groups of `{ type, states, count, examples }`, largest first. Each of up to five examples has `id`, `name`,
+   * `version` and `reason`.
+   */
+  readonly states: readonly {
+    readonly type: string;
+    /** The active leaf states, as dotted paths. Empty for instances that have not started. */
+    readonly states: readonly string[];
+    readonly count: number;
+    /** Up to five, with as many different reasons as possible. */
+    readonly examples: readonly StuckInstance[];
+  }[];
+}
+
+/** The key of the method with which a machine checks its instances. It is the same symbol in every copy of this package. */
+export const checkKey: unique symbol = Symbol.for('conclave.check');
+
+/** What `defineMachine` returns. */
+export interface CheckedType {
+  readonly type: string;
+  readonly machine: object;
+}
+
+export type MachineCheck = (session: FleetSession, options: CheckOptions) => Promise<CheckReport>;
+
+export async function checkMachine(
+  session: FleetSession,
+  type: CheckedType,
+  options: CheckOptions,
+): Promise<CheckReport> {
+  const check = (type as { readonly [checkKey]?: MachineCheck } | null | undefined)?.[checkKey];
+  if (check === undefined) throw invalidField('type', 'must be what defineMachine returns');
+  return await check(session, { signal: signalIn(options) });
 }

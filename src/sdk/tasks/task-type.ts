@@ -180,10 +180,7 @@ function checkDefinition(type: string, options: object): void {
     defaults: true,
     version: positiveNumber,
     messages: true,
-    cleanupMs: (ms: unknown) =>
-      typeof ms === 'number' && ms > 0 && ms <= YEAR_MS
-        ? null
-        : 'must be a number of milliseconds above 0, up to a year',
+    cleanupMs: cleanupTime,
   });
   const fields: FieldProblem[] = [];
   if (typeof type !== 'string' || !isTypeName(type))
@@ -295,4 +292,10 @@ export async function checkedOutcomeOf<Result>(
   const outcome = outcomeOf(ended);
   if (outcome.status !== 'completed') return outcome;
   return { ...outcome, result: await received(schema, outcome.result, 'result') };
+}
+
+/** Checks the option `cleanupMs`. */
+export function cleanupTime(ms: unknown): string | null {
+  const isValid = typeof ms === 'number' && ms > 0 && ms <= YEAR_MS;
+  return isValid ? null : 'must be a number of milliseconds above 0, up to a year';
 }
